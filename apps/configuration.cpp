@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <map>
 
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/config/programs/process_properties.hpp"
 #include "muster/config/programs/stock_properties.hpp"
 #include "muster/config/programs/value_reader.hpp"

@@ -3,7 +3,7 @@
 #include <csignal>
 #include <utility>
 
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/config/programs/value_reader.hpp"
 #include "muster/os/base/signals.hpp"
 #include "muster/os/daemon/daemon.hpp"
@@ -22,7 +22,7 @@ int serve(const daemon_description& described, event_log& log, os::daemon_link* 
   const auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP}, [&](int signal) {
     if (signal != SIGHUP || !ignores_hangup) life.end({});
   });
-  if (!listener) return refuse_start(described.program, listener.error());
+  if (!listener) return fail_start(described.program, listener.error());
 
   auto process = described.make(log, life);
   auto& shown_log = process->log();
@@ -39,7 +39,7 @@ int serve(const daemon_description& described, event_log& log, os::daemon_link* 
         shown_log.write(event{severity::warning, "configuration_warning"}.with("message", configured.explain(warning)));
       }
     }
-    process->begin();
+    process->start();
   }
   const auto reason = configured.explain(opened ? life.wait() : opened.error().message);
   os::notify_stopping();
@@ -104,7 +104,7 @@ int run_daemon(const daemon_description& described) {
                                  .keeps_directory = background.keeps_directory,
                                  .redirects_output = !described.log.output_file.empty(),
                                  .redirects_error = !described.log.error_file.empty()});
-    if (!forked) return refuse_start(described.program, forked.error());
+    if (!forked) return fail_start(described.program, forked.error());
     link.emplace(std::move(*forked));
   }
   const std::string& error_file = described.log.error_file;
@@ -120,7 +120,7 @@ int run_daemon(const daemon_description& described) {
   return status;
 }
 
-int refuse_start(std::string_view program, const error& cause) {
+int fail_start(std::string_view program, const error& cause) {
   print_error(program, cause.message);
   return 1;
 }

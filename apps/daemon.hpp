@@ -55,7 +55,7 @@ class daemon_process {
   /// start. `on_ready` is called, on any thread, when the process begins to serve.
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
   /// Starts serving, after `open`.
-  virtual void begin() = 0;
+  virtual void start() = 0;
   /// Returns a log that forwards to the log given at construction, and also shows the events to remote administrators.
   [[nodiscard]] virtual event_log& log() = 0;
 };
@@ -76,6 +76,6 @@ struct daemon_description {
 [[nodiscard]] int run_daemon(const daemon_description& described);
 
 /// Prints why a daemon does not start, and returns the exit code.
-[[nodiscard]] int refuse_start(std::string_view program, const error& cause);
+[[nodiscard]] int fail_start(std::string_view program, const error& cause);
 
 }  // namespace muster::apps

@@ -33,7 +33,7 @@ class node_driver {
   void stop();
 
   /// Reached when the node has installed the servers that a replica has assigned to it.
-  [[nodiscard]] const lifetime::milestone& has_servers() const noexcept { return has_servers_; }
+  [[nodiscard]] const lifetime::milestone& servers_installed() const noexcept { return has_servers_; }
 
  private:
   /// Returns a callback that any thread may call. The callback posts to the strand, and there calls the core's member

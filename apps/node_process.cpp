@@ -67,18 +67,18 @@ result<void> node_process::read_accounts() {
   return {};
 }
 
-void node_process::begin() {
+void node_process::start() {
   std::shared_ptr<Ice::LocatorPrx> collocated;
   if (registry_) {
-    registry_->begin();
+    registry_->start();
     if (!life_.wait(registry_serves_)) return;
     collocated = use_collocated_locator();
   } else if (const auto message = ice::own_certificate{properties_}.warning()) {
     log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
   }
   driver_.start(communicator_, collocated, std::move(users_));
-  if (!life_.wait(driver_.has_servers(), wait_for_servers) && !life_.ends_within({})) say_ready();
-  if (!life_.wait(driver_.has_servers())) return;
+  if (!life_.wait(driver_.servers_installed(), wait_for_servers) && !life_.ends_within({})) say_ready();
+  if (!life_.wait(driver_.servers_installed())) return;
   if (const auto deployed = deploy(); !deployed) return life_.end("--deploy: " + deployed.error().message);
 
   // Scripts wait for these lines. A failure to write them is no reason to stop servers.

@@ -22,7 +22,7 @@ class node_process final : public daemon_process {
 
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
   /// Blocks until the node is ready, or has to end.
-  void begin() override;
+  void start() override;
   [[nodiscard]] event_log& log() override { return log_; }
 
  private:

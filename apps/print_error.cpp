@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 
 namespace muster::apps {
 namespace {

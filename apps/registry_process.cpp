@@ -218,7 +218,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   return ice::open_process_administration(communicator_, [this] { life_.end({}); });
 }
 
-void registry_process::begin() {
+void registry_process::start() {
   for (const auto& warning : warnings_) {
     log_.write(event{severity::warning, "configuration_warning"}.with("message", warning));
   }

@@ -37,7 +37,7 @@ class registry_process final : public daemon_process {
 
   /// Checks password files, certificates and host names before it opens the database and the network.
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
-  void begin() override;
+  void start() override;
   [[nodiscard]] event_log& log() override { return log_; }
 
   /// Returns the proxy of this replica's locator. Call it only after the replica has begun to serve.
@@ -62,7 +62,7 @@ class registry_process final : public daemon_process {
   metrics::registry_metrics metrics_;
   ice::own_certificate certificate_;
   std::string tls_trouble_;
-  std::vector<std::string> warnings_;  ///< found by `open`, and logged by `begin`
+  std::vector<std::string> warnings_;  ///< found by `open`, and logged by `start`
 
   std::optional<os::data_directory> directory_;
   std::unique_ptr<os::lmdb_store> store_;

@@ -1,5 +1,5 @@
 #include "apps/app/commands.hpp"
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 
 namespace muster::apps {
 

@@ -7,7 +7,7 @@
 #include "apps/configuration.hpp"
 #include "apps/copied_database.hpp"
 #include "apps/database_content.hpp"
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/catalog/change.hpp"
 #include "muster/ice/admin/reapply.hpp"
 #include "muster/os/base/file.hpp"

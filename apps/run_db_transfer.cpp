@@ -4,7 +4,7 @@
 
 #include "apps/app/registry_access.hpp"
 #include "apps/database_content.hpp"
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/catalog/row_cursor.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/programs/stock_properties.hpp"

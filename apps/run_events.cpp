@@ -9,7 +9,7 @@
 
 #include "apps/audit_log.hpp"
 #include "apps/configuration.hpp"
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/base/log_line.hpp"
 #include "muster/config/programs/events_command_line.hpp"
 #include "muster/os/base/clock.hpp"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "apps/node_process.hpp"
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/config/programs/node_command_line.hpp"
 #include "muster/config/programs/property_reference.hpp"
 
@@ -11,7 +11,7 @@ namespace muster::apps {
 
 int run_node(std::string_view program, const std::vector<std::string>& arguments) {
   auto line = config::parse_node_command_line(program, arguments);
-  if (!line) return refuse_start(program, line.error());
+  if (!line) return fail_start(program, line.error());
   using action = config::node_command_line::action;
   switch (line->requested) {
     case action::show_help: fmt::print("{}", config::node_help(program)); return 0;
@@ -21,9 +21,9 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
   }
 
   const auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::node, line->start);
-  if (!loaded) return refuse_start(program, loaded.error());
+  if (!loaded) return fail_start(program, loaded.error());
   const auto read = config::read_node_settings(loaded->properties, line->start);
-  if (!read) return refuse_start(program, {read.error().code, loaded->explain(read.error().message)});
+  if (!read) return fail_start(program, {read.error().code, loaded->explain(read.error().message)});
   // Make the path absolute, because a daemon changes its working directory.
   if (line->deploy) line->deploy->file = std::filesystem::absolute(line->deploy->file).string();
   const auto make = [&](event_log& log, lifetime& life) {

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "apps/configuration.hpp"
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/ice/locate/ping.hpp"
 #include "muster/os/base/clock.hpp"
 #include "muster/os/daemon/encrypted_key.hpp"

@@ -13,7 +13,7 @@
 #include "apps/configuration.hpp"
 #include "apps/receptionist/console.hpp"
 #include "apps/receptionist/console_output.hpp"
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/config/programs/receptionist_command_line.hpp"
 #include "muster/config/programs/registry_settings.hpp"
 #include "muster/os/base/actor_pool.hpp"
@@ -52,15 +52,15 @@ bool shows_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_CO
 
 /// Runs the node until its console ends. The variables are created in the order of their dependencies, and destroyed in
 /// the reverse order.
-result<console_end> run_node(const config::property_map& properties, bool writes_json, event_log& log) {
+result<console_result> run_node(const config::property_map& properties, bool writes_json, event_log& log) {
   auto pool = os::actor_pool::make({});
   if (!pool) return fail(std::move(pool).error());
   auto out = console_output::open(
-      {.writes_json = writes_json, .style = {.began = os::now(), .has_colours = !writes_json && shows_colours()}});
+      {.writes_json = writes_json, .style = {.start_time = os::now(), .has_colours = !writes_json && shows_colours()}});
   if (!out) return fail(std::move(out).error());
 
   // `ending` is declared before the actor system, because the actors use it until they have stopped.
-  std::promise<console_end> ending;
+  std::promise<console_result> ending;
   actor_system system{system_name, {.runs_on = *pool, .log = &log, .shutdown_timeout = shutdown_timeout}};
   auto joined = cluster::try_join(system, {.properties = properties});
   if (!joined) return fail(std::move(joined).error());
@@ -68,7 +68,7 @@ result<console_end> run_node(const config::property_map& properties, bool writes
   if (!started) return fail(std::move(started).error());
 
   const std::shared_ptr<const console_options> options{new console_options{
-      .system = system, .services = *started, .node = *joined, .out = *out, .on_end = [&](console_end end) {
+      .system = system, .services = *started, .node = *joined, .out = *out, .on_end = [&](console_result end) {
         ending.set_value(std::move(end));
       }}};
   auto user = system.try_spawn_system<console>(spawn_options{.name = "console"}, options);
@@ -127,7 +127,7 @@ int run(const config::run_receptionist& command) {
   const auto ended = run_node(*properties, line->writes_json, **log);
   if (!ended) return refuse(ended.error());
   if (!ended->is_failure) return 0;
-  print_error(receptionist_program, ended->why);
+  print_error(receptionist_program, ended->reason);
   return 1;
 }
 

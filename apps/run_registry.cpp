@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "apps/registry_process.hpp"
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/config/programs/property_reference.hpp"
 #include "muster/config/programs/registry_command_line.hpp"
 
@@ -9,7 +9,7 @@ namespace muster::apps {
 
 int run_registry(std::string_view program, const std::vector<std::string>& arguments) {
   auto line = config::parse_registry_command_line(program, arguments);
-  if (!line) return refuse_start(program, line.error());
+  if (!line) return fail_start(program, line.error());
   using action = config::registry_command_line::action;
   switch (line->requested) {
     case action::show_help: fmt::print("{}", config::registry_help(program)); return 0;
@@ -19,9 +19,9 @@ int run_registry(std::string_view program, const std::vector<std::string>& argum
   }
 
   const auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::registry, line->start);
-  if (!loaded) return refuse_start(program, loaded.error());
+  if (!loaded) return fail_start(program, loaded.error());
   const auto read = config::read_registry_settings(loaded->properties, line->start);
-  if (!read) return refuse_start(program, {read.error().code, loaded->explain(read.error().message)});
+  if (!read) return fail_start(program, {read.error().code, loaded->explain(read.error().message)});
   const auto make = [&](event_log& log, lifetime& life) {
     return std::make_unique<registry_process>(read->settings, loaded->properties, log, life);
   };

@@ -40,8 +40,8 @@ void make_quick(command_line& line, bool pairs_given) {
   if (!pairs_given) run.pairs = 2;
   run.warm_up = std::chrono::milliseconds{100};
   run.length = std::chrono::milliseconds{300};
-  run.many = 10'000;
-  run.very_many = 50'000;
+  run.many_objects = 10'000;
+  run.very_many_objects = 50'000;
   run.stall_max = std::chrono::seconds{10};
 }
 
@@ -51,15 +51,15 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& into) 
   CLI::App app{"Measures Muster and stock IceGrid alternately, and prints a table of ratios.", "muster-bench"};
   std::vector<std::string> products;
   std::uint16_t constant_port = 0;
-  into.run.where.own = own_path().string();
-  into.run.where.muster = default_muster();
-  into.run.where.server = (own_path().parent_path() / "bench-server").string();
+  into.run.programs.own_program = own_path().string();
+  into.run.programs.muster = default_muster();
+  into.run.programs.server = (own_path().parent_path() / "bench-server").string();
   into.directory = default_directory();
 
   app.add_option("--only", into.only, "Only these measurements (may be repeated); see --list")
       ->check(CLI::Validator{[](const std::string& name) { return is_known(name); }, "NAME"});
   auto* nodes = app.add_flag("--nodes")->description("Only the measurements with nodes: node-* (about 3 minutes)");
-  app.add_flag("--list", into.lists, "List the measurements and exit");
+  app.add_flag("--list", into.list_only, "List the measurements and exit");
   app.add_flag("--large", into.large, "Also run the measurement with 1,000,000 objects (a few minutes)");
   app.add_flag("--quick", into.run.quick, "Use short runs and little data, only to check that everything works");
   auto* pairs = app.add_option("--pairs", into.run.pairs, "How many times to measure stock and muster in turn")
@@ -73,10 +73,10 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& into) 
   app.add_option("--products", products, "Measure only stock, or only muster")
       ->check(CLI::IsMember({"stock", "muster"}))
       ->delimiter(',');
-  app.add_option("--muster", into.run.where.muster, "The program muster (or the variable MUSTER_BINARY)")
+  app.add_option("--muster", into.run.programs.muster, "The program muster (or the variable MUSTER_BINARY)")
       ->capture_default_str();
-  app.add_option("--stock", into.run.where.stock, "The program icegridregistry")->capture_default_str();
-  app.add_option("--stock-node", into.run.where.stock_node, "The program icegridnode")->capture_default_str();
+  app.add_option("--stock", into.run.programs.stock, "The program icegridregistry")->capture_default_str();
+  app.add_option("--stock-node", into.run.programs.stock_node, "The program icegridnode")->capture_default_str();
   auto* constant = app.add_option("--constant-servant", constant_port)->group("");
   try {
     app.parse(argc, argv);

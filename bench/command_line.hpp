@@ -14,7 +14,7 @@ struct command_line {
   run_settings run;
   std::vector<std::string> only;
   bool large = false;
-  bool lists = false;
+  bool list_only = false;
   std::filesystem::path json;
   std::filesystem::path directory;
   std::optional<std::uint16_t> constant_servant;

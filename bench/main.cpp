@@ -7,10 +7,10 @@
 
 #include <fmt/format.h>
 
-#include "bench/campaign.hpp"
 #include "bench/command_line.hpp"
 #include "bench/constant_servant.hpp"
 #include "bench/measurement.hpp"
+#include "bench/suite.hpp"
 
 namespace muster::bench {
 namespace {
@@ -24,7 +24,7 @@ bool is_wanted(const measurement& entry, const command_line& line) {
 // Reports a missing program before any measurement starts.
 bool programs_exist(const run_settings& settings) {
   for (const auto contender : settings.products) {
-    const auto& program = contender == product::stock ? settings.where.stock : settings.where.muster;
+    const auto& program = contender == product::stock ? settings.programs.stock : settings.programs.muster;
     if (program.find('/') == std::string::npos || std::filesystem::exists(program)) continue;
     fmt::print(stderr, "muster-bench: there is no program {}; build it, or name it with --{}\n", program,
                to_text(contender));
@@ -38,9 +38,10 @@ int measure(const command_line& line, const std::string& command) {
   work_directory folder{line.directory};
   std::vector<row> rows;
   context env{line.run, folder, rows};
-  campaign all{.program = "muster-bench", .command = command, .json = line.json, .pairs = line.run.pairs};
+  suite all{.program = "muster-bench", .command = command, .json = line.json, .pairs = line.run.pairs};
   for (const auto& entry : all_measurements()) {
-    if (is_wanted(entry, line)) all.tasks.push_back({entry.name, entry.text, [&env, &entry] { entry.run(env); }});
+    if (is_wanted(entry, line))
+      all.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
   }
   return measure(all, rows);
 }
@@ -49,9 +50,9 @@ int run(int argc, char** argv) {
   command_line line;
   if (const auto code = read_command_line(argc, argv, line)) return *code;
   if (line.constant_servant) return serve_constant(*line.constant_servant);
-  if (line.lists) {
+  if (line.list_only) {
     for (const auto& entry : all_measurements()) {
-      fmt::print("{:16}{}{}\n", entry.name, entry.text, entry.only_if_large ? " (with --large)" : "");
+      fmt::print("{:16}{}{}\n", entry.name, entry.description, entry.only_if_large ? " (with --large)" : "");
     }
     return 0;
   }

@@ -20,7 +20,7 @@ void measure_add(context& env, int slaves, std::string_view text,
   const Ice::CommunicatorHolder client{make_client()};
   std::vector<changed> all;
   for (const auto contender : env.settings.products) {
-    changed subject{.replicas = start_grid(env.settings.where, contender, env.folder, slaves)};
+    changed subject{.replicas = start_grid(env.settings.programs, contender, env.folder, slaves)};
     subject.admins = admins(client.communicator(), *subject.replicas.master, client_connections);
     all.push_back(std::move(subject));
   }
@@ -36,8 +36,8 @@ void measure_add(context& env, int slaves, std::string_view text,
     interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
       auto& subject = all[n];
       const auto result = run_window(env.window_of(in_flight), subject.next, add_object_calls(subject.admins));
-      column(rate, subject.replicas.master->which()).push_back(result.per_second);
-      column(latency, subject.replicas.master->which()).push_back(quantile(result.latencies_us, 0.5));
+      column(rate, subject.replicas.master->contender()).push_back(result.per_second);
+      column(latency, subject.replicas.master->contender()).push_back(quantile(result.latencies_us, 0.5));
     });
     env.rows.push_back(std::move(rate));
     env.rows.push_back(std::move(latency));
@@ -64,7 +64,7 @@ void measure_registering_again(context& env) {
   const Ice::CommunicatorHolder client{make_client()};
   std::vector<registered> all;
   for (const auto contender : env.settings.products) {
-    registered subject{.replicas = start_grid(env.settings.where, contender, env.folder, 0)};
+    registered subject{.replicas = start_grid(env.settings.programs, contender, env.folder, 0)};
     fill_adapters(*subject.replicas.master, adapters);
     subject.registries = locator_registries(client.communicator(), *subject.replicas.master, client_connections);
     all.push_back(std::move(subject));
@@ -83,8 +83,8 @@ void measure_registering_again(context& env) {
     const auto before = master.written_at();
     const auto result =
         run_window(env.window_of(128), subject.next, register_adapter_calls(subject.registries, adapters));
-    column(rate, master.which()).push_back(result.per_second);
-    column(written, master.which()).push_back(master.written_at() == before ? 0 : 1);
+    column(rate, master.contender()).push_back(result.per_second);
+    column(written, master.contender()).push_back(master.written_at() == before ? 0 : 1);
   });
   env.rows.push_back(std::move(rate));
   env.rows.push_back(std::move(written));

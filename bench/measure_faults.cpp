@@ -161,7 +161,7 @@ struct stall_rows {
 void measure_stall(context& env, grid& deployment, stall_rows& to, std::uint64_t& next_object,
                    const std::function<void()>& inject_fault) {
   constexpr std::size_t changes = 12;  // enough to stall all threads of the stock registry
-  const auto contender = deployment.master->which();
+  const auto contender = deployment.master->contender();
   const auto bound = env.settings.stall_max;
   const Ice::CommunicatorHolder client{make_client()};
   const auto admin = admins(client.communicator(), *deployment.master, 1).front();
@@ -181,8 +181,8 @@ void measure_stall(context& env, grid& deployment, stall_rows& to, std::uint64_t
   column(to.locate_slave, contender).push_back(milliseconds(at_slave.longest_gap()));
 
   // Kill the replicas, so that the pending calls fail.
-  for (const auto& slave : deployment.slaves) slave->running().kill();
-  deployment.master->running().kill();
+  for (const auto& slave : deployment.slaves) slave->child().kill();
+  deployment.master->child().kill();
 }
 
 }  // namespace
@@ -198,7 +198,7 @@ void measure_failover(context& env) {
           .targets = {at_most(20, target::kind::absolute)}};
   interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t turn) {
     const auto contender = env.settings.products[turn];
-    auto grid = start_grid(env.settings.where, contender, env.folder, 1);
+    auto grid = start_grid(env.settings.programs, contender, env.folder, 1);
     fill_objects(*grid.master, 100);
     grid.slaves.front()->wait_for_object(object_name(99));
     // Keep the default retries, which move a client to the next endpoint.
@@ -212,7 +212,7 @@ void measure_failover(context& env) {
     }
     std::this_thread::sleep_for(200ms);  // tidy: allow, because the client resolves meanwhile
     for (const auto& subject : all) subject->begin();
-    grid.master->running().kill();
+    grid.master->child().kill();
     std::this_thread::sleep_for(1s);  // tidy: allow, because the client resolves meanwhile
     double failed = 0;
     clock::duration longest{};
@@ -235,12 +235,12 @@ void measure_stalled_slave(context& env) {
     const int times = contender == product::stock ? 1 : env.settings.pairs;
     for (int n = 0; n < times; ++n) {
       for (auto* rows : {&killed, &paused}) {
-        say(fmt::format("  {}: a slave is {}", to_text(contender), rows->after));
-        auto grid = start_grid(env.settings.where, contender, env.folder, 2);
+        print_progress(fmt::format("  {}: a slave is {}", to_text(contender), rows->after));
+        auto grid = start_grid(env.settings.programs, contender, env.folder, 2);
         fill_objects(*grid.master, 10);
         std::uint64_t next_object = 10;
         grid.slaves.back()->wait_for_object(object_name(9));
-        auto& victim = grid.slaves.front()->running();
+        auto& victim = grid.slaves.front()->child();
         measure_stall(env, grid, *rows, next_object, [&] { rows == &killed ? victim.kill() : victim.suspend(); });
       }
     }

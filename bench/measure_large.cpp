@@ -10,7 +10,7 @@ namespace muster::bench {
 // Measures a registry with very many objects, and compares its rate of locate requests with the rate at 1,000 objects.
 // Only Muster is measured, because filling the stock registry would take minutes.
 void measure_very_many(context& env) {
-  const auto many = env.settings.very_many;
+  const auto many = env.settings.very_many_objects;
   const auto named = [&](std::string_view text, std::string_view unit) {
     return row{
         .measurement = "very-many", .label = fmt::format("{} objects: {}", many, text), .unit = std::string{unit}};
@@ -24,7 +24,7 @@ void measure_very_many(context& env) {
   auto kept = named("that rate divided by the rate with 1,000 objects", "ratio");
   kept.targets = {at_least(0.85, target::kind::absolute)};
 
-  const auto full = start_grid(env.settings.where, product::muster, env.folder, 0).master;
+  const auto full = start_grid(env.settings.programs, product::muster, env.folder, 0).master;
   auto began = clock::now();
   fill_objects(*full, many);
   const auto took = [&] { return std::chrono::duration<double>{clock::now() - began}.count(); };
@@ -35,9 +35,9 @@ void measure_very_many(context& env) {
   full->start();
   full->wait_for_object(object_name(many - 1));
   start.muster.push_back(took() * 1000);
-  memory.muster.push_back(static_cast<double>(full->running().memory().anonymous_bytes) / mebibyte);
+  memory.muster.push_back(static_cast<double>(full->child().memory().anonymous_bytes) / mebibyte);
   {
-    registry slave{env.settings.where,
+    registry slave{env.settings.programs,
                    product::muster,
                    env.folder.make("slave"),
                    {.replica = "Slave1", .locator = full->locator_text(), .database_from = {}}};
@@ -49,7 +49,7 @@ void measure_very_many(context& env) {
     slave.stop();
   }
 
-  const auto small = start_grid(env.settings.where, product::muster, env.folder, 0).master;
+  const auto small = start_grid(env.settings.programs, product::muster, env.folder, 0).master;
   fill_objects(*small, 1000);
   const Ice::CommunicatorHolder client{make_client()};
   struct locate_load {

@@ -24,9 +24,9 @@ struct locate_service {
   std::vector<std::shared_ptr<Ice::LocatorPrx>> proxies;
   std::uint64_t next = 0;
 
-  [[nodiscard]] process& running() { return replica ? replica->running() : *constant; }
+  [[nodiscard]] process& child() { return replica ? replica->child() : *constant; }
   [[nodiscard]] std::vector<double>& samples(row& line) const {
-    return replica ? column(line, replica->which()) : line.constant;
+    return replica ? column(line, replica->contender()) : line.constant;
   }
 };
 
@@ -47,7 +47,7 @@ locate_service start_constant(context& env, const Ice::CommunicatorPtr& client) 
   locate_service made;
   const auto port = free_port();
   made.constant = std::make_unique<process>(
-      std::vector<std::string>{env.settings.where.own, "--constant-servant", fmt::to_string(port)},
+      std::vector<std::string>{env.settings.programs.own_program, "--constant-servant", fmt::to_string(port)},
       env.folder.make("constant") / "log");
   for (int n = 0; n < client_connections; ++n) {
     const auto text = fmt::format("Bench/Locator:tcp -h 127.0.0.1 -p {}", port);
@@ -69,7 +69,7 @@ std::vector<locate_service> start_locate_services(context& env, const Ice::Commu
                                                   bool wants_constant) {
   std::vector<locate_service> made;
   for (const auto contender : env.settings.products) {
-    auto grid = start_grid(env.settings.where, contender, env.folder, 0);
+    auto grid = start_grid(env.settings.programs, contender, env.folder, 0);
     fill(*grid.master, kind);
     locate_service subject;
     subject.replica = std::move(grid.master);
@@ -84,7 +84,7 @@ std::vector<locate_service> start_deployed(context& env, const Ice::Communicator
                                            const application_shape& shape) {
   std::vector<locate_service> made;
   for (const auto contender : env.settings.products) {
-    auto running = start_servers(env.settings.where, contender, env.folder, shape);
+    auto running = start_servers(env.settings.programs, contender, env.folder, shape);
     auto& subject = made.emplace_back();
     subject.replica = std::move(running.master);
     subject.nodes = std::move(running.nodes);
@@ -101,9 +101,9 @@ void compare_rates(context& env, std::vector<locate_service>& all, located_kind 
   interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
     auto& subject = all[n];
     const auto first = subject.next;
-    const auto before = subject.running().processor_time();
+    const auto before = subject.child().processor_time();
     const auto result = run_window(env.window_of(128), subject.next, locate_calls(subject.proxies, kind, count));
-    const std::chrono::duration<double, std::micro> spent = subject.running().processor_time() - before;
+    const std::chrono::duration<double, std::micro> spent = subject.child().processor_time() - before;
     subject.samples(line).push_back(result.per_second);
     subject.processor_us.push_back(spent.count() / static_cast<double>(subject.next - first));
   });

@@ -26,8 +26,8 @@ void locate_adapter(Ice::LocatorPrx& locator, std::uint64_t number) {
 }
 
 // Gives the first `count` servers a new property.
-IceGrid::ApplicationUpdateDescriptor make_update(const programs& where, std::uint64_t count) {
-  const auto application = make_application(where, {.servers = count, .adapters = count});
+IceGrid::ApplicationUpdateDescriptor make_update(const program_paths& programs, std::uint64_t count) {
+  const auto application = make_application(programs, {.servers = count, .adapters = count});
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = application.name;
   auto& node = update.nodes.emplace_back();
@@ -79,7 +79,7 @@ void measure_stalled_node(context& env) {
   for (const auto contender : env.settings.products) {
     const Ice::CommunicatorHolder client{make_client()};
     const auto deployment =
-        start_servers(env.settings.where, contender, env.folder, {.nodes = 2, .servers = 2, .adapters = 2});
+        start_servers(env.settings.programs, contender, env.folder, {.nodes = 2, .servers = 2, .adapters = 2});
     const auto admin = admins(client.communicator(), *deployment.master, 1).front()->ice_invocationTimeout(timeout_ms);
     const auto locator =
         locators(client.communicator(), *deployment.master, 1).front()->ice_invocationTimeout(timeout_ms);
@@ -109,10 +109,10 @@ void measure_activation(context& env) {
   interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
-    const auto deployment = start_nodes(env.settings.where, contender, env.folder, 1);
+    const auto deployment = start_nodes(env.settings.programs, contender, env.folder, 1);
     const auto admin = admins(client.communicator(), *deployment.master, 1).front();
     const auto proxies = locators(client.communicator(), *deployment.master, 4);
-    admin->addApplication(make_application(env.settings.where, {.servers = count, .adapters = count}));
+    admin->addApplication(make_application(env.settings.programs, {.servers = count, .adapters = count}));
     std::vector<double> singles(count / 10);
     for (std::size_t server = 0; server < singles.size(); ++server) {
       singles[server] = duration_ms([&] { locate_adapter(*proxies.front(), server); });
@@ -128,8 +128,8 @@ void measure_activation(context& env) {
 
 void measure_deployment(context& env) {
   const std::uint64_t count = env.settings.quick ? 100 : 1000;
-  const auto application = make_application(env.settings.where, {.servers = count, .adapters = count});
-  const auto update = make_update(env.settings.where, count / 10);
+  const auto application = make_application(env.settings.programs, {.servers = count, .adapters = count});
+  const auto update = make_update(env.settings.programs, count / 10);
   auto added = duration_row("node-deploy", fmt::format("deploy {} servers", count), at_most(1.1));
   auto updated = duration_row("node-deploy", fmt::format("update {} of these servers", count / 10), at_most(1.1));
   auto started =
@@ -137,7 +137,7 @@ void measure_deployment(context& env) {
   interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
-    const auto deployment = start_nodes(env.settings.where, contender, env.folder, 1);
+    const auto deployment = start_nodes(env.settings.programs, contender, env.folder, 1);
     const auto admin = admins(client.communicator(), *deployment.master, 1).front();
     column(added, contender).push_back(duration_ms([&] { admin->addApplication(application); }));
     column(updated, contender).push_back(duration_ms([&] { admin->updateApplication(update); }));
@@ -154,15 +154,15 @@ void measure_idle(context& env) {
   std::vector<node_grid> all;
   all.reserve(env.settings.products.size());
   for (const auto contender : env.settings.products)
-    all.push_back(start_servers(env.settings.where, contender, env.folder, {}));
+    all.push_back(start_servers(env.settings.programs, contender, env.folder, {}));
   for (const auto& subject : all) {
-    registries.begin(subject.master->which(), subject.master->running());
-    nodes.begin(subject.master->which(), *subject.nodes.front());
+    registries.begin(subject.master->contender(), subject.master->child());
+    nodes.begin(subject.master->contender(), *subject.nodes.front());
   }
   std::this_thread::sleep_for(length);  // tidy: allow, because idle time is measured
   for (const auto& subject : all) {
-    registries.end(subject.master->which(), subject.master->running());
-    nodes.end(subject.master->which(), *subject.nodes.front());
+    registries.end(subject.master->contender(), subject.master->child());
+    nodes.end(subject.master->contender(), *subject.nodes.front());
   }
   registries.append_to(env.rows);
   nodes.append_to(env.rows);

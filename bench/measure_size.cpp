@@ -61,7 +61,7 @@ double measure_return(filled& subject, registry& slave) {
 }  // namespace
 
 void measure_many(context& env) {
-  const auto count = env.settings.many;
+  const auto count = env.settings.many_objects;
   std::vector<filled> all;
   const auto named = [&](std::string_view text, std::string_view unit, std::vector<target> goals) {
     return row{.measurement = "many",
@@ -78,26 +78,26 @@ void measure_many(context& env) {
   auto back = named("time until a restarted slave has the 100 changes it missed", "ms", {at_most(0.25)});
 
   for (const auto contender : env.settings.products) {
-    filled subject{start_grid(env.settings.where, contender, env.folder, 0).master, count};
+    filled subject{start_grid(env.settings.programs, contender, env.folder, 0).master, count};
     fill_objects(*subject.master, count);
     column(after_fill, contender)
-        .push_back(static_cast<double>(subject.master->running().memory().anonymous_bytes) / mebibyte);
+        .push_back(static_cast<double>(subject.master->child().memory().anonymous_bytes) / mebibyte);
     all.push_back(std::move(subject));
   }
   interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
     auto& subject = all[n];
-    const auto contender = subject.master->which();
+    const auto contender = subject.master->contender();
     column(start, contender).push_back(measure_start(subject));
-    const auto memory = subject.master->running().memory();
+    const auto memory = subject.master->child().memory();
     column(after_start, contender).push_back(static_cast<double>(memory.anonymous_bytes) / mebibyte);
     column(mapped, contender).push_back(static_cast<double>(memory.mapped_bytes) / mebibyte);
 
-    registry slave{env.settings.where,
+    registry slave{env.settings.programs,
                    contender,
                    env.folder.make("slave"),
                    {.replica = "Slave1", .locator = subject.master->locator_text(), .database_from = {}}};
     column(fresh, contender).push_back(measure_fresh_slave(env, subject, slave));
-    column(slave_memory, contender).push_back(static_cast<double>(slave.running().memory().anonymous_bytes) / mebibyte);
+    column(slave_memory, contender).push_back(static_cast<double>(slave.child().memory().anonymous_bytes) / mebibyte);
     column(back, contender).push_back(measure_return(subject, slave));
     slave.stop();
   });
@@ -107,7 +107,7 @@ void measure_many(context& env) {
 }
 
 void measure_bytes(context& env) {
-  const auto count = env.settings.many / 5;
+  const auto count = env.settings.many_objects / 5;
   const auto named = [](std::string_view text) {
     return row{.measurement = "bytes", .label = std::string{text}, .unit = "bytes"};
   };
@@ -117,11 +117,11 @@ void measure_bytes(context& env) {
   auto adapter_disk = named("database per adapter");
   for (const auto contender : env.settings.products) {
     const auto measure = [&](row& memory, row& disk, void (*fill)(const registry&, std::uint64_t)) {
-      const auto master = start_grid(env.settings.where, contender, env.folder, 0).master;
+      const auto master = start_grid(env.settings.programs, contender, env.folder, 0).master;
       const auto restarted = [&] {
         master->stop();
         master->start_and_wait();
-        return std::pair{static_cast<double>(master->running().memory().anonymous_bytes),
+        return std::pair{static_cast<double>(master->child().memory().anonymous_bytes),
                          static_cast<double>(master->database_bytes())};
       };
       const auto [memory_before, disk_before] = restarted();

@@ -41,13 +41,13 @@ const std::vector<measurement>& all_measurements() {
 }
 
 void fill_objects(const registry& master, std::uint64_t count) {
-  say(fmt::format("  filling {} with {} objects", to_text(master.which()), count));
+  print_progress(fmt::format("  filling {} with {} objects", to_text(master.contender()), count));
   const Ice::CommunicatorHolder client{make_client()};
   run_all(count, fill_in_flight, add_object_calls(admins(client.communicator(), master, client_connections)));
 }
 
 void fill_adapters(const registry& master, std::uint64_t count) {
-  say(fmt::format("  filling {} with {} adapters", to_text(master.which()), count));
+  print_progress(fmt::format("  filling {} with {} adapters", to_text(master.contender()), count));
   const Ice::CommunicatorHolder client{make_client()};
   run_all(count, fill_in_flight,
           register_adapter_calls(locator_registries(client.communicator(), master, client_connections), count));

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "bench/calls.hpp"
+#include "bench/interleaved.hpp"
 #include "bench/load.hpp"
 #include "bench/registries.hpp"
 #include "bench/report.hpp"
-#include "bench/turns.hpp"
 
 namespace muster::bench {
 
@@ -19,15 +19,15 @@ inline constexpr double mebibyte = 1024.0 * 1024.0;
 
 /// The settings of a run, from the command line.
 struct run_settings {
-  programs where;
+  program_paths programs;
   std::vector<product> products{product::stock, product::muster};
   int pairs = 5;
   bool quick = false;  // shorter runs and less data, only to check that everything works
   std::chrono::milliseconds warm_up{250};
   std::chrono::milliseconds length{1000};
   /// The object counts of the large measurements.
-  std::uint64_t many = 100'000;
-  std::uint64_t very_many = 1'000'000;
+  std::uint64_t many_objects = 100'000;
+  std::uint64_t very_many_objects = 1'000'000;
   /// How long to wait for a call that is delayed because the benchmark has paused another process of the grid.
   std::chrono::seconds stall_max{65};
 };
@@ -43,7 +43,7 @@ struct context {
 
 struct measurement {
   std::string_view name;
-  std::string_view text;
+  std::string_view description;
   void (*run)(context&);
   bool only_if_large = false;
 };

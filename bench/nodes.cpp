@@ -14,11 +14,11 @@ namespace muster::bench {
 
 namespace {
 
-std::shared_ptr<IceGrid::ServerDescriptor> make_server(const programs& where, const application_shape& shape,
+std::shared_ptr<IceGrid::ServerDescriptor> make_server(const program_paths& programs, const application_shape& shape,
                                                        std::uint64_t number) {
   auto server = std::make_shared<IceGrid::ServerDescriptor>();
   server->id = server_name(number);
-  server->exe = where.server;
+  server->exe = programs.server;
   server->activation = "on-demand";
   server->applicationDistrib = false;
   server->allocatable = false;
@@ -35,12 +35,12 @@ std::shared_ptr<IceGrid::ServerDescriptor> make_server(const programs& where, co
   return server;
 }
 
-std::unique_ptr<process> start_node(const programs& where, const registry& master, const std::string& name,
+std::unique_ptr<process> start_node(const program_paths& programs, const registry& master, const std::string& name,
                                     const std::filesystem::path& folder) {
   const auto data = std::filesystem::absolute(folder / "data");
   std::filesystem::create_directory(data);
-  auto command = master.which() == product::stock ? std::vector<std::string>{where.stock_node}
-                                                  : std::vector<std::string>{where.muster, "node"};
+  auto command = master.contender() == product::stock ? std::vector<std::string>{programs.stock_node}
+                                                      : std::vector<std::string>{programs.muster, "node"};
   command.insert(command.end(),
                  {"--nowarn", "--Ice.Default.Locator=" + master.locator_text(), "--IceGrid.Node.Name=" + name,
                   "--IceGrid.Node.Data=" + data.string(), "--IceGrid.Node.Endpoints=tcp -h 127.0.0.1",
@@ -63,11 +63,11 @@ void wait_for_node(IceGrid::AdminPrx& admin, const std::string& name, process& n
 std::string node_name(std::uint64_t number) { return fmt::format("node-{}", number); }
 std::string server_name(std::uint64_t number) { return fmt::format("server-{}", number); }
 
-IceGrid::ApplicationDescriptor make_application(const programs& where, const application_shape& shape) {
+IceGrid::ApplicationDescriptor make_application(const program_paths& programs, const application_shape& shape) {
   IceGrid::ApplicationDescriptor application;
   application.name = "bench";
   for (std::uint64_t n = 0; n < shape.servers; ++n) {
-    application.nodes[node_name(n % shape.nodes)].servers.push_back(make_server(where, shape, n));
+    application.nodes[node_name(n % shape.nodes)].servers.push_back(make_server(programs, shape, n));
   }
   for (std::uint64_t n = 0; shape.policy && n < shape.adapters / shape.servers; ++n) {
     auto& group = application.replicaGroups.emplace_back();
@@ -77,24 +77,24 @@ IceGrid::ApplicationDescriptor make_application(const programs& where, const app
   return application;
 }
 
-node_grid start_nodes(const programs& where, product contender, work_directory& folder, std::uint64_t count) {
-  node_grid made{start_grid(where, contender, folder, 0).master, {}};
+node_grid start_nodes(const program_paths& programs, product contender, work_directory& folder, std::uint64_t count) {
+  node_grid made{start_grid(programs, contender, folder, 0).master, {}};
   const Ice::CommunicatorHolder client{make_client()};
   const auto admin = admins(client.communicator(), *made.master, 1).front();
   for (std::uint64_t n = 0; n < count; ++n) {
     const auto name = node_name(n);
-    made.nodes.push_back(start_node(where, *made.master, name, folder.make(name)));
+    made.nodes.push_back(start_node(programs, *made.master, name, folder.make(name)));
     wait_for_node(*admin, name, *made.nodes.back());
   }
   return made;
 }
 
-node_grid start_servers(const programs& where, product contender, work_directory& folder,
+node_grid start_servers(const program_paths& programs, product contender, work_directory& folder,
                         const application_shape& shape) {
-  auto made = start_nodes(where, contender, folder, shape.nodes);
+  auto made = start_nodes(programs, contender, folder, shape.nodes);
   const Ice::CommunicatorHolder client{make_client()};
   const auto admin = admins(client.communicator(), *made.master, 1).front();
-  admin->addApplication(make_application(where, shape));
+  admin->addApplication(make_application(programs, shape));
   for (std::uint64_t n = 0; n < shape.servers; ++n) admin->startServer(server_name(n));
   return made;
 }

@@ -22,7 +22,8 @@ struct application_shape {
   std::shared_ptr<IceGrid::LoadBalancingPolicy> policy{};
 };
 
-[[nodiscard]] IceGrid::ApplicationDescriptor make_application(const programs& where, const application_shape& shape);
+[[nodiscard]] IceGrid::ApplicationDescriptor make_application(const program_paths& programs,
+                                                              const application_shape& shape);
 
 /// A master and nodes, all of Muster or all of IceGrid. The servers end with their nodes.
 struct node_grid {
@@ -31,11 +32,11 @@ struct node_grid {
 };
 
 /// Starts a master and `count` nodes. Returns when the master reaches all nodes.
-[[nodiscard]] node_grid start_nodes(const programs& where, product contender, work_directory& folder,
+[[nodiscard]] node_grid start_nodes(const program_paths& programs, product contender, work_directory& folder,
                                     std::uint64_t count);
 
 /// Like `start_nodes`, but also deploys an application and starts all of its servers.
-[[nodiscard]] node_grid start_servers(const programs& where, product contender, work_directory& folder,
+[[nodiscard]] node_grid start_servers(const program_paths& programs, product contender, work_directory& folder,
                                       const application_shape& shape);
 
 }  // namespace muster::bench

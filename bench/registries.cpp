@@ -30,8 +30,8 @@ Ice::CommunicatorPtr make_client() {
   return Ice::initialize(start);
 }
 
-registry::registry(const programs& where, product contender, std::filesystem::path folder, options chosen)
-    : where_{where},
+registry::registry(const program_paths& programs, product contender, std::filesystem::path folder, options chosen)
+    : where_{programs},
       which_{contender},
       folder_{std::move(folder)},
       database_{folder_ / "db"},
@@ -134,14 +134,14 @@ void registry::wait_for_slave(const std::string& replica) {
 
 void registry::wait_for_object(const std::string& name) { wait_for_identity({name, ""}, "does not find " + name); }
 
-grid start_grid(const programs& where, product contender, work_directory& folder, int slaves) {
+grid start_grid(const program_paths& programs, product contender, work_directory& folder, int slaves) {
   grid made;
-  made.master = std::make_unique<registry>(where, contender, folder.make(fmt::format("{}-master", to_text(contender))),
-                                           registry::options{});
+  made.master = std::make_unique<registry>(
+      programs, contender, folder.make(fmt::format("{}-master", to_text(contender))), registry::options{});
   made.master->start_and_wait();
   for (int n = 1; n <= slaves; ++n) {
     const auto name = fmt::format("Slave{}", n);
-    made.slaves.push_back(std::make_unique<registry>(where, contender,
+    made.slaves.push_back(std::make_unique<registry>(programs, contender,
                                                      folder.make(fmt::format("{}-{}", to_text(contender), name)),
                                                      registry::options{name, made.master->locator_text(), {}}));
     made.slaves.back()->start();

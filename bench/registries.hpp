@@ -20,12 +20,12 @@ enum class product : std::uint8_t { stock, muster };
 [[nodiscard]] std::string_view to_text(product contender) noexcept;
 
 /// The paths of the programs.
-struct programs {
+struct program_paths {
   std::string stock = "icegridregistry";
   std::string stock_node = "icegridnode";
   std::string muster;
-  std::string server;  // bench-server, which the nodes start
-  std::string own;     // this program, which is started again to run `serve_constant` (constant_servant.hpp)
+  std::string server;       // bench-server, which the nodes start
+  std::string own_program;  // this program, which is started again to run `serve_constant` (constant_servant.hpp)
 };
 
 /// A typical client communicator. Its heartbeats keep a session alive as long as the connection lasts.
@@ -43,14 +43,14 @@ class registry {
     std::filesystem::path database_from;
   };
 
-  registry(const programs& where, product contender, std::filesystem::path folder, options chosen);
+  registry(const program_paths& programs, product contender, std::filesystem::path folder, options chosen);
 
   void start();  ///< Starts the process and does not wait.
   void start_and_wait();
-  [[nodiscard]] process& running() { return *process_; }
+  [[nodiscard]] process& child() { return *process_; }
   void stop() { process_->stop(); }
 
-  [[nodiscard]] product which() const noexcept { return which_; }
+  [[nodiscard]] product contender() const noexcept { return which_; }
   [[nodiscard]] bool is_slave() const noexcept { return !options_.locator.empty(); }
   [[nodiscard]] std::string client_endpoint() const;
   /// The proxy of its locator, in the form that clients use for `Ice.Default.Locator`.
@@ -72,7 +72,7 @@ class registry {
   [[nodiscard]] std::vector<std::filesystem::path> database_files() const;
   void wait_for_identity(const Ice::Identity& id, std::string_view text);
 
-  programs where_;
+  program_paths where_;
   product which_;
   std::filesystem::path folder_;
   std::filesystem::path database_;
@@ -88,7 +88,7 @@ struct grid {
   std::unique_ptr<registry> master;
   std::vector<std::unique_ptr<registry>> slaves;
 };
-[[nodiscard]] grid start_grid(const programs& where, product contender, work_directory& folder, int slaves);
+[[nodiscard]] grid start_grid(const program_paths& programs, product contender, work_directory& folder, int slaves);
 
 /// Locator proxies to a replica, each with its own connection.
 [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> locators(const Ice::CommunicatorPtr& client,

@@ -36,7 +36,8 @@ std::string followed(std::string_view command, const subscribe_key& parsed) {
 /// Writes a command as a line, with all its arguments in quotes.
 struct writer {
   std::string operator()(const register_actor& parsed) const {
-    return fmt::format("register {} {}{}", quoted(parsed.key), quoted(parsed.name), parsed.keeps ? " --keep" : "");
+    return fmt::format("register {} {}{}", quoted(parsed.key), quoted(parsed.name),
+                       parsed.outlives_actor ? " --keep" : "");
   }
   std::string operator()(const deregister_actor& parsed) const {
     return fmt::format("deregister {} {}", quoted(parsed.key), quoted(parsed.name));

@@ -81,7 +81,7 @@ catalog::change change_of(const step& next) {
 }
 
 void report_refusal(const step& next, const error& cause, report& out) {
-  out.refuse(next.after ? error{cause.code, fmt::format("{}: {}", next.after->path, cause.message)} : cause);
+  out.add_error(next.after ? error{cause.code, fmt::format("{}: {}", next.after->path, cause.message)} : cause);
 }
 
 void check_on_copy(const config::app_command_line& line, const std::vector<step>& steps, catalog::state copy,
@@ -151,9 +151,9 @@ void change_applications(const config::app_command_line& line, report& out) {
   const auto files = read_valid_files(line.files, grid.reader_options(), out);
   if (out.has_errors()) return;
   const auto stored = grid.copy_applications();
-  if (!stored) return out.refuse(stored.error());
+  if (!stored) return out.add_error(stored.error());
   const auto steps = steps_of(line, files, *stored);
-  if (!steps) return out.refuse(steps.error());
+  if (!steps) return out.add_error(steps.error());
   check_on_copy(line, *steps, *stored, *grid.client(), out);
   if (out.has_errors()) return;
   for (const step& next : *steps) {

@@ -108,7 +108,7 @@ void show_files(const config::app_command_line& line, report& out) {
 
 void list_applications(const config::app_command_line& line, report& out) {
   const auto copy = registry_access{line, ice::admin_client::purpose::reading}.copy_applications();
-  if (!copy) return out.refuse(copy.error());
+  if (!copy) return out.add_error(copy.error());
   std::map<std::string_view, const catalog::application*> by_name;
   std::size_t width = 0;
   for (const catalog::application& stored : copy->applications()) {
@@ -127,13 +127,13 @@ void list_applications(const config::app_command_line& line, report& out) {
 
 void describe_applications(const config::app_command_line& line, report& out) {
   const auto copy = registry_access{line, ice::admin_client::purpose::reading}.copy_applications();
-  if (!copy) return out.refuse(copy.error());
+  if (!copy) return out.add_error(copy.error());
   for (const std::string& name : line.names) {
     if (const auto* stored = copy->find_application(name)) {
       for (const std::string& warning : stored->contents->warnings) out.warn(warning);
       report_whole(stored_json(*stored), stored->info->descriptor, *stored->contents, out);
     } else {
-      out.refuse(
+      out.add_error(
           {errc::not_found, fmt::format("application '{}' does not exist; muster app list shows the names", name)});
     }
   }

@@ -3,7 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "apps/json_text.hpp"
-#include "apps/verbs.hpp"
+#include "apps/subcommands.hpp"
 
 namespace muster::apps::app {
 
@@ -20,7 +20,7 @@ void report::warn(std::string_view sentence) {
   warnings_.emplace_back(to_json_text(sentence));
 }
 
-void report::refuse(const error& cause) {
+void report::add_error(const error& cause) {
   print_error(program_, cause.message);
   errors_.emplace_back(boost::json::object{{"code", to_string(cause.code)}, {"message", to_json_text(cause.message)}});
 }

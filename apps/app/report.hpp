@@ -21,7 +21,7 @@ class report {
   /// Adds the result for one application, as JSON and as text.
   void add(boost::json::object result, std::string_view text);
   void warn(std::string_view sentence);
-  void refuse(const error& cause);
+  void add_error(const error& cause);
 
   [[nodiscard]] bool has_errors() const { return !errors_.empty(); }
   /// Prints the JSON object if `--json` was given, and returns the exit status.

@@ -10,7 +10,7 @@ std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, 
   for (const std::string& path : paths) {
     auto loaded = read_application_file(path, chosen);
     if (!loaded) {
-      out.refuse(loaded.error());
+      out.add_error(loaded.error());
       continue;
     }
     auto expanded = descriptor::contents_of(loaded->descriptor);
@@ -18,7 +18,7 @@ std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, 
     for (const std::string& warning : expanded.warnings) out.warn(fmt::format("{}: {}", path, warning));
     if (!expanded.problems.empty()) {
       for (std::size_t index = 0; const auto& part : descriptor::parts_with_problems(loaded->descriptor)) {
-        out.refuse({errc::invalid_argument, loaded->sources.locate(part, expanded.problems.at(index++))});
+        out.add_error({errc::invalid_argument, loaded->sources.locate(part, expanded.problems.at(index++))});
       }
       continue;
     }

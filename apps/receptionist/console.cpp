@@ -63,7 +63,7 @@ void console::show(const console_event& entry) {
   if (lost_ > 0) show_lost_count();
   // If events were lost, their count must be shown before the next event.
   if (lost_ == 0 && options_->out->write(entry, self_->now())) return;
-  if (lost_++ == 0) self_->after(lost_retry, show_lost{});
+  if (lost_++ == 0) self_->after(lost_retry, lost_events_timer{});
 }
 
 void console::show_lost_count() {
@@ -73,9 +73,9 @@ void console::show_lost_count() {
   if (options_->out->write({"lost", std::move(fields)}, self_->now())) lost_ = 0;
 }
 
-void console::handle(const show_lost&) {
+void console::handle(const lost_events_timer&) {
   if (lost_ > 0) show_lost_count();
-  if (lost_ > 0) self_->after(lost_retry, show_lost{});
+  if (lost_ > 0) self_->after(lost_retry, lost_events_timer{});
 }
 
 void console::show_error(std::size_t line, std::string_view sentence) {
@@ -115,11 +115,11 @@ void console::show_member(std::string_view status, const actor_node& node, std::
   show({"member", member_fields(status, node, address)});
 }
 
-void console::show_left(std::string_view why) {
+void console::show_left(std::string_view reason) {
   if (std::exchange(has_left_, true)) return;
   json::object fields = to_json(self_node_);
   fields["asked"] = is_leaving_;
-  if (!why.empty()) fields["sentence"] = to_json_text(why);
+  if (!reason.empty()) fields["sentence"] = to_json_text(reason);
   show({"left", std::move(fields)});
 }
 
@@ -136,14 +136,14 @@ void console::handle(console_line line) {
 
 void console::handle(const end_console&) { begin_end({}); }
 
-void console::handle(const output_broken& report) { begin_end({true, report.why}); }
+void console::handle(const output_failed& report) { begin_end({true, report.reason}); }
 
 void console::handle(const node_left&) {
   show_left({});
   if (is_ending_) finish();
 }
 
-void console::handle(const stats_taken& stats) {
+void console::handle(const stats_snapshot& stats) {
   json::object cluster;
   cluster["members"] = stats.members;
   cluster["registrations"] = stats.registrations_known;
@@ -170,10 +170,10 @@ void console::handle(const stats_taken& stats) {
   show({"stats", std::move(fields)});
 }
 
-void console::handle(keys_taken taken) {
+void console::handle(keys_snapshot taken) {
   const std::size_t count = std::min(taken.keys.size(), keys_shown_max);
   const auto end = taken.keys.begin() + static_cast<std::ptrdiff_t>(count);
-  std::ranges::partial_sort(taken.keys, end, {}, &keys_taken::key::id);
+  std::ranges::partial_sort(taken.keys, end, {}, &keys_snapshot::key::id);
   json::array keys;
   for (std::size_t i = 0; i < count; ++i) {
     json::object entry;
@@ -207,13 +207,13 @@ void console::handle(const echo_answer& answer) {
 
 void console::handle(const any_listing& found) { show_listing(found, {{"answers", "subscribe"}}); }
 
-void console::handle(const listing_heard& report) {
+void console::handle(const listing_received& report) {
   show_listing(report.message, {{"answers", "subscribe"}, {"subscriber", to_json(report.receiver.address())}});
 }
 
 void console::handle(const any_subscribe_rejected& answer) { show_rejection(answer, nullptr); }
 
-void console::handle(const rejection_heard& report) { show_rejection(report.message, &report.receiver); }
+void console::handle(const rejection_received& report) { show_rejection(report.message, &report.receiver); }
 
 void console::handle(const receptionist::registered& answer) {
   show({"registered", key_and_ref(answer.key, answer.ref)});
@@ -312,7 +312,8 @@ void console::stop(echo_state& echo) {
 }
 
 bool console::spawn(const std::string& name, echo_state& into, std::size_t line) {
-  auto made = options_->system.try_spawn<echo_actor>(spawn_options{.name = name}, actor_ref<echo_news>{self_->self()});
+  auto made =
+      options_->system.try_spawn<echo_actor>(spawn_options{.name = name}, actor_ref<echo_report>{self_->self()});
   if (!made) {
     show_error(line, made.error().message);
     return false;
@@ -336,7 +337,7 @@ void console::run(std::size_t line, const register_actor& command) {
   }
   ++found->second.pending_registrations;
   receptionist::register_ request{echo_key{command.key}, found->second.ref, self_->self()};
-  options_->services.tell(command.keeps ? std::move(request) : std::move(request).while_alive());
+  options_->services.tell(command.outlives_actor ? std::move(request) : std::move(request).while_alive());
 }
 
 void console::run(std::size_t line, const deregister_actor& command) {
@@ -417,7 +418,7 @@ void console::run(std::size_t line, const watch_key& command) {
 
 void console::run(std::size_t line, const show_keys& command) {
   options_->node->inspect([to = self_->self(), line, prefix = command.prefix](const cluster::node_core& node) {
-    keys_taken out{line, {}};
+    keys_snapshot out{line, {}};
     node.registrations().for_each_key([&](const gossip::shared_text& key, std::size_t registrations) {
       if (key.view().starts_with(prefix)) out.keys.push_back({key, registrations});
     });
@@ -441,9 +442,9 @@ void console::run(std::size_t line, const show_members&) {
 
 void console::run(std::size_t, const show_stats&) {
   options_->node->inspect([to = self_->self()](const cluster::node_core& node) {
-    to.tell(stats_taken{.cluster = node.counters(),
-                        .members = node.members()->members.size(),
-                        .registrations_known = node.registrations().registration_count()});
+    to.tell(stats_snapshot{.cluster = node.counters(),
+                           .members = node.members()->members.size(),
+                           .registrations_known = node.registrations().registration_count()});
   });
 }
 
@@ -464,7 +465,7 @@ void console::run(std::size_t line, const show_commands&) {
 
 // --- shutdown ---
 
-void console::begin_end(console_end outcome) {
+void console::begin_end(console_result outcome) {
   if (std::exchange(is_ending_, true)) return;
   end_ = std::move(outcome);
   if (has_left_) return finish();

@@ -33,21 +33,21 @@ struct console_line {
 /// Tells the console to leave the cluster and exit. It is sent at the end of the input or on a signal.
 struct end_console {};
 /// The output cannot be written. The console leaves the cluster and exits with a failure.
-struct output_broken {
-  std::string why;
+struct output_failed {
+  std::string reason;
 };
 /// The node has left the cluster.
 struct node_left {};
 /// A timer message: try again to report how many events were lost.
-struct show_lost {};
+struct lost_events_timer {};
 
-struct stats_taken {
+struct stats_snapshot {
   cluster::node_counters cluster;
   std::size_t members{0};
   std::size_t registrations_known{0};
 };
 
-struct keys_taken {
+struct keys_snapshot {
   struct key {
     gossip::shared_text id;
     std::size_t registrations{0};
@@ -57,15 +57,15 @@ struct keys_taken {
 };
 
 using console_message =
-    std::variant<console_line, end_console, output_broken, node_left, show_lost, stats_taken, keys_taken, echo_received,
-                 listing_heard, rejection_heard, echo_answer, any_listing, any_subscribe_rejected,
+    std::variant<console_line, end_console, output_failed, node_left, lost_events_timer, stats_snapshot, keys_snapshot,
+                 echo_received, listing_received, rejection_received, echo_answer, any_listing, any_subscribe_rejected,
                  receptionist::registered, receptionist::register_refused, receptionist::deregistered, terminated,
                  cluster::member_news, dead_letter>;
 
 /// How the process ends.
-struct console_end {
+struct console_result {
   bool is_failure{false};
-  std::string why;  ///< the error message, after a failure
+  std::string reason;  ///< the error message, after a failure
 };
 
 struct console_options {
@@ -74,7 +74,7 @@ struct console_options {
   std::shared_ptr<cluster::node> node;
   std::shared_ptr<event_sink> out;
   /// Called once, by the console actor.
-  std::function<void(console_end)> on_end;
+  std::function<void(console_result)> on_end;
 };
 
 /// The actor that runs the commands of `muster receptionist` and prints its events. All output passes through it, so
@@ -102,15 +102,15 @@ class console final : public actor<console_message> {
   // Incoming messages.
   void handle(console_line line);
   void handle(const end_console&);
-  void handle(const output_broken& report);
+  void handle(const output_failed& report);
   void handle(const node_left&);
-  void handle(const show_lost&);
-  void handle(const stats_taken& stats);
-  void handle(keys_taken taken);
+  void handle(const lost_events_timer&);
+  void handle(const stats_snapshot& stats);
+  void handle(keys_snapshot taken);
   void handle(const echo_received& report);
   void handle(const echo_answer& answer);
-  void handle(const listing_heard& report);
-  void handle(const rejection_heard& report);
+  void handle(const listing_received& report);
+  void handle(const rejection_received& report);
   void handle(const any_listing& found);
   void handle(const any_subscribe_rejected& answer);
   void handle(const receptionist::registered& answer);
@@ -153,11 +153,11 @@ class console final : public actor<console_message> {
   void show_listing(const any_listing& found, const boost::json::object& head);
   void show_rejection(const any_subscribe_rejected& answer, const any_ref* subscriber);
   void show_member(std::string_view status, const actor_node& node, std::string_view address);
-  void show_left(std::string_view why);
+  void show_left(std::string_view reason);
   void show_lost_count();
   [[nodiscard]] bool spawn(const std::string& name, echo_state& into, std::size_t line);
   void stop(echo_state& echo);
-  void begin_end(console_end outcome);
+  void begin_end(console_result outcome);
   void finish();
 
   const std::shared_ptr<const console_options> options_;
@@ -170,7 +170,7 @@ class console final : public actor<console_message> {
   bool has_left_{false};  ///< the `left` event was shown
   bool is_ending_{false};
   bool has_ended_{false};
-  console_end end_;
+  console_result end_;
   std::uint64_t lost_{0};  ///< events dropped because the output was full
 };
 

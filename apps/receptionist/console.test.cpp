@@ -139,7 +139,7 @@ class at_a_console : public ::testing::Test {
                             .services = *services_,
                             .node = c_.at("A").handle,
                             .out = out_,
-                            .on_end = [this](console_end end) { end_ = std::move(end); }}};
+                            .on_end = [this](console_result end) { end_ = std::move(end); }}};
     console_ = c_.system("A").spawn_system<console>("console", options);
     c_.run(seconds{1});
   }
@@ -191,7 +191,7 @@ class at_a_console : public ::testing::Test {
   }
 
   // These two members are declared before the cluster, because actors write to them until the cluster is destroyed.
-  std::optional<console_end> end_;
+  std::optional<console_result> end_;
   std::size_t orders_{0};
   test_cluster c_;
   const std::shared_ptr<kept_sink> out_{std::make_shared<kept_sink>()};
@@ -487,11 +487,11 @@ TEST_F(at_a_console, pending_requests_are_answered_before_the_exit) {
 }
 
 TEST_F(at_a_console, a_broken_output_is_a_failure) {
-  console_.tell(console_message{output_broken{"the output cannot be written: Broken pipe"}});
+  console_.tell(console_message{output_failed{"the output cannot be written: Broken pipe"}});
   c_.run(seconds{3});
   ASSERT_TRUE(end_);
   EXPECT_TRUE(end_->is_failure);
-  EXPECT_THAT(end_->why, HasSubstr("Broken pipe"));
+  EXPECT_THAT(end_->reason, HasSubstr("Broken pipe"));
 }
 
 TEST_F(at_a_console, dropped_events_are_counted_and_reported_later) {

@@ -23,12 +23,12 @@ struct command_form {
 };
 
 result<console_command> make_register(words& given) {
-  const bool keeps = given.size() == 3;
-  if (keeps && given[2] != "--keep") {
+  const bool outlives_actor = given.size() == 3;
+  if (outlives_actor && given[2] != "--keep") {
     return fail(errc::invalid_argument, "register: '{}' is not a known option; only --keep may follow the name",
                 given[2]);
   }
-  return console_command{register_actor{std::move(given[0]), std::move(given[1]), keeps}};
+  return console_command{register_actor{std::move(given[0]), std::move(given[1]), outlives_actor}};
 }
 
 template <typename Command>

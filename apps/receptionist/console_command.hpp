@@ -14,7 +14,7 @@ namespace muster::apps {
 struct register_actor {
   std::string key;
   std::string name;
-  bool keeps{false};  ///< the registration stays when the actor stops
+  bool outlives_actor{false};  ///< the registration stays when the actor stops
 };
 struct deregister_actor {
   std::string key;

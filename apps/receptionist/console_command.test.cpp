@@ -33,8 +33,8 @@ TEST(console_command, names_a_key_and_an_actor) {
   const auto asked = parse<register_actor>("register printer laser");
   EXPECT_EQ(asked.key, "printer");
   EXPECT_EQ(asked.name, "laser");
-  EXPECT_FALSE(asked.keeps) << "by default a registration ends when its actor stops";
-  EXPECT_TRUE(parse<register_actor>("  register\tprinter laser --keep \r").keeps);
+  EXPECT_FALSE(asked.outlives_actor) << "by default a registration ends when its actor stops";
+  EXPECT_TRUE(parse<register_actor>("  register\tprinter laser --keep \r").outlives_actor);
   EXPECT_EQ(parse<deregister_actor>("deregister printer laser").name, "laser");
   EXPECT_EQ(parse<stop_actor>("stop laser").name, "laser");
 }

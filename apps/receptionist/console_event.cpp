@@ -105,7 +105,7 @@ std::string to_json_line(const console_event& entry, instant now) {
 }
 
 std::string to_text_line(const console_event& entry, instant now, const text_style& style) {
-  const std::int64_t since = microseconds(now - style.began);
+  const std::int64_t since = microseconds(now - style.start_time);
   std::string out = fmt::format("{:4}.{:06}  ", since / 1'000'000, since % 1'000'000);
   out += style.has_colours ? fmt::format("{}{:<12}\x1b[0m", colour_of(entry), entry.name)
                            : fmt::format("{:<12}", entry.name);

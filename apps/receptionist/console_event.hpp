@@ -45,7 +45,7 @@ class event_sink {
 [[nodiscard]] std::string to_json_line(const console_event& entry, instant now);
 
 struct text_style {
-  instant began{};  ///< times are shown relative to this
+  instant start_time{};  ///< times are shown relative to this
   bool has_colours{false};
 };
 /// Formats the event for human readers: `   1.234567  listing     key=printer refs=[A/user/laser(muster.echo)]`.

@@ -35,7 +35,7 @@ TEST(console_event, is_one_json_object_with_its_name_first_and_its_time_last) {
 }
 
 TEST(console_event, the_text_form_is_one_short_line) {
-  EXPECT_EQ(to_text_line(listing(), instant{3s}, {.began = instant{1s - 42us}}),
+  EXPECT_EQ(to_text_line(listing(), instant{3s}, {.start_time = instant{1s - 42us}}),
             R"(   2.000042  listing      key="third floor" refs=[A/user/laser] all_refs=[A/user/laser])");
 }
 

@@ -18,10 +18,10 @@ result<std::shared_ptr<console_output>> console_output::open(const options& sett
   return made;
 }
 
-void console_output::attach(actor_ref<output_broken> listener) {
+void console_output::attach(actor_ref<output_failed> listener) {
   const std::lock_guard lock{mutex_};
   listener_ = std::move(listener);
-  if (broken_) listener_.tell(output_broken{*broken_});
+  if (broken_) listener_.tell(output_failed{*broken_});
 }
 
 bool console_output::write(const console_event& entry, instant now) {
@@ -31,7 +31,7 @@ bool console_output::write(const console_event& entry, instant now) {
 void console_output::report_broken(int cause) {
   const std::lock_guard lock{mutex_};
   broken_ = fmt::format("the output cannot be written: {}", os::system_message(cause));
-  listener_.tell(output_broken{*broken_});
+  listener_.tell(output_failed{*broken_});
 }
 
 }  // namespace muster::apps

@@ -24,7 +24,7 @@ class console_output final : public event_sink {
   [[nodiscard]] static result<std::shared_ptr<console_output>> open(const options& settings);
 
   /// Sets the actor to notify when writing fails. If writing has already failed, the actor is notified immediately.
-  void attach(actor_ref<output_broken> listener);
+  void attach(actor_ref<output_failed> listener);
   bool write(const console_event& entry, instant now) override;
   [[nodiscard]] bool is_drained() const override { return lines_->is_empty(); }
   /// Waits until everything has been written, but not longer than `bound`.
@@ -36,7 +36,7 @@ class console_output final : public event_sink {
 
   const options options_;
   std::mutex mutex_;
-  actor_ref<output_broken> listener_;
+  actor_ref<output_failed> listener_;
   std::optional<std::string> broken_;
   std::unique_ptr<os::line_writer> lines_;  // declared last, because its thread uses the members above
 };

@@ -39,21 +39,21 @@ struct echo_received {
   echo_message message;
 };
 /// Tells the console that an echo actor received a listing.
-struct listing_heard {
+struct listing_received {
   any_ref receiver;
   any_listing message;
 };
-struct rejection_heard {
+struct rejection_received {
   any_ref receiver;
   any_subscribe_rejected message;
 };
-using echo_news = std::variant<echo_received, listing_heard, rejection_heard>;
+using echo_report = std::variant<echo_received, listing_received, rejection_received>;
 
 /// The actor that the `register` command creates. It reports each message that it receives to the console, and answers
 /// an `echo_message` with the same text.
 class echo_actor final : public actor<std::variant<echo_message, any_listing, any_subscribe_rejected>> {
  public:
-  explicit echo_actor(actor_ref<echo_news> console_ref) : console_{std::move(console_ref)} {}
+  explicit echo_actor(actor_ref<echo_report> console_ref) : console_{std::move(console_ref)} {}
 
   void receive(context& self, message_type message) override {
     std::visit([&](auto& content) { handle(self, content); }, message);
@@ -72,11 +72,11 @@ class echo_actor final : public actor<std::variant<echo_message, any_listing, an
     entry->second.tell({self.self(), std::move(message)});
   }
   void handle(context& self, any_subscribe_rejected& message) {
-    console_.tell(rejection_heard{self.self(), std::move(message)});
+    console_.tell(rejection_received{self.self(), std::move(message)});
   }
 
-  const actor_ref<echo_news> console_;
-  std::map<any_key, conflated_ref<listing_heard>> listing_refs_;
+  const actor_ref<echo_report> console_;
+  std::map<any_key, conflated_ref<listing_received>> listing_refs_;
 };
 
 }  // namespace muster::apps

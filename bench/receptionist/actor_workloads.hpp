@@ -11,7 +11,7 @@ struct actor_workload {
   std::string_view label;
   std::string_view unit;
   double (*actors)(std::size_t threads);
-  double (*bare)(std::size_t threads);
+  double (*baseline)(std::size_t threads);
 };
 
 [[nodiscard]] const std::vector<actor_workload>& all_actor_workloads();

@@ -7,9 +7,9 @@
 #include <stdexcept>
 #include <thread>
 
+#include "bench/interleaved.hpp"
 #include "bench/receptionist/muster_node.hpp"
 #include "bench/receptionist/sides.hpp"
-#include "bench/turns.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/cluster/node_core.hpp"
 

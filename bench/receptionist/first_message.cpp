@@ -39,7 +39,7 @@ actor_ref<clock_request> await_clock(muster_node& node) {
 
 }  // namespace
 
-void offer_clock(muster_node& node) {
+void register_clock_actor(muster_node& node) {
   const auto clock = node.system().spawn<clock_request>(
       "clock", [](const clock_request& request) { request.reply_to.tell(arrival{now_ns()}); });
   node.services().tell(receptionist::register_{service_key<clock_request>{clock_key}, clock});

@@ -7,7 +7,7 @@
 namespace muster::bench {
 
 /// Registers an actor that answers each message with the time of its arrival.
-void offer_clock(muster_node& node);
+void register_clock_actor(muster_node& node);
 
 struct message_times {
   std::int64_t first_ns{0};       ///< one way, for a message sent as soon as a listing shows the actor
@@ -15,7 +15,7 @@ struct message_times {
   std::int64_t round_trip_ns{0};  ///< there and back, the median of later messages
 };
 
-/// Sends messages to the actor of `offer_clock` on another node, one at a time. Throws if one is lost.
+/// Sends messages to the actor of `register_clock_actor` on another node, one at a time. Throws if one is lost.
 [[nodiscard]] message_times time_messages(muster_node& node);
 
 }  // namespace muster::bench

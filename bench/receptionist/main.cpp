@@ -13,10 +13,10 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
-#include "bench/campaign.hpp"
 #include "bench/receptionist/measures.hpp"
 #include "bench/receptionist/muster_peer.hpp"
 #include "bench/receptionist/raw_peer.hpp"
+#include "bench/suite.hpp"
 
 namespace muster::bench {
 
@@ -103,21 +103,21 @@ int measure(const arguments& line, const std::string& command) {
   work_directory folder{line.directory};
   receptionist_context env{.pairs = line.pairs,
                            .quick = line.quick,
-                           .own = std::filesystem::read_symlink("/proc/self/exe").string(),
+                           .own_program = std::filesystem::read_symlink("/proc/self/exe").string(),
                            .pg_source = line.pg_source,
                            .folder = folder};
   env.sides.clear();
   for (const auto& name : line.products) env.sides.push_back(name == "pg" ? side::pg : side::muster);
-  campaign all{.program = "bench-receptionist",
-               .command = command,
-               .file_name = "receptionist-",
-               .json = line.json,
-               .pairs = line.pairs,
-               .names = names_of_sides()};
+  suite all{.program = "bench-receptionist",
+            .command = command,
+            .file_name = "receptionist-",
+            .json = line.json,
+            .pairs = line.pairs,
+            .names = names_of_sides()};
   for (const auto& entry : all_receptionist_measurements()) {
     const bool is_named = std::find(line.only.begin(), line.only.end(), entry.name) != line.only.end();
     if (!line.only.empty() && !is_named) continue;
-    all.tasks.push_back({entry.name, entry.text, [&env, &entry] { entry.run(env); }});
+    all.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
   }
   return measure(all, env.rows);
 }
@@ -128,7 +128,7 @@ int run(int argc, char** argv) {
   if (line.is_raw_peer) return serve_as_raw_peer();
   if (!line.peer.name.empty()) return serve_as_muster_peer(line.peer);
   if (line.lists) {
-    for (const auto& entry : all_receptionist_measurements()) fmt::print("{:16}{}\n", entry.name, entry.text);
+    for (const auto& entry : all_receptionist_measurements()) fmt::print("{:16}{}\n", entry.name, entry.description);
     return 0;
   }
   ::signal(SIGPIPE, SIG_IGN);  // writing to a dead node should report an error

@@ -19,7 +19,7 @@ double lose_a_node(receptionist_context& env, side contender, std::size_t count)
   auto& survivor = nodes[1];
   lost.ask(fmt::format("fill lost- {}", count));
   survivor.ask(fmt::format("sample lost- {} {}", count, sampled_keys));
-  survivor.say(fmt::format("gone lost- {}", count));
+  survivor.send_line(fmt::format("gone lost- {}", count));
   const auto begin = now_ns();
   lost.child().kill();
   return static_cast<double>(survivor.read_answer().at(0) - begin) / 1e6;
@@ -33,7 +33,7 @@ void measure_loss(receptionist_context& env) {
                    .label = fmt::format("kill -9 of a node with {} registrations → all gone at a remote node", count),
                    .unit = "ms",
                    .targets = {at_most(2), at_most(1'000, target::kind::absolute)}};
-    measure_in_turns(env, {line}, [&](side contender) { return std::vector{lose_a_node(env, contender, count)}; });
+    measure_interleaved(env, {line}, [&](side contender) { return std::vector{lose_a_node(env, contender, count)}; });
   }
 }
 

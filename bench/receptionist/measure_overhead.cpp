@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
+#include "bench/interleaved.hpp"
 #include "bench/receptionist/actor_workloads.hpp"
 #include "bench/receptionist/measures.hpp"
-#include "bench/turns.hpp"
 
 namespace muster::bench {
 
@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 // Returns two rates in bytes sent per second: that of all frames, and that of gossip alone. The gossip interval is one
 // second, so these are also the bytes per round.
-std::vector<double> traffic_of(conversation& node, std::chrono::seconds window) {
+std::vector<double> traffic_of(peer_process& node, std::chrono::seconds window) {
   const auto before = node.ask("traffic");
   std::this_thread::sleep_for(window);  // tidy: allow, because idle traffic is measured
   const auto after = node.ask("traffic");
@@ -37,7 +37,7 @@ struct held {
   std::int64_t in_use;
 };
 
-held memory_of(conversation& node) {
+held memory_of(peer_process& node) {
   node.ask("settle");
   const auto in_use = node.ask("heap").at(0);
   return {static_cast<std::int64_t>(node.child().memory().anonymous_bytes), in_use};
@@ -84,7 +84,7 @@ void measure_memory(receptionist_context& env) {
                       .label = fmt::format("memory per registration, {}, {}: allocated", where, layout),
                       .unit = "bytes"});
     }
-    measure_in_turns(env, rows, [&](side contender) {
+    measure_interleaved(env, rows, [&](side contender) {
       peer_group nodes{env, contender};
       auto& a = nodes[0];
       auto& b = nodes[1];
@@ -111,7 +111,7 @@ void measure_messages(receptionist_context& env) {
                .unit = std::string{entry.unit},
                .targets = {at_least(0.7, target::kind::of_constant)}};
       interleaved(env.pairs, 2, [&](std::size_t n) {
-        (n == 0 ? line.muster : line.constant).push_back((n == 0 ? entry.actors : entry.bare)(threads));
+        (n == 0 ? line.muster : line.constant).push_back((n == 0 ? entry.actors : entry.baseline)(threads));
       });
       env.rows.push_back(std::move(line));
     }

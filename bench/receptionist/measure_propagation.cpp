@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "bench/interleaved.hpp"
 #include "bench/receptionist/measures.hpp"
-#include "bench/turns.hpp"
 
 namespace muster::bench {
 
@@ -32,7 +32,7 @@ std::vector<double> one_change_at_a_time(receptionist_context& env, side contend
   std::vector<double> samples;
   const int count = static_cast<int>(env.scaled(1'000));
   for (int i = -warm_up; i < count; ++i) {
-    b.say("await one-change-key-0 1");
+    b.send_line("await one-change-key-0 1");
     const auto begin = a.ask("register one-change-key-0").at(0);
     const auto end = b.read_answer().at(0);
     if (i >= 0) samples.push_back(static_cast<double>(end - begin) / per_us);
@@ -45,13 +45,13 @@ std::vector<double> one_change_at_a_time(receptionist_context& env, side contend
 // The time that one message takes from process a to process b over the bare transport.
 std::vector<double> raw_one_way(receptionist_context& env) {
   const auto folder = env.folder.make("raw");
-  conversation a{"raw a", {env.own, "--raw-peer"}, folder / "a.log"};
-  conversation b{"raw b", {env.own, "--raw-peer"}, folder / "b.log"};
+  peer_process a{"raw a", {env.own_program, "--raw-peer"}, folder / "a.log"};
+  peer_process b{"raw b", {env.own_program, "--raw-peer"}, folder / "b.log"};
   const auto send_command = "send " + b.ask_text("address");
   std::vector<double> samples;
   const int count = static_cast<int>(env.scaled(1'000));
   for (int i = -warm_up; i < count; ++i) {
-    b.say(fmt::format("await {}", i + warm_up + 1));
+    b.send_line(fmt::format("await {}", i + warm_up + 1));
     const auto begin = a.ask(send_command).at(0);
     const auto end = b.read_answer().at(0);
     if (i >= 0) samples.push_back(static_cast<double>(end - begin) / per_us);
@@ -90,10 +90,10 @@ void measure_one_change(receptionist_context& env) {
   for (auto& line : rows) env.rows.push_back(std::move(line));
 
   // Muster and pg both send to the second node before the third, so also measure with the subscriber on the third.
-  measure_in_turns(env, variant_rows("the subscriber on the third node"),
-                   [&](side contender) { return one_change_at_a_time(env, contender, 2); });
-  measure_in_turns(env, variant_rows("Muster's `spin` at 1 ms"),
-                   [&](side contender) { return one_change_at_a_time(env, contender, 1, {"--spin"}); });
+  measure_interleaved(env, variant_rows("the subscriber on the third node"),
+                      [&](side contender) { return one_change_at_a_time(env, contender, 2); });
+  measure_interleaved(env, variant_rows("Muster's `spin` at 1 ms"),
+                      [&](side contender) { return one_change_at_a_time(env, contender, 1, {"--spin"}); });
 }
 
 void measure_first_message(receptionist_context& env) {
@@ -106,7 +106,7 @@ void measure_first_message(receptionist_context& env) {
   for (int pair = 0; pair < env.pairs; ++pair) {
     peer_group nodes{env, side::muster};
     nodes[2].ask("clock");
-    const auto took = nodes.add_newcomer(env).ask("first");
+    const auto took = nodes.add_node(env).ask("first");
     first.muster.push_back(static_cast<double>(took.at(0)) / per_us);
     first.constant.push_back(static_cast<double>(took.at(1) + took.at(2)) / per_us);
     later.muster.push_back(static_cast<double>(took.at(1)) / per_us);
@@ -124,12 +124,12 @@ void measure_many_changes(receptionist_context& env) {
   const row local{.measurement = "many-changes",
                   .label = fmt::format("{} registrations under different keys, acknowledged on their node", count),
                   .unit = "ms"};
-  measure_in_turns(env, {remote, local}, [&](side contender) {
+  measure_interleaved(env, {remote, local}, [&](side contender) {
     peer_group nodes{env, contender};
     auto& a = nodes[0];
     auto& b = nodes[1];
     b.ask("follow " + last);
-    b.say(fmt::format("await {} 1", last));
+    b.send_line(fmt::format("await {} 1", last));
     const auto took = a.ask(fmt::format("fill fill- {}", count));
     const auto end = b.read_answer().at(0);
     // A node's changes become visible in the order in which it made them, so all are visible when the last one is.

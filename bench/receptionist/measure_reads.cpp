@@ -24,7 +24,7 @@ void measure_reads(receptionist_context& env) {
                    .targets = {at_least(20)}};
   const row find{
       .measurement = "reads", .label = "find by message, one at a time", .unit = "1/s", .targets = {at_least(3)}};
-  measure_in_turns(env, {lookup, find}, [&](side contender) {
+  measure_interleaved(env, {lookup, find}, [&](side contender) {
     peer_group nodes{env, contender};
     auto& a = nodes[0];
     auto& b = nodes[1];
@@ -50,7 +50,7 @@ void measure_throughput(receptionist_context& env) {
                                         nodes == 1 ? "a single node" : "one of three nodes"),
                    .unit = "1/s",
                    .targets = {at_least(3)}};
-    measure_in_turns(env, {rate}, [&](side contender) {
+    measure_interleaved(env, {rate}, [&](side contender) {
       peer_group these{env, contender, nodes};
       these[0].ask(fmt::format("churn {} 64", count / 10));  // to warm up
       const auto took = these[0].ask(fmt::format("churn {} 64", count)).at(0);

@@ -20,7 +20,7 @@ namespace muster::bench {
 
 namespace {
 
-using muster::receptionist::directory_news;
+using muster::receptionist::directory_update;
 using muster::receptionist::reachability;
 
 /// Tracks the longest turn, in milliseconds.
@@ -48,9 +48,9 @@ std::string key_of(std::size_t number) { return fmt::format("lost-{:011}", numbe
 
 gossip::entry some_actor() { return {gossip::shared_text{"/user/a"}, 7, gossip::shared_text{"t"}}; }
 
-double longest_turn_with(muster::receptionist::listing_table& table, directory_news news) {
+double longest_turn_with(muster::receptionist::listing_table& table, directory_update news) {
   constexpr std::size_t turn_changes_max = 1024;  // the same as in receptionist_actor.cpp
-  muster::receptionist::listing_table::pending_news work{std::move(news)};
+  muster::receptionist::listing_table::pending_update work{std::move(news)};
   longest turns;
   for (bool is_done = false; !is_done || table.has_changes();) {
     turns.time([&] {
@@ -64,16 +64,17 @@ double longest_turn_with(muster::receptionist::listing_table& table, directory_n
 std::vector<double> turns_of_a_receptionist(std::size_t count) {
   const auto lost = gossip::make_origin("n2", 1);
   muster::receptionist::listing_table table{
-      {}, std::make_shared<muster::receptionist::published>(), gossip::node_id{"n1"}, {}};
+      {}, std::make_shared<muster::receptionist::snapshot_table>(), gossip::node_id{"n1"}, {}};
   for (std::size_t i = 0; i < 100; ++i) {
     (void)table.subscribe(any_key{key_of(i * count / 100)}, muster::receptionist::subscriber_id{1});
   }
   std::vector<gossip::change> all;
   for (std::size_t i = 0; i < count; ++i) all.push_back({gossip::shared_text{key_of(i)}, lost, some_actor(), false});
   std::vector<double> out{longest_turn_with(table, {.changes = all})};
-  out.push_back(longest_turn_with(table, {.reach = {{lost, reachability::state::unreachable}}}));
+  out.push_back(longest_turn_with(table, {.reachability_changes = {{lost, reachability::state::unreachable}}}));
   for (auto& subject : all) subject.vanished = true;
-  out.push_back(longest_turn_with(table, {.changes = std::move(all), .reach = {{lost, reachability::state::gone}}}));
+  out.push_back(longest_turn_with(
+      table, {.changes = std::move(all), .reachability_changes = {{lost, reachability::state::gone}}}));
   return out;
 }
 

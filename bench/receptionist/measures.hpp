@@ -9,7 +9,7 @@ namespace muster::bench {
 
 struct receptionist_measurement {
   std::string_view name;
-  std::string_view text;
+  std::string_view description;
   void (*run)(receptionist_context&);
 };
 

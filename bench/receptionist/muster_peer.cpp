@@ -132,7 +132,7 @@ muster_peer::muster_peer(muster_node& at) : node_{at}, followed_{std::make_share
       {"lookup", [=, this](const words& w) { return lookup(w.at(1), number(w.at(2))); }},
       {"find", [=, this](const words& w) { return find(w.at(1), number(w.at(2))); }},
       {"churn", [=, this](const words& w) { return churn(number(w.at(1)), number(w.at(2))); }},
-      {"clock", [this](const words&) { return offer_clock(node_), numbers{}; }},
+      {"clock", [this](const words&) { return register_clock_actor(node_), numbers{}; }},
       {"first",
        [this](const words&) {
          const auto took = time_messages(node_);

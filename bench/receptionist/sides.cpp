@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "bench/turns.hpp"
+#include "bench/interleaved.hpp"
 
 namespace muster::bench {
 
@@ -74,7 +74,7 @@ peer_group::peer_group(receptionist_context& env, side contender, std::size_t co
       others.push_back(name);
     } else {
       const auto address = count > 1 ? free_address() : std::string{};
-      auto command = muster_command(env.own, name, address, others);
+      auto command = muster_command(env.own_program, name, address, others);
       command.insert(command.end(), muster_options.begin(), muster_options.end());
       nodes_.emplace_back("muster " + name, command, log);
       others.push_back(address);
@@ -86,14 +86,14 @@ peer_group::peer_group(receptionist_context& env, side contender, std::size_t co
   for (auto& node : nodes_) node.ask(fmt::format("members {}", count));
 }
 
-conversation& peer_group::add_newcomer(receptionist_context& env) {
+peer_process& peer_group::add_node(receptionist_context& env) {
   const auto name = fmt::format("newcomer-{}", nodes_.size());
-  return nodes_.emplace_back("muster " + name, muster_command(env.own, name, free_address(), {first_address_}),
+  return nodes_.emplace_back("muster " + name, muster_command(env.own_program, name, free_address(), {first_address_}),
                              env.folder.make(name) / "log");
 }
 
-void measure_in_turns(receptionist_context& env, std::vector<row> rows,
-                      const std::function<std::vector<double>(side)>& sample) {
+void measure_interleaved(receptionist_context& env, std::vector<row> rows,
+                         const std::function<std::vector<double>(side)>& sample) {
   interleaved(env.pairs, env.sides.size(), [&](std::size_t n) {
     const auto contender = env.sides[n];
     const auto samples = sample(contender);

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "bench/processes.hpp"
-#include "bench/receptionist/conversation.hpp"
+#include "bench/receptionist/peer_process.hpp"
 #include "bench/report.hpp"
 
 namespace muster::bench {
@@ -43,7 +43,7 @@ class pg_environment {
 struct receptionist_context {
   int pairs = 5;
   bool quick = false;
-  std::string own;  ///< the path of this program, which also runs as each Muster node
+  std::string own_program;  ///< the path of this program, which also runs as each Muster node
   std::vector<side> sides{side::pg, side::muster};
   std::filesystem::path pg_source;
   work_directory& folder;
@@ -59,18 +59,18 @@ class peer_group {
   peer_group(receptionist_context& env, side contender, std::size_t count = 3,
              const std::vector<std::string>& muster_options = {});
 
-  [[nodiscard]] conversation& operator[](std::size_t number) { return nodes_[number]; }
+  [[nodiscard]] peer_process& operator[](std::size_t number) { return nodes_[number]; }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
   /// Starts one more Muster node, whose only seed is node a. Does not wait until it has joined.
-  [[nodiscard]] conversation& add_newcomer(receptionist_context& env);
+  [[nodiscard]] peer_process& add_node(receptionist_context& env);
 
  private:
-  std::deque<conversation> nodes_;
+  std::deque<peer_process> nodes_;
   std::string first_address_;
 };
 
 /// Fills the rows with samples from each side (pg and Muster), in alternating order.
-void measure_in_turns(receptionist_context& env, std::vector<row> rows,
-                      const std::function<std::vector<double>(side)>& sample);
+void measure_interleaved(receptionist_context& env, std::vector<row> rows,
+                         const std::function<std::vector<double>(side)>& sample);
 
 }  // namespace muster::bench

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/receptionist/key_snapshot.hpp"
 #include "muster/receptionist/listing.hpp"
-#include "muster/receptionist/roster.hpp"
 #include "muster/receptionist/service_key.hpp"
 
 namespace muster {
@@ -31,7 +31,7 @@ class any_listing {
   };
 
   any_listing() noexcept = default;
-  any_listing(const any_key& listed_key, receptionist::roster_ptr rows) : key{listed_key}, rows_{std::move(rows)} {}
+  any_listing(const any_key& listed_key, receptionist::snapshot_ptr rows) : key{listed_key}, rows_{std::move(rows)} {}
 
   [[nodiscard]] bool empty() const noexcept { return rows_ == nullptr; }
   [[nodiscard]] std::size_t size() const noexcept { return rows_ ? rows_->size() : 0; }
@@ -48,7 +48,7 @@ class any_listing {
   any_key key;
 
  private:
-  receptionist::roster_ptr rows_;
+  receptionist::snapshot_ptr rows_;
 };
 
 namespace receptionist {

@@ -102,8 +102,8 @@ TEST_F(an_any_listing, converts_to_a_typed_listing_of_the_same_snapshot) {
   const auto found = receptionist_.lookup(every_type);
   receptionist_.tell(register_{api_key, spawn<api_message>("late")});
   t_.run();
-  EXPECT_EQ(testing::shown(found.as<api_message>().refs), paths{"/user/api"});
-  EXPECT_EQ(testing::shown(found.as<odd_message>().all_refs), paths{"/user/odd"});
+  EXPECT_EQ(testing::paths_of(found.as<api_message>().refs), paths{"/user/api"});
+  EXPECT_EQ(testing::paths_of(found.as<odd_message>().all_refs), paths{"/user/odd"});
   EXPECT_EQ(receptionist_.counters().mismatched_types, 2U) << "mismatches are counted as in a typed lookup";
 }
 
@@ -162,7 +162,7 @@ TEST_F(an_any_listing, is_sent_for_each_real_change_of_any_type) {
 }
 
 TEST_F(an_any_listing, counts_towards_the_subscriber_limit_of_its_key) {
-  const probe<api_news> first{t_.system};
+  const probe<subscriber_message> first{t_.system};
   const probe<any_listing> second{t_.system};
   receptionist_.tell(subscribe{api_key, first.ref()});
   receptionist_.tell(subscribe{every_type, second.ref()});
@@ -184,7 +184,7 @@ TEST_F(an_any_listing, counts_towards_the_subscriber_limit_of_its_key) {
 TEST_F(an_any_listing, shares_one_subscription_with_a_typed_listing_of_the_same_subscriber) {
   receptionist_.tell(subscribe{every_type, operator_.ref()});
   receptionist_.tell(subscribe{api_key, operator_.ref()});
-  const probe<api_news> second{t_.system};
+  const probe<subscriber_message> second{t_.system};
   receptionist_.tell(subscribe{api_key, second.ref()});
   t_.run();
   EXPECT_EQ(second.messages().size(), 1U);

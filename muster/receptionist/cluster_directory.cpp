@@ -27,7 +27,7 @@ class cluster_directory::listener final : public cluster::registration_observer 
  public:
   explicit listener(gossip::node_id self) noexcept : self_{std::move(self)} {}
 
-  using callback = std::shared_ptr<const std::function<void(directory_news)>>;
+  using callback = std::shared_ptr<const std::function<void(directory_update)>>;
 
   /// A null callback stops the forwarding.
   void set_callback(callback next) {
@@ -35,24 +35,25 @@ class cluster_directory::listener final : public cluster::registration_observer 
   }
 
   void handle_news(const cluster::registration_news& news) override {
-    directory_news out;
+    directory_update out;
     for (const gossip::change& changed : news.changes) {
       if (changed.origin.node != self_) out.changes.push_back(changed);
     }
     for (const auto& update : news.nodes)
-      out.reach.push_back({cluster::to_origin(update.node), state_of(update.state)});
+      out.reachability_changes.push_back({cluster::to_origin(update.node), state_of(update.state)});
     // The receptionist always lists its own node under incarnation 0, so 0 is right even after the node has rejoined
     // with a new incarnation.
     if (news.serves) {
-      out.reach.push_back({{self_, gossip::incarnation{0}},
-                           *news.serves ? reachability::state::reachable : reachability::state::unreachable});
+      out.reachability_changes.push_back(
+          {{self_, gossip::incarnation{0}},
+           *news.serves ? reachability::state::reachable : reachability::state::unreachable});
     }
-    if (news.closed) out.closed = directory_news::closing{news.closed->reason, news.closed->is_failure};
+    if (news.closed) out.closed = directory_update::closing{news.closed->reason, news.closed->is_failure};
     out.reopened = news.reopened;
-    if (!out.changes.empty() || !out.reach.empty() || out.closed || out.reopened) tell(std::move(out));
+    if (!out.changes.empty() || !out.reachability_changes.empty() || out.closed || out.reopened) tell(std::move(out));
   }
 
-  void tell(directory_news news) const {
+  void tell(directory_update news) const {
     if (const callback to = to_.with([](const callback& present) { return present; })) (*to)(std::move(news));
   }
 
@@ -66,7 +67,7 @@ cluster_directory::cluster_directory(std::shared_ptr<cluster::node> cluster_node
       self_{node_->self().name},
       listener_{std::make_shared<listener>(self_)},
       own_{node_, [to = listener_](const gossip::registration& registration, const error& why) {
-             directory_news out;
+             directory_update out;
              out.refused.push_back({registration, why.message});
              to->tell(std::move(out));
            }} {}
@@ -83,8 +84,8 @@ bool cluster_directory::is_open() const {
   return phase != cluster::phase::leaving && phase != cluster::phase::ended;
 }
 
-void cluster_directory::attach(std::function<void(directory_news)> tell) {
-  listener_->set_callback(std::make_shared<const std::function<void(directory_news)>>(std::move(tell)));
+void cluster_directory::attach(std::function<void(directory_update)> tell) {
+  listener_->set_callback(std::make_shared<const std::function<void(directory_update)>>(std::move(tell)));
   node_->post([to = listener_](cluster::registrations& all) {
     // Remove any registrations that an earlier receptionist left behind.
     all.withdraw_own();

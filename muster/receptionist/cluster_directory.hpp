@@ -28,7 +28,7 @@ class cluster_directory final : public directory {
     return node_->set_gossip_interval(interval);
   }
 
-  void attach(std::function<void(directory_news)> tell) override;
+  void attach(std::function<void(directory_update)> tell) override;
   void detach() override;
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override {
     return own_.add(key, entry);

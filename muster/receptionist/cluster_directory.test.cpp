@@ -14,13 +14,13 @@ INSTANTIATE_TEST_SUITE_P(nodes, receptionists_of, ::testing::Values(2, 3));
 TEST_P(receptionists_of, show_a_registration_to_a_remote_subscriber_within_one_hop) {
   receptionists r;
   r.start_all(GetParam());
-  (void)r.told("B");
+  (void)r.take_listings("B");
   r.add("A", "one");
-  EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  EXPECT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   r.c.run(milliseconds{1});
-  const auto news = r.told("B");
+  const auto news = r.take_listings("B");
   ASSERT_EQ(news.size(), 1U);
-  EXPECT_EQ(shown(news[0].refs), paths{"A/user/one"});
+  EXPECT_EQ(paths_of(news[0].refs), paths{"A/user/one"});
   EXPECT_EQ(news[0].refs[0].address().node, r.c.at("A").handle->self());
 }
 
@@ -29,22 +29,22 @@ TEST_P(receptionists_of, answer_find_with_the_registrations_of_other_nodes) {
   r.start_all(GetParam());
   r.add("A", "one");
   r.add("B", "two");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(2); }, r.hop()));
-  probe<listing<word>> asker{r.c.system("B")};
-  r.at("B").tell(find{word_key, asker.ref()});
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(2); }, r.hop_time()));
+  probe<listing<text_message>> asker{r.c.system("B")};
+  r.at("B").tell(find{texts_key, asker.ref()});
   r.c.run(milliseconds{1});
   ASSERT_EQ(asker.messages().size(), 1U);
-  EXPECT_EQ(shown(asker.messages()[0].refs), (paths{"A/user/one", "/user/two"}));
+  EXPECT_EQ(paths_of(asker.messages()[0].refs), (paths{"A/user/one", "/user/two"}));
 }
 
 TEST_P(receptionists_of, take_a_deregistered_actor_out_of_every_listing) {
   receptionists r;
   r.start_all(GetParam());
   const auto one = r.add("A", "one").ref();
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   probe<deregistered> answers{r.c.system("A")};
-  r.at("A").tell(deregister{word_key, one, answers.ref()});
-  EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(0); }, r.hop()));
+  r.at("A").tell(deregister{texts_key, one, answers.ref()});
+  EXPECT_TRUE(r.c.run_until([&] { return r.all_nodes_list(0); }, r.hop_time()));
   EXPECT_EQ(answers.messages().size(), 1U);
   EXPECT_FALSE(one.is_stopped());
 }
@@ -53,20 +53,20 @@ TEST_P(receptionists_of, list_an_actor_registered_while_alive_until_it_stops) {
   receptionists r;
   r.start_all(GetParam());
   const auto one = r.actor("A", "one").ref();
-  r.at("A").tell(register_{word_key, one}.while_alive());
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  r.at("A").tell(register_{texts_key, one}.while_alive());
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   r.c.system("A").stop(one);
-  EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(0); }, r.hop()));
+  EXPECT_TRUE(r.c.run_until([&] { return r.all_nodes_list(0); }, r.hop_time()));
 }
 
 TEST_P(receptionists_of, send_one_listing_for_registrations_that_are_made_together) {
   receptionists r;
   r.start_all(GetParam());
-  (void)r.told("B");
+  (void)r.take_listings("B");
   for (const std::string name : {"one", "two", "three"}) r.add("A", name);
-  EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(3); }, r.hop()));
+  EXPECT_TRUE(r.c.run_until([&] { return r.all_nodes_list(3); }, r.hop_time()));
   r.c.run(seconds{3});
-  EXPECT_EQ(r.told("B").size(), 1U) << "later gossip rounds cause no further listing";
+  EXPECT_EQ(r.take_listings("B").size(), 1U) << "later gossip rounds cause no further listing";
 }
 
 // --- refs of a listing ---
@@ -74,17 +74,18 @@ TEST_P(receptionists_of, send_one_listing_for_registrations_that_are_made_togeth
 TEST(refs_of_a_remote_listing, can_be_sent_to_and_watched) {
   receptionists r;
   r.start_all(2);
-  probe<word>& one = r.add("A", "one");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
-  const auto far = r.at("B").lookup(word_key).refs[0];
+  probe<text_message>& one = r.add("A", "one");
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
+  const auto far = r.at("B").lookup(texts_key).refs[0];
   std::vector<std::string> heard;
-  const auto watching = r.c.system("B").spawn<word>("watcher", [&](actor_context<word>& self, const word& sent) {
-    heard.push_back(sent.text);
-    if (sent.text == "go") self.watch(far, word{"ended"});
-  });
-  watching.tell(word{"go"});
-  far.tell(word{"hello"});
-  ASSERT_TRUE(r.c.run_until([&] { return !one.messages().empty(); }, r.hop()));
+  const auto watching =
+      r.c.system("B").spawn<text_message>("watcher", [&](actor_context<text_message>& self, const text_message& sent) {
+        heard.push_back(sent.text);
+        if (sent.text == "go") self.watch(far, text_message{"ended"});
+      });
+  watching.tell(text_message{"go"});
+  far.tell(text_message{"hello"});
+  ASSERT_TRUE(r.c.run_until([&] { return !one.messages().empty(); }, r.hop_time()));
   EXPECT_EQ(one.messages()[0].text, "hello");
   r.c.run(seconds{1});
   r.c.system("A").stop(one.ref());
@@ -97,10 +98,10 @@ TEST(refs_of_a_remote_listing, can_be_sent_to_and_watched) {
 TEST(refs_of_a_remote_listing, equal_those_that_arrive_in_a_message) {
   receptionists r;
   r.start_all(2);
-  probe<word>& one = r.add("A", "one");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
-  const auto came = muster::message::remote_ref_of<word>(r.c.system("B").kernel(), one.ref().address());
-  EXPECT_EQ(any_ref{r.at("B").lookup(word_key).refs[0]}, any_ref{came});
+  probe<text_message>& one = r.add("A", "one");
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
+  const auto came = muster::message::remote_ref_of<text_message>(r.c.system("B").kernel(), one.ref().address());
+  EXPECT_EQ(any_ref{r.at("B").lookup(texts_key).refs[0]}, any_ref{came});
 }
 
 // --- nodes that leave and join ---
@@ -110,25 +111,26 @@ TEST(a_node_that_is_removed, leaves_a_smaller_listing) {
   r.start_all(3);
   r.add("A", "stays");
   r.add("C", "goes");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(2); }, r.hop()));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(2); }, r.hop_time()));
   r.kill("C");
-  EXPECT_TRUE(r.become("B", {"A/user/stays"}, milliseconds{100})) << "the killed node is unreachable immediately";
+  EXPECT_TRUE(r.run_until_refs("B", {"A/user/stays"}, milliseconds{100}))
+      << "the killed node is unreachable immediately";
   EXPECT_EQ(r.all_refs("B").size(), 2U);
   r.c.run(milliseconds{1});
-  (void)r.told("B");
+  (void)r.take_listings("B");
   EXPECT_TRUE(r.c.run_until([&] { return r.all_refs("B").size() == 1 && r.all_refs("A").size() == 1; },
                             r.c.settings.membership.removal_timeout + seconds{5}));
   r.c.run(milliseconds{1});
-  const auto news = r.told("B");
+  const auto news = r.take_listings("B");
   ASSERT_EQ(news.size(), 1U);
-  EXPECT_EQ(shown(news[0].all_refs), paths{"A/user/stays"});
+  EXPECT_EQ(paths_of(news[0].all_refs), paths{"A/user/stays"});
 }
 
 TEST(a_node_that_leaves, has_its_registrations_removed_immediately) {
   receptionists r;
   r.start_all(3);
   r.add("C", "goes");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   r.c.leave("C");
   EXPECT_TRUE(r.c.run_until([&] { return r.all_refs("A").empty() && r.all_refs("B").empty(); }, seconds{1}));
   EXPECT_EQ(r.refs("C"), paths{"/user/goes"}) << "the node still lists its own actor";
@@ -138,27 +140,27 @@ TEST(a_node_that_cannot_be_reached, is_listed_only_in_all_refs_until_it_is_reach
   receptionists r;
   r.start_all(3);
   r.add("C", "far");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
-  (void)r.told("A");
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
+  (void)r.take_listings("A");
   r.c.split({"C"});
-  ASSERT_TRUE(r.become("A", {}, seconds{3}));
+  ASSERT_TRUE(r.run_until_refs("A", {}, seconds{3}));
   EXPECT_EQ(r.all_refs("A"), paths{"C/user/far"});
   r.c.network.heal_all();
-  EXPECT_TRUE(r.become("A", {"C/user/far"}, seconds{8}));
+  EXPECT_TRUE(r.run_until_refs("A", {"C/user/far"}, seconds{8}));
   r.c.run(seconds{3});
-  const auto news = r.told("A");
+  const auto news = r.take_listings("A");
   ASSERT_EQ(news.size(), 2U) << "one listing for each real change";
   EXPECT_TRUE(news[0].refs.empty());
   EXPECT_EQ(news[0].all_refs.size(), 1U);
-  EXPECT_EQ(shown(news[1].refs), paths{"C/user/far"});
+  EXPECT_EQ(paths_of(news[1].refs), paths{"C/user/far"});
 }
 
 TEST(a_link_that_flaps, causes_no_flood_of_listings) {
   receptionists r;
   r.start_all(3);
   r.add("C", "far");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
-  (void)r.told("A");
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
+  (void)r.take_listings("A");
   for (int i = 0; i < 50; ++i) {
     r.c.network.break_connection("at-A", "at-C");
     r.c.network.cut("at-A", "at-C");
@@ -167,7 +169,7 @@ TEST(a_link_that_flaps, causes_no_flood_of_listings) {
     r.c.run(milliseconds{50});
   }
   r.c.run(seconds{5});
-  EXPECT_TRUE(r.told("A").empty());
+  EXPECT_TRUE(r.take_listings("A").empty());
   EXPECT_EQ(r.refs("A"), paths{"C/user/far"});
 }
 
@@ -177,7 +179,7 @@ TEST(a_registration_before_joining, is_listed_everywhere_after_the_join) {
   r.add("A", "one");
   r.start("B", {"A"});
   r.add("B", "two");
-  EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(2); }, seconds{5}));
+  EXPECT_TRUE(r.c.run_until([&] { return r.all_nodes_list(2); }, seconds{5}));
 }
 
 TEST(a_registration_at_the_instant_of_joining, notifies_subscribers) {
@@ -189,10 +191,10 @@ TEST(a_registration_at_the_instant_of_joining, notifies_subscribers) {
     r.c.run(duration{static_cast<duration::rep>(r.c.random().below(5'000'000))});
     r.add("A", "here");
     r.add("B", "there");
-    EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(2); }, seconds{2})) << "seed " << seed;
+    EXPECT_TRUE(r.c.run_until([&] { return r.all_nodes_list(2); }, seconds{2})) << "seed " << seed;
     r.c.run(milliseconds{1});
-    EXPECT_EQ(r.told("A").back().refs.size(), 2U);
-    EXPECT_EQ(r.told("B").back().refs.size(), 2U);
+    EXPECT_EQ(r.take_listings("A").back().refs.size(), 2U);
+    EXPECT_EQ(r.take_listings("B").back().refs.size(), 2U);
   }
 }
 
@@ -200,14 +202,14 @@ TEST(an_actor_stopped_and_respawned_under_its_name, is_registered_with_its_new_a
   receptionists r;
   r.start_all(2);
   const auto before = r.actor("A", "one").ref();
-  r.at("A").tell(register_{word_key, before}.while_alive());
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  r.at("A").tell(register_{texts_key, before}.while_alive());
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   r.c.system("A").stop(before);
   ASSERT_TRUE(r.c.run_until([&] { return before.is_stopped(); }, seconds{1}));
   const auto after = r.actor("A", "one").ref();
-  r.at("A").tell(register_{word_key, after}.while_alive());
+  r.at("A").tell(register_{texts_key, after}.while_alive());
   r.c.run(seconds{1});
-  const auto now = r.at("B").lookup(word_key).refs;
+  const auto now = r.at("B").lookup(texts_key).refs;
   ASSERT_EQ(now.size(), 1U);
   EXPECT_EQ(now[0].address(), after.address());
   EXPECT_NE(now[0].address(), before.address());
@@ -217,48 +219,48 @@ TEST(a_node_restarted_at_the_same_address, leaves_nothing_stale) {
   receptionists r;
   r.start_all(3);
   r.add("C", "old");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   r.kill("C", true);
   r.start("C", {"A"});
   r.add("C", "new");
   EXPECT_TRUE(r.c.run_until([&] { return r.all_refs("A") == paths{"C/user/new"}; }, seconds{1}));
   EXPECT_TRUE(r.c.run_until([&] { return r.all_refs("B") == paths{"C/user/new"}; }, seconds{1}));
-  EXPECT_EQ(r.at("A").lookup(word_key).refs[0].address().node, r.c.at("C").handle->self());
+  EXPECT_EQ(r.at("A").lookup(texts_key).refs[0].address().node, r.c.at("C").handle->self());
 }
 
 TEST(a_registration_after_a_deregistration, is_not_blocked) {
   receptionists r;
   r.start_all(2);
   const auto one = r.add("A", "one").ref();
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   for (int i = 0; i < 10; ++i) {
-    r.at("A").tell(deregister{word_key, one});
+    r.at("A").tell(deregister{texts_key, one});
     if (i % 2 == 0) r.c.run(milliseconds{i});
-    r.at("A").tell(register_{word_key, one});
-    EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+    r.at("A").tell(register_{texts_key, one});
+    EXPECT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   }
-  r.at("A").tell(deregister{word_key, one});
-  EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(0); }, r.hop()));
+  r.at("A").tell(deregister{texts_key, one});
+  EXPECT_TRUE(r.c.run_until([&] { return r.all_nodes_list(0); }, r.hop_time()));
 }
 
 TEST(a_node_that_comes_back_under_a_new_incarnation, changes_nothing_for_its_own_subscribers) {
   receptionists r;
   r.start_all(3);
   r.add("C", "one");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   const auto before = r.c.at("C").handle->self();
   r.c.split({"C"});
   r.c.run(r.c.settings.membership.removal_timeout + seconds{8});
   ASSERT_TRUE(r.all_refs("A").empty());
-  (void)r.told("C");
+  (void)r.take_listings("C");
   r.c.network.heal_all();
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1) && r.c.all_joined(); }, minutes{1}));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1) && r.c.all_joined(); }, minutes{1}));
   r.c.run(seconds{2});
   const auto after = r.c.at("C").handle->self();
   EXPECT_GT(after.incarnation, before.incarnation);
-  EXPECT_EQ(r.at("A").lookup(word_key).refs[0].address().node, after);
-  EXPECT_TRUE(r.told("C").empty());
-  EXPECT_EQ(r.at("C").lookup(word_key).refs[0].address().node, after) << "a local ref has the new incarnation";
+  EXPECT_EQ(r.at("A").lookup(texts_key).refs[0].address().node, after);
+  EXPECT_TRUE(r.take_listings("C").empty());
+  EXPECT_EQ(r.at("C").lookup(texts_key).refs[0].address().node, after) << "a local ref has the new incarnation";
 }
 
 // --- histories ---
@@ -275,7 +277,7 @@ TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
     std::map<std::string, std::set<std::string>> gone;
     const auto look = [&] {
       for (const std::string at : {"A", "B", "C"}) {
-        for (const auto& news : r.told(at)) {
+        for (const auto& news : r.take_listings(at)) {
           std::set<std::string> now;
           for (const auto& one : news.all_refs) now.insert(fmt::format("{}", one.address()));
           for (const auto& one : present[at]) {
@@ -288,14 +290,14 @@ TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
         }
       }
     };
-    std::vector<std::pair<std::string, actor_ref<word>>> listed;
+    std::vector<std::pair<std::string, actor_ref<text_message>>> listed;
     for (int step = 0; step < 150; ++step) {
       const std::string on = test_cluster::name_of(static_cast<std::size_t>(r.c.random().below(3)));
       if (listed.empty() || r.c.random().chance(3, 5)) {
         listed.emplace_back(on, r.add(on, "actor" + std::to_string(step)).ref());
       } else {
         const auto which = listed.begin() + static_cast<std::ptrdiff_t>(r.c.random().below(listed.size()));
-        r.at(which->first).tell(deregister{word_key, which->second});
+        r.at(which->first).tell(deregister{texts_key, which->second});
         listed.erase(which);
       }
       r.c.run(duration{static_cast<duration::rep>(r.c.random().below(60'000'000))});
@@ -353,14 +355,14 @@ TEST(a_receptionist_that_is_stopped, withdraws_its_registrations_immediately_whi
   r.add("A", "one");
   r.add("A", "two");
   r.add("B", "other");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(3); }, r.hop()));
-  (void)r.told("B");
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(3); }, r.hop_time()));
+  (void)r.take_listings("B");
   r.c.system("A").stop(r.at("A").ref());
-  EXPECT_TRUE(r.become("B", {"/user/other"}, r.hop()));
+  EXPECT_TRUE(r.run_until_refs("B", {"/user/other"}, r.hop_time()));
   r.c.run(seconds{3});
-  const auto news = r.told("B");
+  const auto news = r.take_listings("B");
   ASSERT_EQ(news.size(), 1U);
-  EXPECT_EQ(shown(news[0].all_refs), paths{"/user/other"});
+  EXPECT_EQ(paths_of(news[0].all_refs), paths{"/user/other"});
   EXPECT_TRUE(r.c.all_joined());
 }
 
@@ -369,14 +371,14 @@ TEST(a_receptionist_that_is_stopped, can_be_replaced_by_a_new_one_on_its_node) {
   r.start_all(2);
   const auto kept = r.add("A", "kept").ref();
   r.add("A", "old");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(2); }, r.hop()));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(2); }, r.hop_time()));
   const auto first = r.at("A");
   r.c.system("A").stop(first.ref());
   ASSERT_TRUE(r.c.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
   r.open("A");
   EXPECT_NE(r.at("A"), first);
-  r.at("A").tell(register_{word_key, kept});
-  EXPECT_TRUE(r.become("B", {"A/user/kept"}, seconds{1}));
+  r.at("A").tell(register_{texts_key, kept});
+  EXPECT_TRUE(r.run_until_refs("B", {"A/user/kept"}, seconds{1}));
   r.c.run(seconds{3});
   EXPECT_EQ(r.refs("B"), paths{"A/user/kept"});
   EXPECT_EQ(r.refs("A"), paths{"/user/kept"});
@@ -387,7 +389,8 @@ TEST(a_receptionist_that_is_stopped, withdraws_many_registrations_but_not_those_
   receptionists r;
   r.start_all(2);
   const auto one = r.actor("A", "one").ref();
-  for (std::size_t i = 0; i < many; ++i) r.at("A").tell(register_{service_key<word>{fmt::format("k{}", i)}, one});
+  for (std::size_t i = 0; i < many; ++i)
+    r.at("A").tell(register_{service_key<text_message>{fmt::format("k{}", i)}, one});
   const auto known_at = [&](const std::string& name) {
     return r.c.inspect(name, [](const cluster::node_core& n) { return n.registrations().registration_count(); });
   };
@@ -396,17 +399,17 @@ TEST(a_receptionist_that_is_stopped, withdraws_many_registrations_but_not_those_
   r.c.system("A").stop(first.ref());
   ASSERT_TRUE(r.c.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
   r.open("A");
-  r.at("A").tell(register_{service_key<word>{"k17"}, one});
+  r.at("A").tell(register_{service_key<text_message>{"k17"}, one});
   EXPECT_TRUE(r.c.run_until([&] { return known_at("A") == 1 && known_at("B") == 1; }, seconds{5}));
   r.c.run(seconds{3});
-  EXPECT_EQ(r.at("B").lookup(service_key<word>{"k17"}).refs.size(), 1U);
+  EXPECT_EQ(r.at("B").lookup(service_key<text_message>{"k17"}).refs.size(), 1U);
 }
 
 TEST(a_system_that_shuts_down_without_leaving_first, has_its_registrations_removed_immediately) {
   receptionists r;
   r.start_all(2);
   r.add("A", "one");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   r.c.system("A").begin_shutdown();
   EXPECT_TRUE(r.c.run_until([&] { return r.all_refs("B").empty(); }, seconds{1}));
 }
@@ -477,24 +480,25 @@ TEST(the_gossip_interval, may_be_as_long_as_the_settings_page_says) {
 TEST(group_routers_by_hash, choose_the_same_actor_on_all_nodes) {
   receptionists r;
   r.start_all(3);
-  const auto by_text = group_router<word>::by_hash([](const word& sent) { return sent.text; });
+  const auto by_text = group_router<text_message>::by_hash([](const text_message& sent) { return sent.text; });
   // The nodes learn of the actors in different orders. All but D also see an actor that is deregistered later.
   for (const std::string name : {"C", "A", "B"}) {
     (void)r.add(name, "one");
     (void)r.add(name, "two");
   }
   const auto brief = r.add("B", "brief").ref();
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(7); }, seconds{1}));
-  r.at("B").tell(deregister{word_key, brief});
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(7); }, seconds{1}));
+  r.at("B").tell(deregister{texts_key, brief});
   r.start("D", {"A"});
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(6); }, seconds{20}));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(6); }, seconds{20}));
   std::set<actor_address> used;
   for (int i = 0; i < 300; ++i) {
-    const word sent{std::to_string(i)};
-    const auto chosen = group_router<word>{r.at("A"), word_key, by_text}.pick(sent).address();
+    const text_message sent{std::to_string(i)};
+    const auto chosen = group_router<text_message>{r.at("A"), texts_key, by_text}.pick(sent).address();
     used.insert(chosen);
     for (const std::string other : {"B", "C", "D"}) {
-      EXPECT_EQ(group_router<word>(r.at(other), word_key, by_text).pick(sent).address(), chosen) << other << ", " << i;
+      EXPECT_EQ(group_router<text_message>(r.at(other), texts_key, by_text).pick(sent).address(), chosen)
+          << other << ", " << i;
     }
   }
   EXPECT_EQ(used.size(), 6U);
@@ -507,16 +511,17 @@ TEST(a_registration_over_a_cluster_wide_limit, is_withdrawn_with_an_error_in_the
   r.c.settings.gossip.keys_max = 2;
   r.start_all(2);
   r.add("B", "theirs");
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(1); }, r.hop_time()));
   const auto mine = r.actor("A", "mine").ref();
-  for (const std::string id : {"k1", "k2"}) r.at("A").tell(register_{service_key<word>{id}, mine});
+  for (const std::string id : {"k1", "k2"}) r.at("A").tell(register_{service_key<text_message>{id}, mine});
   r.c.run(seconds{1});
   EXPECT_EQ(r.c.at("A").log.values("registration_withdrawn", "key"), paths{"k2"});
-  EXPECT_EQ(r.at("A").lookup(service_key<word>{"k1"}).refs.size(), 1U);
-  EXPECT_TRUE(r.at("A").lookup(service_key<word>{"k2"}).refs.empty());
-  r.at("A").tell(deregister{service_key<word>{"k1"}, mine});
-  r.at("A").tell(register_{service_key<word>{"k2"}, mine});
-  EXPECT_TRUE(r.c.run_until([&] { return r.at("B").lookup(service_key<word>{"k2"}).refs.size() == 1; }, seconds{1}))
+  EXPECT_EQ(r.at("A").lookup(service_key<text_message>{"k1"}).refs.size(), 1U);
+  EXPECT_TRUE(r.at("A").lookup(service_key<text_message>{"k2"}).refs.empty());
+  r.at("A").tell(deregister{service_key<text_message>{"k1"}, mine});
+  r.at("A").tell(register_{service_key<text_message>{"k2"}, mine});
+  EXPECT_TRUE(
+      r.c.run_until([&] { return r.at("B").lookup(service_key<text_message>{"k2"}).refs.size() == 1; }, seconds{1}))
       << "there is room again";
 }
 

@@ -48,7 +48,7 @@ class alignas(Item) counted_array {
   }
   /// Creates an object without items, followed by `bytes` of raw storage that `Self` manages.
   template <typename... Args>
-  [[nodiscard]] static Self* make_with_room(std::size_t bytes, bool marked, Args&&... args) {
+  [[nodiscard]] static Self* make_with_storage(std::size_t bytes, bool marked, Args&&... args) {
     void* const space = ::operator new(sizeof(Self) + bytes);
     Self* const made = ::new (space) Self(std::forward<Args>(args)...);
     static_cast<counted_array*>(made)->marked_ = marked;

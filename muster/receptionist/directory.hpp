@@ -20,31 +20,31 @@ struct reachability {
   enum class state : std::uint8_t {
     reachable,
     unreachable,  ///< listings show its actors in `all_refs`, but not in `refs`
-    gone,         ///< not a member until it rejoins; `directory_news::changes` deletes its registrations
+    gone,         ///< not a member until it rejoins; `directory_update::changes` deletes its registrations
   };
   gossip::origin_id origin;  ///< the node, which can be this one; see `cluster::registration_news::serves`
-  state now{state::reachable};
+  state status{state::reachable};
 };
 
 /// A local registration that `directory::add` accepted, but that later exceeded a limit.
 struct late_refusal {
   gossip::registration registration;
-  std::string why;  ///< a sentence that names the limit
+  std::string reason;  ///< a sentence that names the limit
 };
 
 /// One batch of changes that a directory reports to the receptionist.
-struct directory_news {
+struct directory_update {
   static constexpr bool dies_with_actor = true;
   static constexpr bool teller_may_handle = true;
 
   std::vector<gossip::change> changes{};
-  std::vector<reachability> reach{};
+  std::vector<reachability> reachability_changes{};
   /// The receptionist withdraws these registrations. It may already have acknowledged them, so it reports the refusal
   /// as an error in the log.
   std::vector<late_refusal> refused{};
   /// The directory accepts no more registrations.
   struct closing {
-    std::string why;         ///< a sentence
+    std::string reason;      ///< a sentence
     bool is_failure{false};  ///< if true, the existing local registrations are not valid any more
   };
   std::optional<closing> closed{};
@@ -80,17 +80,17 @@ class directory {
 
   /// Calls `tell` with the current state, and then with each batch of changes, in order. Calls come from any thread,
   /// but never from inside `attach`. A call that has already begun may finish after `detach`.
-  virtual void attach(std::function<void(directory_news)> tell) = 0;
+  virtual void attach(std::function<void(directory_update)> tell) = 0;
   /// Stops the calls of `tell` and withdraws all local registrations.
   virtual void detach() = 0;
 
   /// Adds a new local registration, which the next `commit` sends to other nodes. It can fail with `limit_exceeded` or
   /// `invalid_argument`, and then changes nothing. Some limits are checked only later, by the `cluster::node`. A
-  /// registration that exceeds one of those is reported in `directory_news::refused`.
+  /// registration that exceeds one of those is reported in `directory_update::refused`.
   [[nodiscard]] virtual result<void> add(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   /// Removes a registration that `add` accepted. Does nothing if the node refused that registration later.
   virtual void remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
-  /// True if the directory accepts registrations, even if `directory_news::reopened` has not arrived yet.
+  /// True if the directory accepts registrations, even if `directory_update::reopened` has not arrived yet.
   [[nodiscard]] virtual bool is_open() const { return true; }
   /// Forgets the local registrations after a reopening, so that they can be added again.
   virtual void forget_own() {}

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/receptionist/roster.hpp"
+#include "muster/receptionist/key_snapshot.hpp"
 #include "muster/receptionist/service_key.hpp"
 #include "muster/receptionist/typed_rows.hpp"
 
@@ -24,11 +24,11 @@ class ref_list {
   enum class which : bool { reachable, all };
 
   ref_list() noexcept = default;
-  ref_list(receptionist::roster_ptr rows, which selection) noexcept : rows_{std::move(rows)}, selection_{selection} {}
+  ref_list(receptionist::snapshot_ptr rows, which selection) noexcept : rows_{std::move(rows)}, selection_{selection} {}
 
   [[nodiscard]] std::span<const actor_ref<T>> view() const {
     if (!rows_) return {};
-    const auto& made = receptionist::typed_rows<T>::of(*rows_);
+    const auto& made = receptionist::typed_rows<T>::cached(*rows_);
     return selection_ == which::all ? made.all() : made.reachable();
   }
   [[nodiscard]] bool empty() const { return view().empty(); }
@@ -50,7 +50,7 @@ class ref_list {
   }
 
  private:
-  receptionist::roster_ptr rows_;
+  receptionist::snapshot_ptr rows_;
   which selection_{which::all};
 };
 
@@ -65,11 +65,11 @@ struct listing {
   ref_list<T> all_refs;  ///< also those on nodes that are unreachable but not yet removed
 
   listing() noexcept = default;
-  listing(const any_key& listed_key, const receptionist::roster_ptr& rows)
+  listing(const any_key& listed_key, const receptionist::snapshot_ptr& rows)
       : key{listed_key}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
     // Actors that are registered with a type other than T are left out. Log that even if the listing is never read.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
-      receptionist::typed_rows<T>::note_left_out(*rows);
+      receptionist::typed_rows<T>::log_type_mismatches(*rows);
     }
   }
 };

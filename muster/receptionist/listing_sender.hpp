@@ -8,7 +8,7 @@
 
 #include "muster/actor/actor_ref.hpp"
 #include "muster/actor/conflated_ref.hpp"
-#include "muster/receptionist/roster.hpp"
+#include "muster/receptionist/key_snapshot.hpp"
 #include "muster/receptionist/service_key.hpp"
 #include "muster/receptionist/typed_rows.hpp"
 
@@ -25,10 +25,10 @@ class listing_channel {
   listing_channel(const listing_channel&) = delete;
   listing_channel& operator=(const listing_channel&) = delete;
   virtual ~listing_channel() = default;
-  virtual void tell(const any_key& key, const roster_ptr& rows) const = 0;
+  virtual void tell(const any_key& key, const snapshot_ptr& rows) const = 0;
   /// Sends a listing after the key's registrations have changed from `before` to `rows`. Sends nothing and returns
   /// false if the change affects only message types that the subscriber did not ask for.
-  virtual bool tell_change(const any_key& key, const roster_ptr& before, const roster_ptr& rows) const = 0;
+  virtual bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows) const = 0;
 };
 
 /// Hides the C++ type of a listing, so that the receptionist, which is not a template, can send it.
@@ -37,7 +37,7 @@ class listing_sender {
   listing_sender(const listing_sender&) = delete;
   listing_sender& operator=(const listing_sender&) = delete;
 
-  virtual void tell(const any_ref& to, const any_key& key, const roster_ptr& rows) const = 0;
+  virtual void tell(const any_ref& to, const any_key& key, const snapshot_ptr& rows) const = 0;
   [[nodiscard]] virtual std::unique_ptr<listing_channel> open_channel(const any_ref& to) const = 0;
   /// Sends a `subscribe_rejected`. Returns false if the subscriber does not accept that type.
   virtual bool reject(const any_ref& to, const any_key& key, rejection reason, std::size_t limit) const = 0;
@@ -60,14 +60,14 @@ template <typename Listing>
 class typed_channel final : public listing_channel {
  public:
   explicit typed_channel(actor_ref<Listing> to) : to_{std::move(to)} {}
-  void tell(const any_key& key, const roster_ptr& rows) const override { to_.tell(Listing{key, rows}); }
-  bool tell_change(const any_key& key, const roster_ptr& before, const roster_ptr& rows) const override {
+  void tell(const any_key& key, const snapshot_ptr& rows) const override { to_.tell(Listing{key, rows}); }
+  bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows) const override {
     // Only typed listings filter changes. An `any_listing` shows them all.
     if constexpr (requires { typename decltype(Listing::key)::message_type; }) {
       using asked_for = typename decltype(Listing::key)::message_type;
-      if (!differs_for(before, rows, message_name<asked_for>)) {
+      if (!differs_for_type(before, rows, message_name<asked_for>)) {
         // Log type mismatches even if no listing is sent.
-        if (rows) typed_rows<asked_for>::note_left_out(*rows);
+        if (rows) typed_rows<asked_for>::log_type_mismatches(*rows);
         return false;
       }
     }
@@ -85,7 +85,7 @@ class typed_sender final : public listing_sender {  // NOLINT(cppcoreguidelines-
  public:
   constexpr typed_sender() = default;
 
-  void tell(const any_ref& to, const any_key& key, const roster_ptr& rows) const override {
+  void tell(const any_ref& to, const any_key& key, const snapshot_ptr& rows) const override {
     ref_for<Listing>(to).tell(Listing{key, rows});
   }
   [[nodiscard]] std::unique_ptr<listing_channel> open_channel(const any_ref& to) const override {

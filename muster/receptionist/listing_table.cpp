@@ -6,10 +6,10 @@
 
 namespace muster::receptionist {
 
-listing_table::listing_table(const bounds& settings, std::shared_ptr<published> rosters, gossip::node_id own,
+listing_table::listing_table(const bounds& settings, std::shared_ptr<snapshot_table> snapshots, gossip::node_id own,
                              std::shared_ptr<row_resolver> resolver)
     : bounds_{settings},
-      published_{std::move(rosters)},
+      published_{std::move(snapshots)},
       resolver_{std::move(resolver)},
       own_name_{std::move(own)},
       own_{new origin_record{{own_name_, gossip::incarnation{0}}, true, resolver_}} {}
@@ -28,7 +28,7 @@ bool listing_table::holds(const any_key& key, const row& value) const {
       return !change->second;
     }
   }
-  const roster* const rows = published_->peek(key);
+  const key_snapshot* const rows = published_->peek(key);
   return rows != nullptr && rows->contains(value);
 }
 
@@ -38,17 +38,17 @@ listing_table::changes& listing_table::touch(const any_key& key) {
   return found->second;
 }
 
-bool listing_table::apply(const any_key& key, row value, bool vanishes) {
+bool listing_table::apply(const any_key& key, row value, bool is_removal) {
   // Ignore a duplicate addition, and the removal of an absent row.
-  if (holds(key, value) != vanishes) return false;
-  change(key, std::move(value), vanishes);
+  if (holds(key, value) != is_removal) return false;
+  change(key, std::move(value), is_removal);
   return true;
 }
 
-void listing_table::change(const any_key& key, row value, bool vanishes) {
+void listing_table::change(const any_key& key, row value, bool is_removal) {
   changes& unpublished = touch(key);
   unpublished.preview = nullptr;
-  const auto [place, is_new] = unpublished.edits.try_emplace(std::move(value), vanishes);
+  const auto [place, is_new] = unpublished.edits.try_emplace(std::move(value), is_removal);
   // If the opposite edit is pending, the two edits cancel out.
   if (!is_new) unpublished.edits.erase(place);
   ++pending_;
@@ -70,7 +70,7 @@ std::vector<gossip::entry> listing_table::own_entries(const any_key& key, const 
   };
   const auto entry_of = [](const row& listed) { return gossip::entry{listed.path, listed.incarnation, listed.type}; };
   std::vector<gossip::entry> out;
-  if (const roster* const rows = published_->peek(key); rows != nullptr) {
+  if (const key_snapshot* const rows = published_->peek(key); rows != nullptr) {
     rows->visit_from(first, [&](const row& listed) {
       if (is_of_actor(listed)) out.push_back(entry_of(listed));
       return is_of_actor(listed);
@@ -93,16 +93,16 @@ std::vector<gossip::registration> listing_table::own_registrations() const {
   while (!published_->try_finish_resize(std::numeric_limits<std::size_t>::max() / 2)) {
   }
   std::set<std::pair<any_key, row>> all;
-  published_->for_each([&](const roster& rows) {
+  published_->for_each([&](const key_snapshot& rows) {
     rows.visit_from({own_, {}, 0, {}}, [&](const row& listed) {
       if (listed.origin == own_) all.emplace(any_key{rows.key()}, listed);
       return listed.origin == own_;
     });
   });
   for (const auto& [key, unpublished] : changes_) {
-    for (const auto& [value, vanishes] : unpublished.edits) {
+    for (const auto& [value, is_removal] : unpublished.edits) {
       if (value.origin != own_) continue;
-      if (vanishes) {
+      if (is_removal) {
         all.erase({key, value});
       } else {
         all.emplace(key, value);
@@ -115,17 +115,17 @@ std::vector<gossip::registration> listing_table::own_registrations() const {
   return out;
 }
 
-void listing_table::handle(directory_news news) {
-  pending_news all{std::move(news)};
-  (void)handle_some(all, all.news.changes.size());
+void listing_table::handle(directory_update news) {
+  pending_update all{std::move(news)};
+  (void)handle_some(all, all.update.changes.size());
 }
 
-bool listing_table::handle_some(pending_news& batch, std::size_t changes_max) {
-  if (!batch.hidden) batch.hidden = hide_removed_origins(batch.news);
-  const std::size_t end = batch.next + std::min(changes_max, batch.news.changes.size() - batch.next);
+bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) {
+  if (!batch.hidden) batch.hidden = hide_removed_origins(batch.update);
+  const std::size_t end = batch.next + std::min(changes_max, batch.update.changes.size() - batch.next);
   while (batch.next < end) {
     // Free each change now. Freeing them all together would make the last call for this batch slow.
-    const gossip::change incoming = std::exchange(batch.news.changes[batch.next++], {});
+    const gossip::change incoming = std::exchange(batch.update.changes[batch.next++], {});
     if (incoming.origin.node == own_name_ || std::ranges::find(*batch.hidden, incoming.origin) != batch.hidden->end()) {
       continue;
     }
@@ -136,17 +136,17 @@ bool listing_table::handle_some(pending_news& batch, std::size_t changes_max) {
       source.rows += incoming.vanished ? 0 - std::size_t{1} : 1;
     }
   }
-  if (batch.next < batch.news.changes.size()) return false;
+  if (batch.next < batch.update.changes.size()) return false;
   // Apply reachability last. Removing a node also takes it out of the unreachable set. If that happened before its rows
   // were deleted, they would appear reachable.
-  for (const reachability& update : batch.news.reach) set_reach(update);
+  for (const reachability& update : batch.update.reachability_changes) set_reach(update);
   return true;
 }
 
-std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directory_news& news) {
+std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directory_update& news) {
   std::map<gossip::origin_id, std::size_t> rows_lost;  // for each removed node: how many rows the news deletes
-  for (const reachability& update : news.reach) {
-    if (update.now == reachability::state::gone && origins_.contains(update.origin)) rows_lost[update.origin] = 0;
+  for (const reachability& update : news.reachability_changes) {
+    if (update.status == reachability::state::gone && origins_.contains(update.origin)) rows_lost[update.origin] = 0;
   }
   std::vector<gossip::origin_id> out;
   if (rows_lost.empty()) return out;
@@ -197,10 +197,10 @@ void listing_table::end_hiding() {
 
 void listing_table::set_reach(const reachability& update) {
   const bool is_own = update.origin.node == own_name_;
-  if (!is_own && update.now != reachability::state::unreachable && !origins_.contains(update.origin)) return;
+  if (!is_own && update.status != reachability::state::unreachable && !origins_.contains(update.origin)) return;
   const origin_ptr origin = is_own ? own_ : origin_of(update.origin).record;
   const bool before = unreachable_ && unreachable_->contains(origin);
-  const bool now = update.now == reachability::state::unreachable;
+  const bool now = update.status == reachability::state::unreachable;
   if (before == now) return;
   const boost::intrusive_ptr<unreachable_origins> next{new unreachable_origins};
   if (unreachable_) {
@@ -220,29 +220,29 @@ void listing_table::set_reach(const reachability& update) {
 
 // --- publishing ---
 
-roster_ptr listing_table::preview(const any_key& key, changes& pending) {
+snapshot_ptr listing_table::preview(const any_key& key, changes& pending) {
   if (pending.preview && pending.preview_age == age_) return pending.preview;
-  const roster_ptr base{published_->peek(key)};
+  const snapshot_ptr base{published_->peek(key)};
   pending.preview_age = age_;
   if (pending.edits.size() == 1 && !is_hidden(pending.edits.begin()->first.origin)) {
-    const auto& [value, vanishes] = *pending.edits.begin();
-    pending.preview = roster::merged_with(key.text(), base, value, vanishes, unreachable_);
+    const auto& [value, is_removal] = *pending.edits.begin();
+    pending.preview = key_snapshot::merged_with(key.text(), base, value, is_removal, unreachable_);
     return pending.preview;
   }
   std::vector<edit> edits;
   edits.reserve(pending.edits.size());
-  for (const auto& [value, vanishes] : pending.edits) {
-    if (!is_hidden(value.origin)) edits.push_back({value, vanishes});
+  for (const auto& [value, is_removal] : pending.edits) {
+    if (!is_hidden(value.origin)) edits.push_back({value, is_removal});
   }
-  pending.preview = roster::merged(key.text(), base, edits, unreachable_);
+  pending.preview = key_snapshot::merged(key.text(), base, edits, unreachable_);
   return pending.preview;
 }
 
-roster_ptr listing_table::current(const any_key& key) {
+snapshot_ptr listing_table::current(const any_key& key) {
   const auto found = changes_.find(key);
   if (found != changes_.end() && !found->second.edits.empty()) return preview(key, found->second);
-  roster_ptr rows{published_->peek(key)};
-  return rows && reach_differs(*rows, unreachable_.get()) ? preview(key, touch(key)) : rows;
+  snapshot_ptr rows{published_->peek(key)};
+  return rows && reachability_differs(*rows, unreachable_.get()) ? preview(key, touch(key)) : rows;
 }
 
 void listing_table::publish_reach() {
@@ -253,12 +253,12 @@ void listing_table::publish_reach() {
     unreachable_ = unreachable_published_;  // the changes of this turn cancel out
     return;
   }
-  // Publish the set of unreachable nodes before any roster that refers to this set.
+  // Publish the set of unreachable nodes before any snapshot that refers to this set.
   published_->set_unreachable(unreachable_);
   unreachable_published_ = unreachable_;
   for (const auto& [key, subscribers] : subscriptions_) {
-    const roster* const rows = published_->peek(key);
-    if (rows != nullptr && reach_differs(*rows, unreachable_.get())) (void)touch(key);
+    const key_snapshot* const rows = published_->peek(key);
+    if (rows != nullptr && reachability_differs(*rows, unreachable_.get())) (void)touch(key);
   }
   renewal_ = renewal{0, published_->bucket_count()};
 }
@@ -270,8 +270,8 @@ void listing_table::renew_some() {
   if (renewal_->of_buckets != published_->bucket_count()) renewal_ = renewal{0, published_->bucket_count()};
   const auto outdated = published_->find_outdated(renewal_->next_bucket, buckets_at_once);
   for (const any_key& key : outdated.keys) {
-    const roster_ptr before{published_->peek(key)};
-    const roster_ptr now = with_unreachable(before, unreachable_);
+    const snapshot_ptr before{published_->peek(key)};
+    const snapshot_ptr now = with_unreachable(before, unreachable_);
     rows_ -= before->size() - (now ? now->size() : 0);
     published_->put(key, now);
   }
@@ -287,9 +287,9 @@ std::vector<listing_table::notice> listing_table::poll_notices() {
   std::vector<notice> out;
   for (const any_key& key : std::exchange(touched_, {})) {
     const auto of = changes_.find(key);
-    const roster_ptr before{published_->peek(key)};
-    roster_ptr now = before;
-    if (!of->second.edits.empty() || (before && reach_differs(*before, unreachable_.get()))) {
+    const snapshot_ptr before{published_->peek(key)};
+    snapshot_ptr now = before;
+    if (!of->second.edits.empty() || (before && reachability_differs(*before, unreachable_.get()))) {
       now = preview(key, of->second);
     }
     changes_.erase(of);
@@ -299,25 +299,25 @@ std::vector<listing_table::notice> listing_table::poll_notices() {
     collect(key, before, now, out);
   }
   renew_some();
-  published_->sweep();
+  published_->reclaim();
   drop_unused_origins();
   return out;
 }
 
-void listing_table::collect(const any_key& key, const roster_ptr& before, const roster_ptr& now,
+void listing_table::collect(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& now,
                             std::vector<notice>& out) {
   const auto found = subscriptions_.find(key);
   if (found == subscriptions_.end()) return;
   notice of_key{key, now, {}};
-  // A node can be removed and rejoin with the same registrations between two calls of `poll_notices`. The new roster
+  // A node can be removed and rejoin with the same registrations between two calls of `poll_notices`. The new snapshot
   // is then a different object with the same content. So while the rows of a removed node are hidden, the contents are
   // always compared.
   const bool hides = unreachable_ && !unreachable_->gone.empty();
   for (auto& [id, told] : found->second) {
-    // If no rows are hidden and the subscriber last saw the published roster, comparing pointers is enough. For a
+    // If no rows are hidden and the subscriber last saw the published snapshot, comparing pointers is enough. For a
     // subscriber that was added since the last `poll_notices`, the contents must be compared.
     const bool differs = told != now && (told == before && !hides ? now != before : !same_content(told, now));
-    roster_ptr last = std::exchange(told, now);
+    snapshot_ptr last = std::exchange(told, now);
     if (differs) of_key.to.push_back({id, std::move(last)});
   }
   if (!of_key.to.empty()) out.push_back(std::move(of_key));
@@ -331,19 +331,19 @@ void listing_table::drop_unused_origins() {
 
 // --- subscriptions ---
 
-listing_table::subscribed listing_table::subscribe(const any_key& key, subscriber_id id) {
+listing_table::subscribe_result listing_table::subscribe(const any_key& key, subscriber_id id) {
   const auto found = subscriptions_.find(key);
   if (found != subscriptions_.end()) {
     if (const auto own = found->second.find(id); own != found->second.end()) {
       own->second = current(key);
-      return {outcome::again, own->second};
+      return {outcome::already_subscribed, own->second};
     }
-    if (found->second.size() >= bounds_.subscribers_per_key_max) return {outcome::over_per_key, {}};
+    if (found->second.size() >= bounds_.subscribers_per_key_max) return {outcome::over_key_limit, {}};
   }
-  if (subscription_count_ >= bounds_.subscribers_total_max) return {outcome::over_total, {}};
+  if (subscription_count_ >= bounds_.subscribers_total_max) return {outcome::over_total_limit, {}};
   ++subscription_count_;
   keys_of_[id].insert(key);
-  roster_ptr& told = subscriptions_[key][id];
+  snapshot_ptr& told = subscriptions_[key][id];
   told = current(key);
   return {outcome::subscribed, told};
 }

@@ -16,24 +16,24 @@
 #include "muster/gossip/identity.hpp"
 #include "muster/gossip/ready.hpp"
 #include "muster/receptionist/directory.hpp"
-#include "muster/receptionist/published.hpp"
-#include "muster/receptionist/roster.hpp"
+#include "muster/receptionist/key_snapshot.hpp"
 #include "muster/receptionist/service_key.hpp"
+#include "muster/receptionist/snapshot_table.hpp"
 
 namespace muster::receptionist {
 
 /// Identifies a subscriber. The owner of the `listing_table` assigns the numbers.
 using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 
-/// The receptionist's sans-IO state: the registrations under each key (the key's *roster*), the subscribers, and the
-/// last roster that each subscriber received. A *row* is one registration in a roster, and its *origin* is the
+/// The receptionist's sans-IO state: the registrations under each key (the key's *snapshot*), the subscribers, and the
+/// last snapshot that each subscriber received. A *row* is one registration in a snapshot, and its *origin* is the
 /// incarnation of the node that made it. Only one owner calls the table. Other threads read the results from
-/// `published`.
+/// `snapshot_table`.
 ///
 /// The owner passes any number of inputs (a *turn*) and then calls `poll_notices`, which publishes the changes and
 /// returns the subscribers to notify. Invariants:
-/// - `current` reflects each input immediately. Published rosters change only in `poll_notices`.
-/// - A subscriber is notified exactly when the roster differs from the last one that it received. Duplicates, and
+/// - `current` reflects each input immediately. Published snapshots change only in `poll_notices`.
+/// - A subscriber is notified exactly when the snapshot differs from the last one that it received. Duplicates, and
 ///   changes that cancel out within a turn, cause no notice.
 /// - Subscriptions stay within the bounds. A rejected or ended subscription keeps no memory.
 class listing_table {
@@ -44,7 +44,7 @@ class listing_table {
   };
 
   /// `own` is this node's name. `resolver` may be null if rows are never turned into refs.
-  listing_table(const bounds& settings, std::shared_ptr<published> rosters, gossip::node_id own,
+  listing_table(const bounds& settings, std::shared_ptr<snapshot_table> snapshots, gossip::node_id own,
                 std::shared_ptr<row_resolver> resolver);
   listing_table(const listing_table&) = delete;
   listing_table& operator=(const listing_table&) = delete;
@@ -57,8 +57,8 @@ class listing_table {
   bool add_own(const any_key& key, const gossip::entry& entry);
   bool remove_own(const any_key& key, const gossip::entry& entry);
   /// Unchecked versions, for a caller that already knows whether the entry exists.
-  void add_new_own(const any_key& key, gossip::entry entry) { change(key, own_row(std::move(entry)), false); }
-  void remove_present_own(const any_key& key, gossip::entry entry) { change(key, own_row(std::move(entry)), true); }
+  void add_own_unchecked(const any_key& key, gossip::entry entry) { change(key, own_row(std::move(entry)), false); }
+  void remove_own_unchecked(const any_key& key, gossip::entry entry) { change(key, own_row(std::move(entry)), true); }
   /// The registrations of one local actor under a key: one entry for each type name.
   [[nodiscard]] std::vector<gossip::entry> own_entries(const any_key& key, const gossip::shared_text& path,
                                                        std::uint64_t incarnation) const;
@@ -66,34 +66,34 @@ class listing_table {
   [[nodiscard]] std::vector<gossip::registration> own_registrations() const;
   /// Applies the changes of other nodes, ignoring those of this node. The rows of a removed node are hidden immediately
   /// under all keys. They are then deleted gradually, some in each `poll_notices`.
-  void handle(directory_news news);
+  void handle(directory_update news);
   /// A batch of news that is applied over several calls.
-  struct pending_news {
-    directory_news news;
+  struct pending_update {
+    directory_update update;
     std::size_t next{0};  ///< the index of the next change
     /// Origins that are already hidden, so that their changes can be skipped.
     std::optional<std::vector<gossip::origin_id>> hidden{};
   };
   /// Applies up to `changes_max` changes, and returns true when the batch is done. The caller must handle
-  /// `news.refused`.
-  bool handle_some(pending_news& batch, std::size_t changes_max);
+  /// `update.refused`.
+  bool handle_some(pending_update& batch, std::size_t changes_max);
 
-  /// The key's roster, including unpublished changes; null if it is empty.
-  [[nodiscard]] roster_ptr current(const any_key& key);
+  /// The key's snapshot, including unpublished changes; null if it is empty.
+  [[nodiscard]] snapshot_ptr current(const any_key& key);
 
   // --- subscriptions ---
 
   enum class outcome : std::uint8_t {
     subscribed,
-    again,         ///< already subscribed; it counts only once
-    over_per_key,  ///< checked first
-    over_total,
+    already_subscribed,  ///< already subscribed; it counts only once
+    over_key_limit,      ///< checked first
+    over_total_limit,
   };
-  struct subscribed {
+  struct subscribe_result {
     listing_table::outcome status{};
-    roster_ptr rows;  ///< the first roster to send, unless the subscription was rejected
+    snapshot_ptr rows;  ///< the first snapshot to send, unless the subscription was rejected
   };
-  [[nodiscard]] subscribed subscribe(const any_key& key, subscriber_id id);
+  [[nodiscard]] subscribe_result subscribe(const any_key& key, subscriber_id id);
   bool unsubscribe(const any_key& key, subscriber_id id);
   /// Ends all subscriptions of this subscriber.
   void forget(subscriber_id id);
@@ -101,13 +101,13 @@ class listing_table {
   // --- effects ---
 
   struct notice {
-    struct addressee {
+    struct recipient {
       subscriber_id id;
-      roster_ptr told;  ///< the previous roster that the subscriber received
+      snapshot_ptr previous;  ///< the previous snapshot that the subscriber received
     };
     any_key key;
-    roster_ptr rows;
-    std::vector<addressee> to;
+    snapshot_ptr rows;
+    std::vector<recipient> to;
   };
   /// True if `poll_notices` has work. Large jobs take several calls, so that each stays short.
   [[nodiscard]] bool has_changes() const noexcept {
@@ -130,8 +130,8 @@ class listing_table {
  private:
   /// The unpublished changes of a key.
   struct changes {
-    std::map<row, bool> edits;  ///< differences from the published roster; true means removal
-    roster_ptr preview;         ///< the cached result of the edits, or null
+    std::map<row, bool> edits;  ///< differences from the published snapshot; true means removal
+    snapshot_ptr preview;       ///< the cached result of the edits, or null
     std::uint64_t preview_age{0};
   };
 
@@ -146,12 +146,12 @@ class listing_table {
   }
   [[nodiscard]] bool holds(const any_key& key, const row& value) const;
   /// Adds or removes the row. Returns false if that changes nothing.
-  bool apply(const any_key& key, row value, bool vanishes);
+  bool apply(const any_key& key, row value, bool is_removal);
   /// Records an edit. A removed row must exist, and an added row must not.
-  void change(const any_key& key, row value, bool vanishes);
+  void change(const any_key& key, row value, bool is_removal);
   changes& touch(const any_key& key);
   /// Hides and returns each origin that the news reports as removed, provided that the news also deletes all its rows.
-  [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_news& news);
+  [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_update& news);
   void hide(const origin_ptr& origin);
   /// Called when the last row of the hidden origins has been deleted.
   void end_hiding();
@@ -159,16 +159,16 @@ class listing_table {
     return unreachable_ && unreachable_->is_gone(origin);
   }
   void set_reach(const reachability& update);
-  /// Publishes the set of unreachable nodes. Only the rosters of subscribed keys are rebuilt immediately. For any other
-  /// key, a lookup applies the new set to a copy of the roster.
+  /// Publishes the set of unreachable nodes. Only the snapshots of subscribed keys are rebuilt immediately. For any
+  /// other key, a lookup applies the new set to a copy of the snapshot.
   void publish_reach();
   void renew_some();
-  [[nodiscard]] roster_ptr preview(const any_key& key, changes& pending);
-  void collect(const any_key& key, const roster_ptr& before, const roster_ptr& now, std::vector<notice>& out);
+  [[nodiscard]] snapshot_ptr preview(const any_key& key, changes& pending);
+  void collect(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& now, std::vector<notice>& out);
   void drop_unused_origins();
 
   const listing_table::bounds bounds_;
-  const std::shared_ptr<published> published_;
+  const std::shared_ptr<snapshot_table> published_;
   const std::shared_ptr<row_resolver> resolver_;
   const gossip::node_id own_name_;
   const origin_ptr own_;
@@ -178,7 +178,7 @@ class listing_table {
   unreachable_ptr unreachable_;  ///< including unpublished changes
   unreachable_ptr unreachable_published_;
   bool reach_changed_{false};
-  /// The position of the scan that rebuilds rosters with outdated reachability.
+  /// The position of the scan that rebuilds snapshots with outdated reachability.
   struct renewal {
     std::size_t next_bucket{0};
     std::size_t of_buckets{0};
@@ -191,7 +191,7 @@ class listing_table {
   std::size_t pending_{0};
   std::size_t rows_{0};
 
-  std::unordered_map<any_key, std::map<subscriber_id, roster_ptr>> subscriptions_;  ///< with the last roster sent
+  std::unordered_map<any_key, std::map<subscriber_id, snapshot_ptr>> subscriptions_;  ///< with the last snapshot sent
   std::map<subscriber_id, std::set<any_key>> keys_of_;
   std::size_t subscription_count_{0};
 };

@@ -21,7 +21,7 @@ gossip::entry entry_of(std::string_view path, std::uint64_t incarnation = 1, std
 }
 
 /// Returns the paths of the rows. An unreachable row ends with a question mark.
-std::vector<std::string> shown(const roster_ptr& rows) {
+std::vector<std::string> paths_of(const snapshot_ptr& rows) {
   std::vector<std::string> out;
   if (!rows) return out;
   rows->for_each([&](const row& one) {
@@ -50,13 +50,13 @@ class a_listing_table : public ::testing::Test {
     for (const auto& one : table_->poll_notices()) {
       std::vector<std::uint64_t> ids;
       for (const auto& to : one.to) ids.push_back(to.id.value());
-      out.emplace_back(ids, shown(one.rows));
+      out.emplace_back(ids, paths_of(one.rows));
     }
     return out;
   }
   using told = std::vector<std::pair<std::vector<std::uint64_t>, paths>>;
 
-  std::shared_ptr<published> shown_{std::make_shared<published>()};
+  std::shared_ptr<snapshot_table> shown_{std::make_shared<snapshot_table>()};
   std::unique_ptr<listing_table> table_{
       std::make_unique<listing_table>(listing_table::bounds{}, shown_, gossip::node_id{"own"}, nullptr)};
   const any_key api_{"api"};
@@ -64,17 +64,17 @@ class a_listing_table : public ::testing::Test {
 
 TEST_F(a_listing_table, shows_a_registration_immediately_and_publishes_it_at_the_end_of_the_turn) {
   EXPECT_TRUE(table_->add_own(api_, entry_of("/user/a")));
-  EXPECT_EQ(shown(table_->current(api_)), paths{"own/user/a"});
+  EXPECT_EQ(paths_of(table_->current(api_)), paths{"own/user/a"});
   EXPECT_EQ(shown_->find(api_), nullptr);
   EXPECT_TRUE(poll().empty()) << "there is no subscriber";
-  EXPECT_EQ(shown(shown_->find(api_)), paths{"own/user/a"});
+  EXPECT_EQ(paths_of(shown_->find(api_)), paths{"own/user/a"});
 }
 
 TEST_F(a_listing_table, gives_a_subscriber_the_current_roster_and_then_each_change) {
   (void)table_->add_own(api_, entry_of("/a"));
   const auto first = table_->subscribe(api_, subscriber_id{1});
   EXPECT_EQ(first.status, listing_table::outcome::subscribed);
-  EXPECT_EQ(shown(first.rows), paths{"own/a"});
+  EXPECT_EQ(paths_of(first.rows), paths{"own/a"});
   EXPECT_TRUE(poll().empty()) << "the subscriber already has this roster";
   remote("api", "n2", "/b");
   EXPECT_EQ(poll(), (told{{{1}, {"n2/b", "own/a"}}}));
@@ -103,7 +103,7 @@ TEST_F(a_listing_table, sends_no_notice_for_changes_that_cancel_out) {
 TEST_F(a_listing_table, updates_a_subscriber_that_joined_during_the_turn) {
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->add_own(api_, entry_of("/a"));
-  EXPECT_EQ(shown(table_->subscribe(api_, subscriber_id{2}).rows), paths{"own/a"});
+  EXPECT_EQ(paths_of(table_->subscribe(api_, subscriber_id{2}).rows), paths{"own/a"});
   (void)table_->remove_own(api_, entry_of("/a"));
   EXPECT_EQ(poll(), (told{{{2}, {}}})) << "subscriber 1 never saw the registration";
 }
@@ -132,7 +132,7 @@ TEST_F(a_listing_table, keeps_the_rows_of_an_unreachable_node_and_marks_them) {
   (void)table_->subscribe(any_key{"other"}, subscriber_id{2});
   (void)poll();
   reach("n2", reachability::state::unreachable);
-  EXPECT_EQ(shown(table_->current(api_)), (paths{"n2/a?", "n3/b"}));
+  EXPECT_EQ(paths_of(table_->current(api_)), (paths{"n2/a?", "n3/b"}));
   EXPECT_EQ(poll(), (told{{{1}, {"n2/a?", "n3/b"}}})) << "keys without rows of that node cause no notice";
   reach("n2", reachability::state::unreachable);
   EXPECT_TRUE(poll().empty());
@@ -145,7 +145,7 @@ TEST_F(a_listing_table, sends_no_notice_for_a_node_that_flaps_within_a_turn) {
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)poll();
   reach("n2", reachability::state::unreachable);
-  EXPECT_EQ(shown(table_->current(api_)), paths{"n2/a?"});
+  EXPECT_EQ(paths_of(table_->current(api_)), paths{"n2/a?"});
   reach("n2", reachability::state::reachable);
   EXPECT_TRUE(poll().empty());
 }
@@ -155,7 +155,7 @@ TEST_F(a_listing_table, marks_new_rows_of_an_unreachable_node_as_unreachable) {
   (void)poll();
   remote("api", "n2", "/a");
   (void)poll();
-  EXPECT_EQ(shown(shown_->find(api_)), paths{"n2/a?"});
+  EXPECT_EQ(paths_of(shown_->find(api_)), paths{"n2/a?"});
 }
 
 TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_rebuilds_their_rosters_later) {
@@ -173,7 +173,7 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
   std::size_t put_already = 0;
   for (const auto& one : all) {
     const auto rows = shown_->find(one);
-    ASSERT_EQ(shown(rows), paths{"n2/a?"});
+    ASSERT_EQ(paths_of(rows), paths{"n2/a?"});
     put_already += rows == shown_->find(one) ? 1U : 0U;
   }
   EXPECT_LT(put_already, 10'000U) << "most rosters are not rebuilt yet, so each lookup corrects a copy";
@@ -181,7 +181,7 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
   for (; table_->has_changes(); ++turns) EXPECT_TRUE(poll().empty());
   EXPECT_GT(turns, 4U) << "no turn is long";
   for (const auto& one : all) ASSERT_EQ(shown_->find(one), shown_->find(one)) << "the stored roster was rebuilt";
-  EXPECT_EQ(shown(before), paths{"n2/a"}) << "an earlier snapshot does not change";
+  EXPECT_EQ(paths_of(before), paths{"n2/a"}) << "an earlier snapshot does not change";
 }
 
 TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_rosters_are_rebuilt) {
@@ -194,8 +194,8 @@ TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_rosters
   reach("n2", reachability::state::reachable);
   while (table_->has_changes()) EXPECT_TRUE(poll().empty());
   for (int i = 0; i < 20'000; ++i) {
-    ASSERT_EQ(shown(shown_->find(any_key{std::to_string(i)})), paths{"n2/a"});
-    ASSERT_EQ(shown(shown_->find(any_key{"later " + std::to_string(i)})), paths{"n2/a"});
+    ASSERT_EQ(paths_of(shown_->find(any_key{std::to_string(i)})), paths{"n2/a"});
+    ASSERT_EQ(paths_of(shown_->find(any_key{"later " + std::to_string(i)})), paths{"n2/a"});
   }
 }
 
@@ -226,16 +226,16 @@ class removal_of_a_large_node : public a_listing_table {
     (void)table_->poll_notices();
   }
   static any_key key(std::size_t number) { return any_key{"k" + std::to_string(number)}; }
-  static directory_news changes(std::string_view node, std::uint64_t life, bool vanished) {
-    directory_news out;
+  static directory_update changes(std::string_view node, std::uint64_t life, bool vanished) {
+    directory_update out;
     for (std::size_t i = 0; i < keys * 2; ++i) {
       out.changes.push_back({key(i / 2).text(), gossip::make_origin(node, life), entry_of("/a", i + 1), vanished});
     }
     return out;
   }
-  static directory_news removal() {
-    directory_news out = changes("n2", 1, true);
-    out.reach.push_back({gossip::make_origin("n2", 1), reachability::state::gone});
+  static directory_update removal() {
+    directory_update out = changes("n2", 1, true);
+    out.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::gone});
     return out;
   }
   static told sorted(told listings) {
@@ -263,7 +263,7 @@ TEST_F(removal_of_a_large_node, is_visible_in_the_same_turn_and_cleaned_up_in_la
   EXPECT_GT(turns_until_done(), 1U);
   EXPECT_EQ(shown_->key_count(), 1U);
   EXPECT_EQ(table_->row_count(), 1U);
-  EXPECT_EQ(shown(table_->current(key(0))), paths{"n3/stays"});
+  EXPECT_EQ(paths_of(table_->current(key(0))), paths{"n3/stays"});
 }
 
 TEST_F(removal_of_a_large_node, does_not_affect_its_next_incarnation) {
@@ -306,7 +306,7 @@ TEST_F(removal_of_a_large_node, shows_no_removed_rows_to_a_new_subscriber) {
 }
 
 TEST_F(removal_of_a_large_node, that_rejoins_within_the_turn_keeps_its_remaining_rows) {
-  directory_news news = removal();
+  directory_update news = removal();
   std::erase_if(news.changes, [](const gossip::change& one) { return one.key == key(1).text(); });
   news.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), false});
   table_->handle(std::move(news));
@@ -316,11 +316,12 @@ TEST_F(removal_of_a_large_node, that_rejoins_within_the_turn_keeps_its_remaining
 }
 
 TEST_F(a_listing_table, applies_a_batch_of_news_in_pieces) {
-  listing_table::pending_news work{{}};
+  listing_table::pending_update work{{}};
   for (int i = 0; i < 10; ++i) {
-    work.news.changes.push_back({api_.text(), gossip::make_origin("n2", 1), entry_of("/" + std::to_string(i)), false});
+    work.update.changes.push_back(
+        {api_.text(), gossip::make_origin("n2", 1), entry_of("/" + std::to_string(i)), false});
   }
-  work.news.reach.push_back({gossip::make_origin("n2", 1), reachability::state::unreachable});
+  work.update.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::unreachable});
   EXPECT_FALSE(table_->handle_some(work, 4));
   EXPECT_EQ(table_->current(api_)->size(), 4U);
   EXPECT_FALSE(table_->handle_some(work, 4));
@@ -335,8 +336,8 @@ TEST_F(a_listing_table, counts_a_repeated_subscription_once_and_returns_the_rost
   EXPECT_EQ(table_->subscribe(api_, subscriber_id{1}).status, listing_table::outcome::subscribed);
   (void)table_->add_own(api_, entry_of("/a"));
   const auto again = table_->subscribe(api_, subscriber_id{1});
-  EXPECT_EQ(again.status, listing_table::outcome::again);
-  EXPECT_EQ(shown(again.rows), paths{"own/a"});
+  EXPECT_EQ(again.status, listing_table::outcome::already_subscribed);
+  EXPECT_EQ(paths_of(again.rows), paths{"own/a"});
   EXPECT_EQ(table_->subscription_count(), 1U);
   EXPECT_TRUE(poll().empty());
 }
@@ -345,8 +346,8 @@ TEST_F(a_listing_table, checks_the_limit_per_key_before_the_total_limit) {
   make({2, 2});
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->subscribe(api_, subscriber_id{2});
-  EXPECT_EQ(table_->subscribe(api_, subscriber_id{3}).status, listing_table::outcome::over_per_key);
-  EXPECT_EQ(table_->subscribe(any_key{"other"}, subscriber_id{3}).status, listing_table::outcome::over_total);
+  EXPECT_EQ(table_->subscribe(api_, subscriber_id{3}).status, listing_table::outcome::over_key_limit);
+  EXPECT_EQ(table_->subscribe(any_key{"other"}, subscriber_id{3}).status, listing_table::outcome::over_total_limit);
 }
 
 TEST_F(a_listing_table, frees_the_subscriptions_of_an_unsubscribed_or_stopped_actor) {
@@ -369,7 +370,7 @@ TEST_F(a_listing_table, keeps_nothing_of_10000_rejected_subscriptions_to_fresh_k
   (void)table_->subscribe(api_, subscriber_id{1});
   for (std::uint64_t i = 0; i < 10'000; ++i) {
     const auto answer = table_->subscribe(any_key{"fresh-" + std::to_string(i)}, subscriber_id{2 + i});
-    ASSERT_EQ(answer.status, listing_table::outcome::over_total);
+    ASSERT_EQ(answer.status, listing_table::outcome::over_total_limit);
     ASSERT_EQ(answer.rows, nullptr);
   }
   EXPECT_EQ(table_->subscribed_key_count(), 1U);
@@ -398,14 +399,14 @@ TEST_F(a_listing_table, forgets_nodes_without_registrations) {
     (void)poll();
   }
   EXPECT_LE(table_->origin_count(), 130U);
-  EXPECT_LE(shown_->kept(), 4U) << "retired objects are freed continuously";
+  EXPECT_LE(shown_->retired_count(), 4U) << "retired objects are freed continuously";
 }
 
 /// For any sequence of inputs and calls of `poll_notices`, the published rows and each subscriber's last listing match
 /// a simple model. Listings are sent only on a change.
 RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t seed)) {
   prng random{seed};
-  const auto shown_rows = std::make_shared<published>();
+  const auto shown_rows = std::make_shared<snapshot_table>();
   listing_table tested{{3, 8}, shown_rows, gossip::node_id{"own"}, nullptr};
   std::map<std::string, std::set<std::string>> model;
   std::set<std::string> unreachable;
@@ -418,7 +419,7 @@ RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t 
     return out;
   };
   const std::vector<std::string> nodes{"n1", "n2", "own"};
-  const bool wide = random.chance(1, 4);  // so many rows that a roster stores them in several chunks
+  const bool wide = random.chance(1, 4);  // so many rows that a snapshot stores them in several chunks
   for (int step = 0; step < (tests::sanitized ? 150 : 400); ++step) {
     const std::string key = "k" + std::to_string(random.below(3));
     const std::string node = nodes[random.below(3)];
@@ -432,16 +433,16 @@ RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t 
         const int burst = wide ? 60 : 1;
         for (int i = 0; i < burst; ++i) {
           const std::string each = wide ? "/" + std::to_string(1000 + random.below(900)) : path;
-          const bool vanishes = random.chance(1, 3);
+          const bool is_removal = random.chance(1, 3);
           if (node == "own") {
-            const bool changed = vanishes ? tested.remove_own(any_key{key}, entry_of(each))
-                                          : tested.add_own(any_key{key}, entry_of(each));
-            RC_ASSERT(changed == (model[key].contains(node + each) == vanishes));
+            const bool changed = is_removal ? tested.remove_own(any_key{key}, entry_of(each))
+                                            : tested.add_own(any_key{key}, entry_of(each));
+            RC_ASSERT(changed == (model[key].contains(node + each) == is_removal));
           } else {
             tested.handle(
-                {{{gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(each), vanishes}}, {}, {}});
+                {{{gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(each), is_removal}}, {}, {}});
           }
-          vanishes ? (void)model[key].erase(node + each) : (void)model[key].insert(node + each);
+          is_removal ? (void)model[key].erase(node + each) : (void)model[key].insert(node + each);
         }
         break;
       }
@@ -457,27 +458,28 @@ RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t 
       }
       case 4: {
         const auto outcome = tested.subscribe(any_key{key}, listener);
-        if (outcome.status == listing_table::outcome::subscribed || outcome.status == listing_table::outcome::again) {
-          told[{key, listener.value()}] = shown(outcome.rows);
-          RC_ASSERT(shown(outcome.rows) == expected(key));
+        if (outcome.status == listing_table::outcome::subscribed ||
+            outcome.status == listing_table::outcome::already_subscribed) {
+          told[{key, listener.value()}] = paths_of(outcome.rows);
+          RC_ASSERT(paths_of(outcome.rows) == expected(key));
         }
         break;
       }
       case 5:
         RC_ASSERT(tested.unsubscribe(any_key{key}, listener) == (told.erase({key, listener.value()}) == 1));
         break;
-      case 6: RC_ASSERT(shown(tested.current(any_key{key})) == expected(key)); break;
+      case 6: RC_ASSERT(paths_of(tested.current(any_key{key})) == expected(key)); break;
       default: {
         for (const auto& notice : tested.poll_notices()) {
           for (const auto& to : notice.to) {
             auto& last = told.at({std::string{notice.key.id()}, to.id.value()});
-            RC_ASSERT(last == shown(to.told));
-            RC_ASSERT(last != shown(notice.rows));
-            last = shown(notice.rows);
+            RC_ASSERT(last == paths_of(to.previous));
+            RC_ASSERT(last != paths_of(notice.rows));
+            last = paths_of(notice.rows);
           }
         }
         for (const auto& [subscription, last] : told) RC_ASSERT(last == expected(subscription.first));
-        for (const auto& [each, rows] : model) RC_ASSERT(shown(shown_rows->find(any_key{each})) == expected(each));
+        for (const auto& [each, rows] : model) RC_ASSERT(paths_of(shown_rows->find(any_key{each})) == expected(each));
       }
     }
     RC_ASSERT(tested.subscription_count() == told.size());

@@ -15,14 +15,14 @@ class election : public ::testing::Test {
     r_->c.settings.membership.majority_delay = seconds{4};
     r_->start_all(count);
     for (std::size_t i = 0; i < count; ++i) r_->add(test_cluster::name_of(i), "candidate");
-    ASSERT_TRUE(r_->c.run_until([&] { return r_->everywhere(count); }, seconds{2}));
+    ASSERT_TRUE(r_->c.run_until([&] { return r_->all_nodes_list(count); }, seconds{2}));
     r_->c.run(seconds{5});
   }
   /// The nodes whose own actor is the first of their listing.
   [[nodiscard]] std::set<std::string> leaders() const {
     std::set<std::string> out;
     for (const std::string& name : r_->c.running()) {
-      const auto refs = r_->at(name).lookup(word_key).refs;
+      const auto refs = r_->at(name).lookup(texts_key).refs;
       if (!refs.empty() && !refs[0].is_remote()) out.insert(name);
     }
     return out;
@@ -60,7 +60,7 @@ TEST_F(election, has_no_second_leader_when_the_smaller_side_joins_again_during_t
   r_->c.join_again("E", {"A", "B"});
   expect_one_at_most(seconds{10}, 1);
   r_->c.network.heal_all();
-  EXPECT_TRUE(r_->c.run_until([&] { return r_->everywhere(5); }, seconds{60}));
+  EXPECT_TRUE(r_->c.run_until([&] { return r_->all_nodes_list(5); }, seconds{60}));
 }
 
 TEST_F(election, has_a_new_leader_immediately_when_the_leader_is_killed) {
@@ -75,7 +75,7 @@ TEST_F(election, lists_all_candidates_again_when_a_short_split_heals) {
   expect_one_at_most(seconds{5}, 1);
   r_->c.network.heal_all();
   expect_one_at_most(seconds{20}, 1);
-  EXPECT_TRUE(r_->everywhere(5));
+  EXPECT_TRUE(r_->all_nodes_list(5));
   EXPECT_EQ(leaders(), std::set<std::string>{"A"});
 }
 

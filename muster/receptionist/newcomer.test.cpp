@@ -11,21 +11,21 @@ namespace {
 class greeter {
  public:
   greeter(receptionists& in, const std::string& on)
-      : ref_{in.c.system(on).spawn<listing<word>>(
-            "greeter", [told = told_, on, known = std::set<any_ref>{}](const listing<word>& shown) mutable {
+      : ref_{in.c.system(on).spawn<listing<text_message>>(
+            "greeter", [told = told_, on, known = std::set<any_ref>{}](const listing<text_message>& shown) mutable {
               for (const auto& one : shown.refs) {
                 if (!known.insert(one).second) continue;
                 told->insert(on + " greets " + one.address().node.name);
                 one.tell({on + " greets " + one.address().node.name});
               }
             })} {
-    in.at(on).tell(subscribe{word_key, ref_});
+    in.at(on).tell(subscribe{texts_key, ref_});
   }
   [[nodiscard]] const std::set<std::string>& told() const { return *told_; }
 
  private:
   std::shared_ptr<std::set<std::string>> told_{std::make_shared<std::set<std::string>>()};
-  actor_ref<listing<word>> ref_;
+  actor_ref<listing<text_message>> ref_;
 };
 
 std::string node_number(std::size_t number) { return "N" + std::to_string(number); }
@@ -39,7 +39,7 @@ void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t n
   r.c.network.link_faults.in_order = in_order;
   r.c.network.link_faults.delay_max = milliseconds{5};
   std::map<std::string, greeter> greeters;
-  std::map<std::string, const probe<word>*> greeted;
+  std::map<std::string, const probe<text_message>*> greeted;
   const auto start = [&](std::size_t number) {
     const std::string name = node_number(number);
     r.start(name, {node_number(number < settled ? 0 : r.c.random().below(settled))});
@@ -48,19 +48,19 @@ void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t n
   };
   const std::size_t all = settled + newcomers;
   for (std::size_t i = 0; i < settled; ++i) start(i);
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(greeted.size()); }, seconds{30}));
+  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(greeted.size()); }, seconds{30}));
   r.c.run(seconds{5});
   for (std::size_t i = settled; i < all; ++i) start(i);
   // Wait for up to a minute. `run_until` would check all nodes after every turn, which is slow with many nodes.
-  for (int i = 0; i < 600 && !r.everywhere(greeted.size()); ++i) r.c.run(milliseconds{100});
-  ASSERT_TRUE(r.everywhere(greeted.size())) << "seed " << seed;
+  for (int i = 0; i < 600 && !r.all_nodes_list(greeted.size()); ++i) r.c.run(milliseconds{100});
+  ASSERT_TRUE(r.all_nodes_list(greeted.size())) << "seed " << seed;
   r.c.run(seconds{3});
 
   std::set<std::string> told;
   for (const auto& [name, one] : greeters) told.insert(one.told().begin(), one.told().end());
   EXPECT_EQ(told.size(), all * greeted.size());
   for (const auto& [name, one] : greeted) {
-    for (const word& heard : one->messages()) EXPECT_EQ(told.erase(heard.text), 1U) << heard.text;
+    for (const text_message& heard : one->messages()) EXPECT_EQ(told.erase(heard.text), 1U) << heard.text;
   }
   EXPECT_TRUE(told.empty()) << "seed " << seed << ": " << told.size() << " were lost, such as " << *told.begin();
 }

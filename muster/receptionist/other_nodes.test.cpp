@@ -22,7 +22,7 @@ class other_nodes : public ::testing::Test {
   test_system t_;
   std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
   handle receptionist_{start(t_.system, cluster_)};
-  probe<api_news> subscriber_{t_.system, {.name = "subscriber"}};
+  probe<subscriber_message> subscriber_{t_.system, {.name = "subscriber"}};
   probe<api_message> api_{t_.system, {.name = "api"}};
 
   void SetUp() override { t_.run(); }
@@ -48,10 +48,11 @@ TEST_F(other_nodes, are_listed_with_refs_of_their_actors) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x");
   t_.run();
-  EXPECT_EQ(shown(current().refs), (paths{"n2/user/x", "/user/api"}));
+  EXPECT_EQ(paths_of(current().refs), (paths{"n2/user/x", "/user/api"}));
   const auto far = current().refs[0];
   EXPECT_EQ(far.address(), (actor_address{{"n2", node_incarnation{1}}, "/user/x", actor_incarnation{5}}));
-  EXPECT_EQ(shown(std::get<listing<api_message>>(subscriber_.take().back()).refs), (paths{"n2/user/x", "/user/api"}));
+  EXPECT_EQ(paths_of(std::get<listing<api_message>>(subscriber_.take().back()).refs),
+            (paths{"n2/user/x", "/user/api"}));
 }
 
 TEST_F(other_nodes, that_cannot_be_reached_have_their_actors_in_all_refs_but_not_in_refs) {
@@ -64,8 +65,8 @@ TEST_F(other_nodes, that_cannot_be_reached_have_their_actors_in_all_refs_but_not
   t_.run();
   ASSERT_EQ(subscriber_.messages().size(), 1U);
   const auto news = std::get<listing<api_message>>(subscriber_.take()[0]);
-  EXPECT_EQ(shown(news.refs), paths{"/user/api"});
-  EXPECT_EQ(shown(news.all_refs), (paths{"n2/user/x", "/user/api"}));
+  EXPECT_EQ(paths_of(news.refs), paths{"/user/api"});
+  EXPECT_EQ(paths_of(news.all_refs), (paths{"n2/user/x", "/user/api"}));
   cluster_->tell("n2", reachability::state::unreachable);
   t_.run();
   EXPECT_TRUE(subscriber_.messages().empty());
@@ -98,13 +99,13 @@ TEST_F(other_nodes, that_are_removed_leave_a_smaller_listing) {
   cluster_->tell("n2", reachability::state::gone);
   t_.run();
   ASSERT_EQ(subscriber_.messages().size(), 1U);
-  EXPECT_EQ(shown(std::get<listing<api_message>>(subscriber_.messages()[0]).all_refs), paths{"/user/api"});
+  EXPECT_EQ(paths_of(std::get<listing<api_message>>(subscriber_.messages()[0]).all_refs), paths{"/user/api"});
 }
 
 TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
   constexpr int many = 10'000;
   const auto all = [](bool vanished) {
-    directory_news out;
+    directory_update out;
     for (int i = 0; i < many; ++i) {
       out.changes.push_back({gossip::shared_text{fmt::format("k{}", i)},
                              gossip::make_origin("n2", 1),
@@ -139,7 +140,7 @@ TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged
   for (int i = 0; i < 3; ++i) receptionist_.tell(find{api_key, asker.ref()});
   t_.run();
   ASSERT_EQ(asker.messages().size(), 3U);
-  EXPECT_EQ(shown(asker.messages()[0].all_refs), paths{"n3/user/z"});
+  EXPECT_EQ(paths_of(asker.messages()[0].all_refs), paths{"n3/user/z"});
   cluster_->tell("api-service", "n3", "/user/w");
   t_.run();
   EXPECT_EQ(current().refs.size(), 2U);
@@ -147,7 +148,7 @@ TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged
   EXPECT_EQ(t_.log.values("service_type_differs", "asked_for"), paths{"test.api"});
   EXPECT_EQ(t_.log.values("service_type_differs", "first_left_out"), paths{"n2/user/x#5"});
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
-  EXPECT_EQ(shown(receptionist_.lookup(service_key<other_message>{"api-service"}).refs),
+  EXPECT_EQ(paths_of(receptionist_.lookup(service_key<other_message>{"api-service"}).refs),
             (paths{"n2/user/x", "n2/user/y"}));
 }
 
@@ -198,7 +199,7 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
 
 TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unread_listings_expensive) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  directory_news many;
+  directory_update many;
   for (int i = 0; i < 20'000; ++i) {
     many.changes.push_back({gossip::shared_text{"api-service"},
                             gossip::make_origin("n2", 1),
@@ -233,13 +234,13 @@ TEST_F(other_nodes, have_their_actors_left_out_if_the_message_type_has_no_name) 
   const service_key<unnamed_message> key{"unnamed"};
   receptionist_.tell(register_{key, local});
   t_.run();
-  EXPECT_EQ(shown(receptionist_.lookup(key).refs), paths{"/user/u"}) << "within one process a type needs no name";
+  EXPECT_EQ(paths_of(receptionist_.lookup(key).refs), paths{"/user/u"}) << "within one process a type needs no name";
   EXPECT_EQ(t_.log.values("service_stays_on_this_node", "key"), paths{"unnamed"});
 }
 
 TEST_F(other_nodes, never_receive_a_registration_over_the_limit) {
   probe<outcome> answers{t_.system};
-  cluster_->refuses = true;
+  cluster_->refuses_add = true;
   receptionist_.tell(register_{api_key, api_.ref(), answers.ref()});
   t_.run();
   ASSERT_EQ(answers.messages().size(), 1U);
@@ -267,7 +268,7 @@ TEST_F(other_nodes, cause_an_accepted_registration_to_be_withdrawn_if_it_exceeds
 
 TEST_F(other_nodes, whose_directory_throws_do_not_stop_the_receptionist_or_lose_a_registration) {
   probe<outcome> answers{t_.system};
-  cluster_->fails = true;
+  cluster_->fails_commit = true;
   receptionist_.tell(register_{api_key, api_.ref(), answers.ref()});
   t_.run();
   EXPECT_EQ(answers.messages().size(), 1U);
@@ -301,11 +302,11 @@ RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t 
   t.run();
   std::vector<std::unique_ptr<probe<api_message>>> actors;
   std::vector<bool> expected;
-  std::vector<std::unique_ptr<probe<api_news>>> subscribers;
+  std::vector<std::unique_ptr<probe<subscriber_message>>> subscribers;
   for (int i = 0; i < 4; ++i) {
     actors.push_back(std::make_unique<probe<api_message>>(t.system, spawn_options{.name = "a" + std::to_string(i)}));
     expected.push_back(false);
-    subscribers.push_back(std::make_unique<probe<api_news>>(t.system));
+    subscribers.push_back(std::make_unique<probe<subscriber_message>>(t.system));
   }
   bool far = false;
   for (int step = 0; step < 200; ++step) {
@@ -337,7 +338,7 @@ RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t 
   for (std::size_t i = 0; i < 4; ++i) {
     if (expected[i]) truth.push_back("/user/a" + std::to_string(i));
   }
-  RC_ASSERT(shown(receptionist.lookup(api_key).refs) == truth);
+  RC_ASSERT(paths_of(receptionist.lookup(api_key).refs) == truth);
   RC_ASSERT(receptionist.counters().failures == 0U);
   // Each accepted subscriber must be up to date, before and after the next change.
   for (const auto& one : subscribers) (void)one->take();

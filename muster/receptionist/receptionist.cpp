@@ -59,7 +59,7 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
   }
   state->directory = std::move(registrations);
   state->resolver = std::make_shared<row_resolver>(system.kernel());
-  state->rosters = std::make_shared<published>();
+  state->snapshots = std::make_shared<snapshot_table>();
   auto target =
       system.try_spawn_system<receptionist_actor>(spawn_options{.name = std::string{name}, .is_brief = true}, state);
   if (!target) return fail(std::move(target).error());
@@ -74,7 +74,7 @@ handle::handle(std::shared_ptr<shared_state> state, actor_ref<request> target)
 
 void handle::tell(request content) const { ref_.tell(std::move(content)); }
 
-roster_ptr handle::rows_of(const any_key& key) const { return shared_->rosters->find(key); }
+snapshot_ptr handle::rows_of(const any_key& key) const { return shared_->snapshots->find(key); }
 
 any_listing handle::lookup(const any_key& key) const { return {key, rows_of(key)}; }
 
@@ -90,7 +90,7 @@ const std::shared_ptr<actor_kernel::kernel_state>& handle::kernel() const noexce
 
 counters handle::counters() const {
   const auto read = [](const std::atomic<std::uint64_t>& counter) { return counter.load(std::memory_order_relaxed); };
-  const shared_state::atomic_counters& from = shared_->counted;
+  const shared_state::atomic_counters& from = shared_->counters;
   return {.registered = read(from.registered),
           .deregistered = read(from.deregistered),
           .refused = read(from.refused),

@@ -50,7 +50,7 @@ class handle {
   friend bool operator==(const handle& a, const handle& b) { return a.ref_ == b.ref_; }
 
  private:
-  [[nodiscard]] roster_ptr rows_of(const any_key& key) const;
+  [[nodiscard]] snapshot_ptr rows_of(const any_key& key) const;
 
   std::shared_ptr<shared_state> shared_;
   actor_ref<request> ref_;

@@ -12,7 +12,7 @@ namespace muster::receptionist {
 namespace {
 
 /// The receptionist handles several messages in one *turn*, and acknowledges them when the turn ends. So that they do
-/// not wait long, a turn ends after this many changes even if more messages are queued. A `directory_news` with more
+/// not wait long, a turn ends after this many changes even if more messages are queued. A `directory_update` with more
 /// changes is applied in pieces of this size.
 constexpr std::size_t turn_changes_max = 1024;
 /// Publishing the listings at the end of a turn costs more when there are many registrations. So the limit above grows
@@ -26,14 +26,14 @@ void add_one(std::atomic<std::uint64_t>& to) noexcept { to.fetch_add(1, std::mem
 receptionist_actor::receptionist_actor(std::shared_ptr<shared_state> at)
     : shared_{std::move(at)},
       table_{{shared_->settings.max_subscribers_per_key, shared_->settings.max_subscribers_total},
-             shared_->rosters,
+             shared_->snapshots,
              shared_->directory->self(),
              shared_->resolver} {}
 
 template <typename Function>
 void receptionist_actor::guard(context& self, std::string_view doing, Function&& function) noexcept {
   const auto failed = [&](std::string_view cause) {
-    add_one(shared_->counted.failures);
+    add_one(shared_->counters.failures);
     self.write(event{severity::error, "receptionist_failed"}.with("doing", doing).with("cause", cause));
   };
   try {
@@ -47,7 +47,7 @@ void receptionist_actor::guard(context& self, std::string_view doing, Function&&
 
 void receptionist_actor::on_start(context& self) {
   shared_->directory->attach(
-      [to = actor_ref<directory_news>{self.self()}](directory_news news) { to.tell(std::move(news)); });
+      [to = actor_ref<directory_update>{self.self()}](directory_update news) { to.tell(std::move(news)); });
 }
 
 void receptionist_actor::on_stop(context& self) {
@@ -102,8 +102,8 @@ void receptionist_actor::end_turn(context& self) {
     for (const auto& to : notice.to) {
       guard(self, "telling a subscriber", [&] {
         const watched_actor& subscriber = *by_id_.at(to.id);
-        if (!subscriber.subscriptions.at(notice.key).channel->tell_change(notice.key, to.told, notice.rows)) return;
-        add_one(shared_->counted.listings_told);
+        if (!subscriber.subscriptions.at(notice.key).channel->tell_change(notice.key, to.previous, notice.rows)) return;
+        add_one(shared_->counters.listings_told);
       });
     }
   }
@@ -114,7 +114,7 @@ void receptionist_actor::handle(context& self, continue_job&) {
   take_next_turn(self);
 }
 
-void receptionist_actor::handle(context& self, directory_news& news) {
+void receptionist_actor::handle(context& self, directory_update& news) {
   const bool is_first = news_.empty();
   news_.push_back({std::move(news)});
   // Apply the news without ending the turn, so that consecutive small batches produce one listing.
@@ -124,13 +124,13 @@ void receptionist_actor::handle(context& self, directory_news& news) {
 void receptionist_actor::process_backlog(context& self, std::size_t changes_max) {
   const std::size_t end = table_.pending() + changes_max;
   while (!news_.empty()) {
-    listing_table::pending_news& first = news_.front();
+    listing_table::pending_update& first = news_.front();
     const std::size_t before = first.next;
     if (!table_.handle_some(first, changes_max)) return;
     changes_max -= std::min(changes_max, first.next - before);
-    const listing_table::pending_news done = std::move(first);
+    const listing_table::pending_update done = std::move(first);
     news_.pop_front();
-    end_news(self, done.news);
+    end_news(self, done.update);
   }
   while (!to_withdraw_.empty()) {
     auto& [ref, keys] = to_withdraw_.front();
@@ -142,26 +142,26 @@ void receptionist_actor::process_backlog(context& self, std::size_t changes_max)
   }
 }
 
-void receptionist_actor::end_news(context& self, const directory_news& news) {
+void receptionist_actor::end_news(context& self, const directory_update& news) {
   for (const late_refusal& rejected : news.refused) {
     if (!table_.remove_own(any_key{rejected.registration.key}, rejected.registration.entry)) continue;
-    add_one(shared_->counted.refused);
-    add_one(shared_->counted.deregistered);
+    add_one(shared_->counters.refused);
+    add_one(shared_->counters.deregistered);
     self.write(event{severity::error, "registration_withdrawn"}
                    .with("key", rejected.registration.key)
                    .with("path", rejected.registration.entry.path)
-                   .with("cause", rejected.why));
+                   .with("cause", rejected.reason));
   }
   // A registration may have reopened the receptionist already. Doing it again would lose uncommitted removals.
   if (news.reopened && !closed_.empty()) reopen(self);
   if (news.closed) close(*news.closed);
 }
 
-void receptionist_actor::close(const directory_news::closing& closing) {
-  closed_ = closing.why;
+void receptionist_actor::close(const directory_update::closing& closing) {
+  closed_ = closing.reason;
   if (!closing.is_failure || !withheld_.empty()) return;
   withheld_ = table_.own_registrations();
-  for (const gossip::registration& own : withheld_) table_.remove_present_own(any_key{own.key}, own.entry);
+  for (const gossip::registration& own : withheld_) table_.remove_own_unchecked(any_key{own.key}, own.entry);
 }
 
 void receptionist_actor::reopen(context& self) {
@@ -170,7 +170,7 @@ void receptionist_actor::reopen(context& self) {
   for (const gossip::registration& own : std::exchange(withheld_, {})) {
     // Skip actors that have stopped meanwhile.
     if (shared_->resolver->system()->find(own.entry.path.view(), actor_incarnation{own.entry.incarnation})) {
-      table_.add_new_own(any_key{own.key}, own.entry);
+      table_.add_own_unchecked(any_key{own.key}, own.entry);
     }
   }
   for (const gossip::registration& own : table_.own_registrations()) {
@@ -227,8 +227,8 @@ void receptionist_actor::handle(context& self, register_& command) {
       return refuse(self, command, refusal::over_bound, added.error().message);
     }
     if (entry.type.empty() && shared_->directory->is_shared()) warn_of_unnamed(self, command);
-    table_.add_new_own(command.key, std::move(entry));
-    add_one(shared_->counted.registered);
+    table_.add_own_unchecked(command.key, std::move(entry));
+    add_one(shared_->counters.registered);
   }
   if (command.ends_with_actor || shared_->settings.watch_registered) {
     watch(self, command.ref).while_alive_keys.insert(command.key);
@@ -246,7 +246,7 @@ void receptionist_actor::warn_of_unnamed(context& self, const register_& command
 }
 
 void receptionist_actor::refuse(context& self, const register_& command, refusal why, std::string sentence) {
-  add_one(shared_->counted.refused);
+  add_one(shared_->counters.refused);
   if (!command.reply_to) return self.unhandled<register_>();
   if (const auto recipient = command.reply_to.as<register_refused>()) {
     return recipient->tell(register_refused{command.key, command.ref, why, std::move(sentence)});
@@ -273,8 +273,8 @@ void receptionist_actor::withdraw(const any_key& key, const any_ref& ref) {
   });
   for (gossip::entry& own : table_.own_entries(key, path, target->incarnation().value())) {
     shared_->directory->remove(key.text(), own);
-    table_.remove_present_own(key, std::move(own));
-    add_one(shared_->counted.deregistered);
+    table_.remove_own_unchecked(key, std::move(own));
+    add_one(shared_->counters.deregistered);
   }
 }
 
@@ -291,11 +291,11 @@ void receptionist_actor::handle(context& self, deregister& command) {
 
 void receptionist_actor::handle(context& self, find& command) {
   if (!command.reply_to) {
-    add_one(shared_->counted.messages_without_use);
+    add_one(shared_->counters.messages_without_use);
     return self.unhandled<find>();
   }
   command.kind->tell(command.reply_to, command.key, table_.current(command.key));
-  add_one(shared_->counted.listings_told);
+  add_one(shared_->counters.listings_told);
   // If the asker is a subscriber of this key, open a new `listing_channel` to it. On the old channel, a newer listing
   // could replace a listing that is queued ahead of this answer. This older answer would then arrive after the newer
   // listing.
@@ -309,7 +309,7 @@ void receptionist_actor::handle(context& self, find& command) {
 
 void receptionist_actor::handle(context& self, subscribe& command) {
   if (!command.subscriber) {
-    add_one(shared_->counted.messages_without_use);
+    add_one(shared_->counters.messages_without_use);
     return self.unhandled<subscribe>();
   }
   // Do not subscribe a stopped actor. Only send it the current listing, which becomes a dead letter.
@@ -320,19 +320,19 @@ void receptionist_actor::handle(context& self, subscribe& command) {
   const auto known = watched_.find(command.subscriber);
   const subscriber_id id = known != watched_.end() ? known->second.id : subscriber_id{ids_ + 1};
   const auto [outcome, rows] = table_.subscribe(command.key, id);
-  if (outcome == listing_table::outcome::over_per_key || outcome == listing_table::outcome::over_total) {
+  if (outcome == listing_table::outcome::over_key_limit || outcome == listing_table::outcome::over_total_limit) {
     return reject(self, command, outcome);
   }
   // Open a new channel even for a repeated subscription, so that this listing arrives after all earlier messages.
   auto& subscription = watch(self, command.subscriber).subscriptions[command.key];
   subscription = {command.kind, command.kind->open_channel(command.subscriber)};
   subscription.channel->tell(command.key, rows);
-  add_one(shared_->counted.listings_told);
+  add_one(shared_->counters.listings_told);
 }
 
 void receptionist_actor::reject(context& self, const subscribe& command, listing_table::outcome why) {
-  add_one(shared_->counted.subscriptions_rejected);
-  const bool per_key = why == listing_table::outcome::over_per_key;
+  add_one(shared_->counters.subscriptions_rejected);
+  const bool per_key = why == listing_table::outcome::over_key_limit;
   const auto reason = per_key ? rejection::max_subscribers_per_key : rejection::max_subscribers_total;
   const std::size_t limit = per_key ? table_.limits().subscribers_per_key_max : table_.limits().subscribers_total_max;
   if (command.kind->reject(command.subscriber, command.key, reason, limit)) return;

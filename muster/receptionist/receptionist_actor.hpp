@@ -28,10 +28,10 @@ struct continue_job {
   static constexpr bool teller_may_handle = true;
 };
 
-using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_news, continue_job>;
+using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_update, continue_job>;
 
 /// The actor at /system/cluster/receptionist. It updates `listing_table` from the requests of actors, and from the
-/// `directory_news` that report changes in the cluster. The `directory` is its interface to the registrations of all
+/// `directory_update` that report changes in the cluster. The `directory` is its interface to the registrations of all
 /// nodes.
 ///
 /// It handles several messages in one *turn*. At the end of a turn it commits local changes to the directory, makes the
@@ -71,7 +71,7 @@ class receptionist_actor final : public actor<message> {
   void handle(context& self, find& command);
   void handle(context& self, subscribe& command);
   void handle(context& self, unsubscribe& command);
-  void handle(context& self, directory_news& news);
+  void handle(context& self, directory_update& news);
   void handle(context& self, continue_job& signal);
 
   void refuse(context& self, const register_& command, refusal why, std::string sentence);
@@ -83,9 +83,9 @@ class receptionist_actor final : public actor<message> {
   void take_next_turn(context& self);
   /// Processes up to `changes_max` changes of the backlog.
   void process_backlog(context& self, std::size_t changes_max);
-  void end_news(context& self, const directory_news& news);
+  void end_news(context& self, const directory_update& news);
   /// Called when the node has left its cluster or was removed.
-  void close(const directory_news::closing& closing);
+  void close(const directory_update::closing& closing);
   /// Called when the node has rejoined. Adds the local registrations to the directory again.
   void reopen(context& self);
   /// Ends the turn now, or arranges to end it when the mailbox is empty.
@@ -110,7 +110,7 @@ class receptionist_actor final : public actor<message> {
   std::uint64_t ids_{0};
   std::vector<answer> answers_;
   /// The backlog, oldest first.
-  std::deque<listing_table::pending_news> news_;
+  std::deque<listing_table::pending_update> news_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;
   bool is_continue_queued_{false};                         // a `continue_job` is queued
   std::map<std::string_view, gossip::shared_text> types_;  // the keys point to static strings

@@ -37,7 +37,7 @@ class registering : public ::testing::Test {
     receptionist_.tell(find{api_key, asker.ref()});
     t_.run();
     EXPECT_EQ(asker.messages().size(), 1U);
-    return shown(asker.messages().at(0).refs);
+    return paths_of(asker.messages().at(0).refs);
   }
 };
 
@@ -55,7 +55,7 @@ TEST_F(registering, is_acknowledged_when_both_find_and_lookup_show_the_actor) {
   EXPECT_EQ(answer.key, api_key);
   EXPECT_EQ(answer.ref, api_.ref());
   EXPECT_EQ(found(), paths{"/user/api"});
-  EXPECT_EQ(shown(receptionist_.lookup(api_key).refs), paths{"/user/api"});
+  EXPECT_EQ(paths_of(receptionist_.lookup(api_key).refs), paths{"/user/api"});
   EXPECT_EQ(receptionist_.counters().registered, 1U);
 }
 
@@ -142,7 +142,7 @@ TEST_F(registering, is_visible_to_the_next_find_without_any_turn_in_between) {
   receptionist_.tell(find{api_key, asker.ref()});
   t_.run();
   ASSERT_EQ(asker.messages().size(), 2U);
-  EXPECT_EQ(shown(asker.messages()[0].refs), paths{"/user/api"});
+  EXPECT_EQ(paths_of(asker.messages()[0].refs), paths{"/user/api"});
   EXPECT_TRUE(asker.messages()[1].refs.empty());
 }
 
@@ -166,8 +166,8 @@ TEST_F(registering, allows_many_actors_per_key_and_many_keys_per_actor) {
     receptionist_.tell(register_{key, second.ref()});
   }
   t_.run();
-  EXPECT_EQ(shown(receptionist_.lookup(api_key).refs), (paths{"/user/api", "/user/second"}));
-  EXPECT_EQ(shown(receptionist_.lookup(other).refs), (paths{"/user/api", "/user/second"}));
+  EXPECT_EQ(paths_of(receptionist_.lookup(api_key).refs), (paths{"/user/api", "/user/second"}));
+  EXPECT_EQ(paths_of(receptionist_.lookup(other).refs), (paths{"/user/api", "/user/second"}));
 }
 
 TEST_F(registering, accepts_an_actor_whose_message_type_is_a_variant_that_includes_the_type_of_the_key) {
@@ -281,7 +281,7 @@ TEST_F(registering, while_alive_ends_with_the_actor) {
   receptionist_.tell(register_{service_key<api_message>{"other"}, api_.ref()}.while_alive());
   receptionist_.tell(subscribe{api_key, subscriber.ref()});
   t_.run();
-  EXPECT_EQ(shown(subscriber.take().at(0).refs), paths{"/user/api"});
+  EXPECT_EQ(paths_of(subscriber.take().at(0).refs), paths{"/user/api"});
   t_.system.stop(api_.ref());
   t_.run();
   ASSERT_EQ(subscriber.messages().size(), 1U);
@@ -301,7 +301,7 @@ TEST_F(registering, outlives_the_actor_if_deregister_has_ended_an_earlier_while_
   t_.system.stop(api_.ref());
   t_.run();
   EXPECT_EQ(found(), paths{"/user/api"});
-  EXPECT_EQ(turns_at_end_of(t_, deregistered_one.ref()), turns_at_end_of(t_, stranger.ref()));
+  EXPECT_EQ(turns_to_stop(t_, deregistered_one.ref()), turns_to_stop(t_, stranger.ref()));
 }
 
 TEST_F(registering, again_with_while_alive_ties_the_registration_to_the_actor) {

@@ -67,8 +67,8 @@ class rolling_upgrade : public ::testing::Test {
 };
 
 TEST_F(rolling_upgrade, lets_both_builds_see_all_actors_of_the_service) {
-  EXPECT_EQ(shown(on_a()), (paths{"/user/old", "B/user/new"}));
-  EXPECT_EQ(shown(on_b()), (paths{"A/user/old", "/user/new"}));
+  EXPECT_EQ(paths_of(on_a()), (paths{"/user/old", "B/user/new"}));
+  EXPECT_EQ(paths_of(on_b()), (paths{"A/user/old", "/user/new"}));
   for (const std::string name : {"A", "B"}) {
     EXPECT_EQ(r_.at(name).counters().mismatched_types, 0U) << name;
     EXPECT_TRUE(r_.c.at(name).log.values("service_type_differs", "key").empty()) << name;

@@ -99,9 +99,9 @@ class router {
     const auto all = refs.view();
     if (all.empty()) return {};
     const std::vector<any_ref> candidates{all.begin(), all.end()};
-    const actor_ref<T>& chosen = all[loads_.take_least(candidates)];
+    const actor_ref<T>& chosen = all[loads_.acquire_least_loaded(candidates)];
     return {chosen, in_flight{static_cast<const void*>(nullptr),
-                              [loads = loads_, chosen](const void*) { loads.give_back(chosen); }}};
+                              [loads = loads_, chosen](const void*) { loads.release(chosen); }}};
   }
   [[nodiscard]] std::size_t in_flight_to(const any_ref& ref) const { return loads_.in_flight(ref); }
 

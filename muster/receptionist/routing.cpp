@@ -23,7 +23,7 @@ struct load_table::shared {
 
 load_table::load_table() : shared_{std::make_shared<shared>()} {}
 
-std::size_t load_table::take_least(std::span<const any_ref> candidates) const {
+std::size_t load_table::acquire_least_loaded(std::span<const any_ref> candidates) const {
   return shared_->loads.with([&](shared::state& loads) {
     const std::size_t first = loads.next % candidates.size();
     std::size_t best = first;
@@ -44,7 +44,7 @@ std::size_t load_table::take_least(std::span<const any_ref> candidates) const {
   });
 }
 
-void load_table::give_back(const any_ref& ref) const {
+void load_table::release(const any_ref& ref) const {
   shared_->loads.with([&](shared::state& loads) {
     const auto found = loads.counts.find(ref);
     if (found != loads.counts.end() && --found->second == 0) loads.counts.erase(found);

@@ -20,8 +20,8 @@ class load_table {
 
   /// Returns the index of the least loaded candidate and increments its count. Ties are broken round robin.
   /// `candidates` must not be empty.
-  [[nodiscard]] std::size_t take_least(std::span<const any_ref> candidates) const;
-  void give_back(const any_ref& ref) const;
+  [[nodiscard]] std::size_t acquire_least_loaded(std::span<const any_ref> candidates) const;
+  void release(const any_ref& ref) const;
   [[nodiscard]] std::size_t in_flight(const any_ref& ref) const;
 
  private:

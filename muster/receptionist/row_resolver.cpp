@@ -22,7 +22,7 @@ actor_address row_resolver::address_of(const row& registration) const {
   return {std::move(node), std::string{registration.path.view()}, actor_incarnation{registration.incarnation}};
 }
 
-void row_resolver::note_mismatch(const gossip::shared_text& key, std::string_view asked_for, const row& found) {
+void row_resolver::record_mismatch(const gossip::shared_text& key, std::string_view asked_for, const row& found) {
   constexpr std::size_t noted_max = 4096;
   const bool is_new = noted_.with([&](auto& noted) {
     return noted.size() < noted_max && noted.emplace(key.view(), asked_for, found.type.view()).second;

@@ -6,8 +6,8 @@
 
 #include "muster/receptionist/directory.hpp"
 #include "muster/receptionist/options.hpp"
-#include "muster/receptionist/published.hpp"
 #include "muster/receptionist/row_resolver.hpp"
+#include "muster/receptionist/snapshot_table.hpp"
 
 namespace muster::receptionist {
 
@@ -25,10 +25,10 @@ struct shared_state {
 
   receptionist::settings settings;
   std::shared_ptr<row_resolver> resolver;
-  std::shared_ptr<published> rosters;
+  std::shared_ptr<snapshot_table> snapshots;
   std::shared_ptr<receptionist::directory> directory;
   bool is_local{true};  ///< true if the receptionist was started without a cluster
-  atomic_counters counted;
+  atomic_counters counters;
 };
 
 }  // namespace muster::receptionist

@@ -14,7 +14,7 @@ class subscribing : public ::testing::Test {
  protected:
   test_system t_;
   handle receptionist_{start(t_.system, nullptr, options{}.max_subscribers_per_key(3).max_subscribers_total(5))};
-  probe<api_news> subscriber_{t_.system, {.name = "subscriber"}};
+  probe<subscriber_message> subscriber_{t_.system, {.name = "subscriber"}};
   actor_ref<std::variant<int, listing<api_message>>> asker_;
 
   actor_ref<api_message> spawn(const std::string& name) {
@@ -23,13 +23,13 @@ class subscribing : public ::testing::Test {
   /// Returns the paths in each listing that the subscriber has received since the last call.
   std::vector<paths> heard() {
     std::vector<paths> out;
-    for (const auto& one : subscriber_.take()) out.push_back(shown(std::get<listing<api_message>>(one).refs));
+    for (const auto& one : subscriber_.take()) out.push_back(paths_of(std::get<listing<api_message>>(one).refs));
     return out;
   }
-  std::vector<std::unique_ptr<probe<api_news>>> fill(const service_key<api_message>& key, std::size_t count) {
-    std::vector<std::unique_ptr<probe<api_news>>> out;
+  std::vector<std::unique_ptr<probe<subscriber_message>>> fill(const service_key<api_message>& key, std::size_t count) {
+    std::vector<std::unique_ptr<probe<subscriber_message>>> out;
     for (std::size_t i = 0; i < count; ++i) {
-      out.push_back(std::make_unique<probe<api_news>>(t_.system));
+      out.push_back(std::make_unique<probe<subscriber_message>>(t_.system));
       receptionist_.tell(subscribe{key, out.back()->ref()});
     }
     t_.run();
@@ -194,7 +194,7 @@ TEST_F(subscribing, makes_no_dead_letter_if_a_listing_races_with_the_stop_of_its
   // Stop the subscribers at each step between the registration and the delivery of its listings.
   for (int steps = 0; steps < 4; ++steps) {
     for (const auto when : {stop_when::drained, stop_when::now}) {
-      const probe<api_news> typed{t_.system};
+      const probe<subscriber_message> typed{t_.system};
       const probe<any_listing> untyped{t_.system, {.mailbox = {.capacity = 1}}};
       receptionist_.tell(subscribe{api_key, typed.ref()});
       receptionist_.tell(subscribe{any_key{api_key}, untyped.ref()});
@@ -221,7 +221,7 @@ TEST_F(subscribing, of_a_stopped_actor_does_not_count_towards_the_limit) {
 }
 
 TEST_F(subscribing, leaves_no_watch_when_it_ends_or_is_rejected) {
-  const probe<api_news> stranger{t_.system};
+  const probe<subscriber_message> stranger{t_.system};
   const auto full = fill(api_key, 3);
   const auto ended = fill(service_key<api_message>{"other"}, 2);
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
@@ -231,11 +231,11 @@ TEST_F(subscribing, leaves_no_watch_when_it_ends_or_is_rejected) {
   receptionist_.tell(unsubscribe{service_key<api_message>{"other"}, ended[0]->ref()});
   receptionist_.tell(subscribe{third, ended[1]->ref()});
   receptionist_.tell(unsubscribe{third, ended[1]->ref()});
-  const auto turns_unwatched = turns_at_end_of(t_, stranger.ref());
-  EXPECT_EQ(turns_at_end_of(t_, subscriber_.ref()), turns_unwatched) << "it was rejected";
-  EXPECT_EQ(turns_at_end_of(t_, ended[0]->ref()), turns_unwatched) << "it has unsubscribed";
-  EXPECT_GT(turns_at_end_of(t_, ended[1]->ref()), turns_unwatched) << "it has another subscription";
-  EXPECT_GT(turns_at_end_of(t_, full[0]->ref()), turns_unwatched);
+  const auto turns_unwatched = turns_to_stop(t_, stranger.ref());
+  EXPECT_EQ(turns_to_stop(t_, subscriber_.ref()), turns_unwatched) << "it was rejected";
+  EXPECT_EQ(turns_to_stop(t_, ended[0]->ref()), turns_unwatched) << "it has unsubscribed";
+  EXPECT_GT(turns_to_stop(t_, ended[1]->ref()), turns_unwatched) << "it has another subscription";
+  EXPECT_GT(turns_to_stop(t_, full[0]->ref()), turns_unwatched);
 }
 
 /// The heap use of this process. It stays constant under sanitizers, which have their own allocator.
@@ -245,9 +245,9 @@ TEST_F(subscribing, uses_no_memory_for_10000_rejected_subscriptions_to_new_keys)
   const auto full = fill(api_key, 3);
   const auto full_too = fill(service_key<api_message>{"other"}, 2);
   std::size_t rejections = 0;
-  std::vector<actor_ref<api_news>> rejected;
+  std::vector<actor_ref<subscriber_message>> rejected;
   for (int i = 0; i < 10'000; ++i) {
-    rejected.push_back(t_.system.spawn<api_news>("", [&rejections](const api_news& news) {
+    rejected.push_back(t_.system.spawn<subscriber_message>("", [&rejections](const subscriber_message& news) {
       if (std::holds_alternative<subscribe_rejected<api_message>>(news)) ++rejections;
     }));
     t_.run();
@@ -352,7 +352,7 @@ TEST(a_listing, that_is_found_or_looked_up_is_shared_and_never_changes) {
   EXPECT_EQ(before.refs.view().data(), same.refs.view().data());
   receptionist.tell(deregister{api_key, a});
   t.run();
-  EXPECT_EQ(shown(before.refs), paths{"/user/a"});
+  EXPECT_EQ(paths_of(before.refs), paths{"/user/a"});
   EXPECT_TRUE(receptionist.lookup(api_key).refs.empty());
   EXPECT_EQ(before.key, api_key);
   EXPECT_EQ(before.refs, same.refs);
@@ -368,10 +368,11 @@ TEST(a_listing, keeps_the_order_of_the_remaining_actors) {
     receptionist.tell(register_{api_key, all.back()});
   }
   t.run();
-  EXPECT_EQ(shown(receptionist.lookup(api_key).refs), (paths{"/user/a", "/user/b", "/user/c", "/user/d", "/user/e"}));
+  EXPECT_EQ(paths_of(receptionist.lookup(api_key).refs),
+            (paths{"/user/a", "/user/b", "/user/c", "/user/d", "/user/e"}));
   receptionist.tell(deregister{api_key, all[3]});
   t.run();
-  EXPECT_EQ(shown(receptionist.lookup(api_key).refs), (paths{"/user/a", "/user/c", "/user/d", "/user/e"}));
+  EXPECT_EQ(paths_of(receptionist.lookup(api_key).refs), (paths{"/user/a", "/user/c", "/user/d", "/user/e"}));
 }
 
 }  // namespace

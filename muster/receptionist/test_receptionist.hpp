@@ -25,7 +25,7 @@ struct api_message {
 inline const service_key<api_message> api_key{"api-service"};
 
 /// The messages of a subscriber that also handles rejections.
-using api_news = std::variant<listing<api_message>, subscribe_rejected<api_message>>;
+using subscriber_message = std::variant<listing<api_message>, subscribe_rejected<api_message>>;
 using outcome = std::variant<registered, register_refused>;
 
 /// A fake cluster directory. The test supplies the news of other nodes.
@@ -33,10 +33,10 @@ class fake_directory final : public directory {
  public:
   [[nodiscard]] gossip::node_id self() const override { return gossip::node_id{"test"}; }
   [[nodiscard]] bool is_shared() const noexcept override { return true; }
-  void attach(std::function<void(directory_news)> tell) override { tell_ = std::move(tell); }
+  void attach(std::function<void(directory_update)> tell) override { tell_ = std::move(tell); }
   void detach() override { tell_ = nullptr; }
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override {
-    if (refuses) return fail(errc::limit_exceeded, "too many registrations");
+    if (refuses_add) return fail(errc::limit_exceeded, "too many registrations");
     log.push_back("add " + std::string{key.view()} + " " + std::string{entry.path.view()});
     return {};
   }
@@ -45,10 +45,10 @@ class fake_directory final : public directory {
   }
   void commit() override {
     log.push_back("commit");
-    if (fails) throw std::runtime_error{"simulated failure"};
+    if (fails_commit) throw std::runtime_error{"simulated failure"};
   }
 
-  void tell(directory_news news) const { tell_(std::move(news)); }
+  void tell(directory_update news) const { tell_(std::move(news)); }
   void tell(std::string_view key, std::string_view node, std::string_view path, bool vanished = false,
             std::string_view type = api_message::message_name) const {
     tell({{{gossip::shared_text{key},
@@ -62,17 +62,17 @@ class fake_directory final : public directory {
   }
   [[nodiscard]] bool is_attached() const noexcept { return tell_ != nullptr; }
 
-  bool refuses{false};
-  bool fails{false};
+  bool refuses_add{false};
+  bool fails_commit{false};
   std::vector<std::string> log;
 
  private:
-  std::function<void(directory_news)> tell_;
+  std::function<void(directory_update)> tell_;
 };
 
 /// Returns the paths of the refs. The path of a remote ref is prefixed with the name of its node.
 template <typename T>
-[[nodiscard]] std::vector<std::string> shown(const ref_list<T>& refs) {
+[[nodiscard]] std::vector<std::string> paths_of(const ref_list<T>& refs) {
   std::vector<std::string> out;
   for (const auto& listed : refs) out.push_back((listed.is_remote() ? listed.address().node.name : "") + listed.path());
   return out;
@@ -82,7 +82,7 @@ using paths = std::vector<std::string>;
 
 /// Stops an actor and returns the number of turns (runs of an actor) that this takes. Each watcher adds a turn, so a
 /// test can detect a leftover watch.
-[[nodiscard]] inline std::size_t turns_at_end_of(test_system& in, const any_ref& target) {
+[[nodiscard]] inline std::size_t turns_to_stop(test_system& in, const any_ref& target) {
   in.run();
   in.system.stop(target);
   return in.run();

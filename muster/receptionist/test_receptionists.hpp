@@ -20,13 +20,13 @@ using cluster::testing::minutes;
 using cluster::testing::seconds;
 using cluster::testing::test_cluster;
 
-struct word {
+struct text_message {
   static constexpr std::string_view message_name = "test.receptionist.word";
   std::string text;
 };
-inline const service_key<word> word_key{"words"};
+inline const service_key<text_message> texts_key{"words"};
 
-/// A cluster whose nodes have receptionists, each with a subscriber to `word_key` that records all its listings.
+/// A cluster whose nodes have receptionists, each with a subscriber to `texts_key` that records all its listings.
 class receptionists {
  public:
   explicit receptionists(std::uint64_t seed = 1) : c{seed} { c.codecs = muster::message::inbound_messages(); }
@@ -40,8 +40,8 @@ class receptionists {
   /// Starts the receptionist and the subscriber of a process that is already running.
   void open(const std::string& name, const options& limits = {}) {
     handles_.insert_or_assign(name, receptionist::start(c.system(name), c.at(name).handle, limits));
-    subscribers_.insert_or_assign(name, std::make_unique<probe<listing<word>>>(c.system(name)));
-    at(name).tell(subscribe{word_key, subscribers_.at(name)->ref()});
+    subscribers_.insert_or_assign(name, std::make_unique<probe<listing<text_message>>>(c.system(name)));
+    at(name).tell(subscribe{texts_key, subscribers_.at(name)->ref()});
   }
   void start_all(std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) start(test_cluster::name_of(i), {test_cluster::name_of(0)});
@@ -54,40 +54,41 @@ class receptionists {
   }
 
   [[nodiscard]] const handle& at(const std::string& name) const { return handles_.at(name); }
-  [[nodiscard]] probe<listing<word>>& subscriber(const std::string& name) { return *subscribers_.at(name); }
+  [[nodiscard]] probe<listing<text_message>>& subscriber(const std::string& name) { return *subscribers_.at(name); }
   /// The listings that the node's subscriber received since the last call.
-  [[nodiscard]] std::vector<listing<word>> told(const std::string& name) {
+  [[nodiscard]] std::vector<listing<text_message>> take_listings(const std::string& name) {
     (void)c.executor->run();  // the subscriber may not have had its turn yet
     return subscriber(name).take();
   }
 
-  [[nodiscard]] paths refs(const std::string& at_name) const { return shown(at(at_name).lookup(word_key).refs); }
+  [[nodiscard]] paths refs(const std::string& at_name) const { return paths_of(at(at_name).lookup(texts_key).refs); }
   [[nodiscard]] paths all_refs(const std::string& at_name) const {
-    return shown(at(at_name).lookup(word_key).all_refs);
+    return paths_of(at(at_name).lookup(texts_key).all_refs);
   }
   /// True if every node lists `count` actors.
-  [[nodiscard]] bool everywhere(std::size_t count) const {
+  [[nodiscard]] bool all_nodes_list(std::size_t count) const {
     return std::ranges::all_of(handles_,
-                               [&](const auto& one) { return one.second.lookup(word_key).refs.size() == count; });
+                               [&](const auto& one) { return one.second.lookup(texts_key).refs.size() == count; });
   }
-  bool become(const std::string& at_name, const paths& expected, duration bound) {
+  bool run_until_refs(const std::string& at_name, const paths& expected, duration bound) {
     return c.run_until([&] { return refs(at_name) == expected; }, bound);
   }
 
   /// Spawns an actor that records its messages.
-  probe<word>& actor(const std::string& on, const std::string& name) {
+  probe<text_message>& actor(const std::string& on, const std::string& name) {
     return *actors_
-                .insert_or_assign({on, name}, std::make_unique<probe<word>>(c.system(on), spawn_options{.name = name}))
+                .insert_or_assign({on, name},
+                                  std::make_unique<probe<text_message>>(c.system(on), spawn_options{.name = name}))
                 .first->second;
   }
-  probe<word>& add(const std::string& on, const std::string& name) {
-    probe<word>& spawned = actor(on, name);
-    at(on).tell(register_{word_key, spawned.ref()});
+  probe<text_message>& add(const std::string& on, const std::string& name) {
+    probe<text_message>& spawned = actor(on, name);
+    at(on).tell(register_{texts_key, spawned.ref()});
     return spawned;
   }
 
   /// The longest time for one frame to be sent and handled.
-  [[nodiscard]] duration hop() const { return c.network.link_faults.delay_max + milliseconds{1}; }
+  [[nodiscard]] duration hop_time() const { return c.network.link_faults.delay_max + milliseconds{1}; }
 
   test_cluster c;
 
@@ -99,8 +100,8 @@ class receptionists {
   }
 
   std::map<std::string, handle> handles_;
-  std::map<std::string, std::unique_ptr<probe<listing<word>>>> subscribers_;
-  std::map<std::pair<std::string, std::string>, std::unique_ptr<probe<word>>> actors_;
+  std::map<std::string, std::unique_ptr<probe<listing<text_message>>>> subscribers_;
+  std::map<std::pair<std::string, std::string>, std::unique_ptr<probe<text_message>>> actors_;
 };
 
 }  // namespace muster::receptionist::testing

@@ -9,29 +9,29 @@
 #include "muster/actor/actor_ref.hpp"
 #include "muster/actor/stopped_endpoint.hpp"
 #include "muster/message/remote_actor.hpp"
-#include "muster/receptionist/roster.hpp"
+#include "muster/receptionist/key_snapshot.hpp"
 #include "muster/receptionist/row_resolver.hpp"
 #include "muster/receptionist/service_key.hpp"
 
 namespace muster::receptionist {
 
-/// The refs to those actors of a `roster` (the registrations under one key, one row each) that accept a T.
+/// The refs to those actors of a `key_snapshot` (the registrations under one key, one row each) that accept a T.
 template <typename T>
-class typed_rows final : public roster_view {
+class typed_rows final : public snapshot_view {
  public:
-  [[nodiscard]] static const typed_rows& of(const roster& rows) {
+  [[nodiscard]] static const typed_rows& cached(const key_snapshot& rows) {
     return static_cast<const typed_rows&>(rows.view(&kind, [&] { return std::make_unique<typed_rows>(rows); }));
   }
 
   /// Logs type mismatches without building refs or visiting every row.
-  static void note_left_out(const roster& rows) {
+  static void log_type_mismatches(const key_snapshot& rows) {
     left_out mismatches{rows};
     rows.for_each_type([&](const row& listed) {
       if (!has_type(listed)) mismatches.note(listed);
     });
   }
 
-  explicit typed_rows(const roster& rows) : roster_view{&kind} {
+  explicit typed_rows(const key_snapshot& rows) : snapshot_view{&kind} {
     all_.reserve(rows.size());
     const bool some_unreachable = rows.unreachable() != nullptr;
     left_out mismatches{rows};
@@ -54,15 +54,15 @@ class typed_rows final : public roster_view {
   /// Logs rows that are left out because their actors do not accept T. Adjacent rows of one type are reported once.
   class left_out {
    public:
-    explicit left_out(const roster& rows) noexcept : rows_{rows} {}
+    explicit left_out(const key_snapshot& rows) noexcept : rows_{rows} {}
     void note(const row& listed) {
       if (last_ != nullptr && last_->type == listed.type) return;
       last_ = &listed;
-      listed.origin->resolver->note_mismatch(rows_.key(), actor_kernel::type_of<T>.log_name, listed);
+      listed.origin->resolver->record_mismatch(rows_.key(), actor_kernel::type_of<T>.log_name, listed);
     }
 
    private:
-    const roster& rows_;
+    const key_snapshot& rows_;
     const row* last_{nullptr};
   };
 

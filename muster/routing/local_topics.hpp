@@ -34,7 +34,7 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
   using relay_factory = std::function<result<receptionist::register_>(const spawn_options&)>;
 
   /// Returns the instance that belongs to this receptionist, and creates it if necessary.
-  [[nodiscard]] static std::shared_ptr<local_topics> of(const receptionist::handle& services);
+  [[nodiscard]] static std::shared_ptr<local_topics> for_receptionist(const receptionist::handle& services);
   explicit local_topics(receptionist::handle services);
 
   [[nodiscard]] result<void> subscribe(const topic_id& id, const any_ref& subscriber, const relay_factory& make_relay);

@@ -9,8 +9,8 @@
 namespace muster::routing::testing {
 namespace {
 
-const well_known_path<word> worker_path{"/user/worker"};
-using word_router = path_router<word>;
+const well_known_path<text_message> worker_path{"/user/worker"};
+using word_router = path_router<text_message>;
 
 class path_routing : public routing_test {
  protected:
@@ -18,7 +18,7 @@ class path_routing : public routing_test {
                         word_router::choice strategy = word_router::round_robin()) {
     return {c.system(name), c.at(name).handle, worker_path, std::move(role), std::move(strategy)};
   }
-  probe<word>& worker_on(const std::string& name) { return nodes.actor(name, "worker"); }
+  probe<text_message>& worker_on(const std::string& name) { return nodes.actor(name, "worker"); }
   void start_workers(std::size_t count) {
     nodes.start_all(count);
     for (const std::string& name : c.running()) worker_on(name);
@@ -144,13 +144,13 @@ TEST_F(path_routing, has_no_routees_without_a_majority_and_resumes_when_the_node
 
 TEST_F(path_routing, chooses_by_hash_identically_on_all_nodes_and_can_choose_by_load) {
   start_workers(3);
-  const auto by_text = word_router::by_hash([](const word& job) { return job.text; });
+  const auto by_text = word_router::by_hash([](const text_message& job) { return job.text; });
   const auto settled = router_on("A", {}, by_text);
   ASSERT_TRUE(settles_on(settled, "ABC"));
   const auto fresh = router_on("B", {}, by_text);
   std::set<actor_node> used;
   for (int key = 0; key < 50; ++key) {
-    const word job{std::to_string(key)};
+    const text_message job{std::to_string(key)};
     EXPECT_EQ(*used.insert(settled.pick(job).address().node).first, fresh.pick(job).address().node);
   }
   EXPECT_EQ(used.size(), 3U);
@@ -197,7 +197,7 @@ TEST_F(path_routing, reports_missing_routees_and_invalid_arguments) {
   workers.tell({});
   EXPECT_EQ(dead_letters_of("A"), 1U);
   for (const char* path : {"worker", "/user/", "/user/a//b", "/user/a b", "/system/cluster/node"}) {
-    EXPECT_THROW(word_router(c.system("A"), c.at("A").handle, well_known_path<word>{path}), refused) << path;
+    EXPECT_THROW(word_router(c.system("A"), c.at("A").handle, well_known_path<text_message>{path}), refused) << path;
   }
   EXPECT_THROW(router_on("A", "a,b"), refused);
   EXPECT_THROW(word_router(c.system("A"), nullptr, worker_path), refused);

@@ -12,14 +12,14 @@
 namespace muster::routing::testing {
 
 using muster::testing::probe;
-using receptionist::testing::word;
+using receptionist::testing::text_message;
 using std::chrono::minutes;
 using std::chrono::seconds;
 using words = std::vector<std::string>;
 
-[[nodiscard]] inline words texts(const probe<word>& receiver) {
+[[nodiscard]] inline words texts(const probe<text_message>& receiver) {
   words received_texts;
-  for (const word& received : receiver.messages()) received_texts.push_back(received.text);
+  for (const text_message& received : receiver.messages()) received_texts.push_back(received.text);
   return received_texts;
 }
 

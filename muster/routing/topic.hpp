@@ -29,7 +29,7 @@ class topic {
   topic(const receptionist::handle& services, std::string_view name)
       : key_{routing::relay_key(name)},
         id_{std::string{name}, message_name<T>},
-        local_{routing::local_topics::of(services)} {
+        local_{routing::local_topics::for_receptionist(services)} {
     message::require_sendable<T>();
     static_assert(named_message<T>, "the type of a topic needs a muster::message_name, even if it is a variant");
   }

@@ -35,9 +35,9 @@ namespace {
 
 class publishing : public routing_test {
  protected:
-  topic<word> news_on(const std::string& name) { return {nodes.at(name), "news"}; }
-  probe<word> subscriber_on(const std::string& name, const spawn_options& options = {}) {
-    probe<word> subscriber{c.system(name), options};
+  topic<text_message> news_on(const std::string& name) { return {nodes.at(name), "news"}; }
+  probe<text_message> subscriber_on(const std::string& name, const spawn_options& options = {}) {
+    probe<text_message> subscriber{c.system(name), options};
     EXPECT_TRUE(news_on(name).subscribe(subscriber.ref()));
     return subscriber;
   }
@@ -49,7 +49,7 @@ class publishing : public routing_test {
 TEST_F(publishing, to_1000_subscribers_on_four_nodes_takes_one_frame_for_each_node) {
   nodes.start_all(6);
   const words hosts{"B", "C", "D", "E"};
-  std::vector<probe<word>> subscribers;
+  std::vector<probe<text_message>> subscribers;
   while (subscribers.size() < 1000) subscribers.push_back(subscriber_on(hosts[subscribers.size() % 4]));
   c.run(seconds{5});
   EXPECT_EQ(news_on("A").publish({"hello"}), 4U);
@@ -81,7 +81,7 @@ TEST_F(publishing, reaches_no_subscriber_of_a_topic_with_another_name_or_type) {
   subscriber_on("A");
   subscriber_on("B");
   ASSERT_TRUE(sees_nodes("A", 2));
-  EXPECT_EQ(topic<word>(nodes.at("A"), "sports").publish({}), 0U);
+  EXPECT_EQ(topic<text_message>(nodes.at("A"), "sports").publish({}), 0U);
   EXPECT_EQ(topic<fragile>(nodes.at("A"), "news").publish(fragile{2}), 0U);
   EXPECT_EQ(dead_letters_of("A"), 0U);
 }
@@ -115,8 +115,8 @@ TEST_F(publishing, rejects_a_subscriber_beyond_a_bound_and_names_the_bound) {
   EXPECT_EQ(news_on("A").subscribe(late).error().message,
             "/user/late cannot subscribe to the topic 'news': the limit of 1 is reached "
             "(cluster.receptionist.max-subscribers-per-key)");
-  EXPECT_TRUE(topic<word>(nodes.at("A"), "sports").subscribe(first.ref()));
-  const topic<word> arts{nodes.at("A"), "arts"};
+  EXPECT_TRUE(topic<text_message>(nodes.at("A"), "sports").subscribe(first.ref()));
+  const topic<text_message> arts{nodes.at("A"), "arts"};
   EXPECT_EQ(arts.subscribe(late).error().code, errc::limit_exceeded);
   EXPECT_TRUE(
       arts.subscribe(late).error().message.ends_with("2 is reached (cluster.receptionist.max-subscribers-total)"));
@@ -129,11 +129,11 @@ TEST_F(publishing, rejects_a_subscriber_beyond_a_bound_and_names_the_bound) {
 
 TEST_F(publishing, refuses_invalid_names_and_subscribers) {
   nodes.start_all(2);
-  EXPECT_THROW(topic<word>(nodes.at("A"), ""), refused);
-  EXPECT_THROW(topic<word>(nodes.at("A"), std::string(257, 'x')), refused);
+  EXPECT_THROW(topic<text_message>(nodes.at("A"), ""), refused);
+  EXPECT_THROW(topic<text_message>(nodes.at("A"), std::string(257, 'x')), refused);
   const auto foreign = nodes.actor("B", "foreign").ref();
-  for (const auto& invalid :
-       {actor_ref<word>{}, foreign, message::remote_ref_of<word>(c.system("A").kernel(), foreign.address())}) {
+  for (const auto& invalid : {actor_ref<text_message>{}, foreign,
+                              message::remote_ref_of<text_message>(c.system("A").kernel(), foreign.address())}) {
     EXPECT_EQ(news_on("A").subscribe(invalid).error().code, errc::invalid_argument);
   }
 }

@@ -7,8 +7,8 @@ namespace muster::sim::peers {
 
 using receptionist::listing_table;
 using receptionist::reachability;
-using receptionist::roster_ptr;
 using receptionist::row;
+using receptionist::snapshot_ptr;
 
 std::uint64_t hash_of_row(std::string_view key, const listing_checker::row_id& id) {
   const auto& [origin, entry] = id;
@@ -50,7 +50,7 @@ void listing_checker::change(const any_key& key, const row_id& id, bool vanished
 }
 
 void listing_checker::set_reach(const reachability& reach) {
-  const bool is_unreachable = reach.now == reachability::state::unreachable;
+  const bool is_unreachable = reach.status == reachability::state::unreachable;
   const bool differs = is_unreachable ? unreachable_.insert(reach.origin).second : unreachable_.erase(reach.origin) > 0;
   if (!differs) return;
   for (auto& [key, listing] : rows_) {
@@ -63,13 +63,13 @@ void listing_checker::on_local_change(const any_key& key, const gossip::entry& e
   change(key, {own_, entry}, is_withdrawn);
 }
 
-void listing_checker::on_news(const receptionist::directory_news& news) {
+void listing_checker::on_news(const receptionist::directory_update& news) {
   for (const gossip::change& item : news.changes) {
     if (item.origin.node != own_.node) change(any_key{item.key}, {item.origin, item.entry}, item.vanished);
   }
-  for (const reachability& reach : news.reach) {
+  for (const reachability& reach : news.reachability_changes) {
     set_reach(reach);
-    require(reach.now != reachability::state::gone || !rows_of_.contains(reach.origin),
+    require(reach.status != reachability::state::gone || !rows_of_.contains(reach.origin),
             "{} is gone, but {} of its registrations are still listed", reach.origin,
             rows_of_.contains(reach.origin) ? rows_of_.at(reach.origin) : 0);
   }
@@ -80,7 +80,7 @@ void listing_checker::on_news(const receptionist::directory_news& news) {
 
 // --- outputs ---
 
-std::uint64_t listing_checker::sum_of(const roster_ptr& rows) {
+std::uint64_t listing_checker::sum_of(const snapshot_ptr& rows) {
   if (!rows) return 0;
   if (rows == last_summed_) return last_sum_;
   std::uint64_t sum = 0;
@@ -111,27 +111,28 @@ std::uint64_t listing_checker::expected_sum_of(const any_key& key) {
   return *sum;
 }
 
-void listing_checker::on_find(const any_key& key, const roster_ptr& rows) {
+void listing_checker::on_find(const any_key& key, const snapshot_ptr& rows) {
   require(sum_of(rows) == expected_sum_of(key), "the result of finding '{}' differs from the registrations", key);
 }
 
 void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber,
-                                    const listing_table::subscribed& outcome) {
+                                    const listing_table::subscribe_result& outcome) {
   auto& of_key = last_listings_[key];
   const auto& bounds = settings_.subscribers;
   const bool over_key = of_key.size() >= bounds.subscribers_per_key_max;
-  const bool over_total = subscriptions_ >= bounds.subscribers_total_max;
+  const bool over_total_limit = subscriptions_ >= bounds.subscribers_total_max;
   listing_table::outcome expected = listing_table::outcome::subscribed;
   if (of_key.contains(subscriber)) {
-    expected = listing_table::outcome::again;
+    expected = listing_table::outcome::already_subscribed;
   } else if (over_key) {
-    expected = listing_table::outcome::over_per_key;
-  } else if (over_total) {
-    expected = listing_table::outcome::over_total;
+    expected = listing_table::outcome::over_key_limit;
+  } else if (over_total_limit) {
+    expected = listing_table::outcome::over_total_limit;
   }
   require(outcome.status == expected, "subscriber {} of '{}' is answered {} instead of {}", subscriber, key,
           static_cast<int>(outcome.status), static_cast<int>(expected));
-  if (outcome.status == listing_table::outcome::over_per_key || outcome.status == listing_table::outcome::over_total) {
+  if (outcome.status == listing_table::outcome::over_key_limit ||
+      outcome.status == listing_table::outcome::over_total_limit) {
     return;
   }
   subscriptions_ += outcome.status == listing_table::outcome::subscribed ? 1 : 0;
@@ -144,7 +145,7 @@ void listing_checker::on_unsubscribed(const any_key& key, subscriber_id subscrib
   subscriptions_ -= last_listings_[key].erase(subscriber);
 }
 
-void listing_checker::on_listing_sent(const any_key& key, subscriber_id subscriber, const roster_ptr& rows) {
+void listing_checker::on_listing_sent(const any_key& key, subscriber_id subscriber, const snapshot_ptr& rows) {
   const auto subscription = last_listings_[key].find(subscriber);
   if (subscription == last_listings_[key].end()) {
     on_violation_(fmt::format("{} got a listing of '{}' without subscribing to it", subscriber, key));
@@ -158,7 +159,7 @@ void listing_checker::on_listing_sent(const any_key& key, subscriber_id subscrib
   ++listings_sent_;
 }
 
-void listing_checker::on_turn(const receptionist::published& shown) {
+void listing_checker::on_turn(const receptionist::snapshot_table& shown) {
   for (const any_key& key : std::exchange(touched_, {})) {
     const std::uint64_t sum = sum_of(shown.find(key));
     require(sum == expected_sum_of(key), "the published listing of '{}' differs from the registrations", key);
@@ -169,7 +170,7 @@ void listing_checker::on_turn(const receptionist::published& shown) {
   }
 }
 
-void listing_checker::check_all(const receptionist::published& shown) {
+void listing_checker::check_all(const receptionist::snapshot_table& shown) {
   for (std::size_t i = 0; i < settings_.keys; ++i) touched_.insert(any_key{key_of(i)});
   on_turn(shown);
 }

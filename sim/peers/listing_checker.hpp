@@ -37,17 +37,17 @@ class listing_checker {
   void expect(std::uint64_t sum) { expected_.push_back(sum); }
 
   void on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
-  void on_news(const receptionist::directory_news& news);
+  void on_news(const receptionist::directory_update& news);
   void on_subscribed(const any_key& key, subscriber_id subscriber,
-                     const receptionist::listing_table::subscribed& outcome);
+                     const receptionist::listing_table::subscribe_result& outcome);
   void on_unsubscribed(const any_key& key, subscriber_id subscriber);
-  void on_find(const any_key& key, const receptionist::roster_ptr& rows);
-  void on_listing_sent(const any_key& key, subscriber_id subscriber, const receptionist::roster_ptr& rows);
+  void on_find(const any_key& key, const receptionist::snapshot_ptr& rows);
+  void on_listing_sent(const any_key& key, subscriber_id subscriber, const receptionist::snapshot_ptr& rows);
   /// Called when the receptionist has handled a batch of inputs and notified its subscribers.
-  void on_turn(const receptionist::published& shown);
+  void on_turn(const receptionist::snapshot_table& shown);
 
   /// Compares all published listings with the model. Takes O(rows).
-  void check_all(const receptionist::published& shown);
+  void check_all(const receptionist::snapshot_table& shown);
   [[nodiscard]] std::uint64_t listings_sent() const noexcept { return listings_sent_; }
 
  private:
@@ -58,7 +58,7 @@ class listing_checker {
   void change(const any_key& key, const row_id& id, bool vanished);
   void set_reach(const receptionist::reachability& reach);
   /// The hash of a listing's rows and their reachability.
-  [[nodiscard]] std::uint64_t sum_of(const receptionist::roster_ptr& rows);
+  [[nodiscard]] std::uint64_t sum_of(const receptionist::snapshot_ptr& rows);
   [[nodiscard]] std::uint64_t expected_sum_of(const any_key& key);
 
   const scenario& settings_;
@@ -71,7 +71,7 @@ class listing_checker {
     std::optional<std::uint64_t> sum;  ///< of all rows; computed on demand
   };
   std::map<any_key, wanted_listing> rows_;
-  receptionist::roster_ptr last_summed_;
+  receptionist::snapshot_ptr last_summed_;
   std::uint64_t last_sum_{0};
   std::map<gossip::origin_id, std::size_t> rows_of_;
   std::set<gossip::origin_id> unreachable_;

@@ -27,16 +27,16 @@ std::string text_of(const event& event) {
   return out;
 }
 
-receptionist::directory_news to_directory(const cluster::registration_news& news) {
+receptionist::directory_update to_directory(const cluster::registration_news& news) {
   using reach = cluster::registration_news::reach;
   using state = receptionist::reachability::state;
-  receptionist::directory_news out;
+  receptionist::directory_update out;
   out.changes = news.changes;
   for (const auto& node_entry : news.nodes) {
     const state now = node_entry.state == reach::reachable     ? state::reachable
                       : node_entry.state == reach::unreachable ? state::unreachable
                                                                : state::gone;
-    out.reach.push_back({cluster::to_origin(node_entry.node), now});
+    out.reachability_changes.push_back({cluster::to_origin(node_entry.node), now});
   }
   return out;
 }
@@ -65,8 +65,8 @@ struct node::process {
   instant tick_planned{instant_never};
   instant last_to_node{};
   instant last_to_receptionist{};
-  receptionist::directory_news held_back;  ///< only for `sabotage::reverses_news`
-  std::map<actor_node, instant> met;       ///< only for `sabotage::ignores_newcomers`: when each member was added
+  receptionist::directory_update held_back;  ///< only for `sabotage::reverses_news`
+  std::map<actor_node, instant> met;         ///< only for `sabotage::ignores_newcomers`: when each member was added
 };
 
 node::node(node_index index, environment& env) : index_{index}, host_{index}, name_{name_of(index)}, env_{env} {}

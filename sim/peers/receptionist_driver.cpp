@@ -23,7 +23,7 @@ receptionist_driver::receptionist_driver(const scenario& settings, gossip::node_
       defect_{defect},
       random_{random},
       checker_{checker},
-      shown_{std::make_shared<receptionist::published>()},
+      shown_{std::make_shared<receptionist::snapshot_table>()},
       table_{settings.subscribers, shown_, std::move(own), nullptr} {}
 
 void receptionist_driver::add(const any_key& key, const gossip::entry& entry) {
@@ -53,7 +53,7 @@ void receptionist_driver::refuse(const step& step) {
 }
 
 void receptionist_driver::subscribe(const any_key& key, subscriber_id subscriber) {
-  const listing_table::subscribed outcome = table_.subscribe(key, subscriber);
+  const listing_table::subscribe_result outcome = table_.subscribe(key, subscriber);
   checker_.on_subscribed(key, subscriber, outcome);
   if (outcome.status == listing_table::outcome::subscribed) subscriptions_.emplace(key, subscriber);
 }
@@ -75,11 +75,11 @@ void receptionist_driver::forget(subscriber_id subscriber) {
 
 void receptionist_driver::find(const any_key& key) { checker_.on_find(key, table_.current(key)); }
 
-void receptionist_driver::handle(const receptionist::directory_news& news) {
+void receptionist_driver::handle(const receptionist::directory_update& news) {
   checker_.on_news(news);
   table_.handle(news);
-  for (const receptionist::reachability& reach : news.reach) {
-    if (reach.now != receptionist::reachability::state::reachable) known_.erase(reach.origin);
+  for (const receptionist::reachability& reach : news.reachability_changes) {
+    if (reach.status != receptionist::reachability::state::reachable) known_.erase(reach.origin);
   }
   for (const gossip::change& change : news.changes) {
     if (!change.vanished && !known_.contains(change.origin)) appeared_.push_back(change);
@@ -87,7 +87,7 @@ void receptionist_driver::handle(const receptionist::directory_news& news) {
 }
 
 std::optional<actor_address> receptionist_driver::pick_reachable(const any_key& key, std::string_view name) {
-  const receptionist::roster_ptr rows = shown_->find(key);
+  const receptionist::snapshot_ptr rows = shown_->find(key);
   std::vector<actor_address> all;
   if (rows) {
     rows->for_each([&](const receptionist::row& row) {
@@ -103,7 +103,7 @@ std::vector<actor_address> receptionist_driver::take_newcomers() {
   std::vector<actor_address> out;
   for (const gossip::change& change : std::exchange(appeared_, {})) {
     if (known_.contains(change.origin)) continue;
-    const receptionist::roster_ptr rows = shown_->find(any_key{change.key});
+    const receptionist::snapshot_ptr rows = shown_->find(any_key{change.key});
     if (!rows) continue;
     rows->for_each([&](const receptionist::row& row) {
       if (row.origin->is_own || row.origin->id != change.origin || !rows->is_reachable(row)) return;

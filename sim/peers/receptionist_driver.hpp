@@ -41,7 +41,7 @@ class receptionist_driver {
 
   // --- the node ---
 
-  void handle(const receptionist::directory_news& news);
+  void handle(const receptionist::directory_update& news);
   /// The node has refused a registration because it would exceed a bound.
   void refuse(const step& step);
 
@@ -55,7 +55,7 @@ class receptionist_driver {
   [[nodiscard]] std::vector<step> end_turn();
 
   [[nodiscard]] const std::set<gossip::registration>& own() const noexcept { return own_; }
-  [[nodiscard]] const receptionist::published& published() const noexcept { return *shown_; }
+  [[nodiscard]] const receptionist::snapshot_table& published() const noexcept { return *shown_; }
   [[nodiscard]] const std::set<std::pair<any_key, subscriber_id>>& subscriptions() const noexcept {
     return subscriptions_;
   }
@@ -65,7 +65,7 @@ class receptionist_driver {
   sabotage defect_;
   prng& random_;
   listing_checker& checker_;
-  const std::shared_ptr<receptionist::published> shown_;
+  const std::shared_ptr<receptionist::snapshot_table> shown_;
   receptionist::listing_table table_;
   std::set<gossip::registration> own_;
   std::map<gossip::registration, std::uint64_t> last_added_;  ///< the number of the last step that added it

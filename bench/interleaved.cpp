@@ -1,4 +1,4 @@
-#include "bench/turns.hpp"
+#include "bench/interleaved.hpp"
 
 #include <cstdio>
 
@@ -12,7 +12,7 @@ void interleaved(int pairs, std::size_t count, const std::function<void(std::siz
   }
 }
 
-void say(const std::string& text) {
+void print_progress(const std::string& text) {
   fmt::print(stderr, "{}\n", text);
   std::fflush(stderr);
 }

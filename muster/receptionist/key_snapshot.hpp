@@ -47,7 +47,7 @@ struct row {
 /// The addition or removal of a row.
 struct edit {
   row value;
-  bool vanishes{false};
+  bool is_removal{false};
 };
 
 /// The origins that cannot be reached now. A null pointer stands for the empty set.
@@ -64,11 +64,11 @@ using unreachable_ptr = boost::intrusive_ptr<const unreachable_origins>;
 /// True if both sets have the same `origins`. It does not compare `gone`.
 [[nodiscard]] bool same_origins(const unreachable_origins* a, const unreachable_origins* b);
 
-/// Up to 256 rows. Successive versions of a roster share their unchanged chunks.
+/// Up to 256 rows. Successive versions of a snapshot share their unchanged chunks.
 class chunk final : public counted_array<chunk, row> {
  public:
   /// Moves the rows into a new chunk.
-  [[nodiscard]] static pointer of(std::span<row> rows);
+  [[nodiscard]] static pointer from_rows(std::span<row> rows);
 
   ~chunk() = default;
   /// True if all rows have the same message type.
@@ -81,24 +81,25 @@ class chunk final : public counted_array<chunk, row> {
 };
 using chunk_ptr = chunk::pointer;
 
-/// Data that is derived from a roster and cached in it: the typed refs of its rows.
-class roster_view {
+/// Data that is derived from a snapshot and cached in it: the typed refs of its rows.
+class snapshot_view {
  public:
-  explicit roster_view(const void* kind) noexcept : kind_{kind} {}
-  roster_view(const roster_view&) = delete;
-  roster_view& operator=(const roster_view&) = delete;
-  virtual ~roster_view() = default;
+  explicit snapshot_view(const void* kind) noexcept : kind_{kind} {}
+  snapshot_view(const snapshot_view&) = delete;
+  snapshot_view& operator=(const snapshot_view&) = delete;
+  virtual ~snapshot_view() = default;
 
  private:
-  friend class roster;
+  friend class key_snapshot;
   const void* const kind_;
-  const roster_view* next_{nullptr};
+  const snapshot_view* next_{nullptr};
 };
 
-/// An immutable snapshot of all registrations under one key. It is never empty; null stands for an empty roster. A new
-/// version of a roster with n rows copies only about n/128 pointers and the changed chunks, so even a key with 100,000
-/// rows can be published after every change. Most keys have a single row, which is stored inline without a chunk.
-class roster final : public counted_array<roster, chunk_ptr> {
+/// An immutable snapshot of all registrations under one key. It is never empty; null stands for no registrations. A new
+/// version of a snapshot with n rows copies only about n/128 pointers and the changed chunks, so even a key with
+/// 100,000 rows can be published after every change. Most keys have a single row, which is stored inline without a
+/// chunk.
+class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
  public:
   /// Applies sorted `edits` to `base`, and drops the rows of removed origins. A row that an edit removes must be in
   /// `base`, and a row that an edit adds must not. Returns null if no row is left.
@@ -106,9 +107,9 @@ class roster final : public counted_array<roster, chunk_ptr> {
                                       unreachable_ptr unreachable);
   /// The same for a single edit, the common case.
   [[nodiscard]] static pointer merged_with(const gossip::shared_text& key, const pointer& base, const row& value,
-                                           bool vanishes, unreachable_ptr unreachable);
+                                           bool is_removal, unreachable_ptr unreachable);
 
-  ~roster();
+  ~key_snapshot();
 
   [[nodiscard]] const gossip::shared_text& key() const noexcept { return key_; }
   [[nodiscard]] std::size_t size() const noexcept { return rows_; }
@@ -153,14 +154,14 @@ class roster final : public counted_array<roster, chunk_ptr> {
   /// Returns the cached view of that kind, creating it on first use. Any thread may call it. If two threads create the
   /// view concurrently, only one result is kept.
   template <typename Make>
-  [[nodiscard]] const roster_view& view(const void* kind, Make&& make) const {
-    if (const roster_view* const found = find_view(kind)) return *found;
+  [[nodiscard]] const snapshot_view& view(const void* kind, Make&& make) const {
+    if (const snapshot_view* const found = find_view(kind)) return *found;
     return keep_view(std::forward<Make>(make)());
   }
 
  private:
   friend counted_array;
-  roster(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept;
+  key_snapshot(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept;
 
   [[nodiscard]] static pointer of_one(const gossip::shared_text& key, row value, unreachable_ptr unreachable);
   /// True if the only row is stored inline.
@@ -171,32 +172,32 @@ class roster final : public counted_array<roster, chunk_ptr> {
   [[nodiscard]] std::span<const row> rows_for_types_of(std::size_t chunk_number) const noexcept;
 
   friend bool same_content(const pointer& a, const pointer& b) noexcept;
-  friend bool differs_for(const pointer& a, const pointer& b, std::string_view type) noexcept;
+  friend bool differs_for_type(const pointer& a, const pointer& b, std::string_view type) noexcept;
   struct position {
     std::size_t chunk;
     std::size_t offset;
   };
   [[nodiscard]] position lower_bound(const row& registration) const noexcept;
-  [[nodiscard]] const roster_view* find_view(const void* kind) const noexcept;
-  [[nodiscard]] const roster_view& keep_view(std::unique_ptr<roster_view> made) const noexcept;
+  [[nodiscard]] const snapshot_view* find_view(const void* kind) const noexcept;
+  [[nodiscard]] const snapshot_view& keep_view(std::unique_ptr<snapshot_view> made) const noexcept;
 
   const std::uint32_t rows_;
   const gossip::shared_text key_;
   const unreachable_ptr unreachable_;
-  mutable std::atomic<const roster_view*> views_{nullptr};
+  mutable std::atomic<const snapshot_view*> views_{nullptr};
 };
-using roster_ptr = roster::pointer;
+using snapshot_ptr = key_snapshot::pointer;
 
-/// True if replacing the roster's set of unreachable origins with `now` would hide a row or change the reachability of
-/// a row.
-[[nodiscard]] bool reach_differs(const roster& rows, const unreachable_origins* now) noexcept;
-/// Returns a roster whose set of unreachable origins is `now`, or the same roster if that changes nothing.
-[[nodiscard]] roster_ptr with_unreachable(const roster_ptr& rows, const unreachable_ptr& now);
+/// True if replacing the snapshot's set of unreachable origins with `now` would hide a row or change the reachability
+/// of a row.
+[[nodiscard]] bool reachability_differs(const key_snapshot& rows, const unreachable_origins* now) noexcept;
+/// Returns a snapshot whose set of unreachable origins is `now`, or the same snapshot if that changes nothing.
+[[nodiscard]] snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& now);
 
 /// True if both have the same registrations and reachability. Shared chunks are skipped.
-[[nodiscard]] bool same_content(const roster_ptr& a, const roster_ptr& b) noexcept;
-/// Returns whether the two rosters differ in their rows of the message type `type`. Call it only for rosters that are
-/// known to differ. Shared chunks are skipped.
-[[nodiscard]] bool differs_for(const roster_ptr& a, const roster_ptr& b, std::string_view type) noexcept;
+[[nodiscard]] bool same_content(const snapshot_ptr& a, const snapshot_ptr& b) noexcept;
+/// Returns whether the two snapshots differ in their rows of the message type `type`. Call it only for snapshots that
+/// are known to differ. Shared chunks are skipped.
+[[nodiscard]] bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_view type) noexcept;
 
 }  // namespace muster::receptionist

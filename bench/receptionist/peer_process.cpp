@@ -1,4 +1,4 @@
-#include "bench/receptionist/conversation.hpp"
+#include "bench/receptionist/peer_process.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -25,22 +25,22 @@ constexpr auto reply_timeout = 60s;
 
 }  // namespace
 
-conversation::pipes::pipes() {
+peer_process::pipes::pipes() {
   if (::pipe2(to_child, O_CLOEXEC) != 0 || ::pipe2(from_child, O_CLOEXEC) != 0) fail_by_errno("pipe");
 }
 
-conversation::conversation(std::string name, const std::vector<std::string>& command, const std::filesystem::path& log)
+peer_process::peer_process(std::string name, const std::vector<std::string>& command, const std::filesystem::path& log)
     : name_{std::move(name)}, process_{command, log, {.in = pipes_.to_child[0], .out = pipes_.from_child[1]}} {
   ::close(pipes_.to_child[0]);
   ::close(pipes_.from_child[1]);
 }
 
-conversation::~conversation() {
+peer_process::~peer_process() {
   ::close(pipes_.to_child[1]);
   ::close(pipes_.from_child[0]);
 }
 
-void conversation::say(std::string_view line) {
+void peer_process::send_line(std::string_view line) {
   last_command_ = line;
   const std::string all = last_command_ + '\n';
   for (std::size_t done = 0; done < all.size();) {
@@ -51,7 +51,7 @@ void conversation::say(std::string_view line) {
   }
 }
 
-std::vector<std::int64_t> conversation::read_answer() {
+std::vector<std::int64_t> peer_process::read_answer() {
   const auto line = read_line();
   std::string_view rest{line};
   if (!rest.starts_with("ok")) throw_error(fmt::format("answers: {}", line));
@@ -69,14 +69,14 @@ std::vector<std::int64_t> conversation::read_answer() {
   return numbers;
 }
 
-std::string conversation::ask_text(std::string_view line) {
-  say(line);
+std::string peer_process::ask_text(std::string_view line) {
+  send_line(line);
   auto answer = read_line();
   if (!answer.starts_with("ok ")) throw_error(fmt::format("answers: {}", answer));
   return answer.substr(3);
 }
 
-std::string conversation::read_line() {
+std::string peer_process::read_line() {
   const auto deadline = clock::now() + reply_timeout;
   for (;;) {
     if (const auto end = unread_.find('\n'); end != std::string::npos) {
@@ -98,7 +98,7 @@ std::string conversation::read_line() {
   }
 }
 
-void conversation::throw_error(std::string_view text) {
+void peer_process::throw_error(std::string_view text) {
   throw std::runtime_error{fmt::format("{}, asked to \"{}\", {}\n{}", name_, last_command_, text, process_.log_tail())};
 }
 

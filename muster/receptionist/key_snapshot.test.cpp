@@ -1,4 +1,4 @@
-#include "muster/receptionist/roster.hpp"
+#include "muster/receptionist/key_snapshot.hpp"
 
 #include <gtest/gtest.h>
 
@@ -20,15 +20,15 @@ class a_roster : public ::testing::Test {
   [[nodiscard]] row row_of(std::uint64_t number, std::string_view type = "t") const {
     return {origin_, path_, number, gossip::shared_text{type}};
   }
-  [[nodiscard]] roster_ptr with(const roster_ptr& base, std::vector<edit> edits) const {
-    return roster::merged(key_, base, edits, nullptr);
+  [[nodiscard]] snapshot_ptr with(const snapshot_ptr& base, std::vector<edit> edits) const {
+    return key_snapshot::merged(key_, base, edits, nullptr);
   }
-  [[nodiscard]] roster_ptr of(std::uint64_t count) const {
+  [[nodiscard]] snapshot_ptr of(std::uint64_t count) const {
     std::vector<edit> edits;
     for (std::uint64_t i = 0; i < count; ++i) edits.push_back({row_of(i * 2), false});
     return with(nullptr, edits);
   }
-  [[nodiscard]] static std::size_t shared_chunks(const roster_ptr& a, const roster_ptr& b) {
+  [[nodiscard]] static std::size_t shared_chunks(const snapshot_ptr& a, const snapshot_ptr& b) {
     std::set<chunk_ptr> known;
     known.insert(a->items().begin(), a->items().end());
     return static_cast<std::size_t>(
@@ -88,7 +88,7 @@ TEST_F(a_roster, of_one_row_needs_no_chunk_and_behaves_like_any_other) {
 
   const boost::intrusive_ptr<unreachable_origins> down{new unreachable_origins};
   down->origins.push_back(origin_);
-  const auto unreached = roster::merged(key_, one, {}, down);
+  const auto unreached = key_snapshot::merged(key_, one, {}, down);
   EXPECT_EQ(unreached->front(), row_of(5));
   EXPECT_FALSE(unreached->is_reachable(row_of(5)));
   EXPECT_TRUE(one->is_reachable(row_of(5))) << "an earlier snapshot does not change";
@@ -105,7 +105,7 @@ TEST_F(a_roster, is_compared_by_content_regardless_of_its_history) {
   EXPECT_TRUE(same_content(nullptr, nullptr));
   const boost::intrusive_ptr<unreachable_origins> down{new unreachable_origins};
   down->origins.push_back(origin_);
-  EXPECT_FALSE(same_content(a, roster::merged(key_, a, {}, down)));
+  EXPECT_FALSE(same_content(a, key_snapshot::merged(key_, a, {}, down)));
 }
 
 TEST_F(a_roster, knows_whether_its_rows_are_of_one_type) {
@@ -118,8 +118,8 @@ TEST_F(a_roster, knows_whether_its_rows_are_of_one_type) {
 }
 
 TEST_F(a_roster, caches_one_view_of_each_kind) {
-  struct marked final : roster_view {
-    explicit marked(const void* kind) : roster_view{kind} {}
+  struct marked final : snapshot_view {
+    explicit marked(const void* kind) : snapshot_view{kind} {}
   };
   const auto rows = of(1);
   const int kinds[2]{};
@@ -133,7 +133,7 @@ TEST_F(a_roster, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {
   const origin_ptr other{new origin_record{gossip::make_origin("o", 1), false, nullptr}};
   const boost::intrusive_ptr<unreachable_origins> without_other{new unreachable_origins};
   without_other->origins = {other};
-  const auto seen_of = [](const roster_ptr& rows, std::string_view type) {
+  const auto seen_of = [](const snapshot_ptr& rows, std::string_view type) {
     std::vector<std::pair<row, bool>> out;
     if (!rows) return out;
     rows->for_each([&](const row& one) {
@@ -144,7 +144,7 @@ TEST_F(a_roster, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {
   prng random{11};
   std::array<std::size_t, 2> outcomes{};
   for (int round = 0; round < 300; ++round) {
-    // Use long runs of one type, so that some chunks have a single type and others have both. Every third roster is
+    // Use long runs of one type, so that some chunks have a single type and others have both. Every third snapshot is
     // tiny.
     const std::uint64_t size = round % 3 == 0 ? random.below(4) : random.below(1500);
     const std::uint64_t run = 1 + random.below(400);
@@ -161,13 +161,14 @@ TEST_F(a_roster, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {
       if (!random.chance(1, size / 2 + 1)) continue;
       some.push_back({any_row(i), before && before->contains(any_row(i))});
     }
-    const auto after = roster::merged(key_, before, some, random.chance(1, 4) ? without_other : unreachable_ptr{});
+    const auto after =
+        key_snapshot::merged(key_, before, some, random.chance(1, 4) ? without_other : unreachable_ptr{});
     if (same_content(before, after)) continue;
     for (const std::string_view type : {"t", "u", "v"}) {
       const bool differs = seen_of(before, type) != seen_of(after, type);
       ++outcomes[differs ? 1 : 0];
-      EXPECT_EQ(differs_for(before, after, type), differs) << round << ' ' << type;
-      EXPECT_EQ(differs_for(after, before, type), differs) << round << ' ' << type;
+      EXPECT_EQ(differs_for_type(before, after, type), differs) << round << ' ' << type;
+      EXPECT_EQ(differs_for_type(after, before, type), differs) << round << ' ' << type;
     }
   }
   EXPECT_GT(outcomes[0], 200U);

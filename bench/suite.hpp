@@ -13,12 +13,12 @@ namespace muster::bench {
 /// A measurement that is ready to run. `run` appends its results to the vector `rows` that is passed to `measure`.
 struct task {
   std::string_view name;
-  std::string_view text;
+  std::string_view description;
   std::function<void()> run;
 };
 
 /// The measurements of one run.
-struct campaign {
+struct suite {
   std::string program;      ///< its name in messages
   std::string command;      ///< the full command line
   std::string file_name{};  ///< the results go to build/bench/<file_name>TIME.json unless `json` is set
@@ -30,6 +30,6 @@ struct campaign {
 
 /// Runs the measurements in order, then prints and writes all rows. A failure is reported and does not stop the rest.
 /// Returns the program's exit status.
-[[nodiscard]] int measure(const campaign& plan, const std::vector<row>& rows);
+[[nodiscard]] int measure(const suite& plan, const std::vector<row>& rows);
 
 }  // namespace muster::bench

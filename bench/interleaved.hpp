@@ -11,6 +11,6 @@ namespace muster::bench {
 void interleaved(int pairs, std::size_t count, const std::function<void(std::size_t)>& callback);
 
 /// Prints a progress line to standard error.
-void say(const std::string& text);
+void print_progress(const std::string& text);
 
 }  // namespace muster::bench

@@ -18,28 +18,28 @@ namespace muster::receptionist {
 /// readers use the same column, so the counters of the other column eventually fall to zero. The writer then swaps
 /// the roles of the columns. This follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls instead
 /// of waiting.
-class grace {
+class rcu_domain {
   struct alignas(64) stripe {
-    std::array<std::atomic<std::uint64_t>, 2> reading{};
+    std::array<std::atomic<std::uint64_t>, 2> readers{};
   };
 
  public:
-  grace() = default;
-  grace(const grace&) = delete;
-  grace& operator=(const grace&) = delete;
-  ~grace() = default;
+  rcu_domain() = default;
+  rcu_domain(const rcu_domain&) = delete;
+  rcu_domain& operator=(const rcu_domain&) = delete;
+  ~rcu_domain() = default;
 
   /// A short read section: objects found during its lifetime stay valid. Load the atomic pointers to these objects with
   /// sequential consistency, so that a new reader cannot find an object that is already retired.
-  class reading {
+  class read_guard {
    public:
-    explicit reading(grace& in) noexcept
-        : counted_{in.stripes_[own_stripe()].reading[in.column_.load(std::memory_order_relaxed) & 1U]} {
+    explicit read_guard(rcu_domain& in) noexcept
+        : counted_{in.stripes_[own_stripe()].readers[in.column_.load(std::memory_order_relaxed) & 1U]} {
       counted_.fetch_add(1, std::memory_order_seq_cst);
     }
-    reading(const reading&) = delete;
-    reading& operator=(const reading&) = delete;
-    ~reading() { counted_.fetch_sub(1, std::memory_order_release); }
+    read_guard(const read_guard&) = delete;
+    read_guard& operator=(const read_guard&) = delete;
+    ~read_guard() { counted_.fetch_sub(1, std::memory_order_release); }
 
    private:
     std::atomic<std::uint64_t>& counted_;
@@ -48,8 +48,8 @@ class grace {
   /// Writer only. Runs `release` after all current readers have finished. Unlink the object first.
   void retire(task release) { retired_.push_back(std::move(release)); }
   /// Writer only. Frees the objects that are safe to free. It costs a few loads; call it with each change.
-  void sweep();
-  [[nodiscard]] std::size_t kept() const noexcept { return retired_.size() + leaving_.size(); }
+  void reclaim();
+  [[nodiscard]] std::size_t retired_count() const noexcept { return retired_.size() + leaving_.size(); }
 
  private:
   static constexpr std::size_t stripe_count = 16;

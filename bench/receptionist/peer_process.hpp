@@ -13,18 +13,18 @@ namespace muster::bench {
 
 /// A child process that answers each command line with one line: "ok" and numbers, or "error" and a reason. An "error"
 /// answer is thrown as an exception.
-class conversation {
+class peer_process {
  public:
-  conversation(std::string name, const std::vector<std::string>& command, const std::filesystem::path& log);
-  ~conversation();
-  conversation(const conversation&) = delete;
-  conversation& operator=(const conversation&) = delete;
+  peer_process(std::string name, const std::vector<std::string>& command, const std::filesystem::path& log);
+  ~peer_process();
+  peer_process(const peer_process&) = delete;
+  peer_process& operator=(const peer_process&) = delete;
 
-  void say(std::string_view line);
+  void send_line(std::string_view line);
   /// Reads the answer to the last command. Throws if none comes within a minute.
   [[nodiscard]] std::vector<std::int64_t> read_answer();
   std::vector<std::int64_t> ask(std::string_view line) {
-    say(line);
+    send_line(line);
     return read_answer();
   }
   /// For commands that answer with text.
@@ -33,7 +33,7 @@ class conversation {
   [[nodiscard]] process& child() noexcept { return process_; }
 
  private:
-  /// The constructor of `conversation` closes the child's ends of the pipes after it has started the child.
+  /// The constructor of `peer_process` closes the child's ends of the pipes after it has started the child.
   struct pipes {
     pipes();
     int to_child[2] = {-1, -1};

@@ -1,16 +1,16 @@
-#include "muster/receptionist/grace.hpp"
+#include "muster/receptionist/rcu_domain.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace muster::receptionist {
 
-bool grace::is_empty(std::size_t column) const noexcept {
+bool rcu_domain::is_empty(std::size_t column) const noexcept {
   return std::ranges::all_of(
-      stripes_, [&](const stripe& counters) { return counters.reading[column].load(std::memory_order_seq_cst) == 0; });
+      stripes_, [&](const stripe& counters) { return counters.readers[column].load(std::memory_order_seq_cst) == 0; });
 }
 
-void grace::sweep() {
+void rcu_domain::reclaim() {
   if (leaving_.empty()) {
     if (retired_.empty()) return;
     leaving_ = std::exchange(retired_, {});

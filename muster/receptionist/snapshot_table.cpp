@@ -1,4 +1,4 @@
-#include "muster/receptionist/published.hpp"
+#include "muster/receptionist/snapshot_table.hpp"
 
 #include <algorithm>
 
@@ -8,9 +8,9 @@ namespace {
 constexpr std::size_t buckets_least = 16;
 }
 
-published::published() : table_{new table{buckets_least}} {}
+snapshot_table::snapshot_table() : table_{new table{buckets_least}} {}
 
-published::~published() {
+snapshot_table::~snapshot_table() {
   // No readers are left. Free the tables, then the replaced objects that `grace_` has kept alive for readers.
   for (table* remaining = table_.load(); remaining != nullptr;) {
     const std::unique_ptr<table> last{std::exchange(remaining, remaining->next.load())};
@@ -22,15 +22,16 @@ published::~published() {
     }
   }
   set_unreachable(nullptr);
-  while (grace_.kept() > 0) grace_.sweep();
+  while (grace_.retired_count() > 0) grace_.reclaim();
 }
 
-void published::delete_chain(node* first) noexcept {
+void snapshot_table::delete_chain(node* first) noexcept {
   if (first == &has_moved) return;
   while (first != nullptr) delete std::exchange(first, first->next.load(std::memory_order_relaxed));
 }
 
-std::atomic<published::node*>& published::bucket_for(table& in, std::uint64_t hash, std::memory_order order) noexcept {
+std::atomic<snapshot_table::node*>& snapshot_table::bucket_for(table& in, std::uint64_t hash,
+                                                               std::memory_order order) noexcept {
   table* present = &in;
   while (true) {
     std::atomic<node*>& bucket = present->bucket_of(hash);
@@ -39,7 +40,7 @@ std::atomic<published::node*>& published::bucket_for(table& in, std::uint64_t ha
   }
 }
 
-const roster* published::find_in(table& in, const any_key& key, std::memory_order order) noexcept {
+const key_snapshot* snapshot_table::find_in(table& in, const any_key& key, std::memory_order order) noexcept {
   const node* link = nullptr;
   // The bucket may move between the two loads.
   do {
@@ -49,42 +50,42 @@ const roster* published::find_in(table& in, const any_key& key, std::memory_orde
   return link == nullptr ? nullptr : link->rows.load(order);
 }
 
-roster_ptr published::find(const any_key& key) const {
-  const grace::reading here{grace_};
-  roster_ptr rows{find_in(*table_.load(std::memory_order_seq_cst), key, std::memory_order_seq_cst)};
+snapshot_ptr snapshot_table::find(const any_key& key) const {
+  const rcu_domain::read_guard here{grace_};
+  snapshot_ptr rows{find_in(*table_.load(std::memory_order_seq_cst), key, std::memory_order_seq_cst)};
   // Load the set of unreachable cluster members after the rows. The writer publishes a set before any rows that are
   // built with it, so the loaded set is at least as new as the rows.
   const unreachable_origins* const now = unreachable_.load(std::memory_order_seq_cst);
-  if (!rows || !reach_differs(*rows, now)) return rows;
+  if (!rows || !reachability_differs(*rows, now)) return rows;
   return with_unreachable(rows, unreachable_ptr{now});
 }
 
-void published::set_unreachable(unreachable_ptr now) {
+void snapshot_table::set_unreachable(unreachable_ptr now) {
   const unreachable_origins* const before = unreachable_.exchange(now.detach(), std::memory_order_seq_cst);
   if (before != nullptr) grace_.retire([before] { (void)unreachable_ptr{before, false}; });
 }
 
-published::outdated published::find_outdated(std::size_t from_bucket, std::size_t buckets_max) const {
-  outdated out;
+snapshot_table::outdated_keys snapshot_table::find_outdated(std::size_t from_bucket, std::size_t buckets_max) const {
+  outdated_keys out;
   const table& in = *table_.load(std::memory_order_relaxed);
   const unreachable_origins* const now = unreachable_.load(std::memory_order_relaxed);
   const std::size_t end = std::min(in.buckets.size(), from_bucket + buckets_max);
   for (std::size_t i = from_bucket; i < end; ++i) {
     for (const node* link = in.buckets[i].load(std::memory_order_relaxed); link != nullptr;
          link = link->next.load(std::memory_order_relaxed)) {
-      const roster& rows = *link->rows.load(std::memory_order_relaxed);
-      if (reach_differs(rows, now)) out.keys.emplace_back(rows.key());
+      const key_snapshot& rows = *link->rows.load(std::memory_order_relaxed);
+      if (reachability_differs(rows, now)) out.keys.emplace_back(rows.key());
     }
   }
   out.next = end < in.buckets.size() ? end : 0;
   return out;
 }
 
-const roster* published::peek(const any_key& key) const noexcept {
+const key_snapshot* snapshot_table::peek(const any_key& key) const noexcept {
   return find_in(*table_.load(std::memory_order_relaxed), key, std::memory_order_relaxed);
 }
 
-void published::put(const any_key& key, roster_ptr now) {
+void snapshot_table::put(const any_key& key, snapshot_ptr now) {
   // This rate is enough to finish one resize before the next one is needed.
   constexpr std::size_t moved_with_each_put = 16;
   move_buckets(moved_with_each_put);
@@ -103,7 +104,7 @@ void published::put(const any_key& key, roster_ptr now) {
     return;
   }
   if (now) {
-    const roster* const before = found->rows.exchange(now.detach(), std::memory_order_seq_cst);
+    const key_snapshot* const before = found->rows.exchange(now.detach(), std::memory_order_seq_cst);
     grace_.retire([before] { release(before); });
     return;
   }
@@ -117,19 +118,19 @@ void published::put(const any_key& key, roster_ptr now) {
   if (in.buckets.size() > buckets_least && keys_ < in.buckets.size() / 8) resize(in.buckets.size() / 4);
 }
 
-void published::resize(std::size_t buckets) {
+void snapshot_table::resize(std::size_t buckets) {
   table& present = *table_.load(std::memory_order_relaxed);
   // Do nothing while an earlier resize is in progress. A later `put` tries again.
   if (present.next.load(std::memory_order_relaxed) != nullptr) return;
   present.next.store(new table{buckets}, std::memory_order_seq_cst);
 }
 
-bool published::try_finish_resize(std::size_t buckets_max) {
+bool snapshot_table::try_finish_resize(std::size_t buckets_max) {
   move_buckets(buckets_max);
   return table_.load(std::memory_order_relaxed)->next.load(std::memory_order_relaxed) == nullptr;
 }
 
-void published::move_buckets(std::size_t most) {
+void snapshot_table::move_buckets(std::size_t most) {
   table* const from = table_.load(std::memory_order_relaxed);
   table* const to = from->next.load(std::memory_order_relaxed);
   if (to == nullptr) return;
@@ -137,7 +138,7 @@ void published::move_buckets(std::size_t most) {
   for (; from->moved < end; ++from->moved) {
     std::atomic<node*>& bucket = from->buckets[from->moved];
     node* const chain = bucket.load(std::memory_order_relaxed);
-    // Copy the nodes, because readers may still walk the old chain. Each copy takes over the reference to its roster.
+    // Copy the nodes, because readers may still walk the old chain. Each copy takes over the reference to its snapshot.
     for (const node* link = chain; link != nullptr; link = link->next.load(std::memory_order_relaxed)) {
       std::atomic<node*>& first = to->bucket_of(link->hash);
       first.store(

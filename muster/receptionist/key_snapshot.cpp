@@ -1,4 +1,4 @@
-#include "muster/receptionist/roster.hpp"
+#include "muster/receptionist/key_snapshot.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -33,7 +33,7 @@ bool any_of_difference(const unreachable_origins* a, const unreachable_origins* 
   return false;
 }
 
-/// Collects the chunks of a new roster.
+/// Collects the chunks of a new snapshot.
 class builder {
  public:
   explicit builder(std::size_t chunks_before) { chunks_.reserve(chunks_before + 1); }
@@ -54,7 +54,7 @@ class builder {
     for (std::size_t i = 0; i < pieces; ++i) {
       const std::size_t begin = count * i / pieces;
       const std::size_t end = count * (i + 1) / pieces;
-      chunks_.push_back(chunk::of(std::span{rows_}.subspan(begin, end - begin)));
+      chunks_.push_back(chunk::from_rows(std::span{rows_}.subspan(begin, end - begin)));
     }
     rows_.clear();
   }
@@ -67,11 +67,11 @@ class builder {
   std::vector<row> rows_;
 };
 
-/// Identifies the rows of a roster that belong to removed origins. An *origin* is one incarnation of a node. Only a few
-/// removed origins have rows at any time.
+/// Identifies the rows of a snapshot that belong to removed origins. An *origin* is one incarnation of a node. Only a
+/// few removed origins have rows at any time.
 class hidden_rows {
  public:
-  hidden_rows(const roster_ptr& in, const unreachable_ptr& now) {
+  hidden_rows(const snapshot_ptr& in, const unreachable_ptr& now) {
     if (!in || !now) return;
     for (const origin_ptr& removed : now->gone) {
       if (in->has_rows_of(removed)) of_.push_back(removed);
@@ -99,7 +99,7 @@ void merge(builder& into, std::span<const row> rows, std::span<const edit> edits
   auto old_row = rows.begin();
   for (const edit& change : edits) {
     while (old_row != rows.end() && *old_row < change.value) keep(*old_row++);
-    if (!change.vanishes) {
+    if (!change.is_removal) {
       into.add(change.value);
     } else if (old_row != rows.end() && *old_row == change.value) {
       ++old_row;
@@ -133,7 +133,7 @@ std::strong_ordering operator<=>(const row& a, const row& b) noexcept {
   return order_of_content(a, b);
 }
 
-chunk::pointer chunk::of(std::span<row> rows) { return make(rows, have_one_type(rows)); }
+chunk::pointer chunk::from_rows(std::span<row> rows) { return make(rows, have_one_type(rows)); }
 
 bool chunk::have_one_type(std::span<const row> rows) noexcept {
   return std::ranges::all_of(rows,
@@ -151,8 +151,8 @@ bool unreachable_origins::is_gone(const origin_ptr& origin) const noexcept {
   return std::binary_search(gone.begin(), gone.end(), origin);
 }
 
-roster_ptr roster::merged(const gossip::shared_text& key, const roster_ptr& base, std::span<const edit> edits,
-                          unreachable_ptr unreachable) {
+snapshot_ptr key_snapshot::merged(const gossip::shared_text& key, const snapshot_ptr& base, std::span<const edit> edits,
+                                  unreachable_ptr unreachable) {
   const std::size_t old = base ? base->chunk_count() : 0;
   builder made{old};
   const hidden_rows hidden{base, unreachable};
@@ -186,32 +186,33 @@ roster_ptr roster::merged(const gossip::shared_text& key, const roster_ptr& base
   return make(chunks, mixed, key, rows, std::move(unreachable));
 }
 
-roster_ptr roster::merged_with(const gossip::shared_text& key, const roster_ptr& base, const row& value, bool vanishes,
-                               unreachable_ptr unreachable) {
+snapshot_ptr key_snapshot::merged_with(const gossip::shared_text& key, const snapshot_ptr& base, const row& value,
+                                       bool is_removal, unreachable_ptr unreachable) {
   // Fast paths for adding or removing a key's only row.
   if (!base) return of_one(key, value, std::move(unreachable));
-  if (base->is_single() && vanishes) return nullptr;
-  const edit single_edit{value, vanishes};
+  if (base->is_single() && is_removal) return nullptr;
+  const edit single_edit{value, is_removal};
   return merged(key, base, {&single_edit, 1}, std::move(unreachable));
 }
 
-roster_ptr roster::of_one(const gossip::shared_text& key, row value, unreachable_ptr unreachable) {
+snapshot_ptr key_snapshot::of_one(const gossip::shared_text& key, row value, unreachable_ptr unreachable) {
   static_assert(std::is_nothrow_move_constructible_v<row>);
-  roster* const made = make_with_room(sizeof(row), !is_named(value), key, std::size_t{1}, std::move(unreachable));
+  key_snapshot* const made =
+      make_with_storage(sizeof(row), !is_named(value), key, std::size_t{1}, std::move(unreachable));
   ::new (static_cast<void*>(made + 1)) row(std::move(value));
   return pointer{made};
 }
 
-roster::roster(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept
+key_snapshot::key_snapshot(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept
     : rows_{static_cast<std::uint32_t>(rows)}, key_{std::move(key)}, unreachable_{std::move(unreachable)} {}
 
-roster::~roster() {
+key_snapshot::~key_snapshot() {
   if (is_single()) std::destroy_at(reinterpret_cast<row*>(this + 1));
-  const roster_view* view = views_.load(std::memory_order_acquire);
+  const snapshot_view* view = views_.load(std::memory_order_acquire);
   while (view != nullptr) delete std::exchange(view, view->next_);
 }
 
-roster::position roster::lower_bound(const row& registration) const noexcept {
+key_snapshot::position key_snapshot::lower_bound(const row& registration) const noexcept {
   if (is_single()) return {0, front() < registration ? std::size_t{1} : std::size_t{0}};
   const auto chunks = items();
   // Find the last chunk that begins at or before the row.
@@ -225,24 +226,24 @@ roster::position roster::lower_bound(const row& registration) const noexcept {
   return {number, static_cast<std::size_t>(std::distance(rows.begin(), found))};
 }
 
-bool roster::is_single() const noexcept { return items().empty(); }
+bool key_snapshot::is_single() const noexcept { return items().empty(); }
 
-std::size_t roster::chunk_count() const noexcept { return is_single() ? 1 : items().size(); }
+std::size_t key_snapshot::chunk_count() const noexcept { return is_single() ? 1 : items().size(); }
 
-std::span<const row> roster::rows_of(std::size_t chunk_number) const noexcept {
-  static_assert(sizeof(roster) % alignof(row) == 0);
+std::span<const row> key_snapshot::rows_of(std::size_t chunk_number) const noexcept {
+  static_assert(sizeof(key_snapshot) % alignof(row) == 0);
   if (is_single()) return {reinterpret_cast<const row*>(this + 1), 1};
   return items()[chunk_number]->items();
 }
 
-std::span<const row> roster::rows_for_types_of(std::size_t chunk_number) const noexcept {
+std::span<const row> key_snapshot::rows_for_types_of(std::size_t chunk_number) const noexcept {
   const auto rows = rows_of(chunk_number);
   return is_single() || items()[chunk_number]->has_one_type() ? rows.first(1) : rows;
 }
 
-const row& roster::front() const noexcept { return rows_of(0).front(); }
+const row& key_snapshot::front() const noexcept { return rows_of(0).front(); }
 
-bool roster::contains(const row& registration) const noexcept {
+bool key_snapshot::contains(const row& registration) const noexcept {
   bool found = false;
   visit_from(registration, [&](const row& candidate) {
     found = candidate == registration;
@@ -251,7 +252,7 @@ bool roster::contains(const row& registration) const noexcept {
   return found;
 }
 
-bool roster::has_rows_of(const origin_ptr& origin) const noexcept {
+bool key_snapshot::has_rows_of(const origin_ptr& origin) const noexcept {
   bool found = false;
   visit_from(row{origin, {}, 0, {}}, [&](const row& candidate) {
     found = candidate.origin == origin;
@@ -260,16 +261,16 @@ bool roster::has_rows_of(const origin_ptr& origin) const noexcept {
   return found;
 }
 
-const roster_view* roster::find_view(const void* kind) const noexcept {
-  const roster_view* view = views_.load(std::memory_order_acquire);
+const snapshot_view* key_snapshot::find_view(const void* kind) const noexcept {
+  const snapshot_view* view = views_.load(std::memory_order_acquire);
   while (view != nullptr && view->kind_ != kind) view = view->next_;
   return view;
 }
 
-const roster_view& roster::keep_view(std::unique_ptr<roster_view> made) const noexcept {
-  const roster_view* first = views_.load(std::memory_order_acquire);
+const snapshot_view& key_snapshot::keep_view(std::unique_ptr<snapshot_view> made) const noexcept {
+  const snapshot_view* first = views_.load(std::memory_order_acquire);
   while (true) {
-    for (const roster_view* cached = first; cached != nullptr; cached = cached->next_) {
+    for (const snapshot_view* cached = first; cached != nullptr; cached = cached->next_) {
       if (cached->kind_ == made->kind_) return *cached;
     }
     made->next_ = first;
@@ -283,19 +284,19 @@ bool same_origins(const unreachable_origins* a, const unreachable_origins* b) {
   return !any_of_difference(a, b, [](const origin_ptr&) { return true; });
 }
 
-bool reach_differs(const roster& rows, const unreachable_origins* now) noexcept {
+bool reachability_differs(const key_snapshot& rows, const unreachable_origins* now) noexcept {
   const unreachable_origins* const then = rows.unreachable().get();
   const auto has_rows = [&](const origin_ptr& one) { return rows.has_rows_of(one); };
   if (then == now) return false;
   return any_of_difference(then, now, has_rows) || (now != nullptr && std::ranges::any_of(now->gone, has_rows));
 }
 
-roster_ptr with_unreachable(const roster_ptr& rows, const unreachable_ptr& now) {
-  if (!rows || !reach_differs(*rows, now.get())) return rows;
-  return roster::merged(rows->key(), rows, {}, now);
+snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& now) {
+  if (!rows || !reachability_differs(*rows, now.get())) return rows;
+  return key_snapshot::merged(rows->key(), rows, {}, now);
 }
 
-bool same_content(const roster_ptr& a, const roster_ptr& b) noexcept {
+bool same_content(const snapshot_ptr& a, const snapshot_ptr& b) noexcept {
   if (a == b) return true;
   if (!a || !b || a->size() != b->size()) return false;
   const bool share_chunks = a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
@@ -316,13 +317,13 @@ bool same_content(const roster_ptr& a, const roster_ptr& b) noexcept {
   return true;
 }
 
-bool differs_for(const roster_ptr& a, const roster_ptr& b, std::string_view type) noexcept {
+bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_view type) noexcept {
   const auto is_seen = [&](const row& value) { return is_named(value) && value.type.view() == type; };
-  const auto is_seen_whole = [&](const roster_ptr& of) { return !of || (!of->is_mixed() && is_seen(of->front())); };
+  const auto is_seen_whole = [&](const snapshot_ptr& of) { return !of || (!of->is_mixed() && is_seen(of->front())); };
   if (is_seen_whole(a) && is_seen_whole(b)) return true;
 
   struct cursor {
-    const roster* in;
+    const key_snapshot* in;
     std::size_t chunk{0};
     std::size_t offset{0};
 
@@ -339,7 +340,7 @@ bool differs_for(const roster_ptr& a, const roster_ptr& b, std::string_view type
   cursor y{b.get()};
   const bool share_chunks = a && b && a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
   // Advances to the next row of this type or to the end, and returns true. If it enters a new chunk first, it stops
-  // there and returns false, so that the caller can skip a chunk that both rosters share.
+  // there and returns false, so that the caller can skip a chunk that both snapshots share.
   const auto seek = [&](cursor& of) {
     while (!of.is_end() && !is_seen(of.at())) {
       if (of.step()) return of.is_end();

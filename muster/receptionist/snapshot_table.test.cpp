@@ -1,4 +1,4 @@
-#include "muster/receptionist/published.hpp"
+#include "muster/receptionist/snapshot_table.hpp"
 
 #include <gtest/gtest.h>
 
@@ -12,12 +12,12 @@
 namespace muster::receptionist {
 namespace {
 
-roster_ptr rows_of(const any_key& key, const origin_ptr& origin, std::uint64_t first, std::size_t count) {
+snapshot_ptr rows_of(const any_key& key, const origin_ptr& origin, std::uint64_t first, std::size_t count) {
   std::vector<edit> edits;
   for (std::size_t i = 0; i < count; ++i) {
     edits.push_back({{origin, gossip::shared_text{"/a"}, first + i, gossip::shared_text{"t"}}, false});
   }
-  return roster::merged(key.text(), nullptr, edits, nullptr);
+  return key_snapshot::merged(key.text(), nullptr, edits, nullptr);
 }
 
 class published_rosters : public ::testing::Test {
@@ -26,9 +26,9 @@ class published_rosters : public ::testing::Test {
 };
 
 TEST_F(published_rosters, are_found_by_key_until_they_are_removed) {
-  published all;
+  snapshot_table all;
   EXPECT_EQ(all.find(any_key{"a"}), nullptr);
-  std::vector<roster_ptr> rows;
+  std::vector<snapshot_ptr> rows;
   for (int i = 0; i < 1000; ++i) {
     const any_key key{std::to_string(i)};
     rows.push_back(rows_of(key, origin_, 1, 1));
@@ -43,7 +43,7 @@ TEST_F(published_rosters, are_found_by_key_until_they_are_removed) {
 }
 
 TEST_F(published_rosters, are_found_while_the_table_changes_its_size) {
-  published all;
+  snapshot_table all;
   const auto all_found = [&](int first, int last, int step) {
     for (int i = first; i < last; i += step) {
       if (all.find(any_key{std::to_string(i)}) == nullptr) return false;
@@ -60,33 +60,33 @@ TEST_F(published_rosters, are_found_while_the_table_changes_its_size) {
     all.put(any_key{std::to_string(i)}, nullptr);
     ASSERT_TRUE(all_found(i + 1, 500, 1)) << i;
     ASSERT_EQ(all.find(any_key{std::to_string(i)}), nullptr);
-    all.sweep();
+    all.reclaim();
   }
   while (!all.try_finish_resize(16)) continue;
   EXPECT_LT(all.bucket_count(), largest / 4);
 }
 
 TEST_F(published_rosters, are_freed_when_no_reader_holds_them) {
-  published all;
+  snapshot_table all;
   for (std::uint64_t i = 0; i < 1000; ++i) {
     all.put(any_key{"a"}, rows_of(any_key{"a"}, origin_, i + 1, 3));
-    all.sweep();
-    EXPECT_LE(all.kept(), 2U);
+    all.reclaim();
+    EXPECT_LE(all.retired_count(), 2U);
   }
   all.put(any_key{"a"}, nullptr);
-  all.sweep();
-  all.sweep();
-  EXPECT_EQ(all.kept(), 0U);
+  all.reclaim();
+  all.reclaim();
+  EXPECT_EQ(all.retired_count(), 0U);
   EXPECT_EQ(origin_->use_count(), 1U) << "no row is left anywhere";
 }
 
 TEST_F(published_rosters, show_the_current_reachability_to_any_thread) {
-  published all;
+  snapshot_table all;
   const any_key key{"a"};
   const origin_ptr other{new origin_record{gossip::make_origin("m", 1), false, nullptr}};
   std::vector<edit> edits{{{other, gossip::shared_text{"/b"}, 1, gossip::shared_text{"t"}}, false},
                           {{origin_, gossip::shared_text{"/a"}, 1, gossip::shared_text{"t"}}, false}};
-  all.put(key, roster::merged(key.text(), nullptr, edits, nullptr));
+  all.put(key, key_snapshot::merged(key.text(), nullptr, edits, nullptr));
   std::atomic<bool> done{false};
   std::atomic<std::uint64_t> both_down{0};
   std::vector<std::thread> readers;
@@ -104,8 +104,8 @@ TEST_F(published_rosters, show_the_current_reachability_to_any_thread) {
     const boost::intrusive_ptr<unreachable_origins> now{new unreachable_origins};
     now->origins.push_back(i % 2 == 0 ? origin_ptr{origin_} : other);
     all.set_unreachable(now);
-    if (i % 3 == 0) all.put(key, with_unreachable(roster_ptr{all.peek(key)}, now));
-    all.sweep();
+    if (i % 3 == 0) all.put(key, with_unreachable(snapshot_ptr{all.peek(key)}, now));
+    all.reclaim();
   }
   done = true;
   for (auto& one : readers) one.join();
@@ -116,7 +116,7 @@ TEST_F(published_rosters, show_the_current_reachability_to_any_thread) {
 }
 
 TEST_F(published_rosters, may_be_read_by_any_thread_while_they_change) {
-  published all;
+  snapshot_table all;
   constexpr std::size_t keys = 64;
   std::vector<any_key> names;
   for (std::size_t i = 0; i < keys; ++i) names.emplace_back(std::to_string(i));
@@ -132,7 +132,7 @@ TEST_F(published_rosters, may_be_read_by_any_thread_while_they_change) {
         const auto which = static_cast<std::size_t>(random.below(keys));
         const auto rows = all.find(names[which]);
         if (!rows) continue;
-        // The writer gives both rows of a roster the same `incarnation / 2`, so a difference means a torn read.
+        // The writer gives both rows of a snapshot the same `incarnation / 2`, so a difference means a torn read.
         const std::uint64_t generation = rows->front().incarnation;
         rows->for_each([&](const row& one) { torn += one.incarnation / 2 != generation / 2 ? 1U : 0U; });
         older += generation < newest[which] ? 1U : 0U;
@@ -144,7 +144,7 @@ TEST_F(published_rosters, may_be_read_by_any_thread_while_they_change) {
   for (std::uint64_t i = 1; i < 40'000; ++i) {
     const auto& key = names[static_cast<std::size_t>(random.below(keys))];
     all.put(key, random.chance(1, 3) ? nullptr : rows_of(key, origin_, i * 2, 2));
-    all.sweep();
+    all.reclaim();
   }
   done = true;
   for (auto& one : readers) one.join();

@@ -7,47 +7,47 @@
 #include <utility>
 #include <vector>
 
-#include "muster/receptionist/grace.hpp"
-#include "muster/receptionist/roster.hpp"
+#include "muster/receptionist/key_snapshot.hpp"
+#include "muster/receptionist/rcu_domain.hpp"
 #include "muster/receptionist/service_key.hpp"
 
 namespace muster::receptionist {
 
-/// A hash table from each key to its current `roster`, the snapshot of the key's registrations. It has one writer, and
-/// any thread can read it without blocking.
+/// A hash table from each key to its current `key_snapshot`, the snapshot of the key's registrations. It has one
+/// writer, and any thread can read it without blocking.
 ///
 /// During a resize, each change moves only a few buckets to the new table, so no change takes long. A moved bucket
 /// holds a marker that sends readers to the next table.
 ///
-/// The table has one set of unreachable nodes, so reachability changes for all keys at the same moment. If a roster was
-/// built with an older set, `find` returns a corrected copy.
-class published {
+/// The table has one set of unreachable nodes, so reachability changes for all keys at the same moment. If a snapshot
+/// was built with an older set, `find` returns a corrected copy.
+class snapshot_table {
  public:
-  published();
-  published(const published&) = delete;
-  published& operator=(const published&) = delete;
-  ~published();
+  snapshot_table();
+  snapshot_table(const snapshot_table&) = delete;
+  snapshot_table& operator=(const snapshot_table&) = delete;
+  ~snapshot_table();
 
-  /// Returns the key's roster, or null if it has no registrations. Any thread may call it. It allocates only if the
-  /// roster was built with an older set of unreachable nodes.
-  [[nodiscard]] roster_ptr find(const any_key& key) const;
+  /// Returns the key's snapshot, or null if it has no registrations. Any thread may call it. It allocates only if the
+  /// snapshot was built with an older set of unreachable nodes.
+  [[nodiscard]] snapshot_ptr find(const any_key& key) const;
 
   // --- the writer ---
 
-  /// Returns the stored roster, without correcting it or taking a reference.
-  [[nodiscard]] const roster* peek(const any_key& key) const noexcept;
-  /// Replaces the key's roster. Null removes the key.
-  void put(const any_key& key, roster_ptr now);
+  /// Returns the stored snapshot, without correcting it or taking a reference.
+  [[nodiscard]] const key_snapshot* peek(const any_key& key) const noexcept;
+  /// Replaces the key's snapshot. Null removes the key.
+  void put(const any_key& key, snapshot_ptr now);
   /// Replaces the set of unreachable nodes.
   void set_unreachable(unreachable_ptr now);
-  /// The keys in a range of buckets whose rosters have outdated reachability. The writer rebuilds them, so that readers
-  /// do not have to correct them. `next` is the bucket at which to continue, or 0 at the end.
-  struct outdated {
+  /// The keys in a range of buckets whose snapshots have outdated reachability. The writer rebuilds them, so that
+  /// readers do not have to correct them. `next` is the bucket at which to continue, or 0 at the end.
+  struct outdated_keys {
     std::vector<any_key> keys;
     std::size_t next{0};
   };
-  [[nodiscard]] outdated find_outdated(std::size_t from_bucket, std::size_t buckets_max) const;
-  /// Visits all rosters. No resize may be in progress.
+  [[nodiscard]] outdated_keys find_outdated(std::size_t from_bucket, std::size_t buckets_max) const;
+  /// Visits all snapshots. No resize may be in progress.
   template <typename Visit>
   void for_each(Visit&& visit) const {
     for (const auto& bucket : table_.load(std::memory_order_relaxed)->buckets) {
@@ -64,14 +64,14 @@ class published {
     return table_.load(std::memory_order_relaxed)->buckets.size();
   }
   /// Frees the objects that readers can no longer see.
-  void sweep() { grace_.sweep(); }
+  void reclaim() { grace_.reclaim(); }
   [[nodiscard]] std::size_t key_count() const noexcept { return keys_; }
-  [[nodiscard]] std::size_t kept() const noexcept { return grace_.kept(); }
+  [[nodiscard]] std::size_t retired_count() const noexcept { return grace_.retired_count(); }
 
  private:
   struct node {
-    std::uint64_t hash;               ///< the key's hash; the key itself is in the roster
-    std::atomic<const roster*> rows;  ///< never null; owns one reference
+    std::uint64_t hash;                     ///< the key's hash; the key itself is in the snapshot
+    std::atomic<const key_snapshot*> rows;  ///< never null; owns one reference
     std::atomic<node*> next;
   };
   struct table {
@@ -91,15 +91,15 @@ class published {
   /// The marker in a bucket that has moved.
   static inline node has_moved{0, nullptr, nullptr};
 
-  [[nodiscard]] static const roster* find_in(table& in, const any_key& key, std::memory_order order) noexcept;
+  [[nodiscard]] static const key_snapshot* find_in(table& in, const any_key& key, std::memory_order order) noexcept;
   /// Returns the bucket that currently holds the keys with this hash, following moved buckets to the next table.
   [[nodiscard]] static std::atomic<node*>& bucket_for(table& in, std::uint64_t hash, std::memory_order order) noexcept;
   void resize(std::size_t buckets);
   void move_buckets(std::size_t most);
   static void delete_chain(node* first) noexcept;
-  static void release(const roster* rows) noexcept { (void)roster_ptr{rows, false}; }
+  static void release(const key_snapshot* rows) noexcept { (void)snapshot_ptr{rows, false}; }
 
-  mutable grace grace_;
+  mutable rcu_domain grace_;
   std::atomic<table*> table_;
   std::atomic<const unreachable_origins*> unreachable_{nullptr};  ///< owns one reference
   std::size_t keys_{0};

@@ -1,4 +1,4 @@
-#include "bench/campaign.hpp"
+#include "bench/suite.hpp"
 
 #include <chrono>
 #include <cstdio>
@@ -8,7 +8,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include "bench/turns.hpp"
+#include "bench/interleaved.hpp"
 
 namespace muster::bench {
 namespace {
@@ -21,10 +21,10 @@ std::filesystem::path default_json(const std::string& file_name) {
 
 }  // namespace
 
-int measure(const campaign& plan, const std::vector<row>& rows) {
+int measure(const suite& plan, const std::vector<row>& rows) {
   bool failed = false;
   for (const auto& entry : plan.tasks) {
-    say(fmt::format("== {}: {}", entry.name, entry.text));
+    print_progress(fmt::format("== {}: {}", entry.name, entry.description));
     const auto began = std::chrono::steady_clock::now();
     const auto rows_before = rows.size();
     try {
@@ -34,8 +34,9 @@ int measure(const campaign& plan, const std::vector<row>& rows) {
       fmt::print(stderr, "{}: {} failed: {}\n", plan.program, entry.name, why.what());
       failed = true;
     }
-    for (auto n = rows_before; n < rows.size(); ++n) say("  " + as_line(rows[n], plan.names));
-    say(fmt::format("  {:.0f} s", std::chrono::duration<double>{std::chrono::steady_clock::now() - began}.count()));
+    for (auto n = rows_before; n < rows.size(); ++n) print_progress("  " + as_line(rows[n], plan.names));
+    print_progress(
+        fmt::format("  {:.0f} s", std::chrono::duration<double>{std::chrono::steady_clock::now() - began}.count()));
   }
   fmt::print("{}", as_table(rows, plan.names));
   std::fflush(stdout);  // keeps the order if stdout and stderr go to one file
@@ -46,7 +47,7 @@ int measure(const campaign& plan, const std::vector<row>& rows) {
     fmt::print(stderr, "{}: cannot write {}\n", plan.program, path.string());
     return 1;
   }
-  say(fmt::format("All figures: {}", path.string()));
+  print_progress(fmt::format("All figures: {}", path.string()));
   return failed ? 1 : 0;
 }
 
