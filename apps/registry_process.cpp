@@ -76,7 +76,7 @@ registry_process::registry_process(config::registry_settings settings, config::p
     : settings_{std::move(settings)}, properties_{std::move(properties)}, inspector_{log}, life_{life} {}
 
 result<void> registry_process::open_data() {
-  auto directory = os::data_directory::take(settings_.database.path);
+  auto directory = os::data_directory::acquire(settings_.database.path);
   if (!directory) {
     const auto& cause = directory.error();
     return fail(cause.code, "IceGrid.Registry.LMDB.Path={}: {}", settings_.database.path, cause.message);

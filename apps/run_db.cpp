@@ -31,7 +31,7 @@ int refuse(std::string_view verb, const error& cause) {
 }
 
 result<void> begin_new_term_in(const std::string& database) {
-  const auto directory = os::data_directory::take(database);
+  const auto directory = os::data_directory::acquire(database);
   if (!directory) return fail(directory.error());
   const auto store = os::lmdb_store::open(*directory, {});
   return store ? begin_new_term(**store) : fail(store.error());
@@ -115,7 +115,7 @@ int run(const config::show_diverged_tail& command) {
                                                             tail->entries.back().number)});
   }
   fmt::print("{} of {} changes that replica '{}' dropped in favour of term {}\n", changes.size(), tail->entries.size(),
-             tail->replica, tail->in_favour_of);
+             tail->replica, tail->master_term);
   if (!command.applies) return 0;
 
   const auto properties = load_tool_properties("muster db diverged", command.properties);

@@ -160,7 +160,7 @@ result<void> import_data(const config::import_database& command) {
   }
 
   const auto owner = os::owner_for(command.database);
-  const auto directory = os::data_directory::take(command.database);
+  const auto directory = os::data_directory::acquire(command.database);
   if (!directory) {
     const error& cause = directory.error();
     return fail(cause.code, "{}{}", cause.message,

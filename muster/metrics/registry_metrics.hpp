@@ -44,7 +44,7 @@ enum class drop_reason : std::uint8_t { disconnected, timed_out, other };
 /// Holds one instrument for each value of an enumeration. Nest it for a metric with two labels. Access is by index, so
 /// the hot path needs no look-up by label.
 template <typename Instrument, typename Label, std::size_t Count>
-class by {
+class by_label {
  public:
   [[nodiscard]] Instrument& operator[](Label label) noexcept { return all_[static_cast<std::size_t>(label)]; }
   [[nodiscard]] const Instrument& operator[](Label label) const noexcept {
@@ -63,10 +63,10 @@ class registry_metrics {
   registry_metrics();
 
   // Requests, counted by dispatch threads: metrics.locates[locate_kind::object][locate_outcome::found].add();
-  by<by<counter, locate_outcome, 3>, locate_kind, 3> locates;
-  by<counter, query_kind, 5> queries;
-  by<by<counter, registration_outcome, 4>, registration_kind, 3> registrations;
-  by<gauge, session_kind, 2> sessions;
+  by_label<by_label<counter, locate_outcome, 3>, locate_kind, 3> locates;
+  by_label<counter, query_kind, 5> queries;
+  by_label<by_label<counter, registration_outcome, 4>, registration_kind, 3> registrations;
+  by_label<gauge, session_kind, 2> sessions;
   gauge allocated_objects;
   gauge allocations_waiting;
 
@@ -75,7 +75,7 @@ class registry_metrics {
   histogram batch_changes;   ///< changes in one commit
   histogram commit_latency;  ///< from the start of a commit until it is durable, in nanoseconds
   histogram answer_latency;  ///< from a change's arrival until its caller is answered, in nanoseconds
-  by<counter, errc, static_cast<std::size_t>(errc::unsupported) + 1> changes_refused;
+  by_label<counter, errc, static_cast<std::size_t>(errc::unsupported) + 1> changes_refused;
   gauge changes_waiting;
 
   // Storage.
@@ -112,7 +112,7 @@ class registry_metrics {
   gauge serial;
   gauge acknowledged_serial;
   gauge active_slaves;
-  by<counter, drop_reason, 3> slaves_dropped;
+  by_label<counter, drop_reason, 3> slaves_dropped;
   counter snapshots_sent;
   counter snapshots_installed;
   counter diverged_tails_saved;

@@ -69,7 +69,7 @@ void publisher::set_nodes(const deployment::grid_state& nodes) {
   republish();
 }
 
-void publisher::adopt(std::shared_ptr<const replication::roster> replicas) {
+void publisher::adopt(std::shared_ptr<const replication::replica_set> replicas) {
   roster_ = std::move(replicas);
   auto list = std::make_shared<replica_list>();
   std::vector<locator::active_replica> active;

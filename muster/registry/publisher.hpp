@@ -35,7 +35,7 @@ class publisher {
   /// whenever the core has handled input.
   void republish_if_trouble_changed();
   /// Publishes a new list of the active replicas.
-  void adopt(std::shared_ptr<const replication::roster> replicas);
+  void adopt(std::shared_ptr<const replication::replica_set> replicas);
   /// Publishes new endpoints of this replica.
   void set_endpoints(replica_endpoints own);
   /// Publishes a new state of the grid's nodes and their servers.
@@ -52,7 +52,8 @@ class publisher {
   event_log& log_;
   observer on_published_;
 
-  std::shared_ptr<const replication::roster> roster_;  ///< the latest from the replication core; null before the first
+  std::shared_ptr<const replication::replica_set>
+      roster_;  ///< the latest from the replication core; null before the first
   std::shared_ptr<const locator::well_known> own_objects_;
   std::shared_ptr<const replica_list> replicas_;
   deployment::grid_state nodes_;

@@ -25,7 +25,7 @@ class start_visitor final : public replication::load_visitor {
     return {};
   }
 
-  replication::loaded loaded;
+  replication::stored_state loaded;
 
  private:
   catalog_machine& machine_;
@@ -106,7 +106,7 @@ replication::ticket replication_driver::enlist(waiting caller) {
 
 bool replication_driver::is_needless(const catalog::change& change) const {
   // An earlier proposal may still be queued, so a no-op is skipped only when nothing is ahead of it.
-  const bool is_next = replica_->takes_changes() && !replica_->has_changes_to_come();
+  const bool is_next = replica_->takes_changes() && !replica_->has_queued_proposals();
   return is_next && catalog::changes_nothing(machine_.published(), change);
 }
 
@@ -194,7 +194,7 @@ void replication_driver::report(const replication::event& reported) {
   auto line = event{severity_of(reported.kind), replication::to_string(reported.kind)};
   if (!reported.replica.empty()) line.with("replica", reported.replica);
   if (reported.serial.value() != 0) line.with("serial", reported.serial);
-  log_.write(line.with("message", reported.sentence));
+  log_.write(line.with("message", reported.message));
   metrics_.count_event(reported);
   observers_.on_event(reported);
 }

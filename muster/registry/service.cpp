@@ -9,7 +9,7 @@ namespace muster::registry {
 namespace {
 
 /// Returns a replica's client endpoints, or its internal endpoints if it has no client endpoints yet.
-std::string describe_place(byte_view encoded) {
+std::string format_endpoints(byte_view encoded) {
   const auto endpoints = decode_replica_endpoints(encoded);
   if (!endpoints) return {};
   const auto& objects = endpoints->objects;
@@ -51,7 +51,7 @@ service::~service() = default;
 
 result<std::unique_ptr<service>> service::make(service_options options, const ports& used, std::uint64_t seed) {
   options.replication.endpoints = encode(options.own);
-  options.replication.describe_place = describe_place;
+  options.replication.format_endpoints = format_endpoints;
   options.nodes.replica_name = options.replication.name;
   std::unique_ptr<service> made{new service{options, used, seed}};
   if (auto loaded = made->load(options.replication); !loaded) return fail(std::move(loaded).error());
@@ -134,7 +134,7 @@ void service::publish_batch() {
 }
 
 void service::handle_event(const replication::event& reported) {
-  if (ends_process(reported.kind)) listener_.on_must_end(reported.sentence);
+  if (ends_process(reported.kind)) listener_.on_must_end(reported.message);
   publisher_.republish();
 }
 

@@ -1,10 +1,10 @@
-// The part of the class `shipping` that accepts and refuses sessions. Another replica opens a session to follow this
+// The part of the class `log_shipper` that accepts and refuses sessions. Another replica opens a session to follow this
 // one as a slave, or to copy its database.
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "muster/replication/shipping.hpp"
+#include "muster/replication/log_shipper.hpp"
 
 namespace muster::replication {
 
@@ -17,11 +17,11 @@ bool is_from_same_slave(const slave_session& session, const open& received) {
 
 }  // namespace
 
-std::optional<shipping::objection> shipping::reason_to_refuse(const open& received,
-                                                              const follow_verdict& histories) const {
+std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& received,
+                                                                    const follow_verdict& histories) const {
   const self_description self = shared_.describe_self();
   if (!common_version(shared_.options.versions, received.from.versions)) {
-    return objection{refusal::no_common_version, no_common_version_sentence(self, received.from)};
+    return objection{refusal::no_common_version, no_common_version_message(self, received.from)};
   }
   const bool settled = shared_.is_master_now() || shared_.phase == phase::stepped_down || self.role == role::slave;
   if (received.purpose == open_purpose::copy) {
@@ -51,8 +51,8 @@ std::optional<shipping::objection> shipping::reason_to_refuse(const open& receiv
       name_taken =
           name_taken || (is_from_same_slave(session, received) && session.incarnation != received.from.incarnation);
     }
-    if (name_taken) return objection{refusal::duplicate_name, duplicate_name_sentence(received.from.name)};
-    if (histories.refused) return objection{*histories.refused, histories.sentence};
+    if (name_taken) return objection{refusal::duplicate_name, duplicate_name_message(received.from.name)};
+    if (histories.refused) return objection{*histories.refused, histories.message};
   }
   if (sessions_.size() >= shared_.options.sessions_max) {
     return objection{refusal::not_ready, fmt::format("replica '{}' already serves {} replicas, which is its limit",
@@ -61,25 +61,25 @@ std::optional<shipping::objection> shipping::reason_to_refuse(const open& receiv
   return std::nullopt;
 }
 
-void shipping::refuse(peer_id from, const open& received, objection cause) {
+void log_shipper::refuse(peer_id from, const open& received, objection cause) {
   const bool is_temporary = cause.reason == refusal::not_master || cause.reason == refusal::not_ready;
   if (!is_temporary) {
     constexpr std::size_t remembered_max = 64;
     if (reported_refusals_.size() >= remembered_max && !reported_refusals_.contains(received.from.name)) {
       reported_refusals_.clear();
     }
-    if (auto& reported = reported_refusals_[received.from.name]; reported != cause.sentence) {
-      reported = cause.sentence;
-      shared_.report(event_kind::slave_refused, received.from.name, cause.sentence);
+    if (auto& reported = reported_refusals_[received.from.name]; reported != cause.message) {
+      reported = cause.message;
+      shared_.report(event_kind::slave_refused, received.from.name, cause.message);
     }
   }
   shared_.send(from, refused{.attempt = received.attempt,
                              .reason = cause.reason,
-                             .sentence = std::move(cause.sentence),
+                             .message = std::move(cause.message),
                              .from = shared_.describe_self()});
 }
 
-void shipping::handle_open(peer_id from, const open& received, instant now) {
+void log_shipper::handle_open(peer_id from, const open& received, instant now) {
   if (received.from.incarnation == shared_.incarnation) return;
   // Each process has at most one session. A newer attempt replaces the session, and an older one is a late duplicate.
   // If the same attempt arrives again, our answer was lost.
@@ -93,7 +93,7 @@ void shipping::handle_open(peer_id from, const open& received, instant now) {
     forget(session, refusal::asked_to_leave, "it opens a new session", now);
     break;
   }
-  const follow_verdict histories = judge_following(received.from, shared_.describe_self());
+  const follow_verdict histories = check_follow(received.from, shared_.describe_self());
   if (auto cause = reason_to_refuse(received, histories)) {
     refuse(from, received, *std::move(cause));
     return;
@@ -101,7 +101,7 @@ void shipping::handle_open(peer_id from, const open& received, instant now) {
   admit(from, received, histories, now);
 }
 
-void shipping::admit(peer_id from, const open& received, const follow_verdict& histories, instant now) {
+void log_shipper::admit(peer_id from, const open& received, const follow_verdict& histories, instant now) {
   reported_refusals_.erase(received.from.name);
   slave_session slave;
   do {
@@ -115,7 +115,7 @@ void shipping::admit(peer_id from, const open& received, const follow_verdict& h
   slave.incarnation = received.from.incarnation;
   slave.last_sent = now;
   if (const auto trouble = troubled_.find(slave.info.name); trouble != troubled_.end()) {
-    slave.join_from = trouble->second;
+    slave.join_not_before = trouble->second;
   }
   slave.matched = histories.fork;
   // The log may hold more than `log_entries_max` changes. If the slave missed more than that number, a snapshot is
@@ -133,25 +133,25 @@ void shipping::admit(peer_id from, const open& received, const follow_verdict& h
     shared_.report(event_kind::slave_opened, slave.info.name,
                    fmt::format("replica '{}' copies this database", slave.info.name));
   } else {
-    shared_.journal.note_followed(now);
+    shared_.journal.mark_term_followed(now);
     shared_.report(
         event_kind::slave_opened, slave.info.name,
         fmt::format(
             "slave '{}' catches up {}{}", slave.info.name, method,
             histories.has_tail ? "; it saves and drops its own changes that no other replica has acknowledged" : ""));
-    shared_.journal.note_replica(slave.info, now);
+    shared_.journal.remember_replica(slave.info, now);
   }
   answer_open(sessions_.emplace(slave.id, std::move(slave)).first->second);
 }
 
-void shipping::answer_open(slave_session& slave) {
+void log_shipper::answer_open(slave_session& slave) {
   shared_.send(slave.peer,
                opened{.attempt = slave.attempt,
                       .session = slave.id,
                       .version = slave.version,
                       .plan = slave.plan,
                       .from = shared_.describe_self(),
-                      .replicas = shared_.roster},
+                      .replicas = shared_.replica_set},
                slave.version);
 }
 

@@ -94,7 +94,7 @@ TEST_F(catch_up, a_slave_with_neither_a_master_nor_a_copy_reports_that_it_has_no
   start_slave("A");
   g_.run(seconds{10});
   EXPECT_FALSE(g_.at("A").replica->has_copy());
-  EXPECT_NE(g_.last_report("A", event_kind::no_master).find("has no data yet"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("A", event_kind::no_master).find("has no data yet"), std::string::npos);
 }
 
 TEST_F(catch_up, a_slave_that_has_copied_an_empty_database_may_serve) {
@@ -164,13 +164,13 @@ TEST_F(catch_up, begins_again_when_the_log_exceeds_its_hard_limit) {
   ASSERT_TRUE(g_.run_until(
       [&] {
         const auto slaves = g_.at("M").replica->status().slaves;
-        return !slaves.empty() && slaves.front().by_snapshot;
+        return !slaves.empty() && slaves.front().receives_snapshot;
       },
       seconds{5}));
   write("M", 300, 600);
   ASSERT_TRUE(active("A"));
   EXPECT_GE(g_.at("A").machine->installs, 2);
-  EXPECT_NE(g_.last_report("M", event_kind::slave_dropped).find("start of the log"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("M", event_kind::slave_dropped).find("start of the log"), std::string::npos);
   expect_equal("A", "M");
 }
 
@@ -211,7 +211,7 @@ TEST_F(catch_up, a_crash_midway_leaves_the_old_copy_serving) {
   g_.run(seconds{3});
   EXPECT_TRUE(g_.at("A").replica->has_copy());
   EXPECT_EQ(g_.at("A").machine->published.size(), 10U);
-  g_.mend_all();
+  g_.heal_all();
   ASSERT_TRUE(active("A"));
   expect_equal("A", "M");
 }
@@ -239,7 +239,7 @@ TEST_F(catch_up, a_slave_that_cannot_apply_a_change_resynchronises_and_reports_i
   g_.propose_together("M", {"a=1", "b=1"});
   g_.run(milliseconds{100});
   EXPECT_TRUE(clean) << "the changes before it in the same message are also unstaged";
-  EXPECT_NE(g_.last_report("A", event_kind::apply_failed).find("resynchronises"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("A", event_kind::apply_failed).find("resynchronises"), std::string::npos);
   ASSERT_TRUE(
       g_.run_until([&] { return g_.at("A").machine->installs == 2 && g_.is("A", phase::active); }, seconds{10}));
   expect_equal("A", "M");
@@ -251,14 +251,14 @@ TEST_F(catch_up, a_slave_whose_store_is_full_keeps_its_data_reports_the_cause_an
   ASSERT_TRUE(active("A"));
   g_.propose("M", "a=1");
   g_.run(milliseconds{50});
-  g_.at("A").disk.refuses = error{errc::storage_full, "the map is full"};
+  g_.at("A").disk.commit_error = error{errc::storage_full, "the map is full"};
   const auto ticket = g_.propose("M", "b=1");
   ASSERT_TRUE(g_.run_until([&] { return g_.answer("M", ticket) != nullptr; }, milliseconds{100}));
   EXPECT_TRUE(g_.is("A", phase::refused));
   EXPECT_NE(g_.at("A").replica->status().trouble.find("the map is full"), std::string::npos);
   EXPECT_EQ(g_.at("A").machine->published.size(), 1U);
-  EXPECT_NE(g_.last_report("M", event_kind::slave_dropped).find("the map is full"), std::string::npos);
-  g_.at("A").disk.refuses.reset();
+  EXPECT_NE(g_.last_event_message("M", event_kind::slave_dropped).find("the map is full"), std::string::npos);
+  g_.at("A").disk.commit_error.reset();
   ASSERT_TRUE(active("A"));
   expect_equal("A", "M");
 }
@@ -273,7 +273,7 @@ TEST_F(catch_up, a_dropped_slave_does_not_become_active_again_while_it_lacks_a_c
   // B is paused, so "b=1" stays unacknowledged. A cannot store that change and is dropped. It connects again with all
   // acknowledged changes, but without "b=1".
   g_.pause("B");
-  g_.at("A").disk.refuses = error{errc::storage_full, "the map is full"};
+  g_.at("A").disk.commit_error = error{errc::storage_full, "the map is full"};
   g_.propose("M", "b=1");
   g_.run(milliseconds{1500});
   EXPECT_TRUE(g_.reported("M", event_kind::slave_dropped));
@@ -333,7 +333,7 @@ TEST_F(catch_up, a_tail_longer_than_the_log_limit_is_saved_whole) {
   ASSERT_TRUE(g_.run_until([&] { return g_.at("B").replica->history().last == serial{7}; }, seconds{1}));
   g_.crash("M");
   g_.crash("B");
-  g_.mend_all();
+  g_.heal_all();
   g_.stop("A");
   g_.start(cluster::defaults("A", role::master));
   ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::serving); }, seconds{5}));
@@ -397,7 +397,7 @@ TEST_F(catch_up, a_tail_that_came_within_a_snapshot_can_be_saved_too) {
   ASSERT_TRUE(g_.run_until([&] { return g_.at("B").replica->history().last == serial{11}; }, milliseconds{1900}));
   g_.crash("M");
   g_.crash("B");
-  g_.mend_all();
+  g_.heal_all();
   g_.stop("A");
   g_.start(cluster::defaults("A", role::master));
   ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::serving); }, seconds{5}));
@@ -448,10 +448,10 @@ TEST_F(catch_up, initdb_reports_which_of_the_dropped_changes_were_still_in_the_l
   ASSERT_TRUE(active("M"));
   const auto saved = decode_tail(g_.at("M").tails.front().content)->entries;
   ASSERT_GT(saved.front().number, serial{6});
-  EXPECT_NE(g_.last_report("M", event_kind::tail_saved)
+  EXPECT_NE(g_.last_event_message("M", event_kind::tail_saved)
                 .find(fmt::format("its log still holds changes {} to 100", saved.front().number)),
             std::string::npos)
-      << g_.last_report("M", event_kind::tail_saved);
+      << g_.last_event_message("M", event_kind::tail_saved);
 }
 
 TEST_F(catch_up, initdb_replaces_a_different_database) {
@@ -464,7 +464,7 @@ TEST_F(catch_up, initdb_replaces_a_different_database) {
   g_.start(other);
   ASSERT_TRUE(g_.run_until([&] { return g_.is("X", phase::serving); }, seconds{5}));
   g_.propose("X", "foreign=1");
-  g_.mend_all();
+  g_.heal_all();
   other.role = role::slave;
   g_.start(other);
   g_.run(seconds{5});
@@ -482,7 +482,7 @@ TEST_F(catch_up, initdb_from_a_replica_that_does_not_answer_changes_nothing) {
   options.initdb_from_replica = "Nobody";
   g_.start(options);
   ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::start_refused); }, seconds{60}));
-  const std::string sentence = g_.last_report("A", event_kind::start_refused);
+  const std::string sentence = g_.last_event_message("A", event_kind::start_refused);
   EXPECT_NE(sentence.find("'Nobody'"), std::string::npos);
   EXPECT_NE(sentence.find("'M'"), std::string::npos);
   EXPECT_FALSE(g_.at("A").disk.present.meta);

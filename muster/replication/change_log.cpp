@@ -61,7 +61,7 @@ serial change_log::trim_point(const bounds& limits, const std::vector<log_entry>
   for (std::size_t i = 0; i < entries_.size() && keep_from <= limits.always_keep_after; ++i) {
     const bool is_needed = keep_from > limits.keep_after;
     const bool too_much = count > limits.entries_max || total_bytes > limits.bytes_max;
-    const bool enough_for_now = i >= added.size() + limits.trimmed_max;
+    const bool enough_for_now = i >= added.size() + limits.trim_entries_max;
     if (total_bytes <= bytes_hard_max && (is_needed || !too_much || enough_for_now)) break;
     total_bytes -= entries_[i].change.size_bytes();
     --count;

@@ -49,7 +49,7 @@ class change_log {
     /// One trim removes at most as many changes as were added, plus this number, unless the log exceeds
     /// `bytes_hard_max`. A long log that is no longer needed shrinks step by step, so that no single commit has to
     /// erase all of it.
-    std::size_t trimmed_max{1000};
+    std::size_t trim_entries_max{1000};
   };
   /// The serial below which to trim the log after appending `added`, so that it stays within `limits`.
   [[nodiscard]] serial trim_point(const bounds& limits, const std::vector<log_entry>& added) const;

@@ -73,7 +73,7 @@ TEST(change_log, erases_a_long_log_that_is_no_longer_needed_little_by_little) {
                             .bytes_hard_max = 1'000'000,
                             .keep_after = serial{100},
                             .always_keep_after = serial{100},
-                            .trimmed_max = 20};
+                            .trim_entries_max = 20};
   EXPECT_EQ(log.trim_point(limits, {entry(101), entry(102)}), serial{23});
   limits.bytes_max = limits.bytes_hard_max = 300;
   EXPECT_EQ(log.trim_point(limits, {}), serial{71}) << "the hard bound applies immediately";

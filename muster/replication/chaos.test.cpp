@@ -112,7 +112,7 @@ class chaos {
         break;
       }
       case 3: g_.cut(any(), any()); break;
-      case 4: g_.mend_all(); break;
+      case 4: g_.heal_all(); break;
       case 5: {
         const std::string name = any();
         if (runs(name)) g_.pause(name);
@@ -126,7 +126,7 @@ class chaos {
       case 7: promote(); break;
       case 8: {
         const std::string name = any();
-        g_.at(name).disk.refuses =
+        g_.at(name).disk.commit_error =
             random_.chance(1, 2) ? std::optional{error{errc::storage_full, "full"}} : std::nullopt;
         break;
       }
@@ -155,7 +155,7 @@ class chaos {
     }
     std::map<std::uint64_t, bytes> rows;
     for (const auto& [key, value] : node.machine->published) {
-      rows[value.by.value()] = row_of(key, value.value);
+      rows[value.written_at.value()] = row_of(key, value.value);
     }
     std::map<std::uint64_t, bytes> stored;
     for (const auto& [key, value] : node.disk.present.rows) {
@@ -178,9 +178,9 @@ class chaos {
 
   void converge() {
     g_.faults = {};
-    g_.mend_all();
+    g_.heal_all();
     for (const auto& name : names_) {
-      g_.at(name).disk.refuses.reset();
+      g_.at(name).disk.commit_error.reset();
       if (runs(name)) g_.resume(name);
     }
     // All replicas must run and answer, so that the last master's term is above all others.

@@ -32,7 +32,7 @@ void discovery::handle_peer_gone(peer_id peer) noexcept {
 
 void discovery::end_by(instant at) noexcept { deadline_ = std::min(deadline_, at); }
 
-std::vector<self_description> discovery::described() const {
+std::vector<self_description> discovery::descriptions() const {
   std::vector<self_description> out;
   for (const auto& candidate : answers_) {
     out.push_back(candidate.replica);

@@ -33,14 +33,14 @@ class discovery {
   /// one.
   void end_by(instant at) noexcept;
 
-  [[nodiscard]] bool running() const noexcept { return running_; }
-  [[nodiscard]] bool over(instant now) const noexcept { return running_ && (complete_ || now >= deadline_); }
+  [[nodiscard]] bool is_running() const noexcept { return running_; }
+  [[nodiscard]] bool is_over(instant now) const noexcept { return running_ && (complete_ || now >= deadline_); }
   [[nodiscard]] instant deadline() const noexcept {
     return running_ ? (complete_ ? instant{} : deadline_) : instant_never;
   }
   /// The replicas that answered, without this one.
   [[nodiscard]] const std::vector<answer>& answers() const noexcept { return answers_; }
-  [[nodiscard]] std::vector<self_description> described() const;
+  [[nodiscard]] std::vector<self_description> descriptions() const;
 
  private:
   std::uint64_t round_{0};

@@ -35,7 +35,7 @@ bytes encode(const diverged_tail& tail) {
   out.u8(format_version);
   out.string(tail.replica);
   encode(out, tail.dropped);
-  encode(out, tail.in_favour_of);
+  encode(out, tail.master_term);
   out.size(tail.entries.size());
   for (const auto& entry : tail.entries) {
     out.size(entry.number.value());
@@ -71,7 +71,7 @@ result<diverged_tail> decode_tail(byte_view file) {
   diverged_tail out;
   out.replica = std::string{in.string()};
   out.dropped = decode_history(in);
-  out.in_favour_of = decode_term(in);
+  out.master_term = decode_term(in);
   const std::size_t count = in.count(2);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     const serial number{in.size()};

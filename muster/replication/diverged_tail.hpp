@@ -16,7 +16,7 @@ namespace muster::replication {
 struct diverged_tail {
   std::string replica;             ///< the replica that drops the changes
   replication::history dropped;    ///< its history before the drop; the tail ends at `dropped.last`
-  term in_favour_of;               ///< the term of the master that the replica follows instead
+  term master_term;                ///< the term of the master that the replica follows instead
   std::vector<log_entry> entries;  ///< without gaps
 
   friend bool operator==(const diverged_tail&, const diverged_tail&) = default;

@@ -9,7 +9,7 @@ namespace muster::replication {
 
 namespace {
 
-// Version 2 adds `terms_before` and `given_up` at the end. If neither is set, `encode` writes version 1.
+// Version 2 adds `terms_before` and `abandoned` at the end. If neither is set, `encode` writes version 1.
 constexpr std::uint8_t meta_version = 2;
 
 enum class role_byte : std::uint8_t { none = 0, master = 1, slave = 2 };
@@ -23,7 +23,7 @@ role_byte to_byte(const std::optional<role>& value) {
 
 bytes encode(const durable_meta& meta) {
   byte_writer out;
-  const bool has_decisions = meta.terms_before || meta.given_up;
+  const bool has_decisions = meta.terms_before || meta.abandoned;
   out.u8(has_decisions ? meta_version : 1);
   encode(out, meta.history);
   out.u8(static_cast<std::uint8_t>(to_byte(meta.last_role)));
@@ -34,9 +34,9 @@ bytes encode(const durable_meta& meta) {
   }
   if (has_decisions) {
     encode(out, meta.terms_before.value_or(lineage{}));
-    const auto given_up = meta.given_up.value_or(given_up_history{});
-    out.size(given_up.term);
-    out.size(given_up.last.value());
+    const auto abandoned = meta.abandoned.value_or(abandoned_history{});
+    out.size(abandoned.term);
+    out.size(abandoned.last.value());
   }
   return std::move(out).take();
 }
@@ -68,8 +68,8 @@ result<durable_meta> decode_meta(byte_view input) {
   }
   if (version > 1) {
     if (auto before = decode_lineage(in); !before.empty()) out.terms_before = std::move(before);
-    const given_up_history given_up{.term = in.size(), .last = serial{in.size()}};
-    if (given_up.term != 0) out.given_up = given_up;
+    const abandoned_history abandoned{.term = in.size(), .last = serial{in.size()}};
+    if (abandoned.term != 0) out.abandoned = abandoned;
   }
   if (auto whole = in.finish("the database's metadata"); !whole) return fail(whole.error());
   return out;

@@ -13,11 +13,11 @@ namespace muster::replication {
 
 /// The changes of other replicas that a master gave up when it started with --force: those in terms up to `term` with
 /// serials up to `last`.
-struct given_up_history {
+struct abandoned_history {
   std::uint64_t term{0};
   serial last;
 
-  friend bool operator==(const given_up_history&, const given_up_history&) = default;
+  friend bool operator==(const abandoned_history&, const abandoned_history&) = default;
 };
 
 /// The decoded form of `commit::meta`, which every commit stores beside its rows and log entries.
@@ -34,7 +34,7 @@ struct durable_meta {
   std::optional<lineage> terms_before{};
   /// The changes that the present term's master gave up with --force. After a restart it does not need --force again to
   /// ignore them.
-  std::optional<given_up_history> given_up{};
+  std::optional<abandoned_history> abandoned{};
 
   friend bool operator==(const durable_meta&, const durable_meta&) = default;
 };

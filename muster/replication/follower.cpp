@@ -162,12 +162,12 @@ void follower::handle_refused(peer_id from, const refused& received, instant now
   if (step_ != step::opening || received.attempt != attempts_ || from != upstream_.from) return;
   const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
   if (!copy_from_.empty()) {
-    copy_failed(received.sentence, !is_temporary, now);
+    copy_failed(received.message, !is_temporary, now);
     if (!copied_) rest(now);
   } else if (is_temporary) {
     rest(now);
   } else {
-    become_refused(event_kind::refused_by_master, received.from.name, received.sentence, now);
+    become_refused(event_kind::refused_by_master, received.from.name, received.message, now);
     rest(now);
   }
 }
@@ -179,7 +179,7 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
       shared_.send(from,
                    closed{.session = received.session,
                           .reason = refusal::asked_to_leave,
-                          .sentence = fmt::format("'{}' has abandoned this attempt", shared_.options.name)},
+                          .message = fmt::format("'{}' has abandoned this attempt", shared_.options.name)},
                    shared_.options.versions.min);
     }
     return;
@@ -189,14 +189,14 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
                      .version = received.version,
                      .master = received.from,
                      .plan = received.plan,
-                     .roster_version = received.replicas.version,
+                     .replica_set_version = received.replicas.version,
                      .heard = now,
                      .sent = now};
   follow_verdict histories;
   if (!accept(received, histories, now)) return;
   if (copy_from_.empty()) {
     for (const auto& replica : received.replicas.replicas) {
-      if (replica.name != shared_.options.name) shared_.journal.note_replica(replica, now);
+      if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
     }
     last_master_ = received.from.name;
     shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
@@ -225,12 +225,12 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
 
 bool follower::accept(const opened& received, follow_verdict& histories, instant now) {
   const self_description self = shared_.describe_self();
-  histories = judge_following(self, received.from);
+  histories = check_follow(self, received.from);
   refusal reason = refusal::cannot_apply;
   std::string sentence;
   if (!common_version(self.versions, {received.version, received.version})) {
     reason = refusal::no_common_version;
-    sentence = no_common_version_sentence(self, received.from);
+    sentence = no_common_version_message(self, received.from);
   } else if (!copy_from_.empty()) {
     if (received.plan == catch_up_plan::snapshot && received.from.history.has_copy()) {
       // The operator has ordered a copy, which replaces this replica's data. If both replicas have the same database,
@@ -243,7 +243,7 @@ bool follower::accept(const opened& received, follow_verdict& histories, instant
     sentence = fmt::format("replica '{}' offers no snapshot", received.from.name);
   } else if (histories.refused) {
     reason = *histories.refused;
-    sentence = histories.sentence;
+    sentence = histories.message;
   } else if (received.plan == catch_up_plan::log && (!self.history.has_copy() || histories.fork != self.history.last)) {
     sentence = fmt::format("master '{}' would continue after {}, but '{}' ends at {}", received.from.name,
                            histories.fork, self.name, self.history.last);
@@ -274,7 +274,7 @@ void follower::save_tail_after(serial fork, const self_description& master) {
   diverged_tail tail;
   tail.replica = shared_.options.name;
   tail.dropped = shared_.position();
-  tail.in_favour_of = master.history.terms.current();
+  tail.master_term = master.history.terms.current();
   // Copy the whole tail without a size limit, because any change that is not copied would be lost.
   log.copy_after(std::max(fork, serial{log.first().value() - 1}), std::numeric_limits<std::size_t>::max(),
                  tail.entries);
@@ -328,7 +328,7 @@ void follower::observe(const self_description& other, instant now) {
   if (!copy_from_.empty() || !is_serving_master(other)) return;
   if (!session_) {
     // The master may have restarted with new endpoints. Its `describe` message may be the only way to learn them.
-    if (suits(other)) shared_.journal.note_replica({other.name, other.endpoints}, now);
+    if (suits(other)) shared_.journal.remember_replica({other.name, other.endpoints}, now);
     if (step_ == step::resting) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;
   }
@@ -348,7 +348,7 @@ void follower::announce_endpoints(instant now) {
     search(now);  // the pending `open` has the old endpoints, so start again
   } else if (session_) {
     session_->moved = true;
-    if (step_ == step::following && shared_.stepping == step_owner::none) acknowledge(now);
+    if (step_ == step::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
   }
 }
 

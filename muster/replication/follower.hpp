@@ -60,7 +60,7 @@ class follower {
   /// The last master that this process followed; empty if there was none.
   [[nodiscard]] const std::string& last_master() const noexcept { return last_master_; }
   /// With `copy_from`: the outcome of the copy, once it has ended.
-  [[nodiscard]] const std::optional<result<void>>& copied() const noexcept { return copied_; }
+  [[nodiscard]] const std::optional<result<void>>& copy_outcome() const noexcept { return copied_; }
 
  private:
   enum class step : std::uint8_t {
@@ -81,7 +81,7 @@ class follower {
     std::uint8_t version{1};
     self_description master;
     catch_up_plan plan{catch_up_plan::log};
-    std::uint64_t roster_version{0};
+    std::uint64_t replica_set_version{0};
     instant heard{};
     instant sent{};
     serial acknowledged{};         ///< the last change that the master may have reported as done
@@ -112,7 +112,7 @@ class follower {
   void apply(append received, instant now);
   void note_from_master(const append& received, instant now);
   void acknowledge(instant now);
-  [[nodiscard]] bool roster_shows_own_endpoints() const;
+  [[nodiscard]] bool replica_set_shows_own_endpoints() const;
   /// Called after a success: the next failure is reported again, and the next pause is short.
   void reset_failures();
   void take_next_chunk(instant now);

@@ -18,7 +18,7 @@ void follower::begin_session(instant now) {
 }
 
 void follower::begin_steps(instant now) {
-  if (shared_.stepping != step_owner::none) return;
+  if (shared_.current_step_owner != step_owner::none) return;
   if (step_ == step::receiving) {
     if (!receiver_) {
       receiver_.emplace(shared_.machine.begin_install());
@@ -54,15 +54,17 @@ void follower::acknowledge(instant now) {
     shared_.send(session_->peer, snapshot_received{.session = session_->id, .next_index = receiver_->next_index()},
                  session_->version);
   } else {
-    appended out{.session = session_->id, .last = shared_.position().last, .roster_version = session_->roster_version};
-    if (session_->moved && !roster_shows_own_endpoints()) out.endpoints = shared_.options.endpoints;
+    appended out{
+        .session = session_->id, .last = shared_.position().last, .replica_set_version = session_->replica_set_version};
+    if (session_->moved && !replica_set_shows_own_endpoints()) out.endpoints = shared_.options.endpoints;
     shared_.send(session_->peer, std::move(out), session_->version);
   }
 }
 
-bool follower::roster_shows_own_endpoints() const {
-  return std::ranges::find(shared_.roster.replicas, replica_info{shared_.options.name, shared_.options.endpoints}) !=
-         shared_.roster.replicas.end();
+bool follower::replica_set_shows_own_endpoints() const {
+  return std::ranges::find(shared_.replica_set.replicas,
+                           replica_info{shared_.options.name, shared_.options.endpoints}) !=
+         shared_.replica_set.replicas.end();
 }
 
 void follower::handle_append(peer_id from, append received, instant now) {
@@ -72,7 +74,7 @@ void follower::handle_append(peer_id from, append received, instant now) {
     return;  // an old duplicate: the master sends no changes until this replica is ready for them
   }
   note_from_master(received, now);
-  if (shared_.stepping != step_owner::none) {
+  if (shared_.current_step_owner != step_owner::none) {
     // Keep this message until the current write to the store ends. A master has only one message with changes in
     // flight, so it is enough to keep the newest one that has changes.
     if (!session_->next || !received.entries.empty()) session_->next = std::move(received);
@@ -83,10 +85,10 @@ void follower::handle_append(peer_id from, append received, instant now) {
 
 void follower::note_from_master(const append& received, instant now) {
   session_->acknowledged = std::max(session_->acknowledged, received.acknowledged);
-  if (received.replicas && received.replicas->version > session_->roster_version) {
-    session_->roster_version = received.replicas->version;
+  if (received.replicas && received.replicas->version > session_->replica_set_version) {
+    session_->replica_set_version = received.replicas->version;
     for (const auto& replica : received.replicas->replicas) {
-      if (replica.name != shared_.options.name) shared_.journal.note_replica(replica, now);
+      if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
     }
     shared_.set_replicas(received.replicas->master_first, received.replicas->replicas);
     const auto& listed = received.replicas->replicas;
@@ -115,8 +117,8 @@ void follower::apply(append received, instant now) {
   if (received.entries.empty() || received.entries.front().number != next(last)) {
     // There are no new changes, or a lost message has left a gap. The acknowledgement tells the master where to
     // continue.
-    shared_.journal.note_acknowledged(std::min(session_->acknowledged, last), now);
-    shared_.journal.note_replicated(shared_.position().acknowledged, now);
+    shared_.journal.advance_acknowledged(std::min(session_->acknowledged, last), now);
+    shared_.journal.advance_replicated(shared_.position().acknowledged, now);
     acknowledge(now);
     return;
   }
@@ -190,8 +192,8 @@ void follower::finish_snapshot(const snapshot_chunk& last, instant now) {
   durable_meta after = shared_.journal.meta();
   after.last_role = role::slave;
   after.history = last.history;
-  after.terms_before.reset();  // `terms_before` and `given_up` describe the database that is being replaced
-  after.given_up.reset();
+  after.terms_before.reset();  // `terms_before` and `abandoned` describe the database that is being replaced
+  after.abandoned.reset();
   store(stored::snapshot, shared_.journal.begin_replacement_swap(last.index == 0, std::move(after), last.recent));
 }
 
@@ -242,11 +244,11 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
       acknowledge(now);
       break;
     case stored::chunk:
-      receiver_->stored();
+      receiver_->mark_stored();
       acknowledge(now);
       break;
     case stored::snapshot:
-      receiver_->stored();
+      receiver_->mark_stored();
       acknowledge(now);
       receiver_.reset();
       reset_failures();
@@ -273,7 +275,7 @@ void follower::cannot_apply(const std::string& sentence, instant now) {
 void follower::leave(std::optional<refusal> reason, const std::string& sentence) {
   if (!session_) return;
   if (reason) {
-    shared_.send(session_->peer, closed{.session = session_->id, .reason = *reason, .sentence = sentence},
+    shared_.send(session_->peer, closed{.session = session_->id, .reason = *reason, .message = sentence},
                  session_->version);
   }
   session_.reset();
@@ -287,8 +289,8 @@ void follower::lose_master(const std::string& sentence, instant now) {
     shared_.report(event_kind::master_lost, upstream_.replica.name,
                    fmt::format("'{}' has lost master '{}' at change {}: {}", shared_.options.name,
                                upstream_.replica.name, shared_.position().last, sentence));
-    if (shared_.roster.master_first) {
-      std::vector<replica_info> remaining = shared_.roster.replicas;
+    if (shared_.replica_set.master_first) {
+      std::vector<replica_info> remaining = shared_.replica_set.replicas;
       std::erase_if(remaining, [&](const replica_info& replica) { return replica.name == upstream_.replica.name; });
       shared_.set_replicas(false, std::move(remaining));
     }
@@ -298,8 +300,8 @@ void follower::lose_master(const std::string& sentence, instant now) {
 
 void follower::handle_closed(peer_id from, const closed& received, instant now) {
   if (!in_session(received.session, from)) return;
-  leave(std::nullopt, received.sentence);
-  lose_master(received.sentence, now);
+  leave(std::nullopt, received.message);
+  lose_master(received.message, now);
 }
 
 void follower::handle_peer_gone(peer_id peer, instant now) {
@@ -321,7 +323,7 @@ void follower::handle_tick(instant now) {
     case step::searching:
       // The store may still be writing changes of the previous master. Wait for that write, so that the history that
       // this replica reports to the next master includes these changes.
-      if (round_.over(now) && shared_.stepping != step_owner::follower) finish_search(now);
+      if (round_.is_over(now) && shared_.current_step_owner != step_owner::follower) finish_search(now);
       return;
     case step::opening:
       if (now >= due_) {
@@ -337,7 +339,7 @@ void follower::handle_tick(instant now) {
     case step::following:
     case step::receiving: break;
   }
-  if (shared_.stepping == step_owner::follower) return;
+  if (shared_.current_step_owner == step_owner::follower) return;
   if (now >= session_->heard + silence_bound()) {
     leave(refusal::missed_bound, fmt::format("'{}' has not heard from its master for too long", shared_.options.name));
     lose_master("it is silent", now);
@@ -354,10 +356,10 @@ instant follower::next_deadline() const {
   switch (step_) {
     case step::resting:
     case step::opening: return due_;
-    case step::searching: return shared_.stepping == step_owner::follower ? instant_never : round_.deadline();
+    case step::searching: return shared_.current_step_owner == step_owner::follower ? instant_never : round_.deadline();
     case step::following:
     case step::receiving:
-      if (shared_.stepping == step_owner::follower) return instant_never;
+      if (shared_.current_step_owner == step_owner::follower) return instant_never;
       return std::min(session_->heard + silence_bound(),
                       std::max(session_->heard, session_->sent) + 2 * shared_.options.resend_interval);
     case step::stopped:

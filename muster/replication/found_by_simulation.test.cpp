@@ -100,7 +100,7 @@ TEST(found_by_simulation, diverged_changes_that_exceeded_the_size_limit_of_the_l
   grid.run(milliseconds{100});
   grid.crash("M");
   grid.stop("A");
-  grid.mend_all();
+  grid.heal_all();
   grid.start(cluster::defaults("A", role::master));
   ASSERT_TRUE(grid.run_until([&] { return grid.is("A", phase::serving); }, seconds{5}));
   grid.start(with_short_log(cluster::defaults("M", role::slave)));

@@ -12,7 +12,7 @@ journal::journal(durable_meta meta, change_log log, const options& options)
 
 void journal::mark_dirty(instant flush_at) { flush_at_ = flush_at_ ? std::min(*flush_at_, flush_at) : flush_at; }
 
-void journal::note_acknowledged(serial upto, instant now) {
+void journal::advance_acknowledged(serial upto, instant now) {
   MUSTER_INVARIANT(upto <= meta_.history.last, "a change is durable before its caller is answered");
   if (upto > meta_.history.acknowledged) {
     meta_.history.acknowledged = upto;
@@ -20,7 +20,7 @@ void journal::note_acknowledged(serial upto, instant now) {
   }
 }
 
-void journal::note_replicated(serial upto, instant now) {
+void journal::advance_replicated(serial upto, instant now) {
   MUSTER_INVARIANT(upto <= meta_.history.last, "a change is durable here before another replica holds it");
   if (upto > meta_.history.replicated) {
     meta_.history.replicated = upto;
@@ -28,7 +28,7 @@ void journal::note_replicated(serial upto, instant now) {
   }
 }
 
-void journal::note_replica(const replica_info& replica, instant now) {
+void journal::remember_replica(const replica_info& replica, instant now) {
   auto& known = meta_.known_replicas;
   if (std::ranges::find(known, replica) != known.end()) return;
   std::erase_if(known, [&](const replica_info& other) { return other.name == replica.name; });
@@ -37,7 +37,7 @@ void journal::note_replica(const replica_info& replica, instant now) {
   mark_dirty(now);
 }
 
-void journal::note_followed(instant now) {
+void journal::mark_term_followed(instant now) {
   if (!std::exchange(meta_.terms_before, std::nullopt)) return;
   if (pending_) pending_->after.terms_before.reset();
   mark_dirty(now);

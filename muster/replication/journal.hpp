@@ -29,7 +29,7 @@ class journal {
   [[nodiscard]] const history& position() const noexcept { return meta_.history; }
   [[nodiscard]] const change_log& log() const noexcept { return log_; }
   /// The value that the acknowledged serial will have when the step in progress is durable.
-  [[nodiscard]] serial acknowledged_soon() const noexcept {
+  [[nodiscard]] serial pending_acknowledged() const noexcept {
     const serial now = meta_.history.acknowledged;
     return pending_ ? std::max(now, pending_->after.history.acknowledged) : now;
   }
@@ -38,16 +38,16 @@ class journal {
 
   /// Records that the changes up to `upto` may be reported as successful to those who proposed them. A lower value than
   /// before has no effect.
-  void note_acknowledged(serial upto, instant now);
+  void advance_acknowledged(serial upto, instant now);
   /// Another replica also holds all changes up to `upto`. A lower value than before has no effect.
-  void note_replicated(serial upto, instant now);
+  void advance_replicated(serial upto, instant now);
   /// This replica has met `replica`, or has learned its new endpoints. `replica` becomes the last of the known
   /// replicas. This is stored immediately, because the next start needs it and it happens rarely.
-  void note_replica(const replica_info& replica, instant now);
+  void remember_replica(const replica_info& replica, instant now);
   /// Records that a slave follows this master in its present term. That slave depends on the term, so the term must
   /// stay in this replica's history, even if this replica restarts as a slave (see `durable_meta::terms_before`).
-  void note_followed(instant now);
-  /// When to begin a step that stores the values passed to `note_*`; `instant_never` if all are stored.
+  void mark_term_followed(instant now);
+  /// When to begin a step that stores the values recorded above; `instant_never` if all are stored.
   [[nodiscard]] instant flush_due() const noexcept;
 
   /// These functions begin a step. `after` is the metadata that the step stores: pass a modified copy of `meta()`.

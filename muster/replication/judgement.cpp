@@ -68,8 +68,8 @@ std::string objection(const self_description& self, const durable_meta& known, c
   // this replica. From then on the decision to replace the master of the older term is final.
   const bool is_settled = is_older && !known.terms_before;
   if (is_older && !is_settled && is_serving_master(other)) return running_master_sentence(other);
-  if (is_older && known.last_role == role::master && known.given_up && theirs.number <= known.given_up->term &&
-      other.history.last <= known.given_up->last) {
+  if (is_older && known.last_role == role::master && known.abandoned && theirs.number <= known.abandoned->term &&
+      other.history.last <= known.abandoned->last) {
     return {};
   }
   const serial fork = fork_point(self.history, other.history);
@@ -97,7 +97,7 @@ bool is_predecessor(const self_description& other, const self_description& self)
 
 }  // namespace
 
-std::string no_common_version_sentence(const self_description& left, const self_description& right) {
+std::string no_common_version_message(const self_description& left, const self_description& right) {
   const bool left_is_older = left.versions.max < right.versions.max;
   return fmt::format(
       "'{}' supports versions {} to {} of the replication protocol and '{}' versions {} to {}, so they have none in "
@@ -106,18 +106,18 @@ std::string no_common_version_sentence(const self_description& left, const self_
       left_is_older ? left.name : right.name);
 }
 
-std::string duplicate_name_sentence(std::string_view name) {
+std::string duplicate_name_message(std::string_view name) {
   return fmt::format(
       "another replica named '{}' is running. Stop it, or give one of the two another IceGrid.Registry.ReplicaName",
       name);
 }
 
-follow_verdict judge_following(const self_description& slave, const self_description& master) {
+follow_verdict check_follow(const self_description& slave, const self_description& master) {
   follow_verdict out;
   if (!slave.history.has_copy()) return out;
   if (slave.history.database != master.history.database) {
     out.refused = refusal::other_database;
-    out.sentence = fmt::format(
+    out.message = fmt::format(
         "slave '{}' has database {} and master '{}' has database {}: neither is a copy of the other. Correct the "
         "slave's Ice.Default.Locator, or start it once with --initdb-from-replica {} to replace its data. If master "
         "'{}' has lost its data, start the master once with --initdb-from-replica {} instead, and with an "
@@ -129,14 +129,14 @@ follow_verdict judge_following(const self_description& slave, const self_descrip
   const term offered = master.history.terms.current();
   if (offered.number < known.number) {
     out.refused = refusal::lower_term;
-    out.sentence = fmt::format(
+    out.message = fmt::format(
         "master '{}' has term {}, but slave '{}' knows term {}: another master has taken over. Restart '{}' as a slave",
         master.name, offered, slave.name, known, master.name);
     return out;
   }
   if (offered.number == known.number && offered.id != known.id) {
     out.refused = refusal::split_brain;
-    out.sentence = fmt::format(
+    out.message = fmt::format(
         "master '{}' has term {} and slave '{}' knows term {}: two replicas were promoted to master independently. To "
         "keep the master's changes, start '{}' once with --initdb-from-replica {} (the changes that it drops are saved "
         "to a file), or restart '{}' with --force, which begins a term above both. To keep the other changes, start a "
@@ -150,7 +150,7 @@ follow_verdict judge_following(const self_description& slave, const self_descrip
   // changes that other replicas have also held.
   if (slave.history.replicated > out.fork) {
     out.refused = refusal::lost_acknowledged;
-    out.sentence = fmt::format(
+    out.message = fmt::format(
         "the histories of slave '{}' and master '{}' diverge after change {}, but changes up to {} were acknowledged "
         "and '{}' does not have them. To keep them, start '{}' as the master. To discard them, start the slave once "
         "with --initdb-from-replica {}",
@@ -159,7 +159,7 @@ follow_verdict judge_following(const self_description& slave, const self_descrip
   return out;
 }
 
-start_verdict judge_start(const self_description& self, const durable_meta& known,
+start_verdict check_start(const self_description& self, const durable_meta& known,
                           const std::vector<self_description>& others, const options& options) {
   start_verdict out;
   if (self.history.has_copy()) out.kind = known.last_role == role::master ? start_kind::restart : start_kind::promotion;
@@ -185,7 +185,7 @@ start_verdict judge_start(const self_description& self, const durable_meta& know
                                          "start this one as a slave with an IceGrid.Registry.ReplicaName of its own",
                                          self.name)
                                    : std::move(reason);
-      out.objector = &other;
+      out.conflicting_replica = &other;
       return out;
     }
     if (!self.history.has_copy() || other.history.database == self.history.database) {
@@ -195,24 +195,24 @@ start_verdict judge_start(const self_description& self, const durable_meta& know
     if (reason.empty()) continue;
     if (!options.force) {
       out.refused = std::move(reason);
-      out.objector = &other;
+      out.conflicting_replica = &other;
       return out;
     }
     if (!out.overridden) {
       out.overridden = std::move(reason);
-      out.objector = &other;
+      out.conflicting_replica = &other;
     }
   }
   if (out.kind == start_kind::fresh) {
     out.new_term_number = 1;
   } else if (out.kind == start_kind::promotion || options.force) {
     out.new_term_number = highest + 1;
-    if (options.force) out.given_up = given_up_history{.term = highest, .last = last_of_others};
+    if (options.force) out.abandoned = abandoned_history{.term = highest, .last = last_of_others};
   }
   return out;
 }
 
-std::optional<std::string> judge_running(const self_description& self, const self_description& other) {
+std::optional<std::string> reason_to_step_down(const self_description& self, const self_description& other) {
   if (!other.history.has_copy() || other.history.database != self.history.database ||
       other.incarnation == self.incarnation) {
     return std::nullopt;

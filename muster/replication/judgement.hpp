@@ -23,7 +23,7 @@ struct follow_verdict {
   /// The reason of a refusal; nothing if the slave may follow.
   std::optional<refusal> refused;
   /// Tells the operator why the slave is refused, and what to do.
-  std::string sentence;
+  std::string message;
   /// The last change that both have in common; 0 for a slave that has no database yet.
   serial fork;
   /// The slave holds changes after `fork`. It must save them to a file (a *diverged tail*) and drop them.
@@ -33,11 +33,11 @@ struct follow_verdict {
 /// A slave that has no database yet may follow any master. Otherwise the reasons for a refusal are `other_database`,
 /// `lower_term` (of the master), `split_brain`, and `lost_acknowledged` (the master lacks acknowledged changes that
 /// both the slave and another replica have held).
-[[nodiscard]] follow_verdict judge_following(const self_description& slave, const self_description& master);
+[[nodiscard]] follow_verdict check_follow(const self_description& slave, const self_description& master);
 
 /// Names the versions of both replicas and says which one to upgrade.
-[[nodiscard]] std::string no_common_version_sentence(const self_description& left, const self_description& right);
-[[nodiscard]] std::string duplicate_name_sentence(std::string_view name);
+[[nodiscard]] std::string no_common_version_message(const self_description& left, const self_description& right);
+[[nodiscard]] std::string duplicate_name_message(std::string_view name);
 
 /// The effect of a start as master. A *term* is the period in which one master orders the changes.
 enum class start_kind : std::uint8_t {
@@ -53,12 +53,12 @@ struct start_verdict {
   /// Set if --force overrode a refusal; the sentence gives its reason.
   std::optional<std::string> overridden;
   /// The element of `others` that caused `refused` or `overridden`.
-  const self_description* objector{nullptr};
+  const self_description* conflicting_replica{nullptr};
   /// The number of the term to begin; nothing for a restart without --force. A forced start always begins a term above
   /// all known ones, so that its changes cannot be confused with those that it gives up.
   std::optional<std::uint64_t> new_term_number;
-  /// With a new term and --force: the value for `durable_meta::given_up`.
-  std::optional<given_up_history> given_up{};
+  /// With a new term and --force: the value for `durable_meta::abandoned`.
+  std::optional<abandoned_history> abandoned{};
 };
 
 /// Decides whether `self` may start as master. `others` are the replicas that answered, without `self`. The start is
@@ -71,12 +71,13 @@ struct start_verdict {
 /// Two kinds of changes on another replica do not prevent a restart, because the master gave them up when it began its
 /// term. The first kind are those that it gave up with --force. The second are those that only the master of a lower
 /// term has committed; they are ignored once the new term has a change or a slave.
-[[nodiscard]] start_verdict judge_start(const self_description& self, const durable_meta& known,
+[[nodiscard]] start_verdict check_start(const self_description& self, const durable_meta& known,
                                         const std::vector<self_description>& others, const options& options);
 
 /// Why the running master `self` must step down. It must do so if `other` has a higher term, or is a master with the
 /// same term number as `self`. Nothing if `self` may continue. A master that is still starting or is read-only is no
 /// reason to step down: if it begins to serve, it announces itself immediately.
-[[nodiscard]] std::optional<std::string> judge_running(const self_description& self, const self_description& other);
+[[nodiscard]] std::optional<std::string> reason_to_step_down(const self_description& self,
+                                                             const self_description& other);
 
 }  // namespace muster::replication

@@ -24,7 +24,7 @@ TEST(judgement, of_a_start_beside_a_successor_of_the_same_name_names_the_higher_
   successor.phase = phase::serving;
   successor.history.terms.begin({2, uuid{{3}}}, serial{1});
   durable_meta known{self.history, role::master, {}};
-  const auto verdict = judge_start(self, known, {successor}, cluster::defaults("Master", role::master));
+  const auto verdict = check_start(self, known, {successor}, cluster::defaults("Master", role::master));
   ASSERT_TRUE(verdict.refused);
   EXPECT_NE(verdict.refused->find("another master has taken over"), std::string::npos) << *verdict.refused;
   EXPECT_NE(verdict.refused->find("--force"), std::string::npos) << *verdict.refused;
@@ -39,9 +39,9 @@ TEST(judgement, of_a_start_beside_a_predecessor_of_the_same_name_lets_the_succes
   for (const auto still : {phase::stepped_down, phase::serving}) {
     predecessor.phase = still;
     options.force = false;
-    EXPECT_EQ(judge_start(self, known, {predecessor}, options).refused.value_or("not refused"), "not refused");
+    EXPECT_EQ(check_start(self, known, {predecessor}, options).refused.value_or("not refused"), "not refused");
     options.force = true;
-    EXPECT_EQ(judge_start(self, known, {predecessor}, options).new_term_number, 3U);
+    EXPECT_EQ(check_start(self, known, {predecessor}, options).new_term_number, 3U);
   }
 }
 
@@ -52,9 +52,9 @@ TEST(judgement, of_a_forced_start_beside_a_master_of_the_same_name_allows_only_r
   auto options = cluster::defaults("Master", role::master);
   options.force = true;
   const durable_meta known{self.history, role::master, {}};
-  EXPECT_TRUE(judge_start(self, known, {running}, options).refused);
+  EXPECT_TRUE(check_start(self, known, {running}, options).refused);
   options.read_only = true;
-  EXPECT_FALSE(judge_start(self, known, {running}, options).refused);
+  EXPECT_FALSE(check_start(self, known, {running}, options).refused);
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ void leader::start(instant now) {
                  fmt::format("'{}' is the master in term {} with {} changes{}", shared_.options.name,
                              shared_.position().terms.current(), shared_.position().last,
                              shared_.options.read_only ? ", and accepts no more (--readonly)" : ""));
-  slaves_.refresh_roster(now);
+  slaves_.refresh_replica_set(now);
   advance(now);
 }
 
@@ -45,7 +45,7 @@ void leader::handle_barrier(ticket id, instant now) {
                               shared_.options.proposals_max));
     return;
   }
-  if (proposals_.anything_proposed() || shared_.stepping == step_owner::leader) {
+  if (proposals_.has_queued() || shared_.current_step_owner == step_owner::leader) {
     proposals_.add_barrier(id);
     return;
   }
@@ -71,18 +71,18 @@ instant leader::batch_due() const {
   // commits on every replica. So while the slaves work on a batch, new proposals wait until it is acknowledged. After
   // that they wait a little longer, so that the callers who were just answered can add their next proposals to the same
   // batch.
-  if (!slaves_.answers_wait_for_slaves() || proposals_.proposed() >= batch_changes_max_) return instant::min();
-  if (proposals_.committed() > 0) {
-    // New proposals wait for at most `batch_wait_max`, even if a slave does not answer. `shipping` has its own time
+  if (!slaves_.answers_wait_for_slaves() || proposals_.queued_count() >= batch_changes_max_) return instant::min();
+  if (proposals_.committed_count() > 0) {
+    // New proposals wait for at most `batch_wait_max`, even if a slave does not answer. `log_shipper` has its own time
     // limits for dropping such a slave.
     return shipped_ + shared_.options.batch_wait_max;
   }
-  return proposals_.proposed() < expected_after_answer_ ? gather_until_ : instant::min();
+  return proposals_.queued_count() < expected_after_answer_ ? gather_until_ : instant::min();
 }
 
 void leader::begin_batch(instant now) {
   if (shared_.phase != phase::serving || is_verifying_ || now < batch_due()) return;
-  while (proposals_.anything_proposed() && shared_.stepping == step_owner::none) {
+  while (proposals_.has_queued() && shared_.current_step_owner == step_owner::none) {
     auto batch = proposals_.stage_batch(batch_changes_max_, shared_.options.message_bytes_max);
     if (batch.entries.empty()) {
       advance(now);
@@ -139,7 +139,7 @@ void leader::advance(instant now) {
     watch_due_ = std::min(watch_due_, std::max(now, watched_ + between_looks));
   }
   if (is_verifying_) return;
-  const serial held = slaves_.held_by_all();
+  const serial held = slaves_.matched_by_all();
   if (shared_.phase == phase::read_only) {
     // A master that was started with --readonly must not mark changes as acknowledged. It may run on the database of a
     // former slave, whose last changes may never have been acknowledged.
@@ -147,8 +147,8 @@ void leader::advance(instant now) {
     return;
   }
   if (active >= shared_.options.active_slaves_min) {
-    shared_.journal.note_acknowledged(held, now);
-    if (active > 0) shared_.journal.note_replicated(held, now);
+    shared_.journal.advance_acknowledged(held, now);
+    if (active > 0) shared_.journal.advance_replicated(held, now);
     answer(now);
     return;
   }
@@ -164,15 +164,15 @@ void leader::answer(instant now) {
     // The next batch waits for further changes from the callers who were just answered, but at most half as long as the
     // last batch took. A caller that sends no further change then costs the others little time.
     gather_until_ = now + std::min((now - begun_) / 2, shared_.options.gather_time_max);
-    expected_after_answer_ = answered + proposals_.proposed();
+    expected_after_answer_ = answered + proposals_.queued_count();
   }
 }
 
 void leader::observe(const self_description& other, instant now) {
   if (!shared_.is_master_now() && shared_.phase != phase::stepped_down) return;
   const self_description self = shared_.describe_self();
-  if (auto reason = judge_running(self, other); reason && shared_.phase == phase::serving) {
-    step_down(other, *reason + shared_.place_of(other), now);
+  if (auto reason = reason_to_step_down(self, other); reason && shared_.phase == phase::serving) {
+    step_down(other, *reason + shared_.location_suffix(other), now);
     return;
   }
   if (other.role != role::master || other.phase != phase::serving || !other.history.has_copy()) return;
@@ -215,7 +215,7 @@ void leader::stop(phase next, refusal reason, const error& uncommitted, instant 
 
 void leader::handle_tick(instant now) {
   if (!shared_.is_master_now()) return;
-  if (is_verifying_ && watch_.over(now)) {
+  if (is_verifying_ && watch_.is_over(now)) {
     is_verifying_ = false;
     advance(now);
   }
@@ -225,7 +225,7 @@ void leader::handle_tick(instant now) {
 instant leader::next_deadline() const {
   if (!shared_.is_master_now()) return instant_never;
   if (is_verifying_) return watch_.deadline();
-  const bool batch_waits = proposals_.anything_proposed() && shared_.stepping == step_owner::none;
+  const bool batch_waits = proposals_.has_queued() && shared_.current_step_owner == step_owner::none;
   return batch_waits ? std::min(watch_due_, batch_due()) : watch_due_;
 }
 

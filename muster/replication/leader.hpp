@@ -8,10 +8,10 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/replication/discovery.hpp"
+#include "muster/replication/log_shipper.hpp"
 #include "muster/replication/proposals.hpp"
 #include "muster/replication/ready.hpp"
 #include "muster/replication/shared_state.hpp"
-#include "muster/replication/shipping.hpp"
 
 namespace muster::replication {
 
@@ -19,7 +19,7 @@ namespace muster::replication {
 /// and steps down permanently when it meets another master of its database.
 class leader {
  public:
-  leader(shared_state& shared, shipping& slaves) noexcept : shared_{shared}, slaves_{slaves}, proposals_{shared} {}
+  leader(shared_state& shared, log_shipper& slaves) noexcept : shared_{shared}, slaves_{slaves}, proposals_{shared} {}
 
   /// Begins to accept changes. This master's term (the number of its period as master) must already be stored on disk.
   void start(instant now);
@@ -45,8 +45,8 @@ class leader {
 
   /// Begins the next batch if `batch_due` has passed and the store is free.
   void begin_batch(instant now);
-  [[nodiscard]] std::size_t waiting() const noexcept { return proposals_.size(); }
-  [[nodiscard]] bool has_changes_to_come() const noexcept { return proposals_.anything_proposed(); }
+  [[nodiscard]] std::size_t unanswered_count() const noexcept { return proposals_.size(); }
+  [[nodiscard]] bool has_queued_proposals() const noexcept { return proposals_.has_queued(); }
 
  private:
   /// When to commit the queued proposals. A later input may change this time.
@@ -59,7 +59,7 @@ class leader {
   void report_other_master(const std::string& name, std::string sentence);
 
   shared_state& shared_;
-  shipping& slaves_;
+  log_shipper& slaves_;
   proposals proposals_;
   /// When to look for other masters again. The replicas' answers go to `observe`.
   instant watch_due_{instant_never};

@@ -192,7 +192,7 @@ TEST(leader, is_not_held_up_by_a_slave_that_answers_in_time_but_falls_behind) {
   const instant begin = g.now();
   ASSERT_TRUE(g.run_until([&] { return g.answer("M", tickets.back()) != nullptr; }, seconds{30}));
   EXPECT_LE(g.now() - begin, seconds{2} + milliseconds{10});
-  EXPECT_NE(g.last_report("M", event_kind::slave_dropped).find("did not store a change"), std::string::npos);
+  EXPECT_NE(g.last_event_message("M", event_kind::slave_dropped).find("did not store a change"), std::string::npos);
 }
 
 TEST(leader, drops_a_slave_immediately_when_its_connection_breaks) {
@@ -227,7 +227,7 @@ TEST(leader, takes_a_dropped_slave_back_when_it_has_caught_up_from_the_log) {
 TEST(leader, answers_each_proposal_of_a_failed_batch_with_the_error_and_changes_nothing) {
   grid g{{}};
   g.propose("M", "a=1");
-  g.at("M").disk.refuses = error{errc::storage_full, "the disk is full"};
+  g.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
   const auto tickets = g.propose_together("M", {"b=1", "c=1", "nonsense"});
   EXPECT_EQ(g.answer("M", tickets[0])->error().code, errc::storage_full);
   EXPECT_EQ(g.answer("M", tickets[1])->error().code, errc::storage_full);
@@ -238,7 +238,7 @@ TEST(leader, answers_each_proposal_of_a_failed_batch_with_the_error_and_changes_
   EXPECT_EQ(g.at("M").replica->history().last, serial{1});
   EXPECT_EQ(g.at("M").replica->status().trouble, "'M' cannot store new changes: the disk is full");
 
-  g.at("M").disk.refuses.reset();
+  g.at("M").disk.commit_error.reset();
   const auto later = g.propose("M", "b=1");
   EXPECT_EQ(*g.answer("M", later), serial{2});
   EXPECT_EQ(g.at("M").replica->status().trouble, "");
@@ -253,7 +253,7 @@ TEST(leader, gives_no_serial_to_a_change_without_an_effect) {
   EXPECT_EQ(*g.answer("M", tickets[2]), serial{2});
   EXPECT_EQ(g.at("M").replica->history().last, serial{2});
 
-  g.at("M").disk.refuses = error{errc::storage_full, "the disk is full"};
+  g.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
   const auto full = g.propose_together("M", {"a=1", "c=1", "c=1"});
   EXPECT_EQ(*g.answer("M", full[0]), serial{2}) << "it needs no room";
   EXPECT_EQ(g.answer("M", full[1])->error().code, errc::storage_full);
@@ -263,9 +263,9 @@ TEST(leader, gives_no_serial_to_a_change_without_an_effect) {
 TEST(leader, tries_changes_one_by_one_while_the_storage_is_full) {
   grid g{{}};
   g.propose("M", "a=1");
-  g.at("M").disk.refuses = error{errc::storage_full, "the disk is full"};
+  g.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
   g.propose_together("M", {"b=1", "c=1"});
-  g.at("M").disk.refuses.reset();
+  g.at("M").disk.commit_error.reset();
   const int before = g.at("M").disk.steps;
   g.propose_together("M", {"a=", "b=1", "c=1"});
   EXPECT_EQ(g.at("M").disk.steps, before + 2) << "first one alone, then two";
@@ -273,7 +273,7 @@ TEST(leader, tries_changes_one_by_one_while_the_storage_is_full) {
 
 TEST(leader, ends_when_the_storage_fails) {
   grid g{{}};
-  g.at("M").disk.refuses = error{errc::io_error, "the disk is gone"};
+  g.at("M").disk.commit_error = error{errc::io_error, "the disk is gone"};
   const auto ticket = g.propose("M", "a=1");
   EXPECT_EQ(g.answer("M", ticket)->error().code, errc::io_error);
   EXPECT_TRUE(g.is("M", phase::failed));
@@ -339,7 +339,7 @@ TEST(leader, reports_an_unknown_outcome_if_too_few_slaves_hold_a_change) {
 
 TEST(leader, accepts_a_new_slave_after_a_restart_even_if_lack_of_space_has_shortened_its_log) {
   grid g{{"A"}, 1};
-  g.at("M").disk.has_little_room = true;
+  g.at("M").disk.is_short_of_space = true;
   g.pause("A");
   for (const auto* change : {"a=1", "b=1", "c=1"}) {
     g.propose("M", change);
@@ -411,7 +411,7 @@ TEST(leader, in_read_only_mode_takes_no_changes_and_keeps_slaves_from_synchroniz
   g.start(options);
   g.start(cluster::defaults("A", role::slave));
   ASSERT_TRUE(g.run_until([&] { return g.is("A", phase::refused); }, seconds{5}));
-  EXPECT_NE(g.last_report("A", event_kind::refused_by_master).find("--readonly"), std::string::npos);
+  EXPECT_NE(g.last_event_message("A", event_kind::refused_by_master).find("--readonly"), std::string::npos);
   const auto ticket = g.propose("M", "b=1");
   EXPECT_EQ(g.answer("M", ticket)->error().code, errc::not_master);
   g.run(seconds{5});

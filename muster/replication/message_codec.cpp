@@ -18,7 +18,7 @@ constexpr std::uint8_t last_handshake_kind = 3;
 static_assert(std::is_same_v<std::variant_alternative_t<last_handshake_kind, message>, refused>);
 
 /// More replicas than a master can have, but few enough to limit the memory that a malicious message can take.
-constexpr std::size_t roster_replicas_max = 2'048;
+constexpr std::size_t replica_set_size_max = 2'048;
 
 // --- parts ---
 
@@ -35,21 +35,21 @@ replica_info get_replica_info(byte_reader& in) {
   return out;
 }
 
-void put(byte_writer& out, const roster& roster) {
-  out.size(roster.version);
-  out.u8(roster.master_first ? 1 : 0);
-  out.size(roster.replicas.size());
-  for (const auto& replica : roster.replicas) {
+void put(byte_writer& out, const replica_set& replica_set) {
+  out.size(replica_set.version);
+  out.u8(replica_set.master_first ? 1 : 0);
+  out.size(replica_set.replicas.size());
+  for (const auto& replica : replica_set.replicas) {
     put(out, replica);
   }
 }
 
-roster get_roster(byte_reader& in) {
-  roster out;
+replica_set get_replica_set(byte_reader& in) {
+  replica_set out;
   out.version = in.size();
   out.master_first = get_bool(in);
   const std::size_t count = in.count(2);
-  if (count > roster_replicas_max) in.set_failed();
+  if (count > replica_set_size_max) in.set_failed();
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     out.replicas.push_back(get_replica_info(in));
   }
@@ -143,14 +143,14 @@ void get(byte_reader& in, open& out) {
 void put(byte_writer& out, const refused& content) {
   out.u64(content.attempt);
   out.u8(static_cast<std::uint8_t>(content.reason));
-  out.string(content.sentence);
+  out.string(content.message);
   put(out, content.from);
 }
 
 void get(byte_reader& in, refused& out) {
   out.attempt = in.u64();
   out.reason = get_enum(in, refusal::cannot_apply);
-  out.sentence = std::string{in.string()};
+  out.message = std::string{in.string()};
   out.from = get_self_description(in);
 }
 
@@ -169,7 +169,7 @@ void get(byte_reader& in, opened& out) {
   out.version = in.u8();
   out.plan = get_enum(in, catch_up_plan::snapshot);
   out.from = get_self_description(in);
-  out.replicas = get_roster(in);
+  out.replicas = get_replica_set(in);
 }
 
 void put(byte_writer& out, const append& content) {
@@ -178,7 +178,7 @@ void put(byte_writer& out, const append& content) {
   out.size(content.previous.value());
   out.size(content.acknowledged.value());
   out.u8(content.active ? 1 : 0);
-  out.size(content.roster_version);
+  out.size(content.replica_set_version);
   out.u8(content.replicas ? 1 : 0);
   if (content.replicas) put(out, *content.replicas);
   put(out, content.entries, content.previous);
@@ -190,15 +190,15 @@ void get(byte_reader& in, append& out) {
   out.previous = serial{in.size()};
   out.acknowledged = serial{in.size()};
   out.active = get_bool(in);
-  out.roster_version = in.size();
-  if (get_bool(in)) out.replicas = get_roster(in);
+  out.replica_set_version = in.size();
+  if (get_bool(in)) out.replicas = get_replica_set(in);
   out.entries = get_entries(in, out.previous);
 }
 
 void put(byte_writer& out, const appended& content) {
   out.u64(content.session.value());
   out.size(content.last.value());
-  out.size(content.roster_version);
+  out.size(content.replica_set_version);
   out.u8(content.endpoints ? 1 : 0);
   if (content.endpoints) out.blob(*content.endpoints);
 }
@@ -206,7 +206,7 @@ void put(byte_writer& out, const appended& content) {
 void get(byte_reader& in, appended& out) {
   out.session = session_id{in.u64()};
   out.last = serial{in.size()};
-  out.roster_version = in.size();
+  out.replica_set_version = in.size();
   if (get_bool(in)) {
     const byte_view endpoints = in.blob();
     out.endpoints.emplace(endpoints.begin(), endpoints.end());
@@ -244,13 +244,13 @@ void get(byte_reader& in, snapshot_received& out) {
 void put(byte_writer& out, const closed& content) {
   out.u64(content.session.value());
   out.u8(static_cast<std::uint8_t>(content.reason));
-  out.string(content.sentence);
+  out.string(content.message);
 }
 
 void get(byte_reader& in, closed& out) {
   out.session = session_id{in.u64()};
   out.reason = get_enum(in, refusal::cannot_apply);
-  out.sentence = std::string{in.string()};
+  out.message = std::string{in.string()};
 }
 
 }  // namespace

@@ -67,12 +67,12 @@ struct replica_info {
 
 /// The replicas that serve now: the master first, if there is one, then the slaves by name. A master lists its active
 /// slaves. A slave uses its master's list. A slave without a master lists itself and the replicas that answer.
-struct roster {
+struct replica_set {
   std::uint64_t version{0};  ///< rises with each change, within one process
   bool master_first{false};  ///< the first replica is the master
   std::vector<replica_info> replicas;
 
-  friend bool operator==(const roster&, const roster&) = default;
+  friend bool operator==(const replica_set&, const replica_set&) = default;
 };
 
 /// A replica's identity, state and history of changes, as it describes itself to others.
@@ -142,7 +142,7 @@ enum class refusal : std::uint8_t {
 struct refused {
   std::uint64_t attempt{0};
   refusal reason{};
-  std::string sentence;  ///< for the operator: the reason and what to do
+  std::string message;  ///< for the operator: the reason and what to do
   self_description from;
   friend bool operator==(const refused&, const refused&) = default;
 };
@@ -160,7 +160,7 @@ struct opened {
   std::uint8_t version{1};
   catch_up_plan plan{catch_up_plan::log};
   self_description from;
-  roster replicas;
+  replica_set replicas;
   friend bool operator==(const opened&, const opened&) = default;
 };
 
@@ -170,13 +170,13 @@ inline constexpr std::size_t message_entries_max = 65'536;
 /// Changes in order, or none (a heartbeat). The slave answers with `appended`.
 struct append {
   session_id session;
-  term current;                    ///< the master's term
-  serial previous;                 ///< the serial before the first entry
-  std::vector<log_entry> entries;  ///< numbered from next(previous) on without a gap
-  serial acknowledged;             ///< the master's `history::acknowledged`; may exceed this slave's last change
-  bool active{false};              ///< the master counts this slave as active
-  std::optional<roster> replicas;  ///< omitted if the slave is known to have this roster version
-  std::uint64_t roster_version{0};
+  term current;                         ///< the master's term
+  serial previous;                      ///< the serial before the first entry
+  std::vector<log_entry> entries;       ///< numbered from next(previous) on without a gap
+  serial acknowledged;                  ///< the master's `history::acknowledged`; may exceed this slave's last change
+  bool active{false};                   ///< the master counts this slave as active
+  std::optional<replica_set> replicas;  ///< omitted if the slave is known to have this replica set version
+  std::uint64_t replica_set_version{0};
   friend bool operator==(const append&, const append&) = default;
 };
 
@@ -184,8 +184,8 @@ struct append {
 struct appended {
   session_id session;
   serial last;
-  std::uint64_t roster_version{0};
-  /// The slave's endpoints, if they have changed since `open` and the roster still shows the old ones.
+  std::uint64_t replica_set_version{0};
+  /// The slave's endpoints, if they have changed since `open` and the replica set still shows the old ones.
   std::optional<bytes> endpoints{};
   friend bool operator==(const appended&, const appended&) = default;
 };
@@ -216,7 +216,7 @@ struct snapshot_received {
 struct closed {
   session_id session;
   refusal reason{};
-  std::string sentence;
+  std::string message;
   friend bool operator==(const closed&, const closed&) = default;
 };
 

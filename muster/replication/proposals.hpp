@@ -29,11 +29,11 @@ class proposals {
   /// Completes call `id` with `outcome` once all changes up to `after` are acknowledged.
   void answer_after(ticket id, serial after, result<serial> outcome);
 
-  [[nodiscard]] bool anything_proposed() const noexcept { return !proposed_.empty(); }
+  [[nodiscard]] bool has_queued() const noexcept { return !proposed_.empty(); }
   /// The number of proposals that wait for a batch.
-  [[nodiscard]] std::size_t proposed() const noexcept { return proposed_.size(); }
+  [[nodiscard]] std::size_t queued_count() const noexcept { return proposed_.size(); }
   /// The number of committed proposals that wait for slaves.
-  [[nodiscard]] std::size_t committed() const noexcept { return waiting_.size(); }
+  [[nodiscard]] std::size_t committed_count() const noexcept { return waiting_.size(); }
 
   struct batch {
     std::vector<log_entry> entries;

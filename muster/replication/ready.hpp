@@ -58,7 +58,7 @@ enum class event_kind : std::uint8_t {
   master_serving,      ///< this replica serves as master; serial = its last change
   term_begun,          ///< a new term begins, after a promotion, with a new database or because of --force
   startup_unanswered,  ///< a known replica did not answer the starting master's question
-  start_forced,        ///< the master starts only because of --force; `event::sentence` says what was overridden
+  start_forced,        ///< the master starts only because of --force; `event::message` says what was overridden
   start_refused,       ///< the process must end; the sentence says why and what to do
   stepped_down,        ///< this master accepts no more changes
   other_master_seen,   ///< a master of another database answers, or any master while this one is read-only
@@ -90,7 +90,7 @@ struct event {
   event_kind kind{};
   std::string replica;         ///< the replica that the event is about; may be empty
   replication::serial serial;  ///< this replica's last change at that moment
-  std::string sentence;        ///< understandable without the other fields
+  std::string message;         ///< understandable without the other fields
   std::optional<refusal> reason{};
 };
 
@@ -102,7 +102,7 @@ struct ready {
   std::vector<completion> completions;
   std::vector<event> events;
   /// The replicas that serve now, if the list has changed. The registry's well-known objects are built from it.
-  std::shared_ptr<const roster> replicas;
+  std::shared_ptr<const replica_set> replicas;
   /// Call `handle_discovery_complete` once all replicas have answered the question or failed. Otherwise this replica
   /// waits for more answers until a timeout.
   std::optional<discover> ask;

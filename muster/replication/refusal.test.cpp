@@ -27,9 +27,9 @@ class refusals : public ::testing::Test {
   /// M's answer to an `open` that the test sends.
   template <typename Answer>
   std::optional<Answer> answer_to(open request) {
-    g_.sent_elsewhere.clear();
+    g_.sent_to_unknown_peers.clear();
     g_.inject("M", peer_id{1'000'000}, request);
-    for (const auto& sent : g_.sent_elsewhere) {
+    for (const auto& sent : g_.sent_to_unknown_peers) {
       if (const auto* answer = std::get_if<Answer>(&sent.content)) return *answer;
     }
     return std::nullopt;
@@ -71,11 +71,11 @@ TEST_F(refusals, a_slave_with_another_database_is_refused_and_keeps_its_data_and
   ASSERT_TRUE(g_.run_until([&] { return g_.is("X", phase::serving); }, seconds{5}));
   g_.propose("X", "own=1");
   g_.stop("X");
-  g_.mend_all();
+  g_.heal_all();
   begin("X", role::slave);
   ASSERT_TRUE(g_.run_until([&] { return g_.is("X", phase::refused); }, seconds{5}));
-  for (const auto& sentence :
-       {g_.last_report("X", event_kind::refused_by_master), g_.last_report("M", event_kind::slave_refused)}) {
+  for (const auto& sentence : {g_.last_event_message("X", event_kind::refused_by_master),
+                               g_.last_event_message("M", event_kind::slave_refused)}) {
     EXPECT_NE(sentence.find("--initdb-from-replica M"), std::string::npos) << "both logs say what to do";
   }
   EXPECT_EQ(g_.at("X").machine->published.size(), 1U);
@@ -84,14 +84,14 @@ TEST_F(refusals, a_slave_with_another_database_is_refused_and_keeps_its_data_and
   const auto answer = answer_to<refused>(open_request("Y", foreign));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::other_database);
-  EXPECT_NE(g_.last_report("M", event_kind::slave_refused).find("--initdb-from-replica M"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("M", event_kind::slave_refused).find("--initdb-from-replica M"), std::string::npos);
 }
 
 TEST_F(refusals, a_second_replica_with_the_same_name_is_refused_until_the_first_is_gone) {
   const auto answer = answer_to<refused>(open_request("A"));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::duplicate_name);
-  EXPECT_NE(answer->sentence.find("ReplicaName"), std::string::npos);
+  EXPECT_NE(answer->message.find("ReplicaName"), std::string::npos);
   g_.crash("A");
   EXPECT_TRUE(answer_to<opened>(open_request("A")));
 }
@@ -111,15 +111,15 @@ TEST_F(refusals, a_restarted_slave_is_admitted_as_soon_as_its_old_session_times_
 
 TEST_F(refusals, only_a_master_can_be_followed_but_any_replica_with_data_can_be_copied) {
   open request = open_request("B");
-  g_.sent_elsewhere.clear();
+  g_.sent_to_unknown_peers.clear();
   g_.inject("A", peer_id{1'000'000}, request);
-  ASSERT_EQ(g_.sent_elsewhere.size(), 1U);
-  EXPECT_EQ(std::get<refused>(g_.sent_elsewhere[0].content).reason, refusal::not_master);
+  ASSERT_EQ(g_.sent_to_unknown_peers.size(), 1U);
+  EXPECT_EQ(std::get<refused>(g_.sent_to_unknown_peers[0].content).reason, refusal::not_master);
   request.purpose = open_purpose::copy;
-  g_.sent_elsewhere.clear();
+  g_.sent_to_unknown_peers.clear();
   g_.inject("A", peer_id{1'000'000}, request);
-  ASSERT_EQ(g_.sent_elsewhere.size(), 1U);
-  EXPECT_EQ(std::get<opened>(g_.sent_elsewhere[0].content).plan, catch_up_plan::snapshot);
+  ASSERT_EQ(g_.sent_to_unknown_peers.size(), 1U);
+  EXPECT_EQ(std::get<opened>(g_.sent_to_unknown_peers[0].content).plan, catch_up_plan::snapshot);
 }
 
 TEST_F(refusals, the_highest_common_version_is_used) {
@@ -141,10 +141,10 @@ TEST_F(refusals, a_refusal_for_lack_of_a_common_version_names_the_replica_to_upg
   const auto low = answer_to<refused>(lower);
   ASSERT_TRUE(low);
   EXPECT_EQ(low->reason, refusal::no_common_version);
-  EXPECT_NE(low->sentence.find("Upgrade 'B'"), std::string::npos);
+  EXPECT_NE(low->message.find("Upgrade 'B'"), std::string::npos);
   open higher = open_request("C");
   higher.from.versions = {2, 9};
-  EXPECT_NE(answer_to<refused>(higher)->sentence.find("Upgrade 'M'"), std::string::npos);
+  EXPECT_NE(answer_to<refused>(higher)->message.find("Upgrade 'M'"), std::string::npos);
 }
 
 TEST_F(refusals, a_slave_that_knows_a_higher_term_makes_the_master_step_down) {
@@ -181,7 +181,7 @@ TEST_F(refusals, a_slave_ignores_a_master_of_a_lower_term) {
   const peer_id speaker{1'000'000};
   ASSERT_TRUE(g_.run_until(
       [&] {
-        for (const auto& sent : std::exchange(g_.sent_elsewhere, {})) {
+        for (const auto& sent : std::exchange(g_.sent_to_unknown_peers, {})) {
           if (const auto* asked = std::get_if<open>(&sent.content)) {
             opened yes;
             yes.attempt = asked->attempt;
@@ -195,22 +195,22 @@ TEST_F(refusals, a_slave_ignores_a_master_of_a_lower_term) {
         return g_.is("B", phase::refused);
       },
       seconds{60}));
-  EXPECT_NE(g_.last_report("B", event_kind::refused_master).find("Restart 'M' as a slave"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("B", event_kind::refused_master).find("Restart 'M' as a slave"), std::string::npos);
 }
 
 TEST_F(refusals, split_brain_is_found_at_the_first_contact_and_both_stop) {
   split();
-  g_.mend_all();
+  g_.heal_all();
   ASSERT_TRUE(
       g_.run_until([&] { return g_.is("A", phase::stepped_down) && g_.is("M", phase::stepped_down); }, seconds{30}));
-  EXPECT_NE(g_.last_report("A", event_kind::stepped_down).find("--force"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("A", event_kind::stepped_down).find("--force"), std::string::npos);
   EXPECT_EQ(g_.at("A").machine->published.at("from").value, "a");
   EXPECT_EQ(g_.at("M").machine->published.at("from").value, "m");
 }
 
 TEST_F(refusals, split_brain_is_resolved_by_following_the_advice_in_the_message) {
   split();
-  g_.mend_all();
+  g_.heal_all();
   ASSERT_TRUE(
       g_.run_until([&] { return g_.is("A", phase::stepped_down) && g_.is("M", phase::stepped_down); }, seconds{30}));
   g_.stop("M");

@@ -8,8 +8,8 @@
 
 #include "muster/replication/follower.hpp"
 #include "muster/replication/leader.hpp"
+#include "muster/replication/log_shipper.hpp"
 #include "muster/replication/shared_state.hpp"
-#include "muster/replication/shipping.hpp"
 #include "muster/replication/starter.hpp"
 
 namespace muster::replication {
@@ -43,7 +43,7 @@ class replica::state {
  public:
   state(options options, durable_meta meta, change_log log, state_machine& machine, prng& random)
       : shared_{std::move(options), std::move(meta), std::move(log), machine, random},
-        shipping_{shared_},
+        shipper_{shared_},
         starter_{shared_} {}
 
   void start(instant now) {
@@ -85,16 +85,16 @@ class replica::state {
 
   void peer_gone(peer_id peer, instant now) {
     notice(now);
-    shipping_.handle_peer_gone(peer, now);
+    shipper_.handle_peer_gone(peer, now);
     if (copier_) copier_->handle_peer_gone(peer, now);
     if (follower_) follower_->handle_peer_gone(peer, now);
     proceed(now);
   }
 
   void committed(const result<void>& outcome, instant now) {
-    MUSTER_INVARIANT(shared_.stepping != step_owner::none, "each outcome belongs to a step");
+    MUSTER_INVARIANT(shared_.current_step_owner != step_owner::none, "each outcome belongs to a step");
     notice(now);
-    const step_owner owner = std::exchange(shared_.stepping, step_owner::none);
+    const step_owner owner = std::exchange(shared_.current_step_owner, step_owner::none);
     if (outcome) {
       shared_.journal.succeed();
     } else {
@@ -136,7 +136,7 @@ class replica::state {
   void endpoints(bytes changed, instant now) {
     if (shared_.options.endpoints == changed) return;
     shared_.options.endpoints = std::move(changed);
-    if (leader_) shipping_.refresh_roster(now);
+    if (leader_) shipper_.refresh_replica_set(now);
     if (follower_) follower_->announce_endpoints(now);
     proceed(now);
   }
@@ -148,7 +148,7 @@ class replica::state {
     if (copier_) copier_->handle_tick(now);
     if (follower_) follower_->handle_tick(now);
     if (leader_) leader_->handle_tick(now);
-    shipping_.handle_tick(now);
+    shipper_.handle_tick(now);
     proceed(now);
   }
 
@@ -156,8 +156,8 @@ class replica::state {
     if (halted()) return;
     halt(refusal::asked_to_leave,
          {errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)}, now);
-    // Store the values that were passed to the journal's `note_*` functions and that no commit has stored yet.
-    if (shared_.stepping == step_owner::none && shared_.journal.flush_due() != instant_never && !copier_) {
+    // Store the values that the journal has recorded and that no commit has stored yet.
+    if (shared_.current_step_owner == step_owner::none && shared_.journal.flush_due() != instant_never && !copier_) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
     stopped_ = true;
@@ -172,7 +172,7 @@ class replica::state {
 
   [[nodiscard]] instant next_deadline() const {
     if (halted()) return instant_never;
-    instant out = std::min(starter_.next_deadline(), shipping_.next_deadline());
+    instant out = std::min(starter_.next_deadline(), shipper_.next_deadline());
     if (copier_) out = std::min(out, copier_->next_deadline());
     if (follower_) out = std::min(out, follower_->next_deadline());
     if (leader_) out = std::min(out, leader_->next_deadline());
@@ -192,9 +192,9 @@ class replica::state {
     return follower_ ? follower_->master_peer() : std::nullopt;
   }
 
-  [[nodiscard]] const shipping& slaves() const noexcept { return shipping_; }
+  [[nodiscard]] const log_shipper& slaves() const noexcept { return shipper_; }
 
-  [[nodiscard]] bool has_changes_to_come() const noexcept { return leader_ && leader_->has_changes_to_come(); }
+  [[nodiscard]] bool has_queued_proposals() const noexcept { return leader_ && leader_->has_queued_proposals(); }
 
   [[nodiscard]] replication::status status() const {
     replication::status out;
@@ -204,8 +204,8 @@ class replica::state {
     out.log_first = shared_.journal.log().first();
     out.log_entries = shared_.journal.log().size();
     out.log_bytes = shared_.journal.log().held_bytes();
-    out.waiting_proposals = leader_ ? leader_->waiting() : 0;
-    out.slaves = shipping_.slaves();
+    out.waiting_proposals = leader_ ? leader_->unanswered_count() : 0;
+    out.slaves = shipper_.slaves();
     if (auto master = current_master()) {
       out.master_name = std::move(master->name);
     } else if (shared_.is_master_now()) {
@@ -274,7 +274,7 @@ class replica::state {
 
   void take(peer_id from, const open& received, instant now) {
     observe(received.from, now);
-    shipping_.handle_open(from, received, now);
+    shipper_.handle_open(from, received, now);
     advance(now);
   }
 
@@ -296,17 +296,17 @@ class replica::state {
   }
 
   void take(peer_id from, const appended& received, instant now) {
-    shipping_.handle_appended(from, received, now);
+    shipper_.handle_appended(from, received, now);
     advance(now);
   }
 
   void take(peer_id from, const snapshot_received& received, instant now) {
-    shipping_.handle_snapshot_received(from, received, now);
+    shipper_.handle_snapshot_received(from, received, now);
     advance(now);
   }
 
   void take(peer_id from, const closed& received, instant now) {
-    if (follower* receiving = receiver(); !shipping_.handle_closed(from, received, now) && receiving != nullptr) {
+    if (follower* receiving = receiver(); !shipper_.handle_closed(from, received, now) && receiving != nullptr) {
       receiving->handle_closed(from, received, now);
     }
     advance(now);
@@ -327,8 +327,8 @@ class replica::state {
   /// Begins all work that the last input has made possible: the next phase, and the next write to the store.
   void proceed(instant now) {
     if (halted()) return;
-    if (copier_ && copier_->copied() && shared_.stepping == step_owner::none) {
-      const result<void> outcome = *copier_->copied();
+    if (copier_ && copier_->copy_outcome() && shared_.current_step_owner == step_owner::none) {
+      const result<void> outcome = *copier_->copy_outcome();
       copier_.reset();
       if (!outcome) {
         starter_.refuse(outcome.error().message);
@@ -339,7 +339,7 @@ class replica::state {
     starter_.begin_steps();
     if (starter_.done() && !settled()) {
       if (shared_.options.role == role::master) {
-        leader_.emplace(shared_, shipping_);
+        leader_.emplace(shared_, shipper_);
         leader_->start(now);
       } else {
         follower_.emplace(shared_);
@@ -349,7 +349,7 @@ class replica::state {
     if (copier_) copier_->begin_steps(now);
     if (follower_) follower_->begin_steps(now);
     if (leader_) advance(now);
-    if (settled() && shared_.stepping == step_owner::none && now >= shared_.journal.flush_due()) {
+    if (settled() && shared_.current_step_owner == step_owner::none && now >= shared_.journal.flush_due()) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
   }
@@ -358,7 +358,7 @@ class replica::state {
     if (leader_) {
       leader_->stop(shared_.phase, reason, cause, now);
     } else {
-      shipping_.close_all(reason, cause.message);
+      shipper_.close_all(reason, cause.message);
     }
     if (follower* receiving = receiver()) receiving->stop();
   }
@@ -372,7 +372,7 @@ class replica::state {
   }
 
   shared_state shared_;
-  shipping shipping_;
+  log_shipper shipper_;
   starter starter_;
   std::optional<follower> copier_;
   std::optional<leader> leader_;
@@ -386,7 +386,7 @@ class replica::state {
   }
 };
 
-result<std::unique_ptr<replica>> replica::make(options options, loaded from, state_machine& machine, prng& random,
+result<std::unique_ptr<replica>> replica::make(options options, stored_state from, state_machine& machine, prng& random,
                                                instant now) {
   if (auto valid = check(options); !valid) return fail(valid.error());
   durable_meta meta;
@@ -430,7 +430,7 @@ phase replica::current_phase() const noexcept { return state_->shared().phase; }
 const history& replica::history() const noexcept { return state_->shared().position(); }
 bool replica::has_copy() const noexcept { return history().has_copy(); }
 bool replica::takes_changes() const noexcept { return current_phase() == phase::serving; }
-bool replica::has_changes_to_come() const noexcept { return state_->has_changes_to_come(); }
+bool replica::has_queued_proposals() const noexcept { return state_->has_queued_proposals(); }
 std::optional<replica_info> replica::current_master() const { return state_->current_master(); }
 const std::vector<replica_info>& replica::known_replicas() const noexcept {
   return state_->shared().journal.meta().known_replicas;

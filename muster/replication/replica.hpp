@@ -20,7 +20,7 @@
 namespace muster::replication {
 
 /// The content of the store, as read by `store::load`, without the rows, which go to the state machine.
-struct loaded {
+struct stored_state {
   std::optional<bytes> meta;
   std::vector<log_entry> log;
 };
@@ -55,7 +55,7 @@ class replica {
  public:
   /// `machine` must hold the rows of the store that `from` was loaded from. `machine` and `random` must outlive the
   /// replica. Errors: `corrupt` or `incompatible` if `from` cannot be read, `invalid_argument` for invalid options.
-  [[nodiscard]] static result<std::unique_ptr<replica>> make(options options, loaded from, state_machine& machine,
+  [[nodiscard]] static result<std::unique_ptr<replica>> make(options options, stored_state from, state_machine& machine,
                                                              prng& random, instant now);
   ~replica();
   replica(const replica&) = delete;
@@ -99,7 +99,7 @@ class replica {
   /// This replica is a master and accepts changes.
   [[nodiscard]] bool takes_changes() const noexcept;
   /// Whether there are queued proposals, whose effects the published state does not show yet.
-  [[nodiscard]] bool has_changes_to_come() const noexcept;
+  [[nodiscard]] bool has_queued_proposals() const noexcept;
   /// The master that this slave has a session with; nothing on a master, or without a session.
   [[nodiscard]] std::optional<replica_info> current_master() const;
   /// The other replicas of this database that this one has met, including those met before a restart. May contain this

@@ -62,8 +62,8 @@ class script {
     };
     g_.after_turn = [this](cluster::node& node) {
       for (std::size_t& reported = events_shown_[node.name]; reported < node.events.size(); ++reported) {
-        out_ += fmt::format("{} {}: {}\n", node.name, to_string(node.events[reported].kind),
-                            node.events[reported].sentence);
+        out_ +=
+            fmt::format("{} {}: {}\n", node.name, to_string(node.events[reported].kind), node.events[reported].message);
       }
     };
   }
@@ -134,7 +134,7 @@ class script {
     } else if (verb == "cut") {
       g_.cut(words.at(1), words.at(2));
     } else if (verb == "mend") {
-      g_.mend_all();
+      g_.heal_all();
     } else if (verb == "disk") {
       set_disk(words.at(1), words.at(2));
     } else if (verb == "trace") {
@@ -178,12 +178,12 @@ class script {
   }
 
   void set_disk(const std::string& name, const std::string& state) {
-    auto& refuses = g_.at(name).disk.refuses;
-    refuses.reset();
+    auto& commit_error = g_.at(name).disk.commit_error;
+    commit_error.reset();
     if (state == "full") {
-      refuses = error{errc::storage_full, "the disk is full"};
+      commit_error = error{errc::storage_full, "the disk is full"};
     } else if (state == "broken") {
-      refuses = error{errc::io_error, "the disk does not answer"};
+      commit_error = error{errc::io_error, "the disk does not answer"};
     }
   }
 

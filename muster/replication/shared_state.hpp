@@ -47,9 +47,9 @@ struct shared_state {
   std::string trouble;
   /// Set while the store refuses changes. The replica still serves the data that it has.
   std::string storage_trouble;
-  replication::roster roster;
+  replication::replica_set replica_set;
   ready effects;
-  step_owner stepping{step_owner::none};
+  step_owner current_step_owner{step_owner::none};
   std::uint64_t last_round{0};
 
   [[nodiscard]] const history& position() const noexcept { return journal.position(); }
@@ -68,8 +68,8 @@ struct shared_state {
   }
 
   /// " ('Master' is at tcp -h host -p 4061)", to be appended to a sentence about another replica.
-  [[nodiscard]] std::string place_of(const self_description& other) const {
-    const std::string place = options.describe_place ? options.describe_place(other.endpoints) : std::string{};
+  [[nodiscard]] std::string location_suffix(const self_description& other) const {
+    const std::string place = options.format_endpoints ? options.format_endpoints(other.endpoints) : std::string{};
     return place.empty() ? place : fmt::format(" ('{}' is at {})", other.name, place);
   }
 
@@ -84,16 +84,16 @@ struct shared_state {
   }
 
   void begin_step(step_owner owner, commit step) {
-    MUSTER_INVARIANT(stepping == step_owner::none && !effects.persist, "the store gets one step at a time");
-    stepping = owner;
+    MUSTER_INVARIANT(current_step_owner == step_owner::none && !effects.persist, "the store gets one step at a time");
+    current_step_owner = owner;
     effects.persist = std::move(step);
   }
 
-  /// Sets the list of serving replicas. If it has changed, the driver gets the new roster.
+  /// Sets the list of serving replicas. If it has changed, the driver gets the new replica set.
   void set_replicas(bool master_first, std::vector<replica_info> serving) {
-    if (roster.version == 0 || master_first != roster.master_first || serving != roster.replicas) {
-      roster = {.version = roster.version + 1, .master_first = master_first, .replicas = std::move(serving)};
-      effects.replicas = std::make_shared<const replication::roster>(roster);
+    if (replica_set.version == 0 || master_first != replica_set.master_first || serving != replica_set.replicas) {
+      replica_set = {.version = replica_set.version + 1, .master_first = master_first, .replicas = std::move(serving)};
+      effects.replicas = std::make_shared<const replication::replica_set>(replica_set);
     }
   }
 

@@ -40,17 +40,17 @@ struct slave_session {
   serial matched;  ///< the last change that is durable on the slave; while `copying`, the snapshot's last change
   /// Set to a future time when the slave fails to keep up. Until that time, callers wait for the slave only if it has
   /// every change.
-  instant join_from{};
+  instant join_not_before{};
 
   /// The last change of the message in flight; empty if there is none. At most one message with changes is in flight.
   std::optional<serial> sent_through;
   /// When the slave was first sent the changes that it has not acknowledged yet.
-  instant sent_first{};
+  instant unacknowledged_since{};
   /// When the oldest unanswered heartbeat was sent.
   std::optional<instant> heartbeat_since;
   instant last_sent{};
   instant active_since{};
-  std::uint64_t roster_known{0};
+  std::uint64_t known_replica_set_version{0};
   std::unique_ptr<snapshot_sender> snapshot;
 
   /// Callers wait for this slave.
@@ -81,7 +81,8 @@ struct slave_session {
  private:
   /// `timeout` after the oldest unanswered message; `instant_never` if the slave has answered all.
   [[nodiscard]] instant answer_deadline(duration timeout) const noexcept {
-    const instant since = std::min(sent_through ? sent_first : instant_never, heartbeat_since.value_or(instant_never));
+    const instant since =
+        std::min(sent_through ? unacknowledged_since : instant_never, heartbeat_since.value_or(instant_never));
     return since == instant_never ? instant_never : since + timeout;
   }
 };

@@ -23,7 +23,7 @@ class snapshot_sender {
                   const options& options);
 
   /// The serial of the last change that the snapshot contains.
-  [[nodiscard]] serial at() const noexcept { return position_.last; }
+  [[nodiscard]] serial last_serial() const noexcept { return position_.last; }
   /// The receiver has acknowledged all chunks.
   [[nodiscard]] bool finished() const noexcept { return has_last_chunk_ && in_flight_.empty(); }
   /// The time of the last acknowledgement, or of `start`.

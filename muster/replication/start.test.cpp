@@ -146,9 +146,9 @@ TEST_F(start, as_read_only_master_does_not_disturb_the_real_master_when_they_mee
   g_.start(options);
   ASSERT_TRUE(shows("A"));
   g_.propose("M", "c=1");
-  g_.mend_all();
+  g_.heal_all();
   ASSERT_TRUE(g_.run_until([&] { return g_.reported("A", event_kind::other_master_seen); }, seconds{60}));
-  EXPECT_NE(g_.last_report("A", event_kind::other_master_seen).find("'M' is the master of this database"),
+  EXPECT_NE(g_.last_event_message("A", event_kind::other_master_seen).find("'M' is the master of this database"),
             std::string::npos);
   EXPECT_TRUE(g_.is("M", phase::serving));
   EXPECT_TRUE(g_.is("A", phase::read_only));
@@ -192,7 +192,7 @@ TEST_F(start, is_logged_and_continues_when_known_replicas_are_silent) {
   g_.crash("M");
   begin("M", role::master);
   ASSERT_TRUE(serves("M"));
-  EXPECT_NE(g_.last_report("M", event_kind::startup_unanswered).find("'A'"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("M", event_kind::startup_unanswered).find("'A'"), std::string::npos);
 }
 
 TEST_F(start, as_master_waits_only_a_limited_time_for_the_answers_of_other_replicas) {
@@ -213,7 +213,7 @@ TEST_F(start, of_the_old_master_is_refused_once_a_higher_term_exists) {
   ASSERT_TRUE(serves("A"));
   begin("M", role::master);
   ASSERT_TRUE(refused("M"));
-  const std::string sentence = g_.last_report("M", event_kind::start_refused);
+  const std::string sentence = g_.last_event_message("M", event_kind::start_refused);
   EXPECT_NE(sentence.find("'A'"), std::string::npos);
   EXPECT_NE(sentence.find("--force"), std::string::npos);
   EXPECT_TRUE(g_.is("A", phase::serving));
@@ -230,7 +230,7 @@ TEST_F(start, of_a_replica_with_less_acknowledged_history_is_refused) {
   g_.crash("M");
   begin("B", role::master);
   ASSERT_TRUE(refused("B"));
-  EXPECT_NE(g_.last_report("B", event_kind::start_refused).find("'A' holds acknowledged changes up to 3"),
+  EXPECT_NE(g_.last_event_message("B", event_kind::start_refused).find("'A' holds acknowledged changes up to 3"),
             std::string::npos);
   begin("B", role::master, true);
   ASSERT_TRUE(serves("B"));
@@ -258,7 +258,8 @@ TEST_F(start, as_master_by_mistake_does_not_depose_the_master_later) {
   // The same mistake again: the start is refused, and M is not affected.
   begin("A", role::master);
   ASSERT_TRUE(refused("A"));
-  EXPECT_NE(g_.last_report("A", event_kind::start_refused).find("'M' is running as the master"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("A", event_kind::start_refused).find("'M' is running as the master"),
+            std::string::npos);
   join("A");
   EXPECT_TRUE(g_.is("M", phase::serving));
   EXPECT_EQ(g_.at("A").machine->published.size(), 3U);
@@ -335,7 +336,7 @@ TEST_F(start, as_third_master_is_not_refused_for_changes_that_the_first_master_c
   g_.crash("A");
   begin("M", role::slave);
   begin("B", role::master);
-  ASSERT_TRUE(serves("B")) << g_.last_report("B", event_kind::start_refused);
+  ASSERT_TRUE(serves("B")) << g_.last_event_message("B", event_kind::start_refused);
   ASSERT_TRUE(active("M"));
   EXPECT_EQ(g_.at("M").tails.size(), 1U);
 }
@@ -354,12 +355,12 @@ TEST_F(start, that_is_refused_or_read_only_deposes_no_master) {
     if (has_written) g_.propose("A", "apart=1");
     g_.run(seconds{1});
     g_.crash("A");
-    g_.mend_all();
+    g_.heal_all();
     g_.propose("M", "c=1");
     g_.run(seconds{1});
     begin("A", role::master);
     ASSERT_TRUE(refused("A"));
-    EXPECT_NE(g_.last_report("A", event_kind::start_refused).find("'M'"), std::string::npos)
+    EXPECT_NE(g_.last_event_message("A", event_kind::start_refused).find("'M'"), std::string::npos)
         << "it names M, not its slave";
     auto options = cluster::defaults("A", role::master);
     options.read_only = options.force = true;
@@ -381,7 +382,7 @@ TEST_F(start, again_after_force_is_refused_when_the_others_have_newer_changes) {
   g_.propose("B", "apart=1");
   g_.run(seconds{1});
   g_.crash("B");
-  g_.mend_all();
+  g_.heal_all();
   g_.propose("M", "c=1");
   g_.run(seconds{2});
   begin("B", role::master);
@@ -432,7 +433,7 @@ TEST_F(start, by_force_in_read_only_mode_serves_an_old_database_beside_the_runni
   options.read_only = true;
   g_.start(options);
   ASSERT_TRUE(refused("copy"));
-  EXPECT_NE(g_.last_report("copy", event_kind::start_refused).find("--readonly and --force"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("copy", event_kind::start_refused).find("--readonly and --force"), std::string::npos);
   options.force = true;
   g_.start(options);
   ASSERT_TRUE(shows("copy"));
@@ -446,7 +447,7 @@ TEST_F(start, is_refused_while_the_master_of_the_term_is_running) {
   g_.crash("A");
   begin("A", role::master);
   ASSERT_TRUE(refused("A"));
-  EXPECT_NE(g_.last_report("A", event_kind::start_refused).find("running as the master"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("A", event_kind::start_refused).find("running as the master"), std::string::npos);
   EXPECT_TRUE(g_.is("M", phase::serving));
 }
 
@@ -454,7 +455,7 @@ TEST_F(start, is_refused_while_a_replica_with_its_name_runs_even_with_force) {
   auto options = cluster::defaults("A", role::master);
   options.force = true;
   prng random{7};
-  word_machine machine;
+  key_value_machine machine;
   auto made = replica::make(options, {}, machine, random, g_.now());
   ASSERT_TRUE(made);
   ready effects = (*made)->poll_ready(g_.now());
@@ -474,7 +475,7 @@ TEST_F(start, of_a_promoted_slave_under_its_masters_name_reports_that_the_old_ma
   g_.nodes()["M"].disk = g_.at("A").disk;
   begin("M", role::master);
   ASSERT_TRUE(serves("M"));
-  EXPECT_NE(g_.last_report("M", event_kind::startup_unanswered).find("'M'"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("M", event_kind::startup_unanswered).find("'M'"), std::string::npos);
 }
 
 TEST_F(start, of_a_fresh_master_beside_replicas_with_data_is_refused) {
@@ -483,7 +484,7 @@ TEST_F(start, of_a_fresh_master_beside_replicas_with_data_is_refused) {
   g_.at("M").disk.present = {};  // its disk was lost
   begin("M", role::master);
   ASSERT_TRUE(refused("M"));
-  EXPECT_NE(g_.last_report("M", event_kind::start_refused).find("--initdb-from-replica A"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("M", event_kind::start_refused).find("--initdb-from-replica A"), std::string::npos);
 }
 
 TEST_F(start, by_force_begins_a_term_above_all_others_and_the_running_master_steps_down) {
@@ -528,16 +529,16 @@ TEST_F(start, as_master_begins_a_new_term_if_the_former_master_ran_as_slave_in_b
 TEST_F(start, is_refused_when_the_storage_is_full) {
   g_.start(cluster::defaults("M", role::slave));
   g_.crash("M");
-  g_.at("M").disk.refuses = error{errc::storage_full, "the disk is full"};
+  g_.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
   begin("M", role::master);
   ASSERT_TRUE(refused("M"));
-  EXPECT_NE(g_.last_report("M", event_kind::start_refused).find("the disk is full"), std::string::npos);
+  EXPECT_NE(g_.last_event_message("M", event_kind::start_refused).find("the disk is full"), std::string::npos);
 }
 
 TEST_F(start, of_a_former_master_as_slave_continues_when_the_storage_is_full) {
   start_master_and_slave();
   g_.crash("M");
-  g_.at("M").disk.refuses = error{errc::storage_full, "the disk is full"};
+  g_.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
   begin("M", role::slave);
   g_.run(seconds{1});
   EXPECT_TRUE(g_.is("M", phase::searching));

@@ -28,7 +28,7 @@ void starter::start(instant now) {
       after_.history.terms = *std::move(after_.terms_before);
     }
     after_.terms_before.reset();
-    after_.given_up.reset();
+    after_.abandoned.reset();
     after_.last_role = role::slave;
   }
   step_ = after_ == shared_.journal.meta() ? step::done : step::ready_to_persist;
@@ -41,7 +41,7 @@ void starter::handle_description(peer_id from, const description& received, inst
 void starter::handle_discovery_complete(std::uint64_t round) noexcept { round_.handle_complete(round); }
 
 void starter::handle_tick(instant now) {
-  if (step_ == step::asking && round_.over(now)) {
+  if (step_ == step::asking && round_.is_over(now)) {
     round_.cancel();
     decide();
   }
@@ -50,7 +50,7 @@ void starter::handle_tick(instant now) {
 instant starter::next_deadline() const noexcept { return step_ == step::asking ? round_.deadline() : instant_never; }
 
 void starter::decide() {
-  const auto others = round_.described();
+  const auto others = round_.descriptions();
   std::vector<std::string> silent;
   // A promoted slave takes the master's name. A known replica with that name is then the old master, not this one.
   const bool had_this_name = shared_.journal.meta().last_role == role::master;
@@ -67,10 +67,10 @@ void starter::decide() {
   }
 
   const self_description self = shared_.describe_self();
-  const start_verdict verdict = judge_start(self, shared_.journal.meta(), others, shared_.options);
+  const start_verdict verdict = check_start(self, shared_.journal.meta(), others, shared_.options);
   if (verdict.refused) {
     refuse(
-        *verdict.refused + shared_.place_of(*verdict.objector) +
+        *verdict.refused + shared_.location_suffix(*verdict.conflicting_replica) +
         (shared_.options.read_only
              ? ". To look at this replica's data anyway, start it with --readonly and --force, which discards no data"
              : ""));
@@ -79,7 +79,7 @@ void starter::decide() {
   if (verdict.overridden) {
     shared_.report(event_kind::start_forced, shared_.options.name,
                    fmt::format("--force overrides this objection to the start: {}",
-                               *verdict.overridden + shared_.place_of(*verdict.objector)));
+                               *verdict.overridden + shared_.location_suffix(*verdict.conflicting_replica)));
   }
   if (shared_.options.read_only && verdict.kind != start_kind::fresh) {
     // A read-only start does not change the role of the database. If a new term is needed, the next start without
@@ -96,7 +96,7 @@ void starter::decide() {
     if (!after_.terms_before && verdict.kind != start_kind::fresh) after_.terms_before = after_.history.terms;
     const term begun{.number = *verdict.new_term_number, .id = uuid::random(shared_.random)};
     after_.history.terms.begin(begun, next(after_.history.last));
-    after_.given_up = verdict.given_up;
+    after_.abandoned = verdict.abandoned;
     const char* cause = verdict.kind == start_kind::fresh     ? "the database is new"
                         : verdict.kind == start_kind::restart ? "the start was forced"
                         : after_.last_role                    ? "a slave's database was started as master"
@@ -109,7 +109,7 @@ void starter::decide() {
 }
 
 void starter::begin_steps() {
-  if (step_ == step::ready_to_persist && shared_.stepping == step_owner::none) {
+  if (step_ == step::ready_to_persist && shared_.current_step_owner == step_owner::none) {
     step_ = step::persisting;
     shared_.begin_step(step_owner::starter, shared_.journal.begin_meta(after_));
   }

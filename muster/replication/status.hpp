@@ -14,8 +14,8 @@ namespace muster::replication {
 struct slave_status {
   std::string name;
   bool active{false};
-  bool by_snapshot{false};  ///< the slave is receiving a snapshot
-  serial matched;           ///< the slave's last durable change; with `by_snapshot`, the snapshot's last change
+  bool receives_snapshot{false};  ///< the slave is receiving a snapshot
+  serial matched;  ///< the slave's last durable change; with `receives_snapshot`, the snapshot's last change
 };
 
 /// The state of a replica, for metrics, health and administrators. A copy, cheap enough for every scrape.

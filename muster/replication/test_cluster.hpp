@@ -35,13 +35,13 @@ class cluster {
     // The state of the running process:
     std::optional<peer_id> process;
     std::unique_ptr<prng> random;
-    std::unique_ptr<word_machine> machine;
+    std::unique_ptr<key_value_machine> machine;
     std::unique_ptr<replication::replica> replica;
     bool paused{false};
     std::vector<std::function<void()>> missed;  // inputs that arrived while the process was paused
     std::optional<commit> storing;
     instant stored_at{};
-    roster replicas;
+    replica_set replicas;
     // Collected from all processes that have run on this node:
     std::vector<event> events;
     std::map<std::uint64_t, result<serial>> answers;
@@ -76,12 +76,12 @@ class cluster {
     node& target = nodes_[options.name];
     target.name = options.name;
     crash(target.name);
-    target.machine = std::make_unique<word_machine>();
-    loaded from;
+    target.machine = std::make_unique<key_value_machine>();
+    stored_state from;
     struct visitor final : load_visitor {
-      loaded& into;
-      word_machine& machine;
-      visitor(loaded& i, word_machine& m) : into{i}, machine{m} {}
+      stored_state& into;
+      key_value_machine& machine;
+      visitor(stored_state& i, key_value_machine& m) : into{i}, machine{m} {}
       result<void> meta(byte_view content) override {
         into.meta = bytes{content.begin(), content.end()};
         return {};
@@ -143,8 +143,8 @@ class cluster {
 
   /// Loses all messages between the two, in both directions.
   void cut(const std::string& a, const std::string& b) { cuts_.insert(std::minmax(a, b)); }
-  void mend(const std::string& a, const std::string& b) { cuts_.erase(std::minmax(a, b)); }
-  void mend_all() { cuts_.clear(); }
+  void heal(const std::string& a, const std::string& b) { cuts_.erase(std::minmax(a, b)); }
+  void heal_all() { cuts_.clear(); }
 
   std::uint64_t propose(const std::string& name, const std::string& change) {
     const std::uint64_t number = ++last_ticket_;
@@ -182,7 +182,7 @@ class cluster {
     deliver(target, [this, &target, from, message] { target.replica->handle_message(from, message, now_); });
   }
   /// The messages to peer ids that belong to no running replica, such as an id that a test has passed to `inject`.
-  std::vector<outgoing> sent_elsewhere;
+  std::vector<outgoing> sent_to_unknown_peers;
 
   void run(duration how_long) {
     run_until([] { return false; }, how_long);
@@ -209,10 +209,10 @@ class cluster {
   [[nodiscard]] bool reported(const std::string& name, event_kind kind) {
     return std::ranges::any_of(nodes_.at(name).events, [&](const event& event) { return event.kind == kind; });
   }
-  [[nodiscard]] std::string last_report(const std::string& name, event_kind kind) {
+  [[nodiscard]] std::string last_event_message(const std::string& name, event_kind kind) {
     std::string out;
     for (const auto& event : nodes_.at(name).events) {
-      out = event.kind == kind ? event.sentence : out;
+      out = event.kind == kind ? event.message : out;
     }
     return out;
   }
@@ -297,7 +297,7 @@ class cluster {
   void send(node& from, const outgoing& message) {
     const auto to = by_process_.find(message.to);
     if (to == by_process_.end()) {
-      sent_elsewhere.push_back(message);
+      sent_to_unknown_peers.push_back(message);
       return;
     }
     if (on_send) on_send(from.name, to->second, message.content);

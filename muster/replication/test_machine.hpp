@@ -20,12 +20,12 @@ inline std::string text(byte_view content) { return {content.begin(), content.en
 
 /// The result of a change "key=value": the value, and the serial of the change. The store keeps the row under this
 /// serial.
-struct written {
-  serial by;
+struct stored_value {
+  serial written_at;
   std::string value;
-  friend bool operator==(const written&, const written&) = default;
+  friend bool operator==(const stored_value&, const stored_value&) = default;
 };
-using words = std::map<std::string, written>;
+using key_values = std::map<std::string, stored_value>;
 
 inline bytes row_of(const std::string& key, const std::string& value) {
   byte_writer out;
@@ -37,10 +37,10 @@ inline bytes row_of(const std::string& key, const std::string& value) {
 /// Keys and their values. The change "key=value" sets a value. "key=" erases it, and is refused if the key does not
 /// exist. Any other change is refused. `poisoned` is a change that only this replica refuses, as with a bug or another
 /// version.
-class word_machine final : public state_machine {
+class key_value_machine final : public state_machine {
  public:
-  words published;
-  words staged;
+  key_values published;
+  key_values staged;
   std::string poisoned;
   int installs{0};
 
@@ -55,7 +55,7 @@ class word_machine final : public state_machine {
     const auto old = staged.find(key);
     if (value.empty() && old == staged.end()) return fail(errc::not_found, "there is no '{}'", key);
     if (old != staged.end() && old->second.value == value) return {};
-    if (old != staged.end()) rows.push_back({1, old->second.by.value(), std::nullopt});
+    if (old != staged.end()) rows.push_back({1, old->second.written_at.value(), std::nullopt});
     if (value.empty()) {
       staged.erase(key);
       return {};
@@ -86,11 +86,11 @@ class word_machine final : public state_machine {
  private:
   class source final : public snapshot_source {
    public:
-    explicit source(words all) : all_{std::move(all)}, at_{all_.begin()} {}
+    explicit source(key_values all) : all_{std::move(all)}, at_{all_.begin()} {}
     std::optional<bytes> next_chunk(std::size_t bytes_max) override {
       byte_writer out;
       while (at_ != all_.end() && (out.written_bytes() == 0 || out.written_bytes() + at_->first.size() < bytes_max)) {
-        out.size(at_->second.by.value());
+        out.size(at_->second.written_at.value());
         out.string(at_->first);
         out.string(at_->second.value);
         ++at_;
@@ -100,21 +100,21 @@ class word_machine final : public state_machine {
     }
 
    private:
-    words all_;
-    words::const_iterator at_;
+    key_values all_;
+    key_values::const_iterator at_;
   };
 
   class sink final : public snapshot_sink {
    public:
-    words built;
+    key_values built;
     result<void> add(byte_view chunk, std::vector<row_write>& rows) override {
       byte_reader in{chunk};
       while (!in.at_end() && !in.failed()) {
-        const serial by{in.size()};
+        const serial written_at{in.size()};
         const std::string key{in.string()};
         const std::string value{in.string()};
-        rows.push_back({1, by.value(), row_of(key, value)});
-        built[key] = {by, value};
+        rows.push_back({1, written_at.value(), row_of(key, value)});
+        built[key] = {written_at, value};
       }
       return in.finish("chunk");
     }
@@ -133,14 +133,14 @@ class memory_store final : public store {
 
   copy present;
   std::optional<copy> replacement;
-  std::optional<error> refuses;  ///< if set, every step fails with this error
-  int steps{0};                  ///< the successful steps, without those of kind `replacement_rows`
-  bool has_little_room{false};   ///< if set, the log is kept only from `commit::log_needed_from` on
+  std::optional<error> commit_error;  ///< if set, every step fails with this error
+  int steps{0};                       ///< the successful steps, without those of kind `replacement_rows`
+  bool is_short_of_space{false};      ///< if set, the log is kept only from `commit::log_needed_from` on
 
   result<void> commit(replication::commit&& step) override {
-    if (refuses) {
+    if (commit_error) {
       replacement.reset();
-      return fail(*refuses);
+      return fail(*commit_error);
     }
     if (step.operation != commit::kind::changes && (step.replacement_begins || !replacement)) replacement.emplace();
     copy& target = step.operation == commit::kind::changes ? present : *replacement;
@@ -156,7 +156,7 @@ class memory_store final : public store {
       target.log[entry.number] = entry.change;
     }
     target.log.erase(target.log.begin(), target.log.lower_bound(step.log_trim_below));
-    if (has_little_room && step.operation == commit::kind::changes) {
+    if (is_short_of_space && step.operation == commit::kind::changes) {
       target.log.erase(target.log.begin(), target.log.lower_bound(step.log_needed_from));
     }
     target.meta = std::move(step.meta);

@@ -43,8 +43,8 @@ std::vector<log_entry> some_entries(serial after) {
   return out;
 }
 
-roster some_roster() {
-  roster out{*rc::gen::arbitrary<std::uint64_t>(), *rc::gen::arbitrary<bool>(), {}};
+replica_set some_replica_set() {
+  replica_set out{*rc::gen::arbitrary<std::uint64_t>(), *rc::gen::arbitrary<bool>(), {}};
   for (int i = *rc::gen::inRange(0, 3); i > 0; --i) {
     out.replicas.push_back({*rc::gen::arbitrary<std::string>(), some_bytes()});
   }
@@ -61,7 +61,7 @@ message some_message() {
       return open{number(), *rc::gen::element(open_purpose::follow, open_purpose::copy), *rc::gen::arbitrary<bool>(),
                   some_description()};
     case 3: return refused{number(), refusal::split_brain, *rc::gen::arbitrary<std::string>(), some_description()};
-    case 4: return opened{number(), session, 1, catch_up_plan::snapshot, some_description(), some_roster()};
+    case 4: return opened{number(), session, 1, catch_up_plan::snapshot, some_description(), some_replica_set()};
     case 5: {
       append out;
       out.session = session;
@@ -70,8 +70,8 @@ message some_message() {
       out.entries = some_entries(out.previous);
       out.acknowledged = serial{number()};
       out.active = *rc::gen::arbitrary<bool>();
-      if (*rc::gen::arbitrary<bool>()) out.replicas = some_roster();
-      out.roster_version = number();
+      if (*rc::gen::arbitrary<bool>()) out.replicas = some_replica_set();
+      out.replica_set_version = number();
       return out;
     }
     case 6: {
@@ -121,7 +121,7 @@ self_description a_slave() {
 
 TEST(replication_golden_file, holds_every_kind_of_message) {
   const session_id session{0x0102030405060708};
-  const roster replicas{7, true, {{"Master", {0xe0}}, {"slave1", {0xe1}}}};
+  const replica_set replicas{7, true, {{"Master", {0xe0}}, {"slave1", {0xe1}}}};
   const std::vector<log_entry> entries{{serial{401}, shared_bytes{bytes{1, 2}}}, {serial{402}, shared_bytes{bytes{3}}}};
   const auto version_1 = [](const message& content) { return encode(content, 1); };
   tests::expect_golden<message>(
@@ -184,7 +184,7 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
 
 TEST(message_codec, refuses_more_replicas_than_a_master_can_have) {
   append some;
-  some.replicas = roster{1, true, std::vector<replica_info>(1'001)};
+  some.replicas = replica_set{1, true, std::vector<replica_info>(1'001)};
   EXPECT_TRUE(decode(encode(some, 1)));
   some.replicas->replicas.resize(100'000);
   EXPECT_FALSE(decode(encode(some, 1)));
@@ -261,7 +261,7 @@ TEST(durable_meta, round_trips_and_rejects_a_later_format) {
   bytes later = encode(meta);
   meta.terms_before = a_slave().history.terms;
   EXPECT_EQ(*decode_meta(encode(meta)), meta);
-  meta.given_up = given_up_history{.term = 7, .last = serial{300}};
+  meta.abandoned = abandoned_history{.term = 7, .last = serial{300}};
   meta.terms_before.reset();
   EXPECT_EQ(*decode_meta(encode(meta)), meta);
   later[0] = 9;
@@ -279,7 +279,7 @@ TEST(diverged_tail, is_read_whole_or_refused) {
   diverged_tail tail;
   tail.replica = "Old / Master";
   tail.dropped.last = serial{8};
-  tail.in_favour_of.number = 2;
+  tail.master_term.number = 2;
   tail.entries = {{serial{7}, shared_bytes{bytes{1, 2}}}, {serial{8}, shared_bytes{bytes{}}}};
   prng source{3};
   tail.dropped.database = uuid::random(source);

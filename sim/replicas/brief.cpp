@@ -29,7 +29,7 @@ struct briefly {
                        sent.wants_snapshot ? " wants_snapshot" : "", describe_replica(sent.from));
   }
   std::string operator()(const refused& sent) const {
-    return fmt::format("refused {} {}: {}", sent.attempt, to_string(sent.reason), sent.sentence);
+    return fmt::format("refused {} {}: {}", sent.attempt, to_string(sent.reason), sent.message);
   }
   std::string operator()(const opened& sent) const {
     return fmt::format("opened {} session {:x} by {} {}", sent.attempt, sent.session,
@@ -37,7 +37,7 @@ struct briefly {
   }
   std::string operator()(const append& sent) const {
     return fmt::format("append {:x} {}+{} acknowledged {}{} roster {}", sent.session, sent.previous,
-                       sent.entries.size(), sent.acknowledged, sent.active ? " active" : "", sent.roster_version);
+                       sent.entries.size(), sent.acknowledged, sent.active ? " active" : "", sent.replica_set_version);
   }
   std::string operator()(const appended& sent) const {
     return fmt::format("appended {:x} {}", sent.session, sent.last);
@@ -50,7 +50,7 @@ struct briefly {
     return fmt::format("received {:x} {}", sent.session, sent.next_index);
   }
   std::string operator()(const closed& sent) const {
-    return fmt::format("closed {:x} {}: {}", sent.session, to_string(sent.reason), sent.sentence);
+    return fmt::format("closed {:x} {}: {}", sent.session, to_string(sent.reason), sent.message);
   }
 };
 

@@ -20,7 +20,7 @@ void checker::on_violation(std::string sentence) {
   if (violation_.empty()) violation_ = std::move(sentence);
 }
 
-void checker::on_proposal(node_index at, ticket id, const wanted_change& change) {
+void checker::on_proposal(node_index at, ticket id, const generated_change& change) {
   waiting_[id] = {.at = at,
                   .change = change.encoded,
                   .unique = change.unique,
@@ -47,13 +47,13 @@ void checker::on_overwritten(node_index at) {
 }
 
 void checker::on_started(node_index at) {
-  views_[at].copy_ordered = nodes_[at]->order().copy_from.has_value();
+  views_[at].copy_ordered = nodes_[at]->options().copy_from.has_value();
   views_[at].last_success = 0;
   views_[at].held_up_until = clock_.now();
   views_[at].replicas = {};
   require(nodes_[at]->replica()->history() == views_[at].history, at,
           "starts with a history that differs from its disk's");
-  check_deeply(at);
+  check_full_state(at);
 }
 
 void checker::on_ended(node_index at) {
@@ -104,15 +104,15 @@ void checker::check_extension(node_index at, const history& before, const histor
   for (const auto& entry : step.appended) {
     require(entry.number.value() == ++expected, at, "appends change {} instead of change {}", entry.number, expected);
     if (!violation_.empty()) return;
-    const auto* known = ledger_.find(ledger::at(now, expected));
+    const auto* known = ledger_.find(ledger::position_of(now, expected));
     if (known != nullptr) {
       require(known->change == entry.change, at, "holds a change {} of term {} that differs from the one first written",
               expected, now.terms.term_of(entry.number));
       continue;
     }
-    require(nodes_[at]->order().role == replication::role::master, at, "is a slave but writes a change {} of its own",
+    require(nodes_[at]->options().role == replication::role::master, at, "is a slave but writes a change {} of its own",
             expected);
-    const std::string wrong = ledger_.enter(at, now, expected, entry.change, clock_.now());
+    const std::string wrong = ledger_.add(at, now, expected, entry.change, clock_.now());
     require(wrong.empty(), at, "{}", wrong);
     require(!refused_changes_.contains(digest_of(entry.change.view())), at,
             "writes change {}, which was refused to its caller", expected);
@@ -125,7 +125,7 @@ void checker::check_replacement(node_index at, const history& before, const hist
   require(now.has_copy(), at, "replaces its copy with an empty one");
   std::uint64_t number = now.last.value() - step.appended.size();
   for (const auto& entry : step.appended) {
-    const auto* known = ledger_.find(ledger::at(now, ++number));
+    const auto* known = ledger_.find(ledger::position_of(now, ++number));
     require(entry.number.value() == number && known != nullptr && known->change == entry.change, at,
             "begins the log of its copy with a change {} that differs from its history", number);
   }
@@ -157,7 +157,7 @@ void checker::check_saved_tail(node_index at, const history& before, std::uint64
     }
     std::uint64_t number = fork;
     for (const auto& entry : tail->entries) {
-      const auto* known = ledger_.find(ledger::at(before, ++number));
+      const auto* known = ledger_.find(ledger::position_of(before, ++number));
       require(entry.number.value() == number && known != nullptr && known->change == entry.change, at,
               "saved a change {} in the tail {} that differs from the one it held", number, name);
     }
@@ -175,7 +175,7 @@ void checker::check_position(node_index at) {
     require(seen.rows_digest == 0, at, "holds rows before the first change");
     return;
   }
-  auto* known = ledger_.find(ledger::at(seen.history, last));
+  auto* known = ledger_.find(ledger::position_of(seen.history, last));
   if (known == nullptr) {
     require(false, at, "holds change {} of a history that no master wrote", last);
     return;
@@ -189,7 +189,7 @@ void checker::check_position(node_index at) {
           seen.history.terms.term_of(seen.history.last));
 }
 
-void checker::check_deeply(node_index at) {
+void checker::check_full_state(node_index at) {
   if (!violation_.empty() || nodes_[at]->replica() == nullptr) return;
   const catalog::state& published = nodes_[at]->published();
   const view& seen = views_[at];
@@ -199,7 +199,7 @@ void checker::check_deeply(node_index at) {
   require(sum == nodes_[at]->storage().durable().rows_digest, at, "publishes a state that is not the one on its disk");
   const std::uint64_t last = seen.history.last.value();
   if (last == 0) return;
-  const auto* known = ledger_.find(ledger::at(seen.history, last));
+  const auto* known = ledger_.find(ledger::position_of(seen.history, last));
   require(known != nullptr && known->state == published, at,
           "publishes a state at change {} that its history does not lead to", last);
 }
@@ -252,18 +252,18 @@ void checker::on_completion(node_index at, ticket id, const result<serial>& outc
 bool checker::had_no_effect(node_index at, const call& asked, serial number) const {
   const auto change = catalog::decode(asked.change);
   if (!change) return false;
-  const auto* known = ledger_.find(ledger::at(nodes_[at]->replica()->history(), number.value()));
-  const bool is_its_own = known != nullptr && !known->answered && asked.since <= known->since &&
+  const auto* known = ledger_.find(ledger::position_of(nodes_[at]->replica()->history(), number.value()));
+  const bool is_its_own = known != nullptr && !known->answered && asked.since <= known->durable_at &&
                           std::ranges::equal(known->change.view(), asked.change);
   return !is_its_own && catalog::changes_nothing(known != nullptr ? known->state : catalog::state{}, *change);
 }
 
 void checker::check_success(node_index at, const call& asked, serial number) {
   const history& held = nodes_[at]->replica()->history();
-  require(nodes_[at]->order().role == replication::role::master, at, "is a slave but accepts a change");
+  require(nodes_[at]->options().role == replication::role::master, at, "is a slave but accepts a change");
   require(covers(views_[at].history, held, number.value()), at, "says that change {} is done before its disk holds it",
           number);
-  auto* known = ledger_.find(ledger::at(held, number.value()));
+  auto* known = ledger_.find(ledger::position_of(held, number.value()));
   require(known != nullptr && std::ranges::equal(known->change.view(), asked.change), at,
           "answers with serial {}, which belongs to another change", number);
   if (!violation_.empty()) return;
@@ -276,7 +276,7 @@ void checker::check_success(node_index at, const call& asked, serial number) {
   // master then waits for that one as well.
   const duration bound = 2 * settings_.options.acknowledge_timeout + settings_.options.join_timeout +
                          std::chrono::milliseconds{500} + 3 * nodes_[at]->commit_time_max();
-  const instant since = std::max(known->since, views_[at].held_up_until);
+  const instant since = std::max(known->durable_at, views_[at].held_up_until);
   require(clock_.now() - since <= bound, at, "answers change {} only {} ms after it was durable", number,
           std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - since).count());
   require(held.acknowledged >= number, at, "answers change {} but considers only {} acknowledged", number,
@@ -285,7 +285,7 @@ void checker::check_success(node_index at, const call& asked, serial number) {
   require(holders >= settings_.options.active_slaves_min || views_[at].slaves_just_left, at,
           "says that change {} is done with {} active slaves, but at least {} are required", number, holders,
           settings_.options.active_slaves_min);
-  answered_.push_back(ledger::at(held, number.value()));
+  answered_.push_back(ledger::position_of(held, number.value()));
 }
 
 std::size_t checker::check_active_slaves_hold(node_index at, const history& held, std::uint64_t number) {
@@ -323,7 +323,7 @@ void checker::on_turn(node_index at) {
     require(waiting <= settings_.options.proposals_max, at, "has {} waiting proposals, more than proposals_max",
             waiting);
   }
-  if (seen.turns % 64 == 0 && !nodes_[at]->storage().unsettled()) check_deeply(at);
+  if (seen.turns % 64 == 0 && !nodes_[at]->storage().unsettled()) check_full_state(at);
 }
 
 void checker::check_log_bound(node_index at, const durable_step& step) {
@@ -369,7 +369,7 @@ bool checker::may_be_refused(node_index slave, node_index master) const {
   return slave_term.number >= master_term.number && slave_term.id != master_term.id;
 }
 
-void checker::check_finally(node_index at, bool nothing_answered_may_be_lost) {
+void checker::check_at_end(node_index at, bool nothing_answered_may_be_lost) {
   const history& held = views_[at].history;
   if (nothing_answered_may_be_lost) {
     for (const auto& change : answered_) {
@@ -379,7 +379,7 @@ void checker::check_finally(node_index at, bool nothing_answered_may_be_lost) {
   }
   model replayed;
   for (std::uint64_t number = 1; number <= held.last.value() && violation_.empty(); ++number) {
-    const auto* known = ledger_.find(ledger::at(held, number));
+    const auto* known = ledger_.find(ledger::position_of(held, number));
     require(known != nullptr, at, "holds change {} that no master wrote", number);
     if (known == nullptr) return;
     if (const auto change = catalog::decode(known->change.view()); change) replayed.apply(*change);

@@ -42,7 +42,7 @@ class checker {
       : nodes_{all}, settings_{settings}, clock_{clock}, views_(settings.nodes) {}
 
   /// Called before the replica gets the input.
-  void on_proposal(node_index at, ticket id, const wanted_change& change);
+  void on_proposal(node_index at, ticket id, const generated_change& change);
   void on_barrier(node_index at, ticket id);
 
   void on_started(node_index at);
@@ -67,16 +67,16 @@ class checker {
   /// Whether the two histories justify that `master` refuses `slave`.
   [[nodiscard]] bool may_be_refused(node_index slave, node_index master) const;
   /// Compares the published state with the disk and with the `ledger` of all durable changes. O(state).
-  void check_deeply(node_index at);
+  void check_full_state(node_index at);
   /// Called at the end: replays the history of `at` through `model`, an independent implementation of the catalog, and
   /// checks that no caller still waits.
-  void check_finally(node_index at, bool nothing_answered_may_be_lost);
+  void check_at_end(node_index at, bool nothing_answered_may_be_lost);
 
-  /// The last roster (list of replicas) that the replica at `at` has reported.
-  [[nodiscard]] const replication::roster& known_replicas(node_index at) const { return views_[at].replicas; }
+  /// The last replica set (list of replicas) that the replica at `at` has reported.
+  [[nodiscard]] const replication::replica_set& known_replicas(node_index at) const { return views_[at].replicas; }
 
-  [[nodiscard]] std::uint64_t answered() const noexcept { return answered_.size(); }
-  [[nodiscard]] std::size_t waiting() const noexcept { return waiting_.size(); }
+  [[nodiscard]] std::uint64_t answered_count() const noexcept { return answered_.size(); }
+  [[nodiscard]] std::size_t waiting_count() const noexcept { return waiting_.size(); }
 
  private:
   struct view {
@@ -89,7 +89,7 @@ class checker {
     bool overwritten{false};       ///< the operator replaced the database, and the replica has not been active since
     bool slaves_just_left{false};  ///< a slave was dropped in the current effects
     instant held_up_until{};       ///< before this time the process was not running, so it could not answer
-    replication::roster replicas;  ///< the last roster that the replica reported
+    replication::replica_set replicas;  ///< the last replica set that the replica reported
   };
   struct call {
     node_index at{0};

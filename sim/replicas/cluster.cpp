@@ -30,8 +30,8 @@ cluster::cluster(const scenario& settings, sabotage defect, prng& random, trace&
              .observer = *this},
       checker_{nodes_, settings_, clock_},
       work_{random, settings.names, settings.invalid_percent},
-      intended_(settings.nodes) {
-  net_.between().set_quality(settings.quality);
+      desired_(settings.nodes) {
+  net_.links().set_quality(settings.quality);
   for (node_index index = 0; index < settings.nodes; ++index) {
     nodes_.push_back(std::make_unique<node>(index, world_));
   }
@@ -40,17 +40,17 @@ cluster::cluster(const scenario& settings, sabotage defect, prng& random, trace&
 cluster::~cluster() = default;
 
 void cluster::start_now(node_index index) {
-  if (nodes_[index]->runs()) return;
-  intention& wanted = intended_[index];
-  const start_order order = wanted.order;
-  wanted.order.force = false;
-  wanted.order.copy_from.reset();
-  nodes_[index]->start(order);
+  if (nodes_[index]->is_running()) return;
+  desired_state& wanted = desired_[index];
+  const start_options options = wanted.options;
+  wanted.options.force = false;
+  wanted.options.copy_from.reset();
+  nodes_[index]->start(options);
 }
 
 void cluster::start_later(node_index index, duration delay) {
   clock_.after(delay, [this, index] {
-    if (intended_[index].restarts) start_now(index);
+    if (desired_[index].restarts) start_now(index);
   });
 }
 
@@ -78,7 +78,7 @@ void cluster::on_event(node_index, const replication::event& event) {
 
 ticket cluster::call(node_index index) {
   const ticket id{++tickets_};
-  const wanted_change wanted = work_.next();
+  const generated_change wanted = work_.next();
   log_.line(clock_.now(), nodes_[index]->name(), "call {}: {}", id, wanted.description);
   checker_.on_proposal(index, id, wanted);
   nodes_[index]->propose(id, wanted.encoded);
@@ -98,11 +98,11 @@ void cluster::call_again() {
     std::vector<node_index> targets;
     const bool misdirected = random_.chance(settings_.misdirected_percent, 100);
     for (const auto& node : nodes_) {
-      if (node->runs() && (misdirected || node->replica()->takes_changes())) targets.push_back(node->index());
+      if (node->is_running() && (misdirected || node->replica()->takes_changes())) targets.push_back(node->index());
     }
     if (targets.empty()) return;
     const node_index target = targets[random_.below(targets.size())];
-    for (std::size_t left = 1 + random_.below(settings_.burst_max); left > 0 && nodes_[target]->runs(); --left) {
+    for (std::size_t left = 1 + random_.below(settings_.burst_max); left > 0 && nodes_[target]->is_running(); --left) {
       if (random_.chance(settings_.barrier_percent, 100)) {
         const ticket id{++tickets_};
         checker_.on_barrier(target, id);

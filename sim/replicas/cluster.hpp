@@ -34,12 +34,12 @@ class cluster final : private network::receiver, private node_observer {
   [[nodiscard]] node& at(node_index index) { return *nodes_[index]; }
 
   /// The role in which the operator wants a machine's replica to run. Each restart uses this role.
-  struct intention {
-    start_order order;
+  struct desired_state {
+    start_options options;
     bool restarts{true};  ///< false while the operator keeps the process stopped
   };
-  [[nodiscard]] intention& intended(node_index index) { return intended_[index]; }
-  /// After `delay`, starts the process as `intended`, unless it is already running. Options that apply to one start
+  [[nodiscard]] desired_state& desired(node_index index) { return desired_[index]; }
+  /// After `delay`, starts the process as `desired`, unless it is already running. Options that apply to one start
   /// only (--force, --initdb-from-replica) are then removed from the intention.
   void start_later(node_index index, duration delay);
   void start_now(node_index index);
@@ -62,7 +62,7 @@ class cluster final : private network::receiver, private node_observer {
 
  private:
   void deliver(node_index to, peer_id from, bytes content) override { nodes_[to]->deliver(from, std::move(content)); }
-  void gone(node_index index, peer_id peer) override { nodes_[index]->gone(peer); }
+  void peer_gone(node_index index, peer_id peer) override { nodes_[index]->peer_gone(peer); }
 
   void on_started(node_index index) override { checker_.on_started(index); }
   void on_durable(node_index index, const durable_step& step) override { checker_.on_durable(index, step); }
@@ -85,7 +85,7 @@ class cluster final : private network::receiver, private node_observer {
   std::vector<std::unique_ptr<node>> nodes_;
   checker checker_;
   workload work_;
-  std::vector<intention> intended_;
+  std::vector<desired_state> desired_;
   std::function<void(node_index)> refused_start_;
   bool calling_{false};
   std::uint64_t tickets_{0};

@@ -100,7 +100,7 @@ void disk::settle() {
   pending_.reset();
 }
 
-bool disk::lose_power(prng& random) {
+bool disk::crash(prng& random) {
   const bool survives = pending_.has_value() && random.chance(1, 2);
   if (survives) settle();
   pending_.reset();

@@ -43,19 +43,19 @@ class disk final : public replication::store {
   [[nodiscard]] bool unsettled() const noexcept { return pending_.has_value(); }
   /// The process has ended, or the power has failed. `random` decides whether an unsettled step becomes durable.
   /// Returns whether it did.
-  bool lose_power(prng& random);
+  bool crash(prng& random);
   /// Drops the unsettled step.
-  void forget_unsettled() noexcept { pending_.reset(); }
+  void discard_unsettled() noexcept { pending_.reset(); }
 
   /// Replaces the content while no process runs.
   void overwrite(disk_image image) { durable_ = std::move(image); }
 
   void set_fault(fault next) noexcept { fault_ = next; }
-  [[nodiscard]] fault present_fault() const noexcept { return fault_; }
+  [[nodiscard]] fault current_fault() const noexcept { return fault_; }
 
   [[nodiscard]] const disk_image& durable() const noexcept { return durable_; }
   /// Describes the first step that broke the contract of `store`; empty if there is none.
-  [[nodiscard]] const std::string& broken_contract() const noexcept { return broken_contract_; }
+  [[nodiscard]] const std::string& contract_violation() const noexcept { return broken_contract_; }
 
  private:
   void check(const replication::commit& step);

@@ -30,7 +30,7 @@ TEST(disk, a_commit_that_was_made_durable_survives_the_loss_of_power) {
   prng random{1};
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
   storage.settle();
-  EXPECT_FALSE(storage.lose_power(random));
+  EXPECT_FALSE(storage.crash(random));
   EXPECT_EQ(storage.durable().meta, bytes{7});
   EXPECT_EQ(storage.durable().rows.size(), 1U);
   EXPECT_EQ(storage.durable().log.size(), 1U);
@@ -42,7 +42,7 @@ TEST(disk, a_commit_that_is_not_yet_durable_survives_the_loss_of_power_completel
     disk storage;
     prng random{seed};
     ASSERT_TRUE(storage.commit(step_of(1, 7)));
-    const bool survived = storage.lose_power(random);
+    const bool survived = storage.crash(random);
     EXPECT_EQ(storage.durable().rows.size(), survived ? 1U : 0U);
     EXPECT_EQ(storage.durable().log.size(), survived ? 1U : 0U);
     EXPECT_EQ(storage.durable().meta.empty(), !survived);
@@ -69,7 +69,7 @@ TEST(disk, a_replacement_has_no_effect_until_it_is_swapped_in) {
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
   storage.settle();
   ASSERT_TRUE(storage.commit(replacement_of(50, true)));
-  EXPECT_FALSE(storage.lose_power(random));
+  EXPECT_FALSE(storage.crash(random));
   EXPECT_TRUE(storage.durable().rows.contains({1, 1}));
 
   ASSERT_TRUE(storage.commit(replacement_of(50, true)));
@@ -81,7 +81,7 @@ TEST(disk, a_replacement_has_no_effect_until_it_is_swapped_in) {
   EXPECT_EQ(storage.durable().rows.size(), 2U);
   EXPECT_TRUE(storage.durable().log.empty());
   EXPECT_EQ(storage.durable().meta, bytes{8});
-  EXPECT_EQ(storage.broken_contract(), "");
+  EXPECT_EQ(storage.contract_violation(), "");
 }
 
 TEST(disk, a_commit_that_leaves_a_gap_in_the_log_is_reported_as_misuse_of_the_store) {
@@ -89,7 +89,7 @@ TEST(disk, a_commit_that_leaves_a_gap_in_the_log_is_reported_as_misuse_of_the_st
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
   storage.settle();
   ASSERT_TRUE(storage.commit(step_of(3, 8)));
-  EXPECT_NE(storage.broken_contract(), "");
+  EXPECT_NE(storage.contract_violation(), "");
 }
 
 TEST(disk, the_digest_of_rows_follows_writes_overwrites_and_erasures) {

@@ -33,7 +33,7 @@ void fault_injector::note(node_index index, std::string_view text) {
 
 node_index fault_injector::intended_master() {
   for (node_index i = 0; i < cluster_.size(); ++i) {
-    if (cluster_.intended(i).order.role == role::master) return i;
+    if (cluster_.desired(i).options.role == role::master) return i;
   }
   return 0;
 }
@@ -53,7 +53,7 @@ void fault_injector::inject() {
   }
   const fault_weights& frequencies = cluster_.settings().faults;
   if (frequencies.total() == 0) return;
-  const bool careful = cluster_.settings().habit == operator_habit::careful;
+  const bool careful = cluster_.settings().policy == operator_policy::careful;
   const std::array<std::pair<std::uint32_t, void (*)(fault_injector&)>, 14> choices{{
       {frequencies.kill, [](fault_injector& self) { self.kill_some(); }},
       {frequencies.kill_all, [](fault_injector& self) { self.kill_all(); }},
@@ -107,19 +107,19 @@ void fault_injector::partition_network() {
     for (node_index to = 0; to < machines; ++to) {
       const bool from_one = ((sides >> from) & 1U) != 0;
       const bool to_one = ((sides >> to) & 1U) != 0;
-      if (from_one != to_one && (from_one || !one_way)) cluster_.net().between().set_cut(from, to, true);
+      if (from_one != to_one && (from_one || !one_way)) cluster_.net().links().set_cut(from, to, true);
     }
   }
   cluster_.clock().after(random_length(), [this] {
     cluster_.log().line(cluster_.clock().now(), "net", "** is healed");
-    cluster_.net().between().heal_all();
+    cluster_.net().links().heal_all();
   });
 }
 
 void fault_injector::promote_carefully() {
   const node_index old = intended_master();
   // The old master must be down first. Until then it may acknowledge more changes.
-  cluster_.intended(old).restarts = false;
+  cluster_.desired(old).restarts = false;
   cluster_.at(old).kill();
   std::vector<node_index> candidates;
   for (node_index i = 0; i < cluster_.size(); ++i) {
@@ -127,28 +127,28 @@ void fault_injector::promote_carefully() {
       candidates.push_back(i);
     }
   }
-  cluster_.intended(old).restarts = true;
+  cluster_.desired(old).restarts = true;
   if (candidates.empty()) return;  // The old master restarts as master.
   const node_index chosen = candidates[cluster_.random().below(candidates.size())];
   note(chosen, "is promoted");
-  cluster_.intended(old).order = {.role = role::slave, .force = false, .copy_from = std::nullopt};
-  cluster_.intended(chosen).order = {.role = role::master, .force = false, .copy_from = std::nullopt};
+  cluster_.desired(old).options = {.role = role::slave, .force = false, .copy_from = std::nullopt};
+  cluster_.desired(chosen).options = {.role = role::master, .force = false, .copy_from = std::nullopt};
   cluster_.at(chosen).kill();
   cluster_.start_later(chosen, milliseconds{10 + static_cast<std::int64_t>(cluster_.random().below(500))});
 }
 
 void fault_injector::promote_recklessly() {
   const node_index index = any();
-  const bool now_master = cluster_.intended(index).order.role == role::slave;
+  const bool now_master = cluster_.desired(index).options.role == role::slave;
   note(index, now_master ? "is promoted" : "becomes a slave");
-  cluster_.intended(index).order = {.role = now_master ? role::master : role::slave,
-                                    .force = now_master && cluster_.random().chance(1, 4),
-                                    .copy_from = std::nullopt};
+  cluster_.desired(index).options = {.role = now_master ? role::master : role::slave,
+                                     .force = now_master && cluster_.random().chance(1, 4),
+                                     .copy_from = std::nullopt};
   if (now_master && cluster_.random().chance(2, 3)) {
     // The other masters become slaves when they next start; until then there are several.
     for (node_index i = 0; i < cluster_.size(); ++i) {
       if (i == index) continue;
-      cluster_.intended(i).order.role = role::slave;
+      cluster_.desired(i).options.role = role::slave;
       if (cluster_.random().chance(1, 2)) cluster_.at(i).stop();
     }
   }
@@ -161,12 +161,12 @@ void fault_injector::promote_recklessly() {
 
 void fault_injector::refused_start(node_index index) {
   if (!active_) return;
-  const bool careful = cluster_.settings().habit == operator_habit::careful;
+  const bool careful = cluster_.settings().policy == operator_policy::careful;
   if (!careful && cluster_.random().chance(1, 2)) {
-    cluster_.intended(index).order.force = true;
+    cluster_.desired(index).options.force = true;
     return;
   }
-  if (cluster_.intended(index).order.role != role::master) return;
+  if (cluster_.desired(index).options.role != role::master) return;
   // This replica was refused as master, because another replica has more changes or a higher term. So the simulated
   // operator chooses the master again. A careful operator never gives up an acknowledged change. A reckless one chooses
   // the replica with the highest term.
@@ -179,15 +179,15 @@ void fault_injector::refused_start(node_index index) {
   for (node_index i = 0; i < cluster_.size(); ++i) {
     if (standing(i) > standing(best)) best = i;
   }
-  cluster_.intended(best).order.force = careful;
+  cluster_.desired(best).options.force = careful;
   // The chosen replica's data is needed, so cancel any order to replace it with a copy of another replica.
-  cluster_.intended(best).order.copy_from.reset();
+  cluster_.desired(best).options.copy_from.reset();
   if (best == index) return;
   note(index, fmt::format("is refused as a master; the operator chooses {}", cluster_.at(best).name()));
-  cluster_.intended(index).order.role = role::slave;
+  cluster_.desired(index).options.role = role::slave;
   cluster_.at(index).stop();  // it may have restarted as master in the meantime
-  if (cluster_.intended(best).order.role == role::slave) {
-    cluster_.intended(best).order.role = role::master;
+  if (cluster_.desired(best).options.role == role::slave) {
+    cluster_.desired(best).options.role = role::master;
     cluster_.at(best).stop();
   }
 }
@@ -221,13 +221,13 @@ void fault_injector::slow_disk() {
 
 void fault_injector::order_copy() {
   const node_index index = any();
-  if (cluster_.settings().habit == operator_habit::careful && cluster_.intended(index).order.role == role::master) {
+  if (cluster_.settings().policy == operator_policy::careful && cluster_.desired(index).options.role == role::master) {
     return;
   }
   node_index from = any();
   if (from == index) return;
   note(index, fmt::format("will become a copy of {}", cluster_.at(from).name()));
-  cluster_.intended(index).order.copy_from = cluster_.at(from).name();
+  cluster_.desired(index).options.copy_from = cluster_.at(from).name();
   cluster_.at(index).kill();
 }
 
@@ -240,7 +240,7 @@ void fault_injector::restore_some() {
     backup = cluster_.at(index).storage().durable();
     return;
   }
-  if (cluster_.settings().habit == operator_habit::careful && cluster_.intended(index).order.role == role::master) {
+  if (cluster_.settings().policy == operator_policy::careful && cluster_.desired(index).options.role == role::master) {
     return;
   }
   note(index, "gets its backup restored");
@@ -264,11 +264,11 @@ void fault_injector::clone_master() {
   cluster_.at(to).kill();
   cluster_.at(to).storage().overwrite(cluster_.at(from).storage().durable());
   cluster_.checks().on_overwritten(to);
-  cluster_.intended(to).order = {.role = role::master, .force = false, .copy_from = std::nullopt};
+  cluster_.desired(to).options = {.role = role::master, .force = false, .copy_from = std::nullopt};
   // Cuts the clone off from all machines. Otherwise one of the two masters would not start.
   for (node_index i = 0; i < cluster_.size(); ++i) {
-    cluster_.net().between().set_cut(to, i, true);
-    cluster_.net().between().set_cut(i, to, true);
+    cluster_.net().links().set_cut(to, i, true);
+    cluster_.net().links().set_cut(i, to, true);
   }
 }
 

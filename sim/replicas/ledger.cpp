@@ -20,17 +20,17 @@ const ledger::record* ledger::find(const position& where) const {
   return found == records_.end() ? nullptr : &found->second;
 }
 
-std::string ledger::enter(node_index writer, const replication::history& held, std::uint64_t number,
-                          const replication::shared_bytes& change, instant now) {
-  const position here = at(held, number);
+std::string ledger::add(node_index writer, const replication::history& held, std::uint64_t number,
+                        const replication::shared_bytes& change, instant now) {
+  const position here = position_of(held, number);
   if (!claim_term(here.term, writer)) {
     return fmt::format("change {} of a term that another machine serves was first written here", number);
   }
   record made;
-  made.since = now;
+  made.durable_at = now;
   made.change = change;
   if (number > 1) {
-    const record* before = find(at(held, number - 1));
+    const record* before = find(position_of(held, number - 1));
     if (before == nullptr) return fmt::format("change {} follows a change that no machine ever held", number);
     made.state = before->state;
   }

@@ -26,7 +26,7 @@ class ledger {
     friend auto operator<=>(const position&, const position&) = default;
   };
   struct record {
-    instant since{};  ///< when the change first became durable on a machine
+    instant durable_at{};  ///< when the change first became durable on a machine
     replication::shared_bytes change;
     catalog::state state;          ///< after the change
     std::uint64_t rows_digest{0};  ///< the digest of the rows of `state`, as first found on a disk
@@ -35,7 +35,7 @@ class ledger {
   };
 
   /// The position of change `number`. The history `held` tells in which term that change was written.
-  [[nodiscard]] static position at(const replication::history& held, std::uint64_t number) {
+  [[nodiscard]] static position position_of(const replication::history& held, std::uint64_t number) {
     return {held.terms.term_of(replication::serial{number}).id, number};
   }
 
@@ -43,8 +43,8 @@ class ledger {
   [[nodiscard]] const record* find(const position& where) const;
 
   /// Records change `number`, which `writer` is the first to hold. Returns a description of the error, if any.
-  [[nodiscard]] std::string enter(node_index writer, const replication::history& held, std::uint64_t number,
-                                  const replication::shared_bytes& change, instant now);
+  [[nodiscard]] std::string add(node_index writer, const replication::history& held, std::uint64_t number,
+                                const replication::shared_bytes& change, instant now);
 
   /// Records the machine that serves as master of a term. False if another machine already does.
   [[nodiscard]] bool claim_term(const uuid& term, node_index master);

@@ -128,7 +128,7 @@ void network::tell_gone(const endpoint& receiver_end, int attempts) {
     return;
   }
   end.knows_broken = true;
-  receiver_.gone(end.node, id_at(receiver_end));
+  receiver_.peer_gone(end.node, id_at(receiver_end));
 }
 
 void network::break_random_connection() {

@@ -25,7 +25,7 @@ class network {
    public:
     virtual ~receiver() = default;
     virtual void deliver(node_index at, peer_id from, bytes content) = 0;
-    virtual void gone(node_index at, peer_id peer) = 0;
+    virtual void peer_gone(node_index at, peer_id peer) = 0;
   };
 
   enum class style : std::uint8_t {
@@ -55,7 +55,7 @@ class network {
   [[nodiscard]] node_index far_end(peer_id peer) const;
   void send(peer_id to, bytes content);
 
-  [[nodiscard]] links& between() noexcept { return links_; }
+  [[nodiscard]] sim::links& links() noexcept { return links_; }
   /// Resets a random open connection, if there is one.
   void break_random_connection();
   /// From now on, the other ends always learn that a process has ended.
@@ -95,7 +95,7 @@ class network {
   prng& random_;
   trace& log_;
   receiver& receiver_;
-  links links_;
+  sim::links links_;
   std::vector<connection> connections_;
   std::vector<std::uint64_t> lives_;  ///< for each machine, the number of its running process; 0 if there is none
   std::uint64_t lives_given_{0};

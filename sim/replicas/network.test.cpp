@@ -15,7 +15,7 @@ using std::chrono::seconds;
 class recorder final : public network::receiver {
  public:
   void deliver(node_index at, peer_id from, bytes content) override { arrived.push_back({at, from, content.at(0)}); }
-  void gone(node_index at, peer_id peer) override { lost.emplace_back(at, peer); }
+  void peer_gone(node_index at, peer_id peer) override { lost.emplace_back(at, peer); }
 
   struct arrival {
     node_index at;
@@ -29,7 +29,7 @@ class recorder final : public network::receiver {
 struct rig {
   explicit rig(network::style style, link_quality quality = {})
       : net{{.nodes = 3, .style = style}, clock, random, log, seen} {
-    net.between().set_quality(quality);
+    net.links().set_quality(quality);
     for (node_index i = 0; i < 3; ++i) net.process_started(i);
   }
   void run(duration lasts = seconds{60}) {
@@ -90,11 +90,11 @@ TEST(network, a_cut_loses_datagrams_and_holds_streams_back) {
   for (const auto style : {network::style::streams, network::style::datagrams}) {
     rig r{style};
     const peer_id connection = r.net.connect(0, 1);
-    r.net.between().set_cut(0, 1, true);
+    r.net.links().set_cut(0, 1, true);
     r.net.send(connection, {1});
     r.run(seconds{2});
     EXPECT_TRUE(r.seen.arrived.empty());
-    r.net.between().heal_all();
+    r.net.links().heal_all();
     r.run(seconds{2});
     EXPECT_EQ(r.seen.arrived.size(), style == network::style::streams ? 1U : 0U);
   }
@@ -105,12 +105,12 @@ TEST(network, a_stream_that_is_cut_for_long_breaks_and_both_ends_learn_it) {
   const peer_id connection = r.net.connect(0, 1);
   r.net.send(connection, {1});
   r.run(seconds{1});
-  r.net.between().set_cut(0, 1, true);
+  r.net.links().set_cut(0, 1, true);
   r.net.send(connection, {2});
   r.run(seconds{30});
   EXPECT_FALSE(r.net.is_open(connection));
   EXPECT_EQ(r.seen.lost.size(), 2U);
-  r.net.between().heal_all();
+  r.net.links().heal_all();
   r.run();
   EXPECT_EQ(r.seen.arrived.size(), 1U);
 }

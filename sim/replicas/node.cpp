@@ -18,7 +18,8 @@ using std::chrono::milliseconds;
 /// Passes the rows of a store to the state machine, and keeps the store's metadata and log for the replica.
 class loading final : public replication::load_visitor {
  public:
-  loading(replication::loaded& rest, registry::catalog_machine& machine) noexcept : rest_{rest}, machine_{machine} {}
+  loading(replication::stored_state& rest, registry::catalog_machine& machine) noexcept
+      : rest_{rest}, machine_{machine} {}
 
   result<void> meta(byte_view content) override {
     rest_.meta = bytes{content.begin(), content.end()};
@@ -33,7 +34,7 @@ class loading final : public replication::load_visitor {
   }
 
  private:
-  replication::loaded& rest_;
+  replication::stored_state& rest_;
   registry::catalog_machine& machine_;
 };
 
@@ -110,9 +111,9 @@ instant node::local_now() const {
   return process_->origin + elapsed + elapsed / 1'000'000 * process_->drift_ppm;
 }
 
-void node::start(const start_order& order) {
+void node::start(const start_options& options) {
   MUSTER_INVARIANT(!process_, "a machine runs one replica process");
-  order_ = order;
+  options_ = options;
   paused_ = false;
   process_ = std::make_unique<process>(++lives_, world_.random());
   process& p = *process_;
@@ -121,11 +122,11 @@ void node::start(const start_order& order) {
   if (const auto most = static_cast<std::uint64_t>(world_.settings.clock_drift_ppm_max); most != 0) {
     p.drift_ppm = static_cast<std::int64_t>(p.random.below(2 * most + 1)) - static_cast<std::int64_t>(most);
   }
-  world_.log.line(world_.clock.now(), name_, "starts as {}{}{}", to_string(order.role),
-                  order.force ? " with --force" : "", order.copy_from ? " as a copy of " + *order.copy_from : "");
+  world_.log.line(world_.clock.now(), name_, "starts as {}{}{}", to_string(options.role),
+                  options.force ? " with --force" : "", options.copy_from ? " as a copy of " + *options.copy_from : "");
   world_.net.process_started(index_);
 
-  replication::loaded from;
+  replication::stored_state from;
   loading visitor{from, p.machine.catalog()};
   result<void> read = disk_.load(visitor);
   if (read) read = p.machine.catalog().finish_load();
@@ -133,15 +134,15 @@ void node::start(const start_order& order) {
     world_.observer.on_violation(fmt::format("the database of {} cannot be opened: {}", name_, read.error().message));
     return;
   }
-  if (sabotaged(sabotage::slave_skips_changes) && order.role == replication::role::slave) {
+  if (sabotaged(sabotage::slave_skips_changes) && options.role == replication::role::slave) {
     p.machine.skip_changes(p.random);
   }
 
   replication::options settings = world_.settings.options;
   settings.name = name_;
-  settings.role = order.role;
-  settings.force = order.force;
-  settings.initdb_from_replica = order.copy_from;
+  settings.role = options.role;
+  settings.force = options.force;
+  settings.initdb_from_replica = options.copy_from;
   settings.endpoints = endpoints_of(index_, endpoints_version_);
   auto made = replication::replica::make(std::move(settings), std::move(from), p.machine, p.random, local_now());
   if (!made) {
@@ -165,14 +166,14 @@ void node::end_process(bool refused_to_start) {
       replication::commit torn;
       torn.rows = std::move(process_->torn_step.rows);
       torn.meta = disk_.durable().meta;
-      disk_.forget_unsettled();
+      disk_.discard_unsettled();
       static_cast<void>(disk_.commit(std::move(torn)));
       disk_.settle();
-    } else if (disk_.lose_power(world_.random)) {
+    } else if (disk_.crash(world_.random)) {
       world_.observer.on_durable(index_, process_->committed_step);
     }
   } else {
-    static_cast<void>(disk_.lose_power(world_.random));
+    static_cast<void>(disk_.crash(world_.random));
   }
   process_.reset();
   world_.net.process_ended(index_);
@@ -248,7 +249,7 @@ bool node::intercept(peer_id from, const replication::message& message) {
   if (got == nullptr) return false;
   if (sabotaged(sabotage::swallows_heartbeats)) return got->entries.empty();
   if (!sabotaged(sabotage::acknowledges_unread) || got->entries.empty() || !world_.random.chance(1, 10)) return false;
-  const replication::appended forged{got->session, got->entries.back().number, got->roster_version};
+  const replication::appended forged{got->session, got->entries.back().number, got->replica_set_version};
   send(from, forged, replication::supported_versions.max);
   return true;
 }
@@ -269,7 +270,7 @@ void node::handle(peer_id from, replication::message message) {
   if (answered_round) answered(from, *answered_round);
 }
 
-void node::gone(peer_id peer) {
+void node::peer_gone(peer_id peer) {
   input([this, peer](process& p) {
     world_.log.line(world_.clock.now(), name_, "connection {} to {} is gone", peer, world_.net.far_end(peer));
     p.gone.insert(peer);
@@ -329,7 +330,7 @@ void node::pump() {
     }
     for (const auto& event : effects.events) {
       world_.log.line(world_.clock.now(), name_, "!! {} {} {} {}", to_string(event.kind), event.replica, event.serial,
-                      event.sentence);
+                      event.message);
       world_.observer.on_event(index_, event);
     }
     if (effects.ask) ask(*effects.ask);
@@ -375,9 +376,9 @@ void node::begin_commit(replication::commit&& step) {
   world_.log.line(world_.clock.now(), name_, "commits {} rows, {} changes{}", step.rows.size(), step.log_append.size(),
                   step.operation == replication::commit::kind::changes ? "" : " of a replacement");
   p.commit_outcome = disk_.commit(std::move(step));
-  if (!disk_.broken_contract().empty()) {
+  if (!disk_.contract_violation().empty()) {
     world_.observer.on_violation(
-        fmt::format("{} breaks the contract of its store: {}", name_, disk_.broken_contract()));
+        fmt::format("{} breaks the contract of its store: {}", name_, disk_.contract_violation()));
   }
   const duration lasts = microseconds{20} + up_to(world_.random, commit_time_max_);
   const bool early = sabotaged(sabotage::answers_before_durable);
@@ -415,7 +416,7 @@ void node::end_commit() {
 void node::save_tail(replication::save_tail&& tail) {
   process& p = *process_;
   world_.log.line(world_.clock.now(), name_, "saves the tail {}", tail.suggested_name);
-  const bool full = disk_.present_fault() == disk::fault::full || (files_fail_ && world_.random.chance(1, 3));
+  const bool full = disk_.current_fault() == disk::fault::full || (files_fail_ && world_.random.chance(1, 3));
   if (!full && !sabotaged(sabotage::tail_is_not_written)) files_[tail.suggested_name] = std::move(tail.content);
   result<std::string> outcome = tail.suggested_name;
   if (full) outcome = fail(errc::storage_full, "the simulated disk is full");
@@ -434,7 +435,7 @@ void node::ask(const replication::discover& request) {
   p.asked_round = request.question.round;
   p.asked.clear();
   std::set<node_index> targets;
-  if (order_.role == replication::role::slave || order_.copy_from || world_.settings.masters_know_locator) {
+  if (options_.role == replication::role::slave || options_.copy_from || world_.settings.masters_know_locator) {
     for (node_index other = 0; other < world_.settings.nodes; ++other) targets.insert(other);
   }
   for (const auto& known : request.recorded) {

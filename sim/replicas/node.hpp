@@ -23,7 +23,7 @@ namespace muster::sim::replicas {
 using replication::ticket;
 
 /// The operator's options for the start of a process.
-struct start_order {
+struct start_options {
   replication::role role{replication::role::slave};
   bool force{false};
   std::optional<std::string> copy_from;  ///< --initdb-from-replica
@@ -78,9 +78,9 @@ class node {
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] node_index index() const noexcept { return index_; }
-  [[nodiscard]] bool runs() const noexcept { return process_ != nullptr; }
+  [[nodiscard]] bool is_running() const noexcept { return process_ != nullptr; }
   [[nodiscard]] bool is_paused() const noexcept { return paused_; }
-  [[nodiscard]] const start_order& order() const noexcept { return order_; }
+  [[nodiscard]] const start_options& options() const noexcept { return options_; }
   /// Null while no process runs.
   [[nodiscard]] const replication::replica* replica() const noexcept;
   [[nodiscard]] const catalog::state& published() const;
@@ -89,7 +89,7 @@ class node {
   /// The saved diverged tails (changes that the replica dropped because the master lacks them), by file name.
   [[nodiscard]] const std::map<std::string, bytes>& files() const noexcept { return files_; }
 
-  void start(const start_order& order);
+  void start(const start_options& options);
   /// kill -9, or a power failure.
   void kill();
   /// Shuts the process down cleanly.
@@ -108,7 +108,7 @@ class node {
   void propose(ticket id, bytes change);
   void barrier(ticket id);
   void deliver(peer_id from, bytes content);
-  void gone(peer_id peer);
+  void peer_gone(peer_id peer);
 
  private:
   struct process;
@@ -137,7 +137,7 @@ class node {
   world& world_;
   disk disk_;
   std::map<std::string, bytes> files_;
-  start_order order_;
+  start_options options_;
   bool paused_{false};
   bool files_fail_{false};
   duration commit_time_max_;

@@ -41,9 +41,9 @@ void recovery::run() {
 }
 
 void recovery::heal() {
-  cluster_.net().between().heal_all();
+  cluster_.net().links().heal_all();
   cluster_.net().always_report_disconnects();
-  cluster_.net().between().set_quality({});
+  cluster_.net().links().set_quality({});
   for (node_index i = 0; i < cluster_.size(); ++i) {
     cluster_.at(i).storage().set_fault(disk::fault::none);
     cluster_.at(i).set_commit_time(milliseconds{1});
@@ -55,7 +55,7 @@ void recovery::heal() {
 node_index recovery::choose_master() {
   const auto standing = [this](node_index i) {
     const auto& held = cluster_.checks().durable_history(i);
-    const bool serves = cluster_.at(i).runs() && cluster_.at(i).replica()->takes_changes();
+    const bool serves = cluster_.at(i).is_running() && cluster_.at(i).replica()->takes_changes();
     return std::tuple{held.has_copy() && cluster_.checks().holds_all_answered(i), held.terms.current().number, serves,
                       held.acknowledged, held.last};
   };
@@ -69,10 +69,10 @@ node_index recovery::choose_master() {
 void recovery::assign_roles() {
   for (node_index i = 0; i < cluster_.size(); ++i) {
     const role wanted = i == master_ ? role::master : role::slave;
-    cluster_.intended(i) = {.order = {.role = wanted, .force = false, .copy_from = std::nullopt}, .restarts = true};
-    if (!cluster_.at(i).runs()) {
+    cluster_.desired(i) = {.options = {.role = wanted, .force = false, .copy_from = std::nullopt}, .restarts = true};
+    if (!cluster_.at(i).is_running()) {
       cluster_.start_later(i, i == master_ ? milliseconds{1} : milliseconds{50});
-    } else if (cluster_.at(i).order().role != wanted ||
+    } else if (cluster_.at(i).options().role != wanted ||
                cluster_.at(i).replica()->current_phase() == phase::stepped_down) {
       cluster_.at(i).stop();  // It restarts in the intended role.
     }
@@ -82,7 +82,7 @@ void recovery::assign_roles() {
 void recovery::refused_start(node_index index) {
   if (index != master_ || ++forced_ > 3) return;
   // The operator has chosen this master, even if other replicas have more changes.
-  cluster_.intended(index).order.force = true;
+  cluster_.desired(index).options.force = true;
 }
 
 template <typename Condition>
@@ -128,7 +128,7 @@ void recovery::follow_refusal_advice() {
       replica != nullptr && replica->current_phase() == phase::stepped_down) {
     cluster_.log().line(cluster_.clock().now(), cluster_.at(master_).name(),
                         "** has stepped down and is forced to be the master");
-    cluster_.intended(master_).order.force = true;
+    cluster_.desired(master_).options.force = true;
     cluster_.at(master_).stop();
   }
   for (node_index i = 0; i < cluster_.size(); ++i) {
@@ -139,7 +139,7 @@ void recovery::follow_refusal_advice() {
     if (!refused || !cluster_.checks().may_be_refused(i, master_)) continue;
     cluster_.log().line(cluster_.clock().now(), cluster_.at(i).name(),
                         "** is refused, as expected, and becomes a copy");
-    cluster_.intended(i).order.copy_from = cluster_.at(master_).name();
+    cluster_.desired(i).options.copy_from = cluster_.at(master_).name();
     if (replica != nullptr) cluster_.at(i).stop();
   }
 }
@@ -155,7 +155,7 @@ void recovery::check_change_goes_through() {
   };
   for (int attempt = 0; attempt < 40; ++attempt) {
     // A commit that began before the disk was repaired can still fail and end the master's process, which restarts.
-    if (cluster_.at(master_).runs()) tickets.push_back(cluster_.call(master_));
+    if (cluster_.at(master_).is_running()) tickets.push_back(cluster_.call(master_));
     if (wait_until(one_succeeded, change_bound / 40)) break;
     if (!cluster_.checks().violation().empty()) return;
   }

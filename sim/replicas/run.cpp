@@ -10,7 +10,7 @@ using std::chrono::milliseconds;
 
 run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   prng random{seed};
-  const scenario settings = scenario::of_seed(random, options.is_long);
+  const scenario settings = scenario::from_seed(random, options.is_long);
   trace log{options.trace};
   run_outcome out;
   out.seed = seed;
@@ -20,12 +20,12 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   log.line(simulation.clock().now(), "sim", "seed {}: {}", seed, out.scenario);
   fault_injector faults{simulation, options.defect};
   for (node_index i = 0; i < simulation.size(); ++i) {
-    simulation.intended(i).order.role = i == 0 ? replication::role::master : replication::role::slave;
+    simulation.desired(i).options.role = i == 0 ? replication::role::master : replication::role::slave;
     simulation.start_later(i, milliseconds{random.chance(1, 3) ? static_cast<std::int64_t>(random.below(3000)) : 1});
   }
   simulation.begin_calls();
   faults.begin();
-  const instant faults_end = simulation.clock().now() + settings.safety_lasts;
+  const instant faults_end = simulation.clock().now() + settings.safety_duration;
   while (simulation.clock().now() < faults_end && simulation.step()) {
   }
   faults.end();
@@ -33,14 +33,14 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   if (simulation.checks().violation().empty()) recovery{simulation}.run();
   if (simulation.checks().violation().empty()) {
     for (node_index i = 0; i < simulation.size(); ++i) {
-      simulation.checks().check_deeply(i);
-      simulation.checks().check_finally(i, settings.habit == operator_habit::careful);
+      simulation.checks().check_full_state(i);
+      simulation.checks().check_at_end(i, settings.policy == operator_policy::careful);
     }
   }
 
   finish_outcome(out, simulation.checks().violation(), simulation.clock(), log);
   out.events_of_kind = simulation.events();
-  out.work_done = simulation.checks().answered();
+  out.work_done = simulation.checks().answered_count();
   return out;
 }
 

@@ -82,10 +82,10 @@ std::string_view to_string(sabotage defect) noexcept {
   return "?";
 }
 
-scenario scenario::of_seed(prng& random, bool is_long) {
+scenario scenario::from_seed(prng& random, bool is_long) {
   scenario out;
   out.nodes = 2 + random.below(4);
-  out.habit = random.chance(3, 5) ? operator_habit::careful : operator_habit::reckless;
+  out.policy = random.chance(3, 5) ? operator_policy::careful : operator_policy::reckless;
   out.faults = draw_faults(random);
   out.fault_interval = one_of(random, std::array<duration, 4>{milliseconds{700}, seconds{2}, seconds{4}, seconds{8}});
   out.fault_length_max = one_of(random, std::array<duration, 3>{seconds{1}, seconds{5}, seconds{12}});
@@ -110,7 +110,7 @@ scenario scenario::of_seed(prng& random, bool is_long) {
   out.misdirected_percent = one_of(random, std::array<std::uint32_t, 3>{0, 3, 20});
   out.barrier_percent = one_of(random, std::array<std::uint32_t, 3>{0, 5, 25});
 
-  out.safety_lasts = seconds{15 + static_cast<std::int64_t>(random.below(30))} * (is_long ? 6 : 1);
+  out.safety_duration = seconds{15 + static_cast<std::int64_t>(random.below(30))} * (is_long ? 6 : 1);
   out.options = draw_options(random);
   if (random.chance(1, 5)) out.options.active_slaves_min = 1 + random.below(out.nodes - 1);
   return out;
@@ -129,7 +129,7 @@ std::string scenario::describe() const {
       "restore {}; commits up to {} us, {}; drift {} "
       "ppm; changes about every {} ms in bursts up to {}, {} names, {}% invalid; core: batch {} message {} B window {} "
       "proposals {} log {} entries {} B hard {} B, active_slaves_min {}; {} ms",
-      nodes, habit == operator_habit::careful ? "careful" : "reckless",
+      nodes, policy == operator_policy::careful ? "careful" : "reckless",
       transport == network::style::datagrams ? "datagrams" : "streams", ms(quality.delay_max),
       quality.lost_per_thousand, quality.duplicated_per_thousand, ends_noticed_percent, frame_bytes_max,
       ms(fault_interval), ms(fault_length_max), weights.kill, weights.kill_all, weights.stop, weights.pause,
@@ -138,7 +138,7 @@ std::string scenario::describe() const {
       std::chrono::duration_cast<microseconds>(commit_time_max).count(), commit_blocks ? "blocking" : "not blocking",
       clock_drift_ppm_max, ms(change_interval), burst_max, names, invalid_percent, options.batch_changes_max,
       options.message_bytes_max, options.snapshot_window_chunks, options.proposals_max, options.log_entries_max,
-      options.log_bytes_max, options.log_bytes_hard_max, options.active_slaves_min, ms(safety_lasts));
+      options.log_bytes_max, options.log_bytes_hard_max, options.active_slaves_min, ms(safety_duration));
 }
 
 }  // namespace muster::sim::replicas

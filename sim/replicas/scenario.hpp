@@ -51,7 +51,7 @@ struct fault_weights {
 };
 
 /// How the simulated human operator behaves in this run.
-enum class operator_habit : std::uint8_t {
+enum class operator_policy : std::uint8_t {
   /// Promotes only a slave that holds every acknowledged change, and only while the old master is down. Uses --force
   /// only when no acknowledged change can be lost.
   careful,
@@ -62,7 +62,7 @@ enum class operator_habit : std::uint8_t {
 /// that rare combinations also occur often enough (Groce and others, "Swarm Testing", ISSTA 2012).
 struct scenario {
   std::size_t nodes{2};  ///< the first one starts as master
-  operator_habit habit{operator_habit::careful};
+  operator_policy policy{operator_policy::careful};
   fault_weights faults;
   duration fault_interval{std::chrono::seconds{3}};  ///< on average
   duration fault_length_max{std::chrono::seconds{6}};
@@ -87,11 +87,11 @@ struct scenario {
   std::uint32_t misdirected_percent{5};  ///< the share of calls that go to any replica, not only to a master
   std::uint32_t barrier_percent{5};
 
-  duration safety_lasts{std::chrono::seconds{40}};
+  duration safety_duration{std::chrono::seconds{40}};
   /// Common to all processes; name, role, force and initdb_from_replica are set for each one.
   replication::options options;
 
-  [[nodiscard]] static scenario of_seed(prng& random, bool is_long);
+  [[nodiscard]] static scenario from_seed(prng& random, bool is_long);
   [[nodiscard]] std::string describe() const;
 };
 

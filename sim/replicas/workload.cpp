@@ -53,9 +53,9 @@ std::string workload::unique_text() {
   return fmt::format("u{}", ++made_);
 }
 
-wanted_change workload::next() {
+generated_change workload::next() {
   unique_ = false;
-  wanted_change out;
+  generated_change out;
   if (random_.chance(invalid_percent_, 100)) {
     out.encoded = next_invalid();
     out.description = "malformed bytes";

@@ -10,7 +10,7 @@
 namespace muster::sim::replicas {
 
 /// A change that a simulated administrator or server proposes.
-struct wanted_change {
+struct generated_change {
   bytes encoded;
   /// True if no other change of this simulation run has the same bytes. The checker can then identify it by its bytes.
   bool unique{false};
@@ -24,7 +24,7 @@ class workload {
   workload(prng& random, std::size_t names, std::uint32_t invalid_percent) noexcept
       : random_{random}, names_{names}, invalid_percent_{invalid_percent} {}
 
-  [[nodiscard]] wanted_change next();
+  [[nodiscard]] generated_change next();
 
  private:
   [[nodiscard]] bytes next_valid();

@@ -111,7 +111,7 @@ class writer {
 };
 
 int run(const std::string& directory, std::uint64_t limit_mib) {
-  auto taken = os::data_directory::take(directory);
+  auto taken = os::data_directory::acquire(directory);
   if (!taken) {
     say("refused " + refusal(taken.error()));
     return 1;

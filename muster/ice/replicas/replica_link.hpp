@@ -24,7 +24,7 @@ namespace muster::ice {
 class replica_link : public std::enable_shared_from_this<replica_link> {
  public:
   /// Heartbeats keep `connection` open, and it is never closed for being idle. Ice counts its own writes as activity,
-  /// so it does not notice a connection that no longer works; `may_ask` detects such a connection.
+  /// so it does not notice a connection that no longer works; `try_begin_question` detects such a connection.
   replica_link(replication::peer_id id, Ice::ConnectionPtr connection, const Ice::Identity& remote,
                std::size_t in_flight_bytes_max);
 
@@ -41,7 +41,9 @@ class replica_link : public std::enable_shared_from_this<replica_link> {
   /// Counts a question (a `describe` message) that is about to be sent. Returns false if several were sent and nothing
   /// has arrived since. The caller should then open a new connection, because the network may be silently dropping the
   /// packets of this one.
-  [[nodiscard]] bool may_ask() noexcept { return unanswered_questions_.fetch_add(1) < unanswered_questions_max; }
+  [[nodiscard]] bool try_begin_question() noexcept {
+    return unanswered_questions_.fetch_add(1) < unanswered_questions_max;
+  }
 
   /// Adds a frame, on the connection's dispatch thread. Returns the message if this frame completes one. Errors are
   /// those of `frame_assembly::add` and `replication::decode`; the caller must then close the connection.

@@ -194,7 +194,7 @@ class replica_transport::discovery_round {
             // There is no connection if these are this replica's own endpoints: Ice calls its own adapters directly.
             const auto link = connection ? self->transport_->link_of(connection) : nullptr;
             if (!link) return;
-            if (link->may_ask()) {
+            if (link->try_begin_question()) {
               send_question({self, is_second ? nullptr : replica}, link);
             } else {
               link->close();
@@ -539,7 +539,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   // The refusal puts the reason into the peer's log as well.
   replication::refused refusal{.attempt = 0,
                                .reason = replication::refusal::asked_to_leave,
-                               .sentence = fmt::format("replica '{}' refuses: {}", options_.replica_name, why),
+                               .message = fmt::format("replica '{}' refuses: {}", options_.replica_name, why),
                                .from = *claims};
   refusal.from.name = options_.replica_name;
   refusal.from.role =
@@ -559,10 +559,10 @@ void replica_transport::log_refused_question(const replica_link& link, const rep
   {
     const std::lock_guard lock{mutex_};
     if (!pending_questions_.contains(link.id().value())) return;
-    if (std::exchange(logged_refusal_, refusal.sentence) == refusal.sentence) return;
+    if (std::exchange(logged_refusal_, refusal.message) == refusal.message) return;
   }
   log_.write(
-      event{severity::error, "question_refused"}.with("replica", refusal.from.name).with("message", refusal.sentence));
+      event{severity::error, "question_refused"}.with("replica", refusal.from.name).with("message", refusal.message));
 }
 
 void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_view frame) {

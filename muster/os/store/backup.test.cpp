@@ -24,7 +24,7 @@ using tests::store_content;
 
 /// Creates a database, commits the numbered test steps 1 to `steps`, and closes it.
 void make_database(const std::filesystem::path& directory, std::uint64_t steps) {
-  auto taken = data_directory::take(directory);
+  auto taken = data_directory::acquire(directory);
   ASSERT_TRUE(taken) << taken.error().message;
   auto store = lmdb_store::open(*taken, {});
   ASSERT_TRUE(store) << store.error().message;
@@ -36,7 +36,7 @@ void make_database(const std::filesystem::path& directory, std::uint64_t steps) 
 }
 
 store_content content_of(const std::filesystem::path& directory) {
-  auto taken = data_directory::take(directory);
+  auto taken = data_directory::acquire(directory);
   EXPECT_TRUE(taken) << taken.error().message;
   auto store = lmdb_store::open(*taken, {});
   EXPECT_TRUE(store) << store.error().message;
@@ -113,7 +113,7 @@ TEST(backup, reports_a_missing_database) {
 TEST(restore, refuses_a_directory_that_a_replica_owns) {
   const scratch_directory scratch;
   make_database(scratch.path() / "db", 1);
-  const auto owner = data_directory::take(scratch.path() / "owned");
+  const auto owner = data_directory::acquire(scratch.path() / "owned");
   const auto refused = restore_database(scratch.path() / "db", scratch.path() / "owned");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::locked);
@@ -155,7 +155,7 @@ TEST(check, passes_every_record_to_the_visitor_and_reports_the_visitors_errors) 
 TEST(check, finds_a_gap_in_the_log) {
   const scratch_directory scratch;
   {
-    auto taken = data_directory::take(scratch.path());
+    auto taken = data_directory::acquire(scratch.path());
     auto store = lmdb_store::open(*taken, {});
     replication::commit step;
     for (const std::uint64_t number : {3U, 4U, 6U}) {

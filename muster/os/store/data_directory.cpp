@@ -104,14 +104,14 @@ result<void> refuse_foreign_database(const std::filesystem::path& path) {
   auto probe = probe_database(path);
   if (!probe) return fail(std::move(probe).error());
   if (probe->kind != database_kind::none && probe->kind != database_kind::muster) {
-    return fail(errc::incompatible, "{}", probe->sentence);
+    return fail(errc::incompatible, "{}", probe->message);
   }
   return {};
 }
 
 }  // namespace
 
-result<data_directory> data_directory::take(const std::filesystem::path& directory) {
+result<data_directory> data_directory::acquire(const std::filesystem::path& directory) {
   // "db/" means "db".
   const std::filesystem::path path = directory.has_filename() ? directory : directory.parent_path();
   if (path.empty()) return fail(errc::invalid_argument, "the database directory has no name");

@@ -21,7 +21,7 @@ class data_directory {
   ///   denied).
   /// - `locked`: another process owns it.
   /// - `incompatible`: it holds the database of another program, such as the stock `icegridregistry`.
-  [[nodiscard]] static result<data_directory> take(const std::filesystem::path& path);
+  [[nodiscard]] static result<data_directory> acquire(const std::filesystem::path& path);
 
   [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }
   [[nodiscard]] std::filesystem::path database_file() const { return path_ / "data.mdb"; }

@@ -33,7 +33,7 @@ void make_tables(const std::filesystem::path& directory, const std::vector<const
 }
 
 std::string refusal(const std::filesystem::path& path, errc code) {
-  const auto taken = data_directory::take(path);
+  const auto taken = data_directory::acquire(path);
   if (taken) return "it was not refused";
   EXPECT_EQ(taken.error().code, code);
   return taken.error().message;
@@ -41,9 +41,9 @@ std::string refusal(const std::filesystem::path& path, errc code) {
 
 TEST(data_directory, is_created_only_if_its_parent_exists) {
   const scratch_directory scratch;
-  ASSERT_TRUE(data_directory::take(scratch.path() / "db"));
+  ASSERT_TRUE(data_directory::acquire(scratch.path() / "db"));
   EXPECT_TRUE(std::filesystem::is_directory(scratch.path() / "db"));
-  ASSERT_TRUE(data_directory::take(scratch.path() / "with slash/"));
+  ASSERT_TRUE(data_directory::acquire(scratch.path() / "with slash/"));
   EXPECT_EQ(refusal(scratch.path() / "missing" / "db", errc::invalid_argument),
             "cannot create the database directory '" + (scratch.path() / "missing" / "db").string() +
                 "': its parent '" + (scratch.path() / "missing").string() + "' does not exist; create it first");
@@ -58,24 +58,24 @@ TEST(data_directory, cannot_be_a_file) {
 
 TEST(data_directory, has_one_owner_and_names_it_to_others) {
   const scratch_directory scratch;
-  auto first = data_directory::take(scratch.path());
+  auto first = data_directory::acquire(scratch.path());
   ASSERT_TRUE(first);
   EXPECT_EQ(refusal(scratch.path(), errc::locked), "the database directory '" + scratch.path().string() +
                                                        "' is in use by process " + std::to_string(::getpid()) +
                                                        ": each replica needs its own directory");
   first = fail(errc::not_found, "gone");
-  EXPECT_TRUE(data_directory::take(scratch.path())) << "a lock file that its owner left behind locks nothing";
+  EXPECT_TRUE(data_directory::acquire(scratch.path())) << "a lock file that its owner left behind locks nothing";
 }
 
 TEST(data_directory, can_be_locked_even_if_the_owners_pid_cannot_be_written) {
   const scratch_directory scratch;
-  ASSERT_TRUE(data_directory::take(scratch.path()));
+  ASSERT_TRUE(data_directory::acquire(scratch.path()));
   rlimit usual{};
   ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &usual), 0);
   const auto handler = std::signal(SIGXFSZ, SIG_IGN);
   const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};
   ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &none), 0);
-  const bool is_taken = data_directory::take(scratch.path()).has_value();
+  const bool is_taken = data_directory::acquire(scratch.path()).has_value();
   ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &usual), 0);
   (void)std::signal(SIGXFSZ, handler);
   EXPECT_TRUE(is_taken);
@@ -107,7 +107,7 @@ TEST(data_directory, with_a_data_file_that_is_not_a_database_is_refused) {
 TEST(data_directory, of_a_later_version_is_refused_and_the_error_names_both_formats) {
   const scratch_directory scratch;
   {
-    auto taken = data_directory::take(scratch.path());
+    auto taken = data_directory::acquire(scratch.path());
     ASSERT_TRUE(taken);
     ASSERT_TRUE(lmdb_store::open(*taken, {}));
     auto env = lmdb::environment::open(scratch.path(), {});
@@ -129,7 +129,7 @@ TEST(data_directory, of_a_later_version_is_refused_and_the_error_names_both_form
 TEST(data_directory, with_a_truncated_database_is_refused) {
   const scratch_directory scratch;
   {
-    auto taken = data_directory::take(scratch.path());
+    auto taken = data_directory::acquire(scratch.path());
     ASSERT_TRUE(lmdb_store::open(*taken, {}));
   }
   std::filesystem::resize_file(scratch.path() / "data.mdb", 8192);

@@ -82,7 +82,7 @@ result<void> check_length(const lmdb::environment& env, const std::filesystem::p
   if (::fstat(env.file(), &found) != 0) {
     return storage_failure(errno, fmt::format("cannot read '{}'", data_file(directory).string()));
   }
-  const std::uint64_t wanted = env.pages_reached() * env.page_bytes();
+  const std::uint64_t wanted = env.high_water_pages() * env.page_bytes();
   if (static_cast<std::uint64_t>(found.st_size) < wanted) {
     return fail(errc::corrupt,
                 "'{}' is truncated: it has {} bytes, but its database needs {}; restore a backup (muster db restore)",
@@ -227,7 +227,7 @@ result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesys
   if (!txn) return fail(std::move(txn).error());
   auto probe = examine(txn->get(), directory);
   if (!probe) return fail(std::move(probe).error());
-  if (probe->kind != database_kind::muster) return fail(errc::incompatible, "{}", probe->sentence);
+  if (probe->kind != database_kind::muster) return fail(errc::incompatible, "{}", probe->message);
   return generation_in(txn->get(), directory);
 }
 

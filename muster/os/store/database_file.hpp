@@ -25,7 +25,7 @@ enum class database_kind {
 struct database_probe {
   database_kind kind = database_kind::none;
   /// Set if this version cannot open the database. Says why, and what to do, in one sentence.
-  std::string sentence;
+  std::string message;
 };
 
 /// Examines the database without changing or creating any file. No process may write to the database meanwhile.

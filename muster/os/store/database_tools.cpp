@@ -183,7 +183,7 @@ result<database_report> measure_database(const std::filesystem::path& directory)
   database_report out;
   lmdb::transaction txn;
   int status = env->begin_read(txn);
-  const std::uint64_t reached = env->pages_reached();
+  const std::uint64_t reached = env->high_water_pages();
   if (status == 0) status = count_pages(txn.get(), out);
   txn.abort();
   if (status != 0) return lmdb::failure(status, fmt::format("cannot read the database in '{}'", directory.string()));
@@ -229,7 +229,7 @@ result<std::uint64_t> restore_database(const std::filesystem::path& folder, cons
   auto env = open_for_reading(folder);
   if (!env) return fail(std::move(env).error());
   if (auto ready = expect_empty(database, "a restored database"); !ready) return fail(std::move(ready).error());
-  auto owned = data_directory::take(database);
+  auto owned = data_directory::acquire(database);
   return owned ? copy_database(*env, owned->path()) : fail(std::move(owned).error());
 }
 

@@ -67,7 +67,7 @@ class faulty_disk {
 
 /// The content of the store in the directory. Also commits one more step, to check that the store still works.
 result<store_content> content_of(const std::filesystem::path& directory) {
-  auto taken = data_directory::take(directory);
+  auto taken = data_directory::acquire(directory);
   if (!taken) return fail(std::move(taken).error());
   auto store = lmdb_store::open(*taken, {});
   if (!store) return fail(std::move(store).error());

@@ -83,7 +83,7 @@ result<environment> environment::open(const std::filesystem::path& path, const o
   if (const int status = mdb_env_open(made, path.c_str(), flags, file_mode); status != 0) {
     return failure(status, describe());
   }
-  if (!settings.without_lock_file) out.forget_dead_readers();
+  if (!settings.without_lock_file) out.clear_stale_readers();
   return out;
 }
 
@@ -111,7 +111,7 @@ std::uint64_t environment::page_bytes() const noexcept {
 
 std::uint64_t environment::map_bytes() const noexcept { return info_of(env_.get()).me_mapsize; }
 
-std::uint64_t environment::pages_reached() const noexcept { return info_of(env_.get()).me_last_pgno + 1; }
+std::uint64_t environment::high_water_pages() const noexcept { return info_of(env_.get()).me_last_pgno + 1; }
 
 std::uint64_t environment::last_transaction() const noexcept { return info_of(env_.get()).me_last_txnid; }
 
@@ -123,7 +123,7 @@ int environment::file() const noexcept {
   return fd;
 }
 
-int environment::forget_dead_readers() noexcept {
+int environment::clear_stale_readers() noexcept {
   int dead = 0;
   mdb_reader_check(env_.get(), &dead);
   return dead;

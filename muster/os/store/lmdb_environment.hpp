@@ -100,7 +100,7 @@ class environment {
   [[nodiscard]] std::uint64_t page_bytes() const noexcept;
   [[nodiscard]] std::uint64_t map_bytes() const noexcept;
   /// The number of pages from the start of the file to the last one ever used, as of the last commit.
-  [[nodiscard]] std::uint64_t pages_reached() const noexcept;
+  [[nodiscard]] std::uint64_t high_water_pages() const noexcept;
   /// Serial number of the last committed transaction.
   [[nodiscard]] std::uint64_t last_transaction() const noexcept;
   /// No transaction may be open.
@@ -108,7 +108,7 @@ class environment {
   /// The file descriptor of the data file.
   [[nodiscard]] int file() const noexcept;
   /// Removes the entries of readers whose process was killed, so that their pages can be reused. Returns how many.
-  int forget_dead_readers() noexcept;
+  int clear_stale_readers() noexcept;
 
   /// Lists the names of all tables.
   [[nodiscard]] static int list_tables(MDB_txn* txn, std::vector<std::string>& out);

@@ -173,9 +173,9 @@ int put_meta(MDB_txn* txn, std::string_view key, byte_view value) {
 
 std::uint64_t stored_bytes(std::uint64_t value_bytes) noexcept { return value_bytes + row_overhead_bytes; }
 
-std::uint64_t pages_wanted_by(const replication::commit& step, std::uint64_t page_bytes,
-                              std::uint64_t pages_reached) noexcept {
-  std::uint64_t pages = pages_of_any_step + step.meta.size() / page_bytes;
+std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page_bytes,
+                             std::uint64_t high_water_pages) noexcept {
+  std::uint64_t pages = step_overhead_pages + step.meta.size() / page_bytes;
   std::uint64_t pages_copied = 0;
   std::uint64_t new_bytes = 0;
   for (const auto& row : step.rows) {
@@ -190,7 +190,8 @@ std::uint64_t pages_wanted_by(const replication::commit& step, std::uint64_t pag
   }
   // A commit of changes copies each existing page at most once, however many rows it writes. A commit that stores a
   // snapshot creates new pages, so this cap does not apply to it.
-  pages += step.operation == replication::commit::kind::changes ? std::min(pages_copied, pages_reached) : pages_copied;
+  pages +=
+      step.operation == replication::commit::kind::changes ? std::min(pages_copied, high_water_pages) : pages_copied;
   pages += 2 * new_bytes / page_bytes;
   std::uint64_t log_bytes = 0;
   for (const auto& entry : step.log_append) {

@@ -34,12 +34,12 @@ enum class generations { only, all_but };
 
 /// Pages that every commit writes besides its rows: those of the table `meta`, and of LMDB's lists of tables and of
 /// free pages.
-inline constexpr std::uint64_t pages_of_any_step = 32;
+inline constexpr std::uint64_t step_overhead_pages = 32;
 /// A generous estimate of the pages that a step needs, used to check for space before anything is written. Rare page
-/// splits may need more; if there is no space for them, LMDB itself refuses the commit cleanly. `pages_reached` is the
-/// size of the database in pages.
-[[nodiscard]] std::uint64_t pages_wanted_by(const replication::commit& step, std::uint64_t page_bytes,
-                                            std::uint64_t pages_reached) noexcept;
+/// splits may need more; if there is no space for them, LMDB itself refuses the commit cleanly. `high_water_pages` is
+/// the size of the database in pages.
+[[nodiscard]] std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page_bytes,
+                                           std::uint64_t high_water_pages) noexcept;
 
 /// A row's size in a table, including its key and LMDB's header.
 [[nodiscard]] std::uint64_t stored_bytes(std::uint64_t value_bytes) noexcept;

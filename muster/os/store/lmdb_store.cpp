@@ -157,7 +157,7 @@ result<void> lmdb_store::write_record(std::string_view name, byte_view value) {
   int status = env_.begin_write(txn);
   if (status == 0) status = lmdb::put_meta(txn.get(), name, value);
   if (status == 0) status = txn.commit();
-  if (status != 0) status = diagnose_write(status, lmdb::pages_of_any_step);
+  if (status != 0) status = diagnose_write(status, lmdb::step_overhead_pages);
   // If there is no space for the record, the next start writes it.
   return status == 0 || lmdb::code_of(status) == errc::storage_full
              ? result<void>{}
@@ -206,7 +206,7 @@ result<void> lmdb_store::commit(replication::commit&& step) {
   if (failed_) {
     return fail(errc::io_error, "the database in '{}' accepts no changes after a failure", directory_.string());
   }
-  const std::uint64_t pages_wanted = lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached());
+  const std::uint64_t pages_wanted = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
   if (env_.last_transaction() != own_last_transaction_) {
     warn(event{severity::error, "database_shared"},
          "another program writes to this database and may damage it; stop that program");
@@ -233,7 +233,7 @@ result<void> lmdb_store::commit_changes(const replication::commit& step) {
       }
     }
   }
-  const std::uint64_t pages_wanted = lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached());
+  const std::uint64_t pages_wanted = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
   bool on_reserve = false;
   if (const int status = admit(step, pages_wanted, on_reserve); status != 0) return refuse(status);
   if (const int status = make_room_on_disk(step, pages_wanted); status != 0) return refuse(status);
@@ -273,7 +273,7 @@ result<void> lmdb_store::commit_replacement(const replication::commit& step) {
   if (status != 0) {
     next_ = {};
     replacement_lost_ = true;
-    auto refused = refuse(diagnose_write(status, lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached())));
+    auto refused = refuse(diagnose_write(status, lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages())));
     if (refused.error().code == errc::storage_full) {
       // Drop the replacement's rows, because they take space that ordinary changes need. If there is no space even to
       // drop them, they stay until the next replacement begins.
@@ -299,7 +299,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
     next_.generation = generation_ + 1;
     replacement_lost_ = false;
     // Grows the map for the first transaction, which is the only one for most replacements.
-    static_cast<void>(grow_map(env_.pages_reached() + 2 * replacement_transaction_bytes / page_bytes_));
+    static_cast<void>(grow_map(env_.high_water_pages() + 2 * replacement_transaction_bytes / page_bytes_));
     if (const int status = env_.begin_write(next_.txn); status != 0) return status;
     if (const int status = lmdb::drop_rows(next_.txn.get(), lmdb::generations::all_but, generation_); status != 0) {
       return status;
@@ -307,11 +307,11 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
   }
   // The map cannot grow during a transaction, and a transaction that fills it is lost. So check the space in advance.
   const std::uint64_t pages_wanted =
-      next_.pages() + lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached()) + lmdb::pages_of_any_step;
-  if (env_.pages_reached() + pages_wanted > env_.map_bytes() / page_bytes_) {
+      next_.pages() + lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages()) + lmdb::step_overhead_pages;
+  if (env_.high_water_pages() + pages_wanted > env_.map_bytes() / page_bytes_) {
     if (const int status = commit_open_replacement(); status != 0) return status;
     // The new transaction may rewrite all pages of the previous one, and those stay in use until it ends.
-    static_cast<void>(grow_map(env_.pages_reached() + pages_wanted));
+    static_cast<void>(grow_map(env_.high_water_pages() + pages_wanted));
   }
   if (!next_.txn) {
     if (const int status = env_.begin_write(next_.txn); status != 0) return status;
@@ -328,7 +328,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
 
 int lmdb_store::commit_open_replacement() {
   if (!next_.txn) return 0;
-  int status = reserve_file(env_.pages_reached() + next_.pages() + lmdb::pages_of_any_step);
+  int status = reserve_file(env_.high_water_pages() + next_.pages() + lmdb::step_overhead_pages);
   if (status == 0) status = next_.txn.commit();
   next_.txn.abort();
   const bool large = std::exchange(next_.bytes_in_txn, 0) >= large_transaction_bytes;
@@ -338,9 +338,9 @@ int lmdb_store::commit_open_replacement() {
 
 int lmdb_store::swap_replacement(const replication::commit& step) {
   // Dropping the old tables needs pages only for the list of freed pages, with 8 bytes for each.
-  const std::uint64_t pages_of_list = 2 * (env_.pages_reached() * sizeof(std::uint64_t) / page_bytes_) + 1;
-  const std::uint64_t pages_end = env_.pages_reached() + next_.pages() + pages_of_list +
-                                  lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached());
+  const std::uint64_t pages_of_list = 2 * (env_.high_water_pages() * sizeof(std::uint64_t) / page_bytes_) + 1;
+  const std::uint64_t pages_end = env_.high_water_pages() + next_.pages() + pages_of_list +
+                                  lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
   if (!next_.txn || pages_end > env_.map_bytes() / page_bytes_) {
     if (const int status = commit_open_replacement(); status != 0) return status;
     static_cast<void>(grow_map(pages_end + pages_of_list));
@@ -364,9 +364,9 @@ int lmdb_store::swap_replacement(const replication::commit& step) {
 // ------------------------------------------------------------------------------------------------------------ space
 
 int lmdb_store::admit(const replication::commit& step, std::uint64_t pages_wanted, bool& on_reserve) {
-  const std::uint64_t reached = env_.pages_reached();
+  const std::uint64_t reached = env_.high_water_pages();
   if (reached + pages_wanted + pages_reserved_ <= pages_limit_) return 0;
-  env_.forget_dead_readers();
+  env_.clear_stale_readers();
   std::uint64_t available = 0;
   if (const int status = count_free_pages(available); status != 0) return status;
   available += pages_limit_ - std::min(pages_limit_, reached);
@@ -376,10 +376,10 @@ int lmdb_store::admit(const replication::commit& step, std::uint64_t pages_wante
 }
 
 int lmdb_store::make_room_on_disk(const replication::commit& step, std::uint64_t pages_wanted) {
-  const int status = reserve_file(env_.pages_reached() + pages_wanted + file_slack_bytes / page_bytes_);
+  const int status = reserve_file(env_.high_water_pages() + pages_wanted + file_slack_bytes / page_bytes_);
   if (status == 0) prefill_with_zeros(pages_wanted);
   if (!is_disk_full(status)) return status;
-  env_.forget_dead_readers();
+  env_.clear_stale_readers();
   // The disk is full, so the step must fit into the file as it is. A step that does not enlarge the database is always
   // accepted. Other steps need enough free pages in the file.
   bool shrinking = false;
@@ -405,7 +405,7 @@ int lmdb_store::count_free_pages(std::uint64_t& out) {
 }
 
 bool lmdb_store::grow_map(std::uint64_t pages_end) {
-  if (env_.forget_dead_readers() > 0 && pages_end == 0) return true;
+  if (env_.clear_stale_readers() > 0 && pages_end == 0) return true;
   const std::uint64_t now = env_.map_bytes();
   if (pages_end != 0 && pages_end * page_bytes_ <= now) return true;
   const std::uint64_t stepped = now + std::min(now, map_step_max_bytes);
@@ -436,7 +436,7 @@ int lmdb_store::reserve_file(std::uint64_t pages_end) {
 }
 
 void lmdb_store::prefill_with_zeros(std::uint64_t pages_wanted) {
-  const std::uint64_t reached = env_.pages_reached();
+  const std::uint64_t reached = env_.high_water_pages();
   const std::uint64_t ahead = file_prefilled_bytes / page_bytes_;
   if (reached + std::min(pages_wanted, ahead / 4) <= pages_written_) return;
   const std::uint64_t from = std::max(pages_written_, reached);
@@ -493,14 +493,14 @@ void lmdb_store::refresh_usage(std::uint64_t pages_taken) {
     disk_free = disk_free_bytes();
     static_cast<void>(count_free_pages(free_pages_));
   }
-  const std::uint64_t reached = env_.pages_reached();
+  const std::uint64_t reached = env_.high_water_pages();
   struct stat found {};
   storage_usage current;
   {
     const std::lock_guard lock{usage_mutex_};
     usage_.map_bytes = env_.map_bytes();
     usage_.map_limit_bytes = pages_limit_ * page_bytes_;
-    usage_.reserved_bytes = std::min(pages_limit_, pages_reserved_ + lmdb::pages_of_any_step) * page_bytes_;
+    usage_.reserved_bytes = std::min(pages_limit_, pages_reserved_ + lmdb::step_overhead_pages) * page_bytes_;
     usage_.used_bytes = (reached - std::min(reached, free_pages_)) * page_bytes_;
     if (measures) {
       usage_.disk_free_bytes = disk_free;
@@ -526,7 +526,7 @@ result<void> lmdb_store::load(replication::load_visitor& visitor) {
   }
   if (auto read = read_database(env_, directory_, visitor); !read) return read;
   // Reopening unmaps the pages that were read, so that they no longer count as this process's memory.
-  return env_.pages_reached() * page_bytes_ < large_transaction_bytes ? result<void>{} : reopen();
+  return env_.high_water_pages() * page_bytes_ < large_transaction_bytes ? result<void>{} : reopen();
 }
 
 }  // namespace muster::os

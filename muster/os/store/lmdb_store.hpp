@@ -97,15 +97,15 @@ class lmdb_store final : public replication::store {
   void warn_if_shared_or_on_network();
   void warn(event warning, std::string_view message) const;
 
-  // These functions manage space. `pages_end` and `env_.pages_reached()` are positions, in pages from the start of the
-  // file; the latter is the end of the pages ever used. `pages_wanted` is the number of pages that one step needs.
+  // These functions manage space. `pages_end` and `env_.high_water_pages()` are positions, in pages from the start of
+  // the file; the latter is the end of the pages ever used. `pages_wanted` is the number of pages that one step needs.
   [[nodiscard]] int admit(const replication::commit& step, std::uint64_t pages_wanted, bool& on_reserve);
   [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_wanted);
   [[nodiscard]] int check_if_shrinking(const replication::commit& step, bool& out);
   [[nodiscard]] int count_free_pages(std::uint64_t& out);
   [[nodiscard]] bool grow_map(std::uint64_t pages_end);
   [[nodiscard]] int reserve_file(std::uint64_t pages_end);
-  /// Writes zeros to the pages after `pages_reached`, which no table uses. No transaction may be open.
+  /// Writes zeros to the pages after `high_water_pages`, which no table uses. No transaction may be open.
   void prefill_with_zeros(std::uint64_t pages_wanted);
   /// Returns ENOSPC if a full disk caused the failure. LMDB reports the short write of a full disk as EIO.
   [[nodiscard]] int diagnose_write(int status, std::uint64_t pages_wanted);
@@ -121,7 +121,7 @@ class lmdb_store final : public replication::store {
   const std::uint64_t pages_limit_;
   const std::uint64_t pages_reserved_;
   std::uint64_t file_pages_ = 0;
-  std::uint64_t pages_written_ = 0;  ///< pages from `pages_reached` up to this one contain zeros
+  std::uint64_t pages_written_ = 0;  ///< pages from `high_water_pages` up to this one contain zeros
   std::uint64_t generation_;
   std::uint64_t own_last_transaction_ = 0;
   replacement next_;

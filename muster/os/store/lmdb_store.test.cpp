@@ -39,7 +39,7 @@ class database {
   explicit database(lmdb_store::options options = {}) : options_{std::move(options)} { open(); }
 
   void open() {
-    auto taken = data_directory::take(scratch_.path());
+    auto taken = data_directory::acquire(scratch_.path());
     ASSERT_TRUE(taken) << taken.error().message;
     directory_.emplace(std::move(*taken));
     auto opened = lmdb_store::open(*directory_, options_);
@@ -115,7 +115,7 @@ TEST(lmdb_store, reports_a_copied_file_as_a_copy_until_commit_and_adopt_is_calle
   const scratch_directory scratch;
   const auto copy = scratch.path() / "copy";
   const auto open = [](const std::filesystem::path& path, const auto& then) {
-    const auto taken = data_directory::take(path);
+    const auto taken = data_directory::acquire(path);
     ASSERT_TRUE(taken);
     const auto store = lmdb_store::open(*taken, {});
     ASSERT_TRUE(store);

@@ -1,4 +1,4 @@
-#include "muster/replication/shipping.hpp"
+#include "muster/replication/log_shipper.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -8,21 +8,20 @@
 
 namespace muster::replication {
 
-slave_session* shipping::find(session_id id, peer_id from) {
+slave_session* log_shipper::find(session_id id, peer_id from) {
   const auto found = sessions_.find(id);
   return found != sessions_.end() && found->second.peer == from ? &found->second : nullptr;
 }
 
-void shipping::tell_unknown(peer_id from, session_id id) {
-  shared_.send(
-      from,
-      closed{.session = id,
-             .reason = refusal::asked_to_leave,
-             .sentence = fmt::format("replica '{}' does not have this session any more", shared_.options.name)},
-      shared_.options.versions.min);
+void log_shipper::tell_unknown(peer_id from, session_id id) {
+  shared_.send(from,
+               closed{.session = id,
+                      .reason = refusal::asked_to_leave,
+                      .message = fmt::format("replica '{}' does not have this session any more", shared_.options.name)},
+               shared_.options.versions.min);
 }
 
-void shipping::handle_appended(peer_id from, const appended& received, instant now) {
+void log_shipper::handle_appended(peer_id from, const appended& received, instant now) {
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) {
     tell_unknown(from, received.session);
@@ -44,10 +43,10 @@ void shipping::handle_appended(peer_id from, const appended& received, instant n
   slave->matched = received.last;
   if (received.endpoints && *received.endpoints != slave->info.endpoints) {
     slave->info.endpoints = *received.endpoints;
-    shared_.journal.note_replica(slave->info, now);
-    if (slave->stage == session_stage::active) refresh_roster(now);
+    shared_.journal.remember_replica(slave->info, now);
+    if (slave->stage == session_stage::active) refresh_replica_set(now);
   }
-  slave->roster_known = std::max(slave->roster_known, received.roster_version);
+  slave->known_replica_set_version = std::max(slave->known_replica_set_version, received.replica_set_version);
   slave->heartbeat_since.reset();
   if (slave->sent_through && slave->matched >= *slave->sent_through) slave->sent_through.reset();
   forget_delivered_commits();
@@ -56,7 +55,7 @@ void shipping::handle_appended(peer_id from, const appended& received, instant n
   ship(*slave, now);
 }
 
-void shipping::handle_snapshot_received(peer_id from, const snapshot_received& received, instant now) {
+void log_shipper::handle_snapshot_received(peer_id from, const snapshot_received& received, instant now) {
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) {
     tell_unknown(from, received.session);
@@ -69,7 +68,7 @@ void shipping::handle_snapshot_received(peer_id from, const snapshot_received& r
     send_chunks(*slave, now);
     return;
   }
-  slave->matched = slave->snapshot->at();
+  slave->matched = slave->snapshot->last_serial();
   slave->snapshot.reset();
   shared_.report(event_kind::snapshot_sent, slave->info.name,
                  fmt::format("'{}' has received the whole snapshot at change {}", slave->info.name, slave->matched));
@@ -83,7 +82,7 @@ void shipping::handle_snapshot_received(peer_id from, const snapshot_received& r
   ship(*slave, now);
 }
 
-void shipping::start_snapshot(slave_session& slave, instant now) {
+void log_shipper::start_snapshot(slave_session& slave, instant now) {
   std::vector<log_entry> recent;
   // The snapshot is sent with all changes after `acknowledged`, that is, those not yet confirmed to their callers. The
   // log always has them (see `journal::begin_changes`). No size limit is needed here: the queue of proposals limits
@@ -92,11 +91,11 @@ void shipping::start_snapshot(slave_session& slave, instant now) {
   slave.snapshot = std::make_unique<snapshot_sender>(shared_.machine.capture(), shared_.position(), std::move(recent),
                                                      shared_.options);
   slave.snapshot->start(now);
-  slave.matched = slave.snapshot->at();
+  slave.matched = slave.snapshot->last_serial();
   slave.stage = session_stage::copying;
 }
 
-void shipping::send_chunks(slave_session& slave, instant now) {
+void log_shipper::send_chunks(slave_session& slave, instant now) {
   std::vector<message> chunks;
   slave.snapshot->poll_chunks(slave.id, now, chunks);
   for (auto& chunk : chunks) {
@@ -104,17 +103,17 @@ void shipping::send_chunks(slave_session& slave, instant now) {
   }
 }
 
-bool shipping::handle_closed(peer_id from, const closed& received, instant now) {
+bool log_shipper::handle_closed(peer_id from, const closed& received, instant now) {
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) return false;
   if (received.reason == refusal::storage || received.reason == refusal::cannot_apply) {
     remember_trouble(slave->info.name, now);
   }
-  forget(*slave, received.reason, received.sentence, now);
+  forget(*slave, received.reason, received.message, now);
   return true;
 }
 
-void shipping::handle_peer_gone(peer_id peer, instant now) {
+void log_shipper::handle_peer_gone(peer_id peer, instant now) {
   for (auto at = sessions_.begin(); at != sessions_.end();) {
     slave_session& slave = (at++)->second;
     if (slave.peer == peer) {
@@ -123,7 +122,7 @@ void shipping::handle_peer_gone(peer_id peer, instant now) {
   }
 }
 
-void shipping::handle_tick(instant now) {
+void log_shipper::handle_tick(instant now) {
   for (auto at = sessions_.begin(); at != sessions_.end();) {
     slave_session& slave = (at++)->second;  // advances first, because the slave may be removed
     if (now >= overdue_at(slave)) {
@@ -141,7 +140,7 @@ void shipping::handle_tick(instant now) {
   }
 }
 
-instant shipping::next_deadline() const {
+instant log_shipper::next_deadline() const {
   instant out = instant_never;
   for (const auto& [id, slave] : sessions_) {
     out = std::min({out, overdue_at(slave), slave.next_send(shared_.options)});
@@ -149,7 +148,7 @@ instant shipping::next_deadline() const {
   return out;
 }
 
-instant shipping::overdue_at(const slave_session& slave) const {
+instant log_shipper::overdue_at(const slave_session& slave) const {
   instant out = slave.overdue_at(shared_.options);
   if (slave.stage == session_stage::active) {
     const auto oldest = std::ranges::upper_bound(undelivered_, slave.matched, {}, &committed::through);
@@ -160,19 +159,19 @@ instant shipping::overdue_at(const slave_session& slave) const {
   return out;
 }
 
-void shipping::forget_delivered_commits() {
-  const serial held = held_by_all();
+void log_shipper::forget_delivered_commits() {
+  const serial held = matched_by_all();
   while (!undelivered_.empty() && undelivered_.front().through <= held) {
     undelivered_.pop_front();
   }
 }
 
-void shipping::handle_overdue(slave_session& slave, instant now) {
+void log_shipper::handle_overdue(slave_session& slave, instant now) {
   if (slave.stage == session_stage::joining) {
-    // Callers have waited for this slave in vain, and must not wait for it again soon. Until `join_from`, it becomes
-    // active only if it holds every change.
+    // Callers have waited for this slave in vain, and must not wait for it again soon. Until `join_not_before`, it
+    // becomes active only if it holds every change.
     slave.stage = session_stage::reading;
-    slave.join_from = now + shared_.options.join_retry_delay;
+    slave.join_not_before = now + shared_.options.join_retry_delay;
     return;
   }
   const bool is_responding = now < slave.overdue_at(shared_.options);
@@ -185,12 +184,12 @@ void shipping::handle_overdue(slave_session& slave, instant now) {
           now);
 }
 
-void shipping::remember_trouble(const std::string& name, instant now) {
+void log_shipper::remember_trouble(const std::string& name, instant now) {
   if (troubled_.size() >= shared_.options.sessions_max) troubled_.clear();
   troubled_[name] = now + shared_.options.join_retry_delay;
 }
 
-void shipping::ship_all(instant now) {
+void log_shipper::ship_all(instant now) {
   undelivered_.push_back({shared_.position().last, now});
   forget_delivered_commits();
   for (auto at = sessions_.begin(); at != sessions_.end();) {
@@ -198,20 +197,20 @@ void shipping::ship_all(instant now) {
   }
 }
 
-void shipping::ship(slave_session& slave, instant now) {
+void log_shipper::ship(slave_session& slave, instant now) {
   const change_log& log = shared_.journal.log();
   if (!slave.reads_log() || slave.sent_through || slave.matched >= log.last() || !keeps_up(slave, now)) return;
   std::vector<log_entry> entries;
   log.copy_after(slave.matched, shared_.options.message_bytes_max, entries, message_entries_max);
   slave.sent_through = entries.back().number;
-  slave.sent_first = now;
-  if (slave.stage == session_stage::reading && now >= slave.join_from && *slave.sent_through == log.last()) {
+  slave.unacknowledged_since = now;
+  if (slave.stage == session_stage::reading && now >= slave.join_not_before && *slave.sent_through == log.last()) {
     slave.stage = session_stage::joining;
   }
   send_append(slave, std::move(entries), now);
 }
 
-void shipping::send_again(slave_session& slave, instant now) {
+void log_shipper::send_again(slave_session& slave, instant now) {
   if (!keeps_up(slave, now)) return;
   std::vector<log_entry> entries;
   shared_.journal.log().copy_after(slave.matched, shared_.options.message_bytes_max, entries, message_entries_max);
@@ -219,14 +218,14 @@ void shipping::send_again(slave_session& slave, instant now) {
   send_append(slave, std::move(entries), now);
 }
 
-bool shipping::keeps_up(slave_session& slave, instant now) {
+bool log_shipper::keeps_up(slave_session& slave, instant now) {
   if (shared_.journal.log().reaches_back_to(slave.matched)) return true;
   dismiss(slave, refusal::log_overrun, "the slave fell behind the start of the log, and begins its catch-up again",
           now);
   return false;
 }
 
-void shipping::send_append(slave_session& slave, std::vector<log_entry> entries, instant now) {
+void log_shipper::send_append(slave_session& slave, std::vector<log_entry> entries, instant now) {
   append out;
   out.session = slave.id;
   out.current = shared_.position().terms.current();
@@ -235,30 +234,30 @@ void shipping::send_append(slave_session& slave, std::vector<log_entry> entries,
   out.entries = std::move(entries);
   out.acknowledged = shared_.position().acknowledged;
   out.active = slave.stage == session_stage::active;
-  out.roster_version = shared_.roster.version;
-  if (slave.roster_known < shared_.roster.version) out.replicas = shared_.roster;
+  out.replica_set_version = shared_.replica_set.version;
+  if (slave.known_replica_set_version < shared_.replica_set.version) out.replicas = shared_.replica_set;
   slave.last_sent = now;
   shared_.send(slave.peer, std::move(out), slave.version);
 }
 
-bool shipping::may_be_active(const slave_session& slave, instant now) const {
+bool log_shipper::may_be_active(const slave_session& slave, instant now) const {
   // Normally a slave needs only the changes whose callers have been answered. A slave that recently failed to keep up
   // must also hold the changes whose callers still wait for other slaves. Otherwise these callers would immediately
   // wait for this slave too. A few such slaves could then take turns and make callers wait forever.
-  const serial answered = shared_.journal.acknowledged_soon();
-  return slave.matched >= (now < slave.join_from ? std::max(answered, shared_.position().last) : answered);
+  const serial answered = shared_.journal.pending_acknowledged();
+  return slave.matched >= (now < slave.join_not_before ? std::max(answered, shared_.position().last) : answered);
 }
 
-void shipping::become_active(slave_session& slave, instant now) {
+void log_shipper::become_active(slave_session& slave, instant now) {
   slave.stage = session_stage::active;
   slave.active_since = now;
   troubled_.erase(slave.info.name);
   shared_.report(event_kind::slave_active, slave.info.name,
                  fmt::format("slave '{}' is active with all changes up to {}", slave.info.name, slave.matched));
-  refresh_roster(now);
+  refresh_replica_set(now);
 }
 
-void shipping::refresh_roster(instant now) {
+void log_shipper::refresh_replica_set(instant now) {
   if (!shared_.is_master_now()) return;
   std::vector<replica_info> serving;
   for (const auto& [id, slave] : sessions_) {
@@ -269,34 +268,35 @@ void shipping::refresh_roster(instant now) {
   shared_.set_replicas(true, std::move(serving));
   for (auto& [id, slave] : sessions_) {
     // A slave with a message in flight gets the new list of replicas with the next message.
-    if (slave.reads_log() && !slave.sent_through && slave.roster_known < shared_.roster.version) {
+    if (slave.reads_log() && !slave.sent_through && slave.known_replica_set_version < shared_.replica_set.version) {
       send_append(slave, {}, now);
     }
   }
 }
 
-void shipping::dismiss(slave_session& slave, refusal reason, const std::string& sentence, instant now) {
-  shared_.send(slave.peer, closed{.session = slave.id, .reason = reason, .sentence = sentence}, slave.version);
+void log_shipper::dismiss(slave_session& slave, refusal reason, const std::string& sentence, instant now) {
+  shared_.send(slave.peer, closed{.session = slave.id, .reason = reason, .message = sentence}, slave.version);
   forget(slave, reason, sentence, now);
 }
 
-void shipping::forget(slave_session& slave, std::optional<refusal> reason, const std::string& sentence, instant now) {
+void log_shipper::forget(slave_session& slave, std::optional<refusal> reason, const std::string& sentence,
+                         instant now) {
   shared_.report(event_kind::slave_dropped, slave.info.name,
                  fmt::format("the session of '{}' ends at change {}: {}", slave.info.name, slave.matched, sentence),
                  reason);
   const bool was_active = slave.stage == session_stage::active;
   sessions_.erase(slave.id);
-  if (was_active) refresh_roster(now);
+  if (was_active) refresh_replica_set(now);
 }
 
-void shipping::close_all(refusal reason, const std::string& sentence) {
+void log_shipper::close_all(refusal reason, const std::string& sentence) {
   for (auto& [id, slave] : sessions_) {
-    shared_.send(slave.peer, closed{.session = id, .reason = reason, .sentence = sentence}, slave.version);
+    shared_.send(slave.peer, closed{.session = id, .reason = reason, .message = sentence}, slave.version);
   }
   sessions_.clear();
 }
 
-serial shipping::held_by_all() const {
+serial log_shipper::matched_by_all() const {
   serial out = shared_.position().last;
   for (const auto& [id, slave] : sessions_) {
     if (slave.must_acknowledge()) out = std::min(out, slave.matched);
@@ -304,16 +304,16 @@ serial shipping::held_by_all() const {
   return out;
 }
 
-bool shipping::answers_wait_for_slaves() const {
+bool log_shipper::answers_wait_for_slaves() const {
   return std::ranges::any_of(sessions_, [](const auto& entry) { return entry.second.must_acknowledge(); });
 }
 
-std::size_t shipping::active_count() const {
+std::size_t log_shipper::active_count() const {
   return static_cast<std::size_t>(
       std::ranges::count_if(sessions_, [](const auto& entry) { return entry.second.stage == session_stage::active; }));
 }
 
-serial shipping::log_needed_after() const {
+serial log_shipper::log_needed_after() const {
   serial out = shared_.position().last;
   for (const auto& [id, slave] : sessions_) {
     const bool reads = slave.stage != session_stage::waiting || slave.plan == catch_up_plan::log;
@@ -322,26 +322,26 @@ serial shipping::log_needed_after() const {
   return out;
 }
 
-bool shipping::is_active(peer_id peer) const {
+bool log_shipper::is_active(peer_id peer) const {
   return std::ranges::any_of(sessions_, [&](const auto& entry) {
     return entry.second.stage == session_stage::active && entry.second.peer == peer;
   });
 }
 
-std::optional<peer_id> shipping::peer_of(std::string_view name) const {
+std::optional<peer_id> log_shipper::peer_of(std::string_view name) const {
   for (const auto& [id, slave] : sessions_) {
     if (slave.stage == session_stage::active && slave.info.name == name) return slave.peer;
   }
   return std::nullopt;
 }
 
-std::vector<slave_status> shipping::slaves() const {
+std::vector<slave_status> log_shipper::slaves() const {
   std::vector<slave_status> out;
   for (const auto& [id, slave] : sessions_) {
     if (slave.purpose == open_purpose::follow) {
       out.push_back({.name = slave.info.name,
                      .active = slave.stage == session_stage::active,
-                     .by_snapshot = slave.stage == session_stage::copying,
+                     .receives_snapshot = slave.stage == session_stage::copying,
                      .matched = slave.matched});
     }
   }

@@ -21,10 +21,10 @@ namespace muster::replication {
 /// changes to its slaves, and any replica sends its database to replicas that copy it.
 ///
 /// This class admits and refuses sessions, helps slaves to catch up, sends them all durable changes, and drops those
-/// that exceed their time limit. It does not answer callers: `leader` does that, depending on `held_by_all`.
-class shipping {
+/// that exceed their time limit. It does not answer callers: `leader` does that, depending on `matched_by_all`.
+class log_shipper {
  public:
-  explicit shipping(shared_state& shared) noexcept : shared_{shared} {}
+  explicit log_shipper(shared_state& shared) noexcept : shared_{shared} {}
 
   void handle_open(peer_id from, const open& received, instant now);
   void handle_appended(peer_id from, const appended& received, instant now);
@@ -37,14 +37,14 @@ class shipping {
 
   /// Sends new durable changes to all slaves that are ready for them.
   void ship_all(instant now);
-  /// Updates the `roster`, the list of the master and its active slaves, and announces it. Called when this replica
-  /// begins to serve as master, when its endpoints change, and when its active slaves change.
-  void refresh_roster(instant now);
+  /// Updates the `replica_set`, the list of the master and its active slaves, and announces it. Called when this
+  /// replica begins to serve as master, when its endpoints change, and when its active slaves change.
+  void refresh_replica_set(instant now);
   void close_all(refusal reason, const std::string& sentence);
 
   /// The master answers the caller of a change only when its active and joining slaves (see `session_stage`) hold that
   /// change. Returns the last change that all these slaves hold, or this replica's last change if there are none.
-  [[nodiscard]] serial held_by_all() const;
+  [[nodiscard]] serial matched_by_all() const;
   [[nodiscard]] bool answers_wait_for_slaves() const;
   [[nodiscard]] std::size_t active_count() const;
   /// The log must keep the changes after this serial, because at least one slave still needs them.
@@ -59,7 +59,7 @@ class shipping {
 
   struct objection {
     refusal reason{};
-    std::string sentence;
+    std::string message;
   };
 
   /// Why this replica refuses the session; nothing if it accepts.
