@@ -71,7 +71,7 @@ result<configuration> load_configuration(property_arguments arguments) {
 result<bool> takes_name_of_locator(const config::property_map& properties, const config::start_options& start) {
   if (start.initialise_from_replica) return true;
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
-  const auto database = os::measure_database(start.leaves_directory ? "/" / path : path);
+  const auto database = os::measure_database(start.changes_directory ? "/" / path : path);
   if (!database && database.error().code == errc::not_found) return false;
   if (!database) return fail(database.error());
   if (database->instance_name.empty()) return !database->state.empty();
@@ -106,7 +106,7 @@ result<configuration> load_daemon_configuration(const property_arguments& argume
   auto loaded = load_configuration(arguments);
   if (!loaded) return loaded;
   warn_of_unknown_ice_properties(*loaded);
-  config::warn_of_stray_properties(loaded->properties, loaded->warnings);
+  config::warn_of_unused_properties(loaded->properties, loaded->warnings);
   auto checked = config::check_process_properties(loaded->properties, start, loaded->warnings);
   const bool has_registry = kind == config::daemon_kind::registry ||
                             config::value_reader{loaded->properties}.boolean("IceGrid.Node.CollocateRegistry");

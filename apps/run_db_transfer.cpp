@@ -38,7 +38,8 @@ std::string counts_of(const catalog::state& state) {
 }
 
 bytes exported_text(const Ice::CommunicatorPtr& communicator, const catalog::state& state) {
-  const std::string text = transfer::to_text(transfer::data_of(state, ice::make_proxy_notation(communicator)));
+  const std::string text =
+      transfer::to_text(transfer::to_registry_data(state, ice::make_proxy_text_codec(communicator)));
   return {text.begin(), text.end()};
 }
 
@@ -82,7 +83,7 @@ result<transfer::registry_data> read_source(const config::import_database& comma
     line.properties.emplace_back("Ice.Default.Locator", command.source);
     app::registry_access access{line, ice::admin_client::purpose::reading};
     if (!access.client()) return fail(access.client().error());
-    return ice::read_registry(*access.client(), ice::make_proxy_notation(communicator));
+    return ice::read_registry(*access.client(), ice::make_proxy_text_codec(communicator));
   }
   if (std::error_code ignored; std::filesystem::is_directory(command.source, ignored)) {
     return fail(errc::invalid_argument,
@@ -152,10 +153,10 @@ result<void> import_data(const config::import_database& command) {
   if (!holder) return fail(holder.error());
   auto data = read_source(command, holder->communicator());
   if (!data) return fail(data.error());
-  const auto imported = transfer::validate(*std::move(data), ice::make_proxy_notation(holder->communicator()));
+  const auto imported = transfer::validate(*std::move(data), ice::make_proxy_text_codec(holder->communicator()));
   if (!imported) return fail(imported.error());
-  if (!imported->left_out.empty() && !command.skips_invalid) {
-    for (const auto& sentence : imported->left_out) print_error(import_program, sentence);
+  if (!imported->skipped.empty() && !command.skips_invalid) {
+    for (const auto& sentence : imported->skipped) print_error(import_program, sentence);
     return fail(errc::invalid_argument, "nothing was imported; correct these entries, or give --skip-invalid");
   }
 
@@ -178,7 +179,7 @@ result<void> import_data(const config::import_database& command) {
   }
   fmt::print("{} {} ({})\n", *has_changed ? "imported into" : "the same data is already in", command.database,
              counts_of(imported->state));
-  for (const auto& sentence : imported->left_out) fmt::print("left out: {}\n", sentence);
+  for (const auto& sentence : imported->skipped) fmt::print("left out: {}\n", sentence);
   fmt::print(
       "left out of every import: the registry's own objects, sessions, allocations, and which servers are disabled\n");
   return {};

@@ -45,7 +45,7 @@ result<config::property_map> all_properties(const config::receptionist_command_l
   auto overriding = load_tool_properties("muster receptionist", line.properties);
   if (!overriding) return fail(std::move(overriding).error());
   for (auto& [name, value] : *overriding) all.insert_or_assign(name, std::move(value));
-  return config::complete_receptionist_properties(std::move(all), line);
+  return config::merge_receptionist_properties(std::move(all), line);
 }
 
 bool shows_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }

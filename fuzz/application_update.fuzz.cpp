@@ -40,7 +40,7 @@ void check_restart_and_plans(const catalog::state& current) {
   }
   MUSTER_INVARIANT(loading.finish().value() == current, "a restart gives the same state");
   for (const auto& server : current.servers()) {
-    const auto plan = descriptor::plan_of(server.entry, {});
+    const auto plan = descriptor::make_plan(server.entry, {});
     MUSTER_INVARIANT(!plan || (plan->id != ".." && plan->id.find('/') == std::string::npos),
                      "a server stays in its directory");
   }

@@ -29,6 +29,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto stored = descriptor::encode(loaded->descriptor);
   const auto restored = descriptor::decode_application(stored);
   MUSTER_INVARIANT(restored && descriptor::encode(*restored) == stored, "an application from XML can be stored");
-  (void)descriptor::contents_of(loaded->descriptor);
+  (void)descriptor::expand_application(loaded->descriptor);
   return 0;
 }

@@ -18,17 +18,17 @@ void read_proxies(byte_view content) {
   byte_view rest = content;
   const auto first = catalog::parse_front(rest);
   if (!first) return;
-  MUSTER_INVARIANT(first->all.size() + rest.size() == content.size(), "the proxy and the rest add up to the input");
-  const auto proxy = encoded_proxy::read(first->all).value();
+  MUSTER_INVARIANT(first->encoded.size() + rest.size() == content.size(), "the proxy and the rest add up to the input");
+  const auto proxy = encoded_proxy::read(first->encoded).value();
   MUSTER_INVARIANT(proxy.with_identity(first->identity) == proxy, "setting the same identity changes nothing");
 
   const auto second = catalog::parse_front(rest);
   const std::array several{*first, second ? *second : *first, *first};
-  const auto merged = encoded_proxy::with_endpoints_of(*first, several);
+  const auto merged = encoded_proxy::merge_endpoints(*first, several);
   const auto view = catalog::parse(merged.content());
   MUSTER_INVARIANT(view.has_value(), "merging gives a valid proxy");
   MUSTER_INVARIANT(view->identity == first->identity, "merging keeps the first identity");
-  MUSTER_INVARIANT(encoded_proxy::with_endpoints_of(*view, std::array{*view, *view}) == merged,
+  MUSTER_INVARIANT(encoded_proxy::merge_endpoints(*view, std::array{*view, *view}) == merged,
                    "merging again adds nothing");
 }
 

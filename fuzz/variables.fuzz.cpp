@@ -42,7 +42,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   MUSTER_INVARIANT(first->size() <= 2 * work_max, "the budget bounds the result");
   MUSTER_INVARIANT(variables{}.substitute(*first, large) == first, "a second substitution changes nothing");
-  MUSTER_INVARIANT(finish_text(*first, {{"node.os", "$"}}, large).size() <= first->size(),
+  MUSTER_INVARIANT(substitute_deferred(*first, {{"node.os", "$"}}, large).size() <= first->size(),
                    "the values of node facts are not expanded");
   return 0;
 }

@@ -32,7 +32,7 @@ const result<ice::admin_client>& registry_access::client() {
 
 result<catalog::state> registry_access::copy_applications() {
   if (!client()) return fail(client().error());
-  return client()->applications().and_then(transfer::catalog_of);
+  return client()->applications().and_then(transfer::build_catalog);
 }
 
 descriptor::xml::options registry_access::reader_options() {

@@ -13,7 +13,7 @@ std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, 
       out.add_error(loaded.error());
       continue;
     }
-    auto expanded = descriptor::contents_of(loaded->descriptor);
+    auto expanded = descriptor::expand_application(loaded->descriptor);
     for (const std::string& warning : loaded->warnings) out.warn(warning);
     for (const std::string& warning : expanded.warnings) out.warn(fmt::format("{}: {}", path, warning));
     if (!expanded.problems.empty()) {

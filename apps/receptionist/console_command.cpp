@@ -87,10 +87,10 @@ result<std::string> read_word(config::text_cursor& at) {
   std::string out;
   if (at.peek() == '"') {
     if (auto read = config::read_hocon_string(at, out); !read) {
-      return fail(errc::invalid_argument, "column {}: {}", read.error().where.column, read.error().sentence);
+      return fail(errc::invalid_argument, "column {}: {}", read.error().position.column, read.error().message);
     }
     if (!at.at_end() && !is_blank(at.peek())) {
-      return fail(errc::invalid_argument, "column {}: a space must follow the word in quotes", at.place().column);
+      return fail(errc::invalid_argument, "column {}: a space must follow the word in quotes", at.position().column);
     }
     return out;
   }
@@ -99,7 +99,7 @@ result<std::string> read_word(config::text_cursor& at) {
       return fail(errc::invalid_argument,
                   "column {}: a quote within a word; put the whole word in quotes, and write \\\" "
                   "for a quote in it",
-                  at.place().column);
+                  at.position().column);
     }
     out.push_back(at.peek());
   }
@@ -112,7 +112,7 @@ result<std::string> read_text(config::text_cursor& at) {
     auto word = read_word(at);
     skip_blanks(at);
     if (word && !at.at_end()) {
-      return fail(errc::invalid_argument, "column {}: nothing may follow the text in quotes", at.place().column);
+      return fail(errc::invalid_argument, "column {}: nothing may follow the text in quotes", at.position().column);
     }
     return word;
   }

@@ -102,7 +102,7 @@ namespace descriptors = descriptor::sample;
   return update;
 }
 
-[[nodiscard]] inline edited any_edit() { return {*rc::gen::arbitrary<std::int64_t>(), *any_name()}; }
+[[nodiscard]] inline edit_stamp any_edit() { return {*rc::gen::arbitrary<std::int64_t>(), *any_name()}; }
 
 [[nodiscard]] inline change any_change() {
   const auto shared = [](IceGrid::ApplicationDescriptor described) {

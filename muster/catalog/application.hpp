@@ -18,13 +18,13 @@ struct application final : counted<application> {
               std::shared_ptr<const descriptor::contents> in_contents, std::uint64_t in_row_key)
       : name{std::move(in_name)},
         info{std::move(in_info)},
-        described{std::move(in_contents)},
-        contents{described},
+        expanded{std::move(in_contents)},
+        contents{expanded},
         row_key{in_row_key} {}
   application(const application& other, std::shared_ptr<const descriptor::contents> granted)
       : name{other.name},
         info{other.info},
-        described{other.described},
+        expanded{other.expanded},
         contents{std::move(granted)},
         row_key{other.row_key} {}
 
@@ -32,8 +32,8 @@ struct application final : counted<application> {
 
   ref<interned> name;
   std::shared_ptr<const IceGrid::ApplicationInfo> info;
-  std::shared_ptr<const descriptor::contents> described;  ///< the expansion of the descriptor
-  /// `described` without the entries whose names are already taken, for example by another application or a dynamic
+  std::shared_ptr<const descriptor::contents> expanded;  ///< the expansion of the descriptor
+  /// `expanded` without the entries whose names are already taken, for example by another application or a dynamic
   /// registration (ownership.hpp). Its `problems` also list the entries that were left out.
   std::shared_ptr<const descriptor::contents> contents;
   std::uint64_t row_key;

@@ -53,7 +53,7 @@ class applier {
     const auto* existing = current_.find_object(view_of(proposed.id));
     if (existing == nullptr) return refuse_unknown(view_of(proposed.id));
     if (existing->is_deployed()) return refuse_deployed("removing", *existing);
-    rows_.push_back(erasure(table::objects, existing->row_key()));
+    rows_.push_back(erasure_row(table::objects, existing->row_key()));
     editor_.erase_object(view_of(proposed.id));
     return {};
   }
@@ -110,7 +110,7 @@ class applier {
   [[nodiscard]] result<void> operator()(const remove_application& proposed) {
     const auto row_key = drop_application(current_, proposed.name, origin_);
     if (!row_key) return fail(row_key.error());
-    rows_.push_back(erasure(table::applications, *row_key));
+    rows_.push_back(erasure_row(table::applications, *row_key));
     return {};
   }
 
@@ -140,7 +140,7 @@ class applier {
     editor_.put_adapter(record);
   }
   void erase(const adapter& record) {
-    rows_.push_back(erasure(table::adapters, record.row_key()));
+    rows_.push_back(erasure_row(table::adapters, record.row_key()));
     editor_.erase_adapter(record.id());
   }
   [[nodiscard]] result<void> take(const result<ref<application>>& application) {
@@ -181,7 +181,7 @@ struct no_effect_test {
   }
 };
 
-/// Whether a change may take or free one of the `disputed_names` (state.hpp). If so, `settle_applications` must decide
+/// Whether a change may take or free one of the `disputed_names` (state.hpp). If so, `put_applications` must decide
 /// again who gets each name.
 struct dispute_test {
   const state& current;
@@ -214,7 +214,7 @@ struct dispute_test {
   auto applied = std::visit(applier{current, serial, rows, origin}, proposed);
   if (applied && may_change_owners) {
     state_editor editor{current};
-    editor.settle_applications(editor.withdraw_applications());
+    editor.put_applications(editor.take_applications());
   }
   return applied;
 }
@@ -234,9 +234,9 @@ result<void> replay(state& current, const change& logged, std::uint64_t serial, 
   // template of an application also uses. So take the applications out of the state, apply the change, and put them
   // back.
   state_editor editor{current};
-  auto withdrawn = editor.withdraw_applications();
+  auto withdrawn = editor.take_applications();
   applied = apply_from(change_origin::log, current, logged, serial, rows);
-  editor.settle_applications(std::move(withdrawn));
+  editor.put_applications(std::move(withdrawn));
   return applied;
 }
 

@@ -21,14 +21,14 @@ namespace {
 
 [[nodiscard]] ref<application> expanded_record(ref<interned> name, std::shared_ptr<const IceGrid::ApplicationInfo> info,
                                                std::uint64_t row_key) {
-  auto contents = std::make_shared<const descriptor::contents>(descriptor::contents_of(info->descriptor));
+  auto contents = std::make_shared<const descriptor::contents>(descriptor::expand_application(info->descriptor));
   return ref<application>{new application{std::move(name), std::move(info), std::move(contents), row_key}};
 }
 
 /// Validates an application, and checks that it does not conflict with the state. If the state has an earlier version
 /// of this application, the names of that version count as free.
 [[nodiscard]] result<void> check_application(const state& current, const application& record) {
-  const auto& contents = *record.described;
+  const auto& contents = *record.expanded;
   if (auto valid = descriptor::validate(contents); !valid) return valid;
   if (auto free = check_names(current, contents, record.id()); !free) return free;
   if (auto exist = check_groups_exist(current, contents, record.id()); !exist) return exist;
@@ -90,9 +90,9 @@ result<void> store_application(state& current, const ref<application>& record, c
   state next = current;
   state_editor editor{next};
   editor.erase_application(record->id());
-  auto all = editor.withdraw_applications();
+  auto all = editor.take_applications();
   all.push_back(record);
-  editor.settle_applications(std::move(all));
+  editor.put_applications(std::move(all));
   if (origin == change_origin::proposal) {
     // If two stored entries (such as servers or adapters) have the same name, an entry that comes from a template loses
     // against one that does not; see `decide_ownership`. So a proposal that moves an entry into a template can make the
@@ -111,7 +111,7 @@ result<std::uint64_t> drop_application(state& current, std::string_view name, ch
   const auto row_key = existing->row_key;
   state_editor editor{current};
   editor.erase_application(name);
-  if (!verdict || current.disputed() != nullptr) editor.settle_applications(editor.withdraw_applications());
+  if (!verdict || current.disputed() != nullptr) editor.put_applications(editor.take_applications());
   return row_key;
 }
 

@@ -50,22 +50,22 @@ struct remove_adapter {
 
 /// The user who changed an application, and the time by the master's wall clock, in milliseconds since 1970. Both are
 /// part of the change, so that every replica stores the same values.
-struct edited {
+struct edit_stamp {
   std::int64_t time_ms{0};
   std::string user;
 
-  friend bool operator==(const edited&, const edited&) = default;
+  friend bool operator==(const edit_stamp&, const edit_stamp&) = default;
 };
 
 struct add_application {
   std::string uuid;
-  edited edit;
+  edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
 };
 
 /// Replaces the whole descriptor of an application (`Admin::syncApplication`).
 struct sync_application {
-  edited edit;
+  edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
 };
 
@@ -73,7 +73,7 @@ struct sync_application {
 /// (`Admin::updateApplication`). The master writes the result to the replication log as a `sync_application`. A log
 /// contains an `update_application` only if an earlier version of Muster wrote that log.
 struct update_application {
-  edited edit;
+  edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;
 };
 

@@ -35,7 +35,7 @@ TEST(change, keeps_every_field_through_encoding_and_decoding) {
   const auto added =
       std::get<add_application>(decode(encode(add_application{"uuid", {-5, "user"}, application})).value());
   EXPECT_EQ(added.uuid, "uuid");
-  EXPECT_EQ(added.edit, (edited{-5, "user"}));
+  EXPECT_EQ(added.edit, (edit_stamp{-5, "user"}));
   EXPECT_EQ(added.descriptor->replicaGroups.size(), 1U);
 }
 

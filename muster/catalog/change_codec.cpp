@@ -82,7 +82,7 @@ class change_writer {
 
  private:
   void begin(kind number) { out_.u8(static_cast<std::uint8_t>(number)); }
-  void write(const edited& edit) {
+  void write(const edit_stamp& edit) {
     out_.u64(static_cast<std::uint64_t>(edit.time_ms));
     out_.string(edit.user);
   }
@@ -97,7 +97,7 @@ class change_reader {
 
   [[nodiscard]] std::uint8_t octet() noexcept { return in_.u8(); }
   [[nodiscard]] std::string string() { return std::string{in_.string()}; }
-  [[nodiscard]] edited edit() {
+  [[nodiscard]] edit_stamp edit() {
     const auto time_ms = static_cast<std::int64_t>(in_.u64());
     return {time_ms, string()};
   }

@@ -10,7 +10,7 @@ namespace muster::catalog {
 
 namespace {
 
-using descriptor::cited;
+using descriptor::quote_value;
 
 /// The application that uses an id: an empty string for a dynamic registration, nothing if the id is free. Adapters and
 /// groups share one namespace, because the same operation looks up both.
@@ -27,7 +27,7 @@ template <typename Entry>
                                     std::string_view own) {
   const auto owner = owner_of_id(current, entry.id);
   if (!owner || *owner == own) return {};
-  return fail(name_taken(place_of(own, entry), kind, entry.id, *owner));
+  return fail(name_taken(location_text(own, entry), kind, entry.id, *owner));
 }
 
 template <typename Entry>
@@ -37,7 +37,7 @@ template <typename Entry>
     const auto id = view_of(listed.id);
     for (const auto* existing : {current.find_object(id), current.find_allocatable(id)}) {
       if (existing == nullptr || existing->application() == own) continue;
-      return fail(name_taken(place_of(own, entry), "object", to_text(id), existing->application()));
+      return fail(name_taken(location_text(own, entry), "object", to_text(id), existing->application()));
     }
   }
   return {};
@@ -45,34 +45,34 @@ template <typename Entry>
 
 }  // namespace
 
-std::string place_of(std::string_view own, const descriptor::replica_group_entry& group) {
-  return fmt::format("application {}: replica group {}", cited(own), cited(group.id));
+std::string location_text(std::string_view own, const descriptor::replica_group_entry& group) {
+  return fmt::format("application {}: replica group {}", quote_value(own), quote_value(group.id));
 }
 
-std::string place_of(std::string_view own, const descriptor::server_entry& server) {
-  return fmt::format("application {}: node {}", cited(own), cited(server.node));
+std::string location_text(std::string_view own, const descriptor::server_entry& server) {
+  return fmt::format("application {}: node {}", quote_value(own), quote_value(server.node));
 }
 
-std::string place_of(std::string_view own, const descriptor::adapter_entry& adapter) {
-  return fmt::format("application {}: node {}: server {}: adapter {}", cited(own), cited(adapter.node),
-                     cited(adapter.server), cited(adapter.id));
+std::string location_text(std::string_view own, const descriptor::adapter_entry& adapter) {
+  return fmt::format("application {}: node {}: server {}: adapter {}", quote_value(own), quote_value(adapter.node),
+                     quote_value(adapter.server), quote_value(adapter.id));
 }
 
 error name_taken(std::string_view place, std::string_view kind, std::string_view name, std::string_view owner) {
-  const auto entry = fmt::format(": {} {}", kind, cited(name));
+  const auto entry = fmt::format(": {} {}", kind, quote_value(name));
   return {errc::already_exists, fmt::format("{}{} is already registered {}", place, place.ends_with(entry) ? "" : entry,
-                                            owner.empty() ? "dynamically" : "by application " + cited(owner))};
+                                            owner.empty() ? "dynamically" : "by application " + quote_value(owner))};
 }
 
 error group_missing(std::string_view place, std::string_view group) {
-  return {errc::invalid_argument, fmt::format("{}: couldn't find replica group {}", place, cited(group))};
+  return {errc::invalid_argument, fmt::format("{}: couldn't find replica group {}", place, quote_value(group))};
 }
 
 result<void> check_names(const state& current, const descriptor::contents& added, std::string_view own) {
   for (const auto& server : added.servers) {
     const auto* existing = current.find_server(server.id);
     if (existing == nullptr || existing->application->text() == own) continue;
-    return fail(name_taken(place_of(own, server), "server", server.id, existing->application->text()));
+    return fail(name_taken(location_text(own, server), "server", server.id, existing->application->text()));
   }
   for (const auto& adapter : added.adapters) {
     if (auto checked = check_id(current, "adapter", adapter, own); !checked) return checked;
@@ -93,7 +93,7 @@ result<void> check_groups_exist(const state& current, const descriptor::contents
     if (adapter.replica_group.empty() || own_groups.contains(adapter.replica_group)) continue;
     const auto* group = current.find_replica_group(adapter.replica_group);
     if (group == nullptr || !group->is_deployed() || group->deployment->application->text() == own) {
-      return fail(group_missing(place_of(own, adapter), adapter.replica_group));
+      return fail(group_missing(location_text(own, adapter), adapter.replica_group));
     }
   }
   return {};
@@ -111,7 +111,8 @@ result<void> check_groups_unused(const state& current, const descriptor::content
       if (member.application->text() == own) continue;
       return fail(errc::conflict,
                   "couldn't {} application {} because the replica group {} is used by adapter {} of application {}",
-                  verb, cited(own), cited(entry.id), cited(member.id()), cited(member.application->text()));
+                  verb, quote_value(own), quote_value(entry.id), quote_value(member.id()),
+                  quote_value(member.application->text()));
     }
   }
   return {};

@@ -10,9 +10,9 @@
 namespace muster::catalog {
 
 /// Describes where an entry is in the application `own`. Error messages begin with this text.
-[[nodiscard]] std::string place_of(std::string_view own, const descriptor::replica_group_entry& group);
-[[nodiscard]] std::string place_of(std::string_view own, const descriptor::server_entry& server);
-[[nodiscard]] std::string place_of(std::string_view own, const descriptor::adapter_entry& adapter);
+[[nodiscard]] std::string location_text(std::string_view own, const descriptor::replica_group_entry& group);
+[[nodiscard]] std::string location_text(std::string_view own, const descriptor::server_entry& server);
+[[nodiscard]] std::string location_text(std::string_view own, const descriptor::adapter_entry& adapter);
 
 /// The error for a name that is already in use. `owner` is the name of an application, or empty for a dynamic
 /// registration.

@@ -161,7 +161,7 @@ result<proxy_view> parse_front(byte_view& input) {
   if (reader.failed()) {
     return fail(errc::corrupt, "{} bytes are not, or do not begin with, an encoded proxy", input.size());
   }
-  view.all = input.first(reader.position());
+  view.encoded = input.first(reader.position());
   input = input.subspan(reader.position());
   return view;
 }
@@ -218,7 +218,7 @@ std::string endpoints_text(const proxy_view& proxy) {
   return out;
 }
 
-encoded_proxy encoded_proxy::with_endpoints_of(const proxy_view& first, std::span<const proxy_view> several) {
+encoded_proxy encoded_proxy::merge_endpoints(const proxy_view& first, std::span<const proxy_view> several) {
   bytes out;
   append_merged(out, first, several);
   return encoded_proxy{std::move(out)};
@@ -238,13 +238,13 @@ encoded_proxy encoded_proxy::with_identity(identity_view identity) const {
 proxy_view encoded_proxy::view() const noexcept { return trusted_view(content_); }
 
 void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_view> several) {
-  std::size_t bytes_max = first.all.size() + 5;
+  std::size_t bytes_max = first.encoded.size() + 5;
   for (const auto& proxy : several) bytes_max += proxy.endpoints.size();
   out.reserve(out.size() + bytes_max);
 
   const auto endpoints = first.is_null() ? std::vector<byte_view>{} : distinct_endpoints(several);
   if (endpoints.empty()) {
-    append(out, first.all);
+    append(out, first.encoded);
     return;
   }
   append(out, first.header);

@@ -33,7 +33,7 @@ struct proxy_view {
   byte_view endpoints;          ///< the bytes of all endpoints
   std::string_view adapter_id;  ///< only without endpoints; empty for the proxy of a well-known object
   byte_view header;             ///< everything before the endpoint count
-  byte_view all;                ///< the whole proxy
+  byte_view encoded;            ///< the whole proxy
 
   [[nodiscard]] bool is_null() const noexcept { return identity.is_none(); }
   [[nodiscard]] bool has_endpoints() const noexcept { return endpoint_count != 0; }
@@ -65,7 +65,7 @@ class encoded_proxy {
 
   /// `first` with the endpoints of all proxies in `several`, each endpoint once and in order. `several` may contain
   /// `first`. If no proxy has endpoints, the result equals `first`.
-  [[nodiscard]] static encoded_proxy with_endpoints_of(const proxy_view& first, std::span<const proxy_view> several);
+  [[nodiscard]] static encoded_proxy merge_endpoints(const proxy_view& first, std::span<const proxy_view> several);
 
   /// The same proxy under another identity.
   [[nodiscard]] encoded_proxy with_identity(identity_view identity) const;
@@ -84,7 +84,7 @@ class encoded_proxy {
   bytes content_;
 };
 
-/// Appends the result of `with_endpoints_of` directly to `out`, without a temporary value.
+/// Appends the result of `merge_endpoints` directly to `out`, without a temporary value.
 void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_view> several);
 
 /// Views bytes that come from an `encoded_proxy` and are therefore well formed. Aborts if they are not.

@@ -50,7 +50,7 @@ TEST(encoded_proxy, reads_a_direct_proxy_as_ice_writes_it) {
   EXPECT_TRUE(view.has_endpoints());
   EXPECT_FALSE(view.is_indirect());
   EXPECT_FALSE(view.is_null());
-  EXPECT_EQ(view.all.size(), content.size());
+  EXPECT_EQ(view.encoded.size(), content.size());
 }
 
 TEST(encoded_proxy, reads_every_option) {
@@ -122,7 +122,7 @@ TEST(encoded_proxy, reads_the_first_of_several_and_leaves_the_rest) {
   const auto second = from_hex(indirect_hex);
   content.insert(content.end(), second.begin(), second.end());
   byte_view rest = content;
-  EXPECT_EQ(parse_front(rest).value().all.size(), first_bytes);
+  EXPECT_EQ(parse_front(rest).value().encoded.size(), first_bytes);
   EXPECT_EQ(parse_front(rest).value().adapter_id, "Ad");
   EXPECT_TRUE(rest.empty());
 }
@@ -132,7 +132,7 @@ TEST(encoded_proxy, merges_endpoints_once_each_in_their_order) {
   const auto two_endpoints = proxy_of(two_endpoints_hex);
   const auto everything = proxy_of(everything_hex);
   const std::array several{everything.view(), tcp.view(), two_endpoints.view(), tcp.view()};
-  const auto merged = encoded_proxy::with_endpoints_of(tcp.view(), several);
+  const auto merged = encoded_proxy::merge_endpoints(tcp.view(), several);
   EXPECT_EQ(merged.view().identity, tcp.view().identity);
   EXPECT_EQ(merged.view().encoding, tcp.view().encoding);
   EXPECT_EQ(merged.view().endpoint_count, 4U);
@@ -147,7 +147,7 @@ TEST(encoded_proxy, merges_endpoints_once_each_in_their_order) {
 TEST(encoded_proxy, is_unchanged_by_merging_proxies_without_endpoints) {
   const auto indirect = proxy_of(indirect_hex);
   const std::array several{indirect.view(), encoded_proxy{}.view()};
-  EXPECT_EQ(encoded_proxy::with_endpoints_of(indirect.view(), several), indirect);
+  EXPECT_EQ(encoded_proxy::merge_endpoints(indirect.view(), several), indirect);
 }
 
 /// `count` proxies of one endpoint each, all different.
@@ -167,7 +167,7 @@ TEST(encoded_proxy, merges_large_groups_with_duplicates) {
   for (int times = 0; times != 2; ++times) {
     for (const auto& proxy : proxies) several.push_back(proxy.view());
   }
-  const auto merged = encoded_proxy::with_endpoints_of(several.front(), several);
+  const auto merged = encoded_proxy::merge_endpoints(several.front(), several);
   EXPECT_EQ(merged.view().endpoint_count, 200U);
 }
 
@@ -197,7 +197,7 @@ RC_GTEST_PROP(encoded_proxy, keeps_identities_and_adapter_ids_of_any_kind_and_le
 
 RC_GTEST_PROP(encoded_proxy, reads_any_bytes_without_harm, (const bytes& content)) {
   const auto view = parse(content);
-  if (view) RC_ASSERT(view->all.size() == content.size());
+  if (view) RC_ASSERT(view->encoded.size() == content.size());
 }
 
 RC_GTEST_PROP(encoded_proxy, reads_damaged_proxies_without_harm, ()) {

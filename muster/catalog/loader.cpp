@@ -64,10 +64,10 @@ result<state> loader::finish() {
       return fail(errc::corrupt, "table {}, key {}: application `{}' already exists",
                   static_cast<int>(table::applications), key, name);
     }
-    auto contents = std::make_shared<const descriptor::contents>(descriptor::contents_of(info->descriptor));
+    auto contents = std::make_shared<const descriptor::contents>(descriptor::expand_application(info->descriptor));
     expanded.emplace_back(new application{interned::make(name), info, std::move(contents), key});
   }
-  state_editor{built_}.settle_applications(std::move(expanded));
+  state_editor{built_}.put_applications(std::move(expanded));
   applications_.clear();
   return std::exchange(built_, state{});
 }

@@ -29,8 +29,8 @@ class name_grants {
   name_grants(const state& dynamic, disputed_names& disputed) : dynamic_{dynamic}, disputed_{disputed} {}
 
   void claim_groups(claimant& app) {
-    for (const auto& group : app.stored->described->replica_groups) {
-      const site at{app, place_of(app.stored->id(), group)};
+    for (const auto& group : app.stored->expanded->replica_groups) {
+      const site at{app, location_text(app.stored->id(), group)};
       if (!claim_adapter_id(at, "replica group", group.id)) continue;
       groups_.insert(group.id);
       auto& granted = app.granted.replica_groups.emplace_back(group);
@@ -41,10 +41,10 @@ class name_grants {
 
   /// Claims either the servers and adapters that come from templates, or the others.
   void claim_servers(claimant& app, bool from_templates) {
-    for (const auto& server : app.stored->described->servers) {
+    for (const auto& server : app.stored->expanded->servers) {
       if (server.is_from_template == from_templates) claim_server(app, server);
     }
-    for (const auto& adapter : app.stored->described->adapters) {
+    for (const auto& adapter : app.stored->expanded->adapters) {
       if (adapter.is_from_template == from_templates) claim_adapter(app, adapter);
     }
   }
@@ -59,13 +59,13 @@ class name_grants {
   void lose(const site& at, const std::string& name, const error& reason) {
     disputed_.insert(name);
     at.app.has_lost = true;
-    if (at.app.granted.problems.size() < descriptor::findings_max) at.app.granted.problems.push_back(reason.message);
+    if (at.app.granted.problems.size() < descriptor::diagnostics_max) at.app.granted.problems.push_back(reason.message);
     if (at.server != nullptr && at.server->problem.empty()) at.server->problem = reason.message;
   }
 
   void claim_server(claimant& app, const descriptor::server_entry& server) {
     if (const auto [first, is_new] = servers_.emplace(server.id, app.stored->id()); !is_new) {
-      const site at{app, place_of(app.stored->id(), server)};
+      const site at{app, location_text(app.stored->id(), server)};
       lose(at, server.id, name_taken(at.place, "server", server.id, first->second));
       return;
     }
@@ -76,7 +76,7 @@ class name_grants {
   void claim_adapter(claimant& app, const descriptor::adapter_entry& adapter) {
     const auto position = app.server_positions.find(adapter.server);
     if (position == app.server_positions.end()) return;  // the adapter's server has lost its id to another server
-    const site at{app, place_of(app.stored->id(), adapter), &app.granted.servers[position->second]};
+    const site at{app, location_text(app.stored->id(), adapter), &app.granted.servers[position->second]};
     if (at.server->node != adapter.node || !claim_adapter_id(at, "adapter", adapter.id)) return;
     auto& granted = app.granted.adapters.emplace_back(adapter);
     if (!adapter.replica_group.empty() && !groups_.contains(adapter.replica_group)) {
@@ -127,9 +127,9 @@ ownership decide_ownership(const state& dynamic, std::vector<ref<application>> a
   for (const auto& stored : applications) {
     claimants.push_back({.stored = stored});
     auto& granted = claimants.back().granted;
-    granted.nodes = stored->described->nodes;
-    granted.warnings = stored->described->warnings;
-    granted.problems = stored->described->problems;
+    granted.nodes = stored->expanded->nodes;
+    granted.warnings = stored->expanded->warnings;
+    granted.problems = stored->expanded->problems;
   }
   ownership decided;
   name_grants grants{dynamic, decided.disputed};
@@ -139,7 +139,7 @@ ownership decide_ownership(const state& dynamic, std::vector<ref<application>> a
   }
   for (auto& app : claimants) {
     auto granted =
-        app.has_lost ? std::make_shared<const descriptor::contents>(std::move(app.granted)) : app.stored->described;
+        app.has_lost ? std::make_shared<const descriptor::contents>(std::move(app.granted)) : app.stored->expanded;
     decided.applications.emplace_back(new application{*app.stored, std::move(granted)});
   }
   return decided;

@@ -81,7 +81,7 @@ class persistent_map {
     const record* taken = nullptr;
     const slot rest = remove(root_, 0, Index::hash(unwanted), unwanted, taken);
     if (rest.is_node()) {
-      root_ = rest.below();
+      root_ = rest.child();
     } else if (rest.leaf() == nullptr) {
       root_ = nullptr;
     } else {
@@ -102,7 +102,7 @@ class persistent_map {
         k -= records;
         ++i;
       } else if (here.is_node()) {
-        at = here.below();
+        at = here.child();
         i = 0;
       } else {
         return *here.leaf();
@@ -141,7 +141,7 @@ class persistent_map {
       if ((at->bitmap() & bit) == 0) return nullptr;
       const slot here = at->at(at->position_of(bit));
       if (!here.is_node()) return matching<OnlyUnshared>(*here.leaf(), search_key);
-      at = here.below();
+      at = here.child();
     }
   }
 
@@ -165,13 +165,13 @@ class persistent_map {
     if (shift >= hash_bits) return insert_colliding(at, leaf);
     const auto bit = bit_at(hash, shift);
     const auto position = at->position_of(bit);
-    if ((at->bitmap() & bit) == 0) return at->inserted(position, bit, slot{std::exchange(leaf, nullptr)});
+    if ((at->bitmap() & bit) == 0) return at->insert_at(position, bit, slot{std::exchange(leaf, nullptr)});
 
-    at = at->unshared();
+    at = at->unshare();
     const slot here = at->at(position);
     const auto before = here.records();
     if (here.is_node()) {
-      at->replace(position, slot{insert(here.below(), shift + bits_per_level, hash, leaf)}, before);
+      at->replace(position, slot{insert(here.child(), shift + bits_per_level, hash, leaf)}, before);
     } else if (Index::key_of(*here.leaf()) == Index::key_of(*leaf)) {
       at->at(position) = slot{std::exchange(leaf, here.leaf())};
     } else {
@@ -187,12 +187,12 @@ class persistent_map {
     std::size_t position = 0;
     while (position != at->slots() && Index::key_of(*at->at(position).leaf()) < added) ++position;
     if (position != at->slots() && Index::key_of(*at->at(position).leaf()) == added) {
-      at = at->unshared();
+      at = at->unshare();
       const record* replaced = at->at(position).leaf();
       at->at(position) = slot{std::exchange(leaf, replaced)};
       return at;
     }
-    return at->inserted(position, 0, slot{std::exchange(leaf, nullptr)});
+    return at->insert_at(position, 0, slot{std::exchange(leaf, nullptr)});
   }
 
   /// Creates a node for two records whose hashes are equal in the bits below `shift`.
@@ -231,16 +231,16 @@ class persistent_map {
       while (!(Index::key_of(*at->at(position).leaf()) == unwanted)) ++position;
     }
     if (at->at(position).is_node()) {
-      at = at->unshared();
+      at = at->unshare();
       const slot here = at->at(position);
       const auto before = here.records();
-      at->replace(position, remove(here.below(), shift + bits_per_level, hash, unwanted, taken), before);
+      at->replace(position, remove(here.child(), shift + bits_per_level, hash, unwanted, taken), before);
     } else {
-      at = at->removed(position, bit, taken);
+      at = at->remove_at(position, bit, taken);
     }
     if (at->records() > 1) return slot{at};
     const slot rest = at->records() == 1 ? at->at(0) : slot{};
-    at->free_shell();
+    at->deallocate();
     return rest;
   }
 
@@ -293,7 +293,7 @@ class persistent_map<Index>::iterator {
       if (here.position == here.at->slots()) {
         if (--depth_ != 0) ++path_[depth_ - 1].position;
       } else if (here.at->at(here.position).is_node()) {
-        path_[depth_++] = {here.at->at(here.position).below(), 0};
+        path_[depth_++] = {here.at->at(here.position).child(), 0};
       } else {
         return;
       }

@@ -49,7 +49,7 @@ row row_of(const application& record) {
   return make_row(table::applications, record.row_key, std::move(value));
 }
 
-row erasure(table from, std::uint64_t key) { return {static_cast<std::uint8_t>(from), key, std::nullopt}; }
+row erasure_row(table from, std::uint64_t key) { return {static_cast<std::uint8_t>(from), key, std::nullopt}; }
 
 result<object_row> read_object_row(byte_view value) {
   constexpr std::string_view subject = "the row of an object";

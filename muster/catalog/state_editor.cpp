@@ -96,7 +96,7 @@ void state_editor::erase_application(std::string_view name) {
   if (const auto erased = edited_.applications_.erase(name)) undeploy(*erased);
 }
 
-std::vector<ref<application>> state_editor::withdraw_applications() {
+std::vector<ref<application>> state_editor::take_applications() {
   const auto all = edited_.applications_;  // a copy, because the loop changes the map
   std::vector<ref<application>> withdrawn;
   for (const auto& record : all) {
@@ -107,7 +107,7 @@ std::vector<ref<application>> state_editor::withdraw_applications() {
   return withdrawn;
 }
 
-void state_editor::settle_applications(std::vector<ref<application>> applications) {
+void state_editor::put_applications(std::vector<ref<application>> applications) {
   auto decided = decide_ownership(edited_, std::move(applications));
   for (const auto& record : decided.applications) put_application(record);
   if (!decided.disputed.empty()) {

@@ -30,10 +30,10 @@ class state_editor {
   void erase_application(std::string_view name);
 
   /// Removes all applications with their entries, and returns them.
-  [[nodiscard]] std::vector<ref<application>> withdraw_applications();
+  [[nodiscard]] std::vector<ref<application>> take_applications();
   /// Inserts applications into a state that has none. The names of their entries may clash; `decide_ownership` decides
   /// which entry gets each name.
-  void settle_applications(std::vector<ref<application>> applications);
+  void put_applications(std::vector<ref<application>> applications);
 
  private:
   void drop_from_type(const object& record);

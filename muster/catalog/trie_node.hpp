@@ -22,27 +22,27 @@ class trie_slot {
  public:
   trie_slot() noexcept = default;
   explicit trie_slot(const Record* leaf) noexcept : bits_{reinterpret_cast<std::uintptr_t>(leaf)} {}
-  explicit trie_slot(trie_node<Record>* below) noexcept : bits_{reinterpret_cast<std::uintptr_t>(below) | 1U} {}
+  explicit trie_slot(trie_node<Record>* child) noexcept : bits_{reinterpret_cast<std::uintptr_t>(child) | 1U} {}
 
   [[nodiscard]] bool is_node() const noexcept { return (bits_ & 1U) != 0; }
   [[nodiscard]] const Record* leaf() const noexcept { return reinterpret_cast<const Record*>(bits_); }
-  [[nodiscard]] trie_node<Record>* below() const noexcept {
+  [[nodiscard]] trie_node<Record>* child() const noexcept {
     return reinterpret_cast<trie_node<Record>*>(bits_ & ~std::uintptr_t{1});
   }
-  [[nodiscard]] std::size_t records() const noexcept { return is_node() ? below()->records() : 1; }
+  [[nodiscard]] std::size_t records() const noexcept { return is_node() ? child()->records() : 1; }
 
   /// Prefetches the reference count, which is the first member of both records and nodes.
   void prefetch() const noexcept { __builtin_prefetch(reinterpret_cast<const void*>(bits_ & ~std::uintptr_t{1}), 1); }
   void retain() const noexcept {
     if (is_node()) {
-      below()->retain();
+      child()->retain();
     } else {
       intrusive_ptr_add_ref(leaf());
     }
   }
   void release() const noexcept {
     if (is_node()) {
-      below()->release();
+      child()->release();
     } else {
       intrusive_ptr_release(leaf());
     }
@@ -92,15 +92,15 @@ class trie_node {
     if (!is_unshared() && references_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
     prefetch_all();
     for (std::size_t i = 0, end = slots(); i != end; ++i) at(i).release();
-    free_shell();
+    deallocate();
   }
 
-  [[nodiscard]] trie_node* unshared() noexcept {
+  [[nodiscard]] trie_node* unshare() noexcept {
     return is_unshared() ? this : moved_to(make(bitmap_, slots(), records_));
   }
 
   /// Inserts `added` at `position`, and takes over its reference. `bit` is 0 in a node of equal hashes.
-  [[nodiscard]] trie_node* inserted(std::size_t position, std::uint32_t bit, slot added) noexcept {
+  [[nodiscard]] trie_node* insert_at(std::size_t position, std::uint32_t bit, slot added) noexcept {
     const std::size_t before = slots();
     trie_node* result = this;
     if (!is_unshared() || before == capacity_) result = moved_to(make(bitmap_, before + 1, records_));
@@ -113,8 +113,8 @@ class trie_node {
   }
 
   /// Removes the record at `position`. Its reference passes to the caller.
-  [[nodiscard]] trie_node* removed(std::size_t position, std::uint32_t bit, const Record*& taken) noexcept {
-    trie_node* result = unshared();
+  [[nodiscard]] trie_node* remove_at(std::size_t position, std::uint32_t bit, const Record*& taken) noexcept {
+    trie_node* result = unshare();
     const std::size_t before = result->slots();
     taken = result->at(position).leaf();
     std::memmove(static_cast<void*>(result->begin() + position), result->begin() + position + 1,
@@ -131,7 +131,7 @@ class trie_node {
   }
 
   /// Frees only the node; its slots' references have been moved.
-  void free_shell() noexcept {
+  void deallocate() noexcept {
     this->~trie_node();
     ::operator delete(static_cast<void*>(this));
   }
@@ -152,7 +152,7 @@ class trie_node {
     const std::size_t count = slots();
     std::memcpy(static_cast<void*>(target->begin()), begin(), count * sizeof(slot));
     if (is_unshared()) {
-      free_shell();
+      deallocate();
     } else {
       prefetch_all();
       for (std::size_t i = 0; i != count; ++i) target->at(i).retain();

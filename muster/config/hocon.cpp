@@ -36,22 +36,22 @@ class hocon_reader {
     if (at_.next_is(byte_order_mark)) at_.skip(byte_order_mark.size());
     skip_blank_lines();
     if (at_.peek() == '[') {
-      return refuse(at_.place(), "the configuration is a list; it must be an object, with or without braces");
+      return refuse(at_.position(), "the configuration is a list; it must be an object, with or without braces");
     }
     if (at_.peek() != '{') return read_members({}, 0, std::nullopt);
-    const text_place opened = at_.place();
+    const text_position opened = at_.position();
     at_.skip();
     if (!read_members({}, 0, opened)) return false;
     skip_blank_lines();
-    return at_.at_end() || refuse(at_.place(), "there is text after the last '}'; remove it");
+    return at_.at_end() || refuse(at_.position(), "there is text after the last '}'; remove it");
   }
 
   [[nodiscard]] property_map take() { return std::move(values_); }
   [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
-  [[nodiscard]] text_place refused_at() const noexcept { return refused_at_; }
+  [[nodiscard]] text_position refused_at() const noexcept { return refused_at_; }
 
  private:
-  bool refuse(text_place where, std::string sentence) {
+  bool refuse(text_position where, std::string sentence) {
     refused_at_ = where;
     refusal_ = std::move(sentence);
     return false;
@@ -89,19 +89,20 @@ class hocon_reader {
     }
     if (at_.peek() == '$') return refuse_substitution();
     if (at_.peek() == '}' || at_.peek() == ']') return refuse_character();
-    return refuse(at_.place(), fmt::format("a value is followed by {} on the same line; values are not joined: write "
-                                           "one string in quotes, or separate two values with a comma or a new line",
-                                           shown_next()));
+    return refuse(at_.position(),
+                  fmt::format("a value is followed by {} on the same line; values are not joined: write "
+                              "one string in quotes, or separate two values with a comma or a new line",
+                              shown_next()));
   }
 
   // --- objects ---
 
-  bool read_members(const std::string& prefix, std::size_t depth, std::optional<text_place> opened) {
+  bool read_members(const std::string& prefix, std::size_t depth, std::optional<text_position> opened) {
     while (true) {
       skip_blank_lines();
       if (at_.at_end()) return !opened || refuse(*opened, "this '{' is not closed; add a '}'");
       if (at_.peek() == '}') {
-        if (!opened) return refuse(at_.place(), "this '}' has no matching '{'");
+        if (!opened) return refuse(at_.position(), "this '}' has no matching '{'");
         at_.skip();
         return true;
       }
@@ -111,17 +112,17 @@ class hocon_reader {
 
   bool read_member(const std::string& prefix, std::size_t depth) {
     if (is_include()) {
-      return refuse(at_.place(),
+      return refuse(at_.position(),
                     "'include' is not supported; write everything into one file, or give the other values on the "
                     "command line");
     }
     std::string name = prefix;
     if (!read_name(name, depth)) return false;
     skip_blank_lines();
-    if (at_.next_is("+=")) return refuse(at_.place(), "'+=' is not supported; write the whole list after '='");
+    if (at_.next_is("+=")) return refuse(at_.position(), "'+=' is not supported; write the whole list after '='");
     if (at_.peek() == '{') return read_value(name, depth);
     if (at_.peek() != '=' && at_.peek() != ':') {
-      return refuse(at_.place(),
+      return refuse(at_.position(),
                     fmt::format("{} follows the name '{}'; expected '=', ':' or '{{'", shown_next(), name));
     }
     at_.skip();
@@ -141,10 +142,11 @@ class hocon_reader {
   bool read_name(std::string& name, std::size_t& depth) {
     while (true) {
       if (++depth > bounds_.depth_max) {
-        return refuse(at_.place(), fmt::format("more than {} objects or parts of a name are nested, which is the limit",
-                                               bounds_.depth_max));
+        return refuse(
+            at_.position(),
+            fmt::format("more than {} objects or parts of a name are nested, which is the limit", bounds_.depth_max));
       }
-      const text_place began = at_.place();
+      const text_position began = at_.position();
       std::string part;
       if (at_.peek() == '"') {
         if (!read_string(part)) return false;
@@ -163,7 +165,7 @@ class hocon_reader {
     }
     skip_blanks();
     if (at_.peek() == '"' || is_name_byte(at_.peek()) || at_.peek() == '.') {
-      return refuse(at_.place(), "a name contains a space; put it in quotes, or write '=' or ':' after the name");
+      return refuse(at_.position(), "a name contains a space; put it in quotes, or write '=' or ':' after the name");
     }
     return true;
   }
@@ -174,7 +176,7 @@ class hocon_reader {
     switch (at_.peek()) {
       case '{': {
         make_room_for(name, /*is_object=*/true);
-        const text_place opened = at_.place();
+        const text_position opened = at_.position();
         at_.skip();
         return read_members(name, depth, opened);
       }
@@ -190,7 +192,7 @@ class hocon_reader {
       case '}':
       case '\0':
         if (at_.peek() != '\0' || at_.at_end()) {
-          return refuse(at_.place(), fmt::format("the value of '{}' is missing; \"\" or null means no value", name));
+          return refuse(at_.position(), fmt::format("the value of '{}' is missing; \"\" or null means no value", name));
         }
         break;
       default: break;
@@ -201,7 +203,7 @@ class hocon_reader {
   }
 
   bool read_list(std::string& list) {
-    const text_place opened = at_.place();
+    const text_position opened = at_.position();
     at_.skip();
     while (true) {
       skip_blank_lines();
@@ -210,7 +212,7 @@ class hocon_reader {
         at_.skip();
         return true;
       }
-      const text_place began = at_.place();
+      const text_position began = at_.position();
       if (at_.peek() == '{' || at_.peek() == '[') {
         return refuse(began, "a list may hold only strings, numbers and booleans, not objects or lists");
       }
@@ -227,7 +229,7 @@ class hocon_reader {
 
   bool read_string(std::string& into) {
     auto read = read_hocon_string(at_, into);
-    return read ? true : refuse(read.error().where, std::move(read.error().sentence));
+    return read ? true : refuse(read.error().position, std::move(read.error().message));
   }
 
   /// Reads one word without quotes, or a duration of two words, such as `10 seconds`.
@@ -243,7 +245,7 @@ class hocon_reader {
     }
     if (!is_number(into) || (at_.peek() != ' ' && at_.peek() != '\t')) return true;
     skip_blanks();
-    const text_place began = at_.place();
+    const text_position began = at_.position();
     const std::string unit = next_word();
     if (unit.empty()) return true;
     if (!is_duration_unit(unit)) {
@@ -285,7 +287,7 @@ class hocon_reader {
     make_room_for(name, /*is_object=*/false);
     values_.insert_or_assign(name, std::move(value));
     if (values_.size() <= bounds_.values_max) return true;
-    return refuse(at_.place(), fmt::format("there are more than {} values, which is the limit", bounds_.values_max));
+    return refuse(at_.position(), fmt::format("there are more than {} values, which is the limit", bounds_.values_max));
   }
 
   // --- errors ---
@@ -300,22 +302,23 @@ class hocon_reader {
   }
 
   bool refuse_substitution() {
-    return refuse(at_.place(),
+    return refuse(at_.position(),
                   "substitutions (${...}) are not supported; write the value itself, or put a string that contains '$' "
                   "in quotes");
   }
   bool refuse_character() {
-    return refuse(at_.place(), fmt::format("{} is not allowed here; a value without quotes is one word of letters, "
-                                           "digits and the characters '-_./', and any other value needs double quotes",
-                                           shown_next()));
+    return refuse(at_.position(),
+                  fmt::format("{} is not allowed here; a value without quotes is one word of letters, "
+                              "digits and the characters '-_./', and any other value needs double quotes",
+                              shown_next()));
   }
   bool refuse_name() {
     if (at_.peek() == '$') return refuse_substitution();
     if (at_.peek() == ',') {
-      return refuse(at_.place(), "a comma has no value before it; write only one comma between two values");
+      return refuse(at_.position(), "a comma has no value before it; write only one comma between two values");
     }
     return refuse(
-        at_.place(),
+        at_.position(),
         fmt::format("{} is not allowed here; a name has letters, digits, - and _, with dots between its parts, or is "
                     "in double quotes",
                     shown_next()));
@@ -325,10 +328,10 @@ class hocon_reader {
   const hocon_bounds& bounds_;
   property_map values_;
   std::string refusal_;
-  text_place refused_at_;
+  text_position refused_at_;
 };
 
-tl::unexpected<error> refused(std::string_view source, text_place where, std::string_view sentence) {
+tl::unexpected<error> refused(std::string_view source, text_position where, std::string_view sentence) {
   return fail(errc::invalid_argument, "{}, line {}, column {}: {}", source, where.line, where.column, sentence);
 }
 
@@ -342,7 +345,7 @@ result<property_map> read_hocon(std::string_view text, std::string_view source, 
   if (const std::size_t good = utf8_prefix(text); good < text.size()) {
     text_cursor at{text};
     at.skip(good);
-    return refused(source, at.place(), "this is not UTF-8; save the configuration as UTF-8");
+    return refused(source, at.position(), "this is not UTF-8; save the configuration as UTF-8");
   }
   hocon_reader reader{text, bounds};
   if (!reader.read()) return refused(source, reader.refused_at(), reader.refusal());

@@ -60,11 +60,11 @@ std::optional<char> simple_escape(char letter) {
 
 }  // namespace
 
-tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string& into) {
-  const auto refuse = [](text_place where, std::string sentence) {
-    return tl::unexpected<text_refusal>{text_refusal{where, std::move(sentence)}};
+tl::expected<void, syntax_error> read_hocon_string(text_cursor& at, std::string& into) {
+  const auto refuse = [](text_position where, std::string sentence) {
+    return tl::unexpected<syntax_error>{syntax_error{where, std::move(sentence)}};
   };
-  const text_place opened = at.place();
+  const text_position opened = at.position();
   if (at.next_is("\"\"\"")) {
     return refuse(opened,
                   "strings in triple quotes are not supported; write one line in double quotes, with \\n in it");
@@ -79,7 +79,7 @@ tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string&
       at.skip();
       return {};
     }
-    const text_place where = at.place();
+    const text_position where = at.position();
     if (static_cast<unsigned char>(next) < 0x20) {
       return refuse(where, fmt::format("a string contains the control character U+{:04X}; write it as an escape: {}",
                                        static_cast<unsigned char>(next), escapes));

@@ -9,13 +9,13 @@
 namespace muster::config {
 
 /// The place and description of an error.
-struct text_refusal {
-  text_place where;
-  std::string sentence;
+struct syntax_error {
+  text_position position;
+  std::string message;
 };
 
 /// Reads a text in double quotes, with the escapes of JSON, and appends it to `into`. The cursor must be at the opening
 /// quote. On success it ends up after the closing quote.
-[[nodiscard]] tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string& into);
+[[nodiscard]] tl::expected<void, syntax_error> read_hocon_string(text_cursor& at, std::string& into);
 
 }  // namespace muster::config

@@ -6,7 +6,7 @@
 namespace muster::config {
 
 /// A position in a text, counted from 1. Columns count characters, not bytes.
-struct text_place {
+struct text_position {
   std::size_t line{1};
   std::size_t column{1};
 };
@@ -24,7 +24,7 @@ class text_cursor {
   /// Whether the remaining text begins with `text`.
   [[nodiscard]] bool next_is(std::string_view text) const noexcept { return rest().starts_with(text); }
   [[nodiscard]] std::string_view rest() const noexcept { return text_.substr(at_); }
-  [[nodiscard]] text_place place() const noexcept { return place_; }
+  [[nodiscard]] text_position position() const noexcept { return place_; }
 
   /// Skips `bytes` bytes, which must exist.
   void skip(std::size_t bytes = 1) noexcept {
@@ -42,7 +42,7 @@ class text_cursor {
  private:
   std::string_view text_;
   std::size_t at_{0};
-  text_place place_;
+  text_position place_;
 };
 
 }  // namespace muster::config

@@ -14,7 +14,7 @@ void activations::activate(const std::string& adapter) {
   }
 }
 
-void activations::locate(ticket caller, const std::string& id, locator::demand demand) {
+void activations::locate(ticket caller, const std::string& id, locator::activation_candidates demand) {
   if (waiting_ >= shared_.settings.waiting_locates_max) {
     error cause{errc::limit_exceeded,
                 fmt::format("{} locate requests are already waiting for servers to start", waiting_)};

@@ -18,7 +18,7 @@ class activations {
 
   /// Activates the adapter if it can be started. Unlike `locate`, this keeps no request waiting for the outcome.
   void activate(const std::string& adapter);
-  void locate(ticket caller, const std::string& id, locator::demand demand);
+  void locate(ticket caller, const std::string& id, locator::activation_candidates demand);
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
   /// Answers each search that has found an active adapter or has no adapter left to try. Starts activations for the
   /// other searches.
@@ -35,7 +35,7 @@ class activations {
   };
 
   struct search {
-    locator::demand demand;
+    locator::activation_candidates demand;
     instant since{};
     instant doubled_at{};
     name_set tried{};

@@ -62,7 +62,7 @@ TEST_F(activation, failure_makes_the_server_a_last_resort_for_a_while) {
   locate("a", {"a"});
   EXPECT_EQ(requested(), names{"a"});
   fail_last();
-  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::startability::doubtful);
+  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::startability::last_resort);
   locate("a", {"a"});
   EXPECT_EQ(requested(), names{"a"});
   pass(6s);

@@ -122,7 +122,7 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
 
 void assignments::handle_owner_changed(const std::string& server) {
   const auto* placed = shared_.replica.contents.find_server(server);
-  if (placed == nullptr || !descriptor::runs_for_sessions(placed->entry)) return;
+  if (placed == nullptr || !descriptor::has_session_activation(placed->entry)) return;
   (void)handle_changes(placed->entry.node, {{nullptr, &placed->entry}});
 }
 
@@ -147,11 +147,11 @@ void assignments::add(draft& next, const descriptor::server_entry& server, const
   }
   const auto& facts = sessions_.facts_of(server.node);
   const auto owner = known.owner_of(server.id);
-  auto plan = descriptor::plan_of(server, facts, owner);
+  auto plan = descriptor::make_plan(server, facts, owner);
   if (!plan) {
     next.message.dropped.push_back(server.id);
     next.failures.push_back(std::move(plan).error().message);
-  } else if (former == nullptr || descriptor::plan_of(*former, facts, owner) != plan) {
+  } else if (former == nullptr || descriptor::make_plan(*former, facts, owner) != plan) {
     next.message.servers.push_back(*std::move(plan));
   }
 }

@@ -140,12 +140,12 @@ void grid_state_builder::show_node(const std::string& name) {
     const auto& node = found->second;
     current_.nodes.set(make_record<active_node>(node.facts, node.address, node.load));
     const auto presence = node.is_silent ? node_presence::silent : node_presence::responsive;
-    conditions.set(make_record<locator::node_condition>(name, presence, node.load));
+    conditions.set(make_record<locator::node_activity>(name, presence, node.load));
     return;
   }
   current_.nodes.erase(name);
   if (awaited_.contains(name)) {
-    conditions.set(make_record<locator::node_condition>(name, node_presence::awaited, node_protocol::load_averages{}));
+    conditions.set(make_record<locator::node_activity>(name, node_presence::awaited, node_protocol::load_averages{}));
   } else {
     conditions.erase(name);
   }
@@ -162,7 +162,7 @@ void grid_state_builder::show_server(const connected_node& node, const reported_
   }
   if (status.state == server_state::active) failing_.erase(status.id);
   current_.servers.set(&server);
-  current_.activity.servers.set(make_record<locator::server_condition>(
+  current_.activity.servers.set(make_record<locator::server_activity>(
       status.id, status.is_enabled, startability_of(status), load_factor_of(placed->entry.load_factor, node.facts)));
   if (!status.is_enabled) {
     // As in Ice 3.7, clients do not find a disabled server even while it runs.
@@ -207,7 +207,7 @@ locator::startability grid_state_builder::startability_of(const node_protocol::s
   const bool is_starting = status.state == server_state::activating;
   const bool can_start = status.state == server_state::inactive || status.state == server_state::deactivating;
   if (!is_starting && !can_start) return startability::none;
-  if (failing_.contains(status.id)) return startability::doubtful;
+  if (failing_.contains(status.id)) return startability::last_resort;
   return is_starting ? startability::starting : startability::startable;
 }
 

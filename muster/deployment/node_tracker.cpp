@@ -157,7 +157,8 @@ void node_tracker::handle_request(ticket caller, const std::string& node, node_p
   }
 }
 
-void node_tracker::handle_locate(ticket caller, const std::string& id, locator::demand demand, instant now) {
+void node_tracker::handle_locate(ticket caller, const std::string& id, locator::activation_candidates demand,
+                                 instant now) {
   shared_.now = now;
   if (is_stopped_) {
     shared_.out.answers.emplace_back(caller, tl::unexpected{stop_failure()});

@@ -33,7 +33,7 @@ class node_tracker final : private node_sessions::observer {
   /// Answered in `ready::answers`.
   void handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now);
   /// Answered in `ready::answers`, once one of the adapters is active or none is left to try.
-  void handle_locate(ticket caller, const std::string& id, locator::demand demand, instant now);
+  void handle_locate(ticket caller, const std::string& id, locator::activation_candidates demand, instant now);
   void handle_activate(const std::string& adapter, instant now);
   void handle_owner(const std::string& server, const descriptor::server_owner& owner, instant now);
   /// Answered in `ready::rollouts`. The change with this serial must already have been passed to `handle_replica`.

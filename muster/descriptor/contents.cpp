@@ -53,7 +53,7 @@ class contents_builder {
   void add_group(const descriptor_scope& application, replica_group_entry group) {
     if (group.id.empty()) return;
     if (!adapters_.emplace(group.id, "a replica group").second) {
-      application.refuse(fmt::format("duplicate replica group {}", cited(group.id)));
+      application.refuse(fmt::format("duplicate replica group {}", quote_value(group.id)));
     }
     if (!application.spend(group.objects.size() * group.id.size())) return;  // each object's proxy holds the id
     claim_objects({application, "replica group", group.id}, group.objects, {});
@@ -75,7 +75,7 @@ class contents_builder {
     if (const auto number = parse_load_factor(factor)) {
       if (*number >= 0) common.load_factor = fmt::to_string(*number);  // a negative factor means the default
     } else if (!factor.empty()) {
-      scope.refuse_value("load-factor", cited(factor) + " is not a number");
+      scope.refuse_value("load-factor", quote_value(factor) + " is not a number");
     }
     blame({application_part::kind::node, &node});
     const auto add_all = [&](const auto& servers, application_part::kind type) {
@@ -101,7 +101,8 @@ class contents_builder {
       scope.refuse(fmt::format("it expands to more than {} MiB", server_bytes_max >> 20U));
     }
     if (const auto [first, is_new] = servers_.emplace(entry.id, entry.node); !is_new) {
-      node.refuse(fmt::format("duplicate server {}: node {} already has it", cited(entry.id), cited(first->second)));
+      node.refuse(fmt::format("duplicate server {}: node {} already has it", quote_value(entry.id),
+                              quote_value(first->second)));
     }
     add_adapters(scope, entry, *entry.server, entry.is_from_template);
     for (const auto& instance : services_of(*entry.server)) {
@@ -127,8 +128,8 @@ class contents_builder {
                           .objects = entries_of(adapter.objects),
                           .allocatables = entries_of(adapter.allocatables),
                           .is_from_template = is_from_template};
-      if (const auto [first, is_new] = adapters_.emplace(entry.id, "server " + cited(server.id)); !is_new) {
-        scope.refuse(fmt::format("duplicate adapter {}: {} already has this id", cited(entry.id), first->second));
+      if (const auto [first, is_new] = adapters_.emplace(entry.id, "server " + quote_value(server.id)); !is_new) {
+        scope.refuse(fmt::format("duplicate adapter {}: {} already has this id", quote_value(entry.id), first->second));
       }
       claim_objects(scope, entry.objects, entry.allocatables);
       out_.adapters.push_back(std::move(entry));
@@ -144,14 +145,14 @@ class contents_builder {
       std::set<Ice::Identity> listed;
       for (const auto& object : *list) {
         if (!objects_.contains(object.id) && listed.insert(object.id).second) continue;
-        owner.refuse(fmt::format("duplicate object {}", cited(identity_for_message(object.id))));
+        owner.refuse(fmt::format("duplicate object {}", quote_value(identity_for_message(object.id))));
       }
       together.merge(listed);
     }
     objects_.merge(together);
   }
 
-  findings found_;
+  expansion_state found_;
   contents out_;
   std::vector<application_part> blamed_;
   std::map<std::string, std::string> servers_;  // server id -> its node
@@ -169,7 +170,7 @@ bool operator==(const server_entry& left, const server_entry& right) {
          (left.server == right.server || (left.encoded && right.encoded && *left.encoded == *right.encoded));
 }
 
-contents contents_of(const IceGrid::ApplicationDescriptor& application) {
+contents expand_application(const IceGrid::ApplicationDescriptor& application) {
   return contents_builder{}.build(application);
 }
 

@@ -74,6 +74,6 @@ struct contents {
 
 /// Expands and validates an application, in bounded time and memory. An entry without a valid id is left out;
 /// duplicates are kept. Only the first 20 problems and the first 20 warnings are listed.
-[[nodiscard]] contents contents_of(const IceGrid::ApplicationDescriptor& application);
+[[nodiscard]] contents expand_application(const IceGrid::ApplicationDescriptor& application);
 
 }  // namespace muster::descriptor

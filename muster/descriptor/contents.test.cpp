@@ -8,7 +8,7 @@ namespace muster::descriptor {
 namespace {
 
 TEST(contents, are_the_groups_servers_adapters_and_objects_of_an_application) {
-  const auto found = contents_of(sample::application("app"));
+  const auto found = expand_application(sample::application("app"));
   ASSERT_EQ(found.replica_groups.size(), 1U);
   EXPECT_EQ(found.replica_groups[0].id, "app-group");
   EXPECT_EQ(found.replica_groups[0].policy, load_balancing::round_robin);
@@ -33,7 +33,7 @@ TEST(contents, have_their_variables_replaced) {
   node.variables = {{"override", "of the node"}};
   node.servers = {sample::server("${node}-${prefix}", {sample::adapter("${server}.Hello", "${application}.p",
                                                                        {sample::object("${server}", "${override}")})})};
-  const auto found = contents_of(application);
+  const auto found = expand_application(application);
   EXPECT_EQ(found.replica_groups.at(0).id, "app.p");
   EXPECT_EQ(found.servers.at(0).id, "n-p");
   EXPECT_EQ(found.adapters.at(0).id, "n-p.Hello");
@@ -47,7 +47,7 @@ TEST(contents, leave_out_entries_without_a_valid_id) {
   application.name = "app";
   application.replicaGroups = {sample::group(""), sample::group("${x}"), sample::group("g", {sample::object("${x}")})};
   application.nodes["n"].servers = {nullptr, sample::server("${x}"), sample::server("s", {sample::adapter("${x}")})};
-  const auto found = contents_of(application);
+  const auto found = expand_application(application);
   ASSERT_EQ(found.replica_groups.size(), 1U);
   EXPECT_TRUE(found.replica_groups[0].objects.empty());
   ASSERT_EQ(found.servers.size(), 1U);
@@ -64,7 +64,7 @@ TEST(contents, give_objects_the_proxy_options_of_their_group_or_adapter) {
   auto server = sample::server("s", {sample::adapter("a", "", {sample::object("served")})});
   server->propertySet.properties = {{"Hello.ProxyOptions", "-d"}};
   application.nodes["n"].servers = {server};
-  const auto found = contents_of(application);
+  const auto found = expand_application(application);
   EXPECT_EQ(found.replica_groups.at(0).objects.at(0).proxy_options, "-s");
   EXPECT_EQ(found.replica_groups.at(0).objects.at(1).proxy_options, "-o");
   EXPECT_EQ(found.adapters.at(0).objects.at(0).proxy_options, "-d");
@@ -79,14 +79,14 @@ TEST(contents, include_the_adapters_of_icebox_services) {
   IceGrid::ApplicationDescriptor application;
   application.name = "app";
   application.nodes["n"].servers = {box};
-  EXPECT_EQ(contents_of(application).adapters.at(0).id, "box.Weather");
+  EXPECT_EQ(expand_application(application).adapters.at(0).id, "box.Weather");
 }
 
 TEST(contents, have_the_servers_of_templates_with_their_parameters_and_defaults) {
   auto described = sample::rich_application("app");
   described.nodes["node2"].serverInstances.push_back({"Template", {}, {}, {}});
   described.nodes["node2"].loadFactor = " 0.${port} ";
-  const auto found = contents_of(described);
+  const auto found = expand_application(described);
   ASSERT_EQ(found.servers.size(), 5U);
   EXPECT_EQ(found.servers[3].id, "app-7");
   EXPECT_EQ(found.servers[4].server->id, "app-0");
@@ -103,7 +103,7 @@ TEST(contents, expand_each_property_set_in_the_scope_that_defines_it) {
   node.propertySets["right"] = {{"base"}, {{"p", "${port}"}}};
   node.serverInstances[0].propertySet.references.assign({"left", "right"});
   node.serverInstances[0].propertySet.properties = {{"p", "${index}"}};
-  const auto found = contents_of(described);
+  const auto found = expand_application(described);
   std::string values;
   for (const auto& entry : found.servers.back().server->propertySet.properties) values += entry.value + ",";
   EXPECT_EQ(values, "tcp -h 127.0.0.1,4711,left,4711,1,7,");
@@ -114,19 +114,19 @@ TEST(contents, take_a_whole_identity_from_a_variable) {
   auto described = sample::application("app");
   described.variables["id"] = "category/name";
   described.replicaGroups[0].objects = {sample::object("${id}"), sample::object("a/b")};
-  const auto objects = contents_of(described).replica_groups.at(0).objects;
+  const auto objects = expand_application(described).replica_groups.at(0).objects;
   EXPECT_EQ(objects.at(0).id, (Ice::Identity{"name", "category"}));
   EXPECT_EQ(objects.at(1).id, (Ice::Identity{"a/b", ""}));
 }
 
 TEST(contents, warn_about_a_distribution_a_filter_a_database_and_an_id_that_needs_quotes) {
   auto described = sample::application("app");
-  EXPECT_TRUE(contents_of(described).warnings.empty());
+  EXPECT_TRUE(expand_application(described).warnings.empty());
   described.distrib.icepatch = "patcher";
   described.replicaGroups[0].filter = "near";
   described.nodes["node1"].servers[0]->adapters[0].id = "a b";
   described.nodes["node1"].servers[0]->dbEnvs.emplace_back().name = "db";
-  const auto found = contents_of(described);
+  const auto found = expand_application(described);
   EXPECT_TRUE(found.problems.empty());
   ASSERT_EQ(found.warnings.size(), 4U);
   auto warning = found.warnings.begin();
@@ -140,7 +140,8 @@ TEST(contents, mark_only_the_servers_that_an_undefined_variable_affects) {
   described.nodes["node1"].servers[0]->pwd = "${x}";
   described.nodes["node2"].propertySets["set"].properties = {{"p", "${x}"}};
   std::string concerned;
-  for (const auto& entry : contents_of(described).servers) concerned += entry.problem.empty() ? "" : entry.id + " ";
+  for (const auto& entry : expand_application(described).servers)
+    concerned += entry.problem.empty() ? "" : entry.id + " ";
   EXPECT_EQ(concerned, "app-server1 app-7 ");
 }
 
@@ -151,7 +152,7 @@ TEST(contents, have_the_load_balancing_policy_of_each_group) {
   application.replicaGroups[0].loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");
   application.replicaGroups[1].loadBalancing = std::make_shared<IceGrid::OrderedLoadBalancingPolicy>("");
   application.replicaGroups[2].loadBalancing = std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("3", "15");
-  const auto found = contents_of(application).replica_groups;
+  const auto found = expand_application(application).replica_groups;
   EXPECT_EQ(found[0].policy, load_balancing::random);
   EXPECT_EQ(found[0].n_replicas, 0);
   EXPECT_EQ(found[1].policy, load_balancing::ordered);

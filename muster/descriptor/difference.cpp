@@ -17,7 +17,7 @@ namespace {
   if (before == after) return lists.untouched;
   if (before.node != after.node) return lists.restarted;
   // The result must hold on any machine and for any client session that allocates the server. So both calls of
-  // `plan_of` get placeholders for the values of the machine and of the session.
+  // `make_plan` get placeholders for the values of the machine and of the session.
   const node_facts any{.name = after.node,
                        .os = "<node.os>",
                        .hostname = "<node.hostname>",
@@ -26,9 +26,9 @@ namespace {
                        .machine = "<node.machine>",
                        .data_directory = "<node.data>"};
   const server_owner any_owner{.session = "<session.id>", .allocation = 1};
-  const auto old_plan = plan_of(before, any, any_owner);
+  const auto old_plan = make_plan(before, any, any_owner);
   if (!old_plan) return lists.changed;  // a server without a valid plan cannot be running
-  const auto new_plan = plan_of(after, any, any_owner);
+  const auto new_plan = make_plan(after, any, any_owner);
   return !new_plan || needs_restart(*old_plan, *new_plan) ? lists.restarted : lists.changed;
 }
 

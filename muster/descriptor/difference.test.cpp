@@ -9,26 +9,26 @@ namespace {
 
 TEST(difference, classifies_servers_by_the_effect_of_the_change) {
   auto described = sample::rich_application("app");
-  const auto before = contents_of(described);
+  const auto before = expand_application(described);
   auto& node = described.nodes["node1"];
   node.loadFactor = "2";
   node.servers[0]->propertySet.properties.push_back({"Trace", "1"});
   node.servers[1]->pwd = "${node.data}";
   described.nodes["node2"].serverInstances[0].parameterValues["index"] = "8";
-  EXPECT_EQ(difference_of(before, contents_of(described)), (difference{.added = {"app-8"},
-                                                                       .removed = {"app-7"},
-                                                                       .changed = {"app-server1"},
-                                                                       .restarted = {"app-server2"},
-                                                                       .untouched = {"app-box"}}));
+  EXPECT_EQ(difference_of(before, expand_application(described)), (difference{.added = {"app-8"},
+                                                                              .removed = {"app-7"},
+                                                                              .changed = {"app-server1"},
+                                                                              .restarted = {"app-server2"},
+                                                                              .untouched = {"app-box"}}));
 }
 
 TEST(difference, restarts_a_server_if_its_node_its_endpoints_or_a_service_entry_point_changes) {
   auto described = sample::rich_application("app");
-  const auto before = contents_of(described);
+  const auto before = expand_application(described);
   std::swap(described.nodes["node2"], described.nodes["node3"]);
   described.nodes["node1"].servers[0]->propertySet.properties[0].value = "udp";
   dynamic_cast<IceGrid::ServiceDescriptor&>(*described.serviceTemplates["Service"].descriptor).entry = "other:create";
-  EXPECT_EQ(difference_of(before, contents_of(described)).restarted,
+  EXPECT_EQ(difference_of(before, expand_application(described)).restarted,
             (std::vector<std::string>{"app-7", "app-box", "app-server1"}));
 }
 

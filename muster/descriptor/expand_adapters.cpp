@@ -14,11 +14,11 @@ namespace {
 
 void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
   if (id.find_first_of(" \t\r\n:@\"'\\") == std::string_view::npos) return;
-  scope.warn(fmt::format("a proxy string must quote or escape the id {}", cited(id)));
+  scope.warn(fmt::format("a proxy string must quote or escape the id {}", quote_value(id)));
 }
 
 [[nodiscard]] std::string expand_proxy_options(const descriptor_scope& scope, std::string_view given) {
-  std::string options{without_blanks_around(scope.text(given, "proxy-options"))};
+  std::string options{trim_blanks(scope.text(given, "proxy-options"))};
   if (const auto parsed = parse_proxy_options(options); !parsed) scope.refuse(parsed.error().message);
   return options;
 }
@@ -42,7 +42,7 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
   const auto written = scope.text(Ice::identityToString(given), "identity", variables::use::id);
   auto parsed = identity_or_none(written);
   if (!parsed.name.empty()) return parsed;
-  scope.refuse_value("identity", cited(written) + " is neither `name' nor `category/name'");
+  scope.refuse_value("identity", quote_value(written) + " is neither `name' nor `category/name'");
   return id;
 }
 
@@ -84,7 +84,7 @@ void expand_policy(const descriptor_scope& scope, const IceGrid::LoadBalancingPo
     entry.load_sample = scope.text(adaptive->loadSample, "load-sample");
     const auto& minutes = entry.load_sample;
     if (!minutes.empty() && minutes != "1" && minutes != "5" && minutes != "15") {
-      scope.refuse_value("load-sample", cited(minutes) + " (allowed values are 1, 5 or 15)");
+      scope.refuse_value("load-sample", quote_value(minutes) + " (allowed values are 1, 5 or 15)");
     }
   }
 }
@@ -126,7 +126,7 @@ replica_group_entry expand_group(const descriptor_scope& application, const IceG
   entry.proxy_options = without_escapes(options);
   entry.filter = without_escapes(scope.text(group.filter, "filter"));
   if (!entry.filter.empty()) {
-    scope.warn(fmt::format("the filter {} is not implemented, so all members are eligible", cited(entry.filter)));
+    scope.warn(fmt::format("the filter {} is not implemented, so all members are eligible", quote_value(entry.filter)));
   }
   entry.description = without_escapes(scope.description(group.description));
   entry.objects = entries_of(expand_objects(scope, group.objects, options));

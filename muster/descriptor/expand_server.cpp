@@ -26,7 +26,7 @@ constexpr std::size_t directory_name_bytes_max = 230;
       std::ranges::any_of(name, is_forbidden)) {
     scope.refuse_value(attribute, fmt::format("{} cannot name a directory: it must have at most {} bytes, must not "
                                               "contain `/' or control characters, and must not be `.' or `..'",
-                                              cited(name), directory_name_bytes_max));
+                                              quote_value(name), directory_name_bytes_max));
   }
   return name;
 }
@@ -71,7 +71,7 @@ class server_expansion {
     }
     if (box) expand_services(*box);
     for (const auto& [service, unused] : service_properties_) {
-      scope_.refuse(fmt::format("there are properties for the service {}, but no such service", cited(service)));
+      scope_.refuse(fmt::format("there are properties for the service {}, but no such service", quote_value(service)));
     }
     return std::move(out_);
   }
@@ -82,12 +82,13 @@ class server_expansion {
     const auto mode = parse_activation(out.activation);
     if (!mode) {
       scope_.refuse_value("activation",
-                          cited(out.activation) + " (allowed values are manual, on-demand, always or session)");
+                          quote_value(out.activation) + " (allowed values are manual, on-demand, always or session)");
     }
     if (mode == activation_mode::session) scope_.names().defer_session_id();
     out.iceVersion = scope_.text(given_.iceVersion, "ice-version");
     const auto number = parse_ice_version(out.iceVersion);
-    if (!number) scope_.refuse_value("ice-version", cited(out.iceVersion) + " is not a version such as 3.6 or 3.7.8");
+    if (!number)
+      scope_.refuse_value("ice-version", quote_value(out.iceVersion) + " is not a version such as 3.6 or 3.7.8");
     ice_version_ = number.value_or(0);
     out.exe = scope_.required(given_.exe, "executable");
     out.pwd = scope_.text(given_.pwd, "pwd");
@@ -129,7 +130,8 @@ class server_expansion {
       if (!scope_.spend(sizeof instance + sizeof(IceGrid::ServiceDescriptor))) return;
       auto service = expand_service(instance);
       if (!service) continue;
-      if (!seen.insert(service->name).second) scope_.refuse(fmt::format("duplicate service {}", cited(service->name)));
+      if (!seen.insert(service->name).second)
+        scope_.refuse(fmt::format("duplicate service {}", quote_value(service->name)));
       if (!instance.descriptor) out_.services_from_templates.insert(service.get());
       box.services.emplace_back().descriptor = std::move(service);
     }

@@ -42,7 +42,7 @@ class second_pass {
 
  private:
   void visit(std::string& text) {
-    if (text.find("${") != std::string::npos) text = finish_text(text, facts_, budget_);
+    if (text.find("${") != std::string::npos) text = substitute_deferred(text, facts_, budget_);
   }
   void visit(IceGrid::ServiceInstanceDescriptor& instance) { instance.descriptor = finished(*instance.descriptor); }
   template <typename Element>
@@ -199,10 +199,10 @@ result<std::shared_ptr<IceGrid::ServerDescriptor>> resolved_descriptor(const ser
   auto server = box != nullptr ? pass.finished(*box) : pass.finished(*entry.server);
   if (pass.is_complete()) return server;
   return fail(errc::invalid_argument, "application {}: node {}: server {}: the node's variables add more than {} MiB",
-              cited(entry.application), cited(entry.node), cited(entry.id), server_bytes_max >> 20U);
+              quote_value(entry.application), quote_value(entry.node), quote_value(entry.id), server_bytes_max >> 20U);
 }
 
-result<server_plan> plan_of(const server_entry& entry, const node_facts& facts, const server_owner& owner) {
+result<server_plan> make_plan(const server_entry& entry, const node_facts& facts, const server_owner& owner) {
   const auto resolved = resolved_descriptor(entry, facts, owner.session);
   if (!resolved) return fail(resolved.error());
   const auto& server = **resolved;
@@ -218,13 +218,13 @@ result<server_plan> plan_of(const server_entry& entry, const node_facts& facts, 
                    .deactivation_timeout_s = std::max(0, parse_integer(server.deactivationTimeout).value_or(0)),
                    .ice_version = parse_ice_version(server.iceVersion).value_or(0)};
   configuration_writer{server, facts, plan}.write();
-  if (runs_for_sessions(entry)) plan.allocation = owner.allocation;
+  if (has_session_activation(entry)) plan.allocation = owner.allocation;
   // Without a session, `${session.id}` has no value, so the node could not map this user to an account.
   if (plan.allocation == 0 && entry.server->user.find("${session.id}") != std::string::npos) plan.user.clear();
   return plan;
 }
 
-bool runs_for_sessions(const server_entry& entry) {
+bool has_session_activation(const server_entry& entry) {
   return parse_activation(entry.server->activation) == activation_mode::session;
 }
 

@@ -19,11 +19,11 @@ namespace muster::descriptor {
 /// Returns the plan for running the server on the node that `facts` describes. The plan lacks what the node adds later:
 /// the node's locator, the node's property overrides, the redirection of output and the server's `--Ice.Config`
 /// argument. Fails like `resolved_descriptor`.
-[[nodiscard]] result<server_plan> plan_of(const server_entry& entry, const node_facts& facts,
-                                          const server_owner& owner = {});
+[[nodiscard]] result<server_plan> make_plan(const server_entry& entry, const node_facts& facts,
+                                            const server_owner& owner = {});
 
 /// Whether the server has `activation="session"`. Only the plan of such a server depends on `owner`, the client session
 /// that has allocated the server.
-[[nodiscard]] bool runs_for_sessions(const server_entry& entry);
+[[nodiscard]] bool has_session_activation(const server_entry& entry);
 
 }  // namespace muster::descriptor

@@ -11,11 +11,11 @@ namespace {
   IceGrid::ApplicationDescriptor described;
   described.name = "app";
   described.nodes["n"].servers = {server};
-  return contents_of(described).servers.at(0);
+  return expand_application(described).servers.at(0);
 }
 
 [[nodiscard]] server_plan plan_for(const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
-  return plan_of(entry_for(server), {.name = "n", .os = "Linux", .data_directory = "/data"}).value();
+  return make_plan(entry_for(server), {.name = "n", .os = "Linux", .data_directory = "/data"}).value();
 }
 
 [[nodiscard]] std::string lines_of(const communicator_plan& communicator) {
@@ -77,8 +77,8 @@ TEST(plan, gives_each_service_a_file_and_leaves_the_entry_unchanged) {
   const auto box = sample::server<IceGrid::IceBoxDescriptor>("b");
   box->services.emplace_back().descriptor = service;
   const auto entry = entry_for(box);
-  ASSERT_TRUE(plan_of(entry, {.data_directory = "/other"}));
-  const auto made = plan_of(entry, {.data_directory = "/data"}).value();
+  ASSERT_TRUE(make_plan(entry, {.data_directory = "/other"}));
+  const auto made = make_plan(entry, {.data_directory = "/data"}).value();
   EXPECT_TRUE(lines_of(made.communicators.at(0))
                   .ends_with("IceBox.Service.One=lib:create --Ice.Config='/data/servers/b/config/config_One'\n"
                              "IceBox.LoadOrder=One\n"));
@@ -88,10 +88,10 @@ TEST(plan, gives_each_service_a_file_and_leaves_the_entry_unchanged) {
 }
 
 TEST(plan, is_refused_if_the_server_is_invalid_or_expands_too_much) {
-  EXPECT_FALSE(plan_of(entry_for(sample::server("..")), {}));
+  EXPECT_FALSE(make_plan(entry_for(sample::server("..")), {}));
   const auto server = sample::server("s");
   server->options.assign(100, "${node.os}");
-  EXPECT_EQ(plan_of(entry_for(server), {.os = std::string(100'000, 'x')}).error().message,
+  EXPECT_EQ(make_plan(entry_for(server), {.os = std::string(100'000, 'x')}).error().message,
             "application `app': node `n': server `s': the node's variables add more than 4 MiB");
 }
 

@@ -41,7 +41,7 @@ class word_reader {
         word += rest_[i];
       }
     }
-    return fail(errc::invalid_argument, "the quote {} is not closed", cited(rest_));
+    return fail(errc::invalid_argument, "the quote {} is not closed", quote_value(rest_));
   }
 
   std::string_view rest_;
@@ -101,7 +101,7 @@ result<proxy_options> parse_proxy_options(std::string_view text) {
   proxy_options options;
   word_reader words{text};
   const auto refuse = [&](const error& cause) {
-    return fail(errc::invalid_argument, "invalid proxy options {}: {}", cited(text), cause.message);
+    return fail(errc::invalid_argument, "invalid proxy options {}: {}", quote_value(text), cause.message);
   };
   for (;;) {
     const auto word = words.next();
@@ -113,7 +113,7 @@ result<proxy_options> parse_proxy_options(std::string_view text) {
     if (!value->has_value() || !set_value(options, **word, **value)) {
       return fail(errc::invalid_argument,
                   "invalid proxy options {} at {}: the options are -t, -o, -O, -d, -D, -s, -f FACET, -e 1.x and -p 1.x",
-                  cited(text), cited(**word));
+                  quote_value(text), quote_value(**word));
     }
   }
 }

@@ -18,8 +18,8 @@ constexpr std::size_t sentence_cost_bytes = 512;
 
 }  // namespace
 
-descriptor_scope::descriptor_scope(const IceGrid::ApplicationDescriptor& application, findings& found)
-    : application_{application}, found_{found}, kind_{"application"}, cited_name_{cited(application.name)} {
+descriptor_scope::descriptor_scope(const IceGrid::ApplicationDescriptor& application, expansion_state& found)
+    : application_{application}, found_{found}, kind_{"application"}, cited_name_{quote_value(application.name)} {
   names_.define("application", application.name);
   names_.define("application.distrib", "${node.data}/distrib/${application}");
   names_.define("server.distrib", "${node.data}/servers/${server}/distrib");
@@ -40,7 +40,7 @@ descriptor_scope::descriptor_scope(const descriptor_scope& outer, std::string_vi
       found_{outer.found_},
       outer_{&outer},
       kind_{kind},
-      cited_name_{cited(name)},
+      cited_name_{quote_value(name)},
       names_{outer.names_} {}
 
 void descriptor_scope::define_variables(const IceGrid::StringStringDict& definitions) {
@@ -48,7 +48,7 @@ void descriptor_scope::define_variables(const IceGrid::StringStringDict& definit
     if (!spend(name.size() + value.size())) return;
     if (name.empty()) refuse("empty variable name");
     if (is_predefined(name)) {
-      refuse(fmt::format("invalid variable {}: reserved variable name", cited(name)));
+      refuse(fmt::format("invalid variable {}: reserved variable name", quote_value(name)));
     } else {
       names_.define(name, value);
     }
@@ -59,7 +59,7 @@ void descriptor_scope::define_variables(const IceGrid::StringStringDict& definit
 
 void descriptor_scope::rename(std::string_view kind, std::string_view name) {
   kind_ = kind;
-  cited_name_ = cited(name);
+  cited_name_ = quote_value(name);
 }
 
 std::string descriptor_scope::place() const {
@@ -67,10 +67,10 @@ std::string descriptor_scope::place() const {
 }
 
 void descriptor_scope::refuse(std::string_view reason) const {
-  if (found_.is_abandoned) return;
+  if (found_.is_over_budget) return;
   found_.budget.spend(sentence_cost_bytes);
   if (found_.first_problem.empty()) found_.first_problem = place().append(reason);
-  if (found_.problems.size() < findings_max) found_.problems.push_back(place().append(reason));
+  if (found_.problems.size() < diagnostics_max) found_.problems.push_back(place().append(reason));
 }
 
 void descriptor_scope::refuse_value(std::string_view attribute, std::string_view reason) const {
@@ -78,29 +78,30 @@ void descriptor_scope::refuse_value(std::string_view attribute, std::string_view
 }
 
 void descriptor_scope::warn(std::string_view reason) const {
-  if (found_.warnings.size() < findings_max) {
+  if (found_.warnings.size() < diagnostics_max) {
     found_.warnings.push_back(place().append(reason));
-  } else if (found_.warnings.size() == findings_max) {
-    found_.warnings.push_back(fmt::format("application {}: further warnings are left out", cited(application_.name)));
+  } else if (found_.warnings.size() == diagnostics_max) {
+    found_.warnings.push_back(
+        fmt::format("application {}: further warnings are left out", quote_value(application_.name)));
   }
 }
 
 bool descriptor_scope::spend(std::size_t size) const {
   if (found_.budget.spend(size)) return true;
-  if (!found_.is_abandoned) {
+  if (!found_.is_over_budget) {
     refuse(fmt::format("the application expands to more than {} MiB", application_bytes_max >> 20U));
   }
-  found_.is_abandoned = true;
+  found_.is_over_budget = true;
   return false;
 }
 
 std::optional<std::string> descriptor_scope::substitute(std::string_view value, std::string_view attribute,
                                                         variables::use as) const {
-  if (found_.is_abandoned) return std::nullopt;
+  if (found_.is_over_budget) return std::nullopt;
   if (is_plain_text(value)) return spend(value.size()) ? std::optional<std::string>{value} : std::nullopt;
   auto expanded = names_.substitute(value, found_.budget, as);
   if (expanded) return std::move(*expanded);
-  if (spend(0)) refuse_value(attribute, fmt::format("{}: {}", cited(value), expanded.error().message));
+  if (spend(0)) refuse_value(attribute, fmt::format("{}: {}", quote_value(value), expanded.error().message));
   return std::nullopt;
 }
 
@@ -116,7 +117,7 @@ std::string descriptor_scope::description(std::string_view value) const {
 std::string descriptor_scope::required(std::string_view value, std::string_view attribute, variables::use as) const {
   auto expanded = substitute(value, attribute, as);
   if (expanded && expanded->empty()) {
-    refuse_value(attribute, value.empty() ? "empty string" : cited(value) + " expands to an empty string");
+    refuse_value(attribute, value.empty() ? "empty string" : quote_value(value) + " expands to an empty string");
   }
   return std::move(expanded).value_or("");
 }
@@ -125,7 +126,7 @@ std::string descriptor_scope::integer(std::string_view value, std::string_view a
   const auto expanded = text(value, attribute);
   if (expanded.empty()) return {};
   if (const auto number = parse_integer(expanded)) return std::to_string(*number);
-  refuse_value(attribute, cited(expanded) + " is not a 32-bit integer");
+  refuse_value(attribute, quote_value(expanded) + " is not a 32-bit integer");
   return {};
 }
 
@@ -183,18 +184,18 @@ bool descriptor_scope::append_property_set(const std::string& name, std::vector<
   if (!spend(name.size() + path.size() * sizeof(std::string_view))) return false;
   const auto* set = find_property_set(name);
   if (set == nullptr) {
-    const auto user = path.empty() ? "" : fmt::format("property set {}: ", cited(path.back()));
-    refuse(fmt::format("{}unknown property set {}", user, cited(name)));
+    const auto user = path.empty() ? "" : fmt::format("property set {}: ", quote_value(path.back()));
+    refuse(fmt::format("{}unknown property set {}", user, quote_value(name)));
     return false;
   }
   if (auto step = std::ranges::find(path, name); step != path.end()) {
     std::string cycle;
-    for (; step != path.end(); ++step) cycle += cited(*step) + " -> ";
-    refuse(fmt::format("property sets refer to themselves: {}{}", cycle, cited(name)));
+    for (; step != path.end(); ++step) cycle += quote_value(*step) + " -> ";
+    refuse(fmt::format("property sets refer to themselves: {}{}", cycle, quote_value(name)));
     return false;
   }
   if (path.size() == nesting_max) {
-    refuse(fmt::format("property set {} nests more than {} sets deep", cited(path.front()), nesting_max));
+    refuse(fmt::format("property set {} nests more than {} sets deep", quote_value(path.front()), nesting_max));
     return false;
   }
   path.emplace_back(name);

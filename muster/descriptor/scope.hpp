@@ -14,12 +14,12 @@
 namespace muster::descriptor {
 
 /// The state that all scopes share while the templates and variables of one application are expanded.
-struct findings {
+struct expansion_state {
   work_budget budget{application_bytes_max};
   std::vector<std::string> problems{};
   std::vector<std::string> warnings{};
   std::string first_problem{};  ///< the first problem that affects the server being expanded
-  bool is_abandoned{false};     ///< the budget is spent, and `problems` says so
+  bool is_over_budget{false};   ///< the budget is spent, and `problems` says so
 };
 
 /// A place in an application (the application itself, a node, a server, an adapter and so on), with the variables and
@@ -29,7 +29,7 @@ struct findings {
 /// the expansion continues, and finds the valid entries of an invalid application.
 class descriptor_scope {
  public:
-  descriptor_scope(const IceGrid::ApplicationDescriptor& application, findings& found);
+  descriptor_scope(const IceGrid::ApplicationDescriptor& application, expansion_state& found);
   descriptor_scope(const descriptor_scope& application, const std::string& name, const IceGrid::NodeDescriptor& node);
   /// `kind` must be a literal.
   descriptor_scope(const descriptor_scope& outer, std::string_view kind, std::string_view name);
@@ -45,8 +45,8 @@ class descriptor_scope {
   void refuse(std::string_view reason) const;
   void refuse_value(std::string_view attribute, std::string_view reason) const;
   void warn(std::string_view reason) const;
-  /// Deducts the cost of handling `size` bytes from `findings::budget`. Returns false if the budget is used up; the
-  /// expansion must then stop.
+  /// Deducts the cost of handling `size` bytes from `expansion_state::budget`. Returns false if the budget is used up;
+  /// the expansion must then stop.
   [[nodiscard]] bool spend(std::size_t size) const;
 
   // These functions return the value of an attribute after the first pass of expansion (see variables.hpp).
@@ -78,7 +78,7 @@ class descriptor_scope {
                            IceGrid::PropertyDescriptorSeq& out) const;
 
   const IceGrid::ApplicationDescriptor& application_;
-  findings& found_;
+  expansion_state& found_;
   const descriptor_scope* outer_{nullptr};
   std::string_view kind_;
   std::string cited_name_;

@@ -21,7 +21,7 @@ void check_definitions(const descriptor_scope& application, std::string_view kin
     }
     std::set<std::string_view> seen;
     for (const auto& parameter : definition.parameters) {
-      if (!seen.insert(parameter).second) scope.refuse(fmt::format("duplicate parameter {}", cited(parameter)));
+      if (!seen.insert(parameter).second) scope.refuse(fmt::format("duplicate parameter {}", quote_value(parameter)));
     }
   }
 }
@@ -45,7 +45,7 @@ void check_definitions(const descriptor_scope& application, std::string_view kin
   }
   for (const auto& [name, value] : given) {
     if (!scope.spend(name.size())) break;
-    if (!parameters.contains(name)) scope.refuse(fmt::format("unknown parameter {}", cited(name)));
+    if (!parameters.contains(name)) scope.refuse(fmt::format("unknown parameter {}", quote_value(name)));
   }
   return parameters;
 }
@@ -56,7 +56,7 @@ template <typename Body, typename Instance>
   if (!scope.spend(instance._cpp_template.size())) return nullptr;
   const auto found = templates.find(instance._cpp_template);
   if (found == templates.end()) {
-    scope.refuse(fmt::format("unknown {} template {}", kind, cited(instance._cpp_template)));
+    scope.refuse(fmt::format("unknown {} template {}", kind, quote_value(instance._cpp_template)));
     return nullptr;
   }
   scope.names().set_parameters(parameters_of(scope, found->second, instance.parameterValues));

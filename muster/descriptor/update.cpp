@@ -39,7 +39,7 @@ class entry_merge {
         outcome_ = fail(errc::invalid_argument,
                         "application {}: node {}: the update changes the id of server {} to {}; remove the server and "
                         "add it again",
-                        cited(after.name), cited(update.name), cited(old_id), cited(new_id));
+                        quote_value(after.name), quote_value(update.name), quote_value(old_id), quote_value(new_id));
       }
       return false;
     };
@@ -62,14 +62,14 @@ class entry_merge {
   /// ignored here, because the update may remove their cause. If they remain, the validation of the merged descriptor
   /// reports them.
   [[nodiscard]] result<void> outcome() const {
-    if (!old_findings_.is_abandoned && !new_findings_.is_abandoned) return outcome_;
+    if (!old_findings_.is_over_budget && !new_findings_.is_over_budget) return outcome_;
     return fail(errc::invalid_argument, "application {}: its ids expand to more than {} MiB",
-                cited(old_scope_.application().name), application_bytes_max >> 20U);
+                quote_value(old_scope_.application().name), application_bytes_max >> 20U);
   }
 
  private:
-  findings old_findings_;
-  findings new_findings_;
+  expansion_state old_findings_;
+  expansion_state new_findings_;
   descriptor_scope old_scope_;
   std::optional<descriptor_scope> new_scope_;
   result<void> outcome_;
@@ -82,8 +82,8 @@ result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDe
   std::set<std::string_view> nodes;
   for (const auto& node : update.nodes) {
     if (nodes.insert(node.name).second) continue;
-    return fail(errc::invalid_argument, "application {}: the update has node {} twice", cited(before.name),
-                cited(node.name));
+    return fail(errc::invalid_argument, "application {}: the update has node {} twice", quote_value(before.name),
+                quote_value(node.name));
   }
   entry_merge entries{before};
   auto after = merge_update(before, update, std::bind_front(&entry_merge::merge_servers, &entries));
@@ -93,19 +93,19 @@ result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDe
   return after;
 }
 
-result<IceGrid::ApplicationUpdateDescriptor> instantiation(const IceGrid::ApplicationDescriptor& application,
-                                                           const std::string& node,
-                                                           const IceGrid::ServerInstanceDescriptor& instance) {
+result<IceGrid::ApplicationUpdateDescriptor> make_instance_update(const IceGrid::ApplicationDescriptor& application,
+                                                                  const std::string& node,
+                                                                  const IceGrid::ServerInstanceDescriptor& instance) {
   if (const auto stored = application.nodes.find(node); stored != application.nodes.end()) {
-    findings ignored;  // the validation of the update reports these problems
+    expansion_state ignored;  // the validation of the update reports these problems
     const descriptor_scope outer{application, ignored};
     const descriptor_scope scope{outer, node, stored->second};
     const auto id = server_id(scope, instance);
     const auto has_id = [&](const auto& server) { return !id.empty() && server_id(scope, server) == id; };
     if (std::ranges::any_of(stored->second.servers, has_id) ||
         std::ranges::any_of(stored->second.serverInstances, has_id)) {
-      return fail(errc::invalid_argument, "application {}: node {}: duplicate server {}", cited(application.name),
-                  cited(node), cited(id));
+      return fail(errc::invalid_argument, "application {}: node {}: duplicate server {}", quote_value(application.name),
+                  quote_value(node), quote_value(id));
     }
   }
   IceGrid::ApplicationUpdateDescriptor update;

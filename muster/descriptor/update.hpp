@@ -28,7 +28,7 @@ namespace muster::descriptor {
 
 /// The update that `Admin::instantiateServer` makes; it adds the node if necessary. `invalid_argument` if the node has
 /// a server with the instance's id already.
-[[nodiscard]] result<IceGrid::ApplicationUpdateDescriptor> instantiation(
+[[nodiscard]] result<IceGrid::ApplicationUpdateDescriptor> make_instance_update(
     const IceGrid::ApplicationDescriptor& application, const std::string& node,
     const IceGrid::ServerInstanceDescriptor& instance);
 

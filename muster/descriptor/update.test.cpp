@@ -184,7 +184,7 @@ TEST(update, removes_a_group_by_its_written_or_its_expanded_id) {
 TEST(update, that_instantiates_a_template_adds_a_server_and_never_replaces_one) {
   const auto before = sample::rich_application("app");
   const auto instantiate = [&](const std::string& node, const std::string& index) {
-    return instantiation(before, node, {"Template", {{"index", index}}, {}, {}});
+    return make_instance_update(before, node, {"Template", {{"index", index}}, {}, {}});
   };
   EXPECT_EQ(updated(before, instantiate("node2", "8").value()).nodes.at("node2").serverInstances.size(), 2U);
   EXPECT_EQ(updated(before, instantiate("new", "8").value()).nodes.at("new").serverInstances.size(), 1U);

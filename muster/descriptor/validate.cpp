@@ -7,6 +7,8 @@ result<void> validate(const contents& expanded) {
   return fail(error{errc::invalid_argument, expanded.problems.front()});
 }
 
-result<void> validate(const IceGrid::ApplicationDescriptor& application) { return validate(contents_of(application)); }
+result<void> validate(const IceGrid::ApplicationDescriptor& application) {
+  return validate(expand_application(application));
+}
 
 }  // namespace muster::descriptor

@@ -10,7 +10,7 @@ namespace {
 
 template <typename Number>
 [[nodiscard]] std::optional<Number> parse_whole_text(std::string_view text) noexcept {
-  text = without_blanks_around(text);
+  text = trim_blanks(text);
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
   Number value{};
   const char* const end = text.data() + text.size();
@@ -21,7 +21,7 @@ template <typename Number>
 
 }  // namespace
 
-std::string_view without_blanks_around(std::string_view text) noexcept {
+std::string_view trim_blanks(std::string_view text) noexcept {
   constexpr std::string_view white = " \t\r\n";
   text.remove_prefix(std::min(text.find_first_not_of(white), text.size()));
   return text.substr(0, text.find_last_not_of(white) + 1);
@@ -61,7 +61,7 @@ std::optional<activation_mode> parse_activation(std::string_view text) noexcept 
   return std::nullopt;
 }
 
-std::string cited(std::string_view text) {
+std::string quote_value(std::string_view text) {
   std::size_t size = std::min<std::size_t>(text.size(), 120);
   const auto continues_character = [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U; };
   while (size != 0 && size != text.size() && continues_character(text[size])) --size;

@@ -10,7 +10,7 @@
 /// Parsers for the values of attributes, which descriptors hold as text.
 namespace muster::descriptor {
 
-[[nodiscard]] std::string_view without_blanks_around(std::string_view text) noexcept;
+[[nodiscard]] std::string_view trim_blanks(std::string_view text) noexcept;
 
 [[nodiscard]] std::optional<std::int32_t> parse_integer(std::string_view text) noexcept;
 /// Accepts only a finite number.
@@ -21,6 +21,6 @@ namespace muster::descriptor {
 [[nodiscard]] std::optional<activation_mode> parse_activation(std::string_view text) noexcept;
 
 /// Formats a name or value for a message: in quotes, on one line, and shortened if it is long.
-[[nodiscard]] std::string cited(std::string_view text);
+[[nodiscard]] std::string quote_value(std::string_view text);
 
 }  // namespace muster::descriptor

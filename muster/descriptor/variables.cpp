@@ -51,15 +51,15 @@ struct text_piece {
 }
 
 [[nodiscard]] tl::unexpected<error> nests_too_deeply(std::string_view name) {
-  return fail(errc::invalid_argument, "variable {} nests more than {} variables deep", cited(name), nesting_max);
+  return fail(errc::invalid_argument, "variable {} nests more than {} variables deep", quote_value(name), nesting_max);
 }
 
 /// Appends `name` to the variables that are being expanded, unless that makes a cycle or too long a chain.
 [[nodiscard]] result<void> enter_variable(std::vector<std::string_view>& path, std::string_view name) {
   if (auto step = std::ranges::find(path, name); step != path.end()) {
     std::string cycle;
-    for (; step != path.end(); ++step) cycle += cited(*step) + " -> ";
-    return fail(errc::invalid_argument, "variables refer to themselves: {}{}", cycle, cited(name));
+    for (; step != path.end(); ++step) cycle += quote_value(*step) + " -> ";
+    return fail(errc::invalid_argument, "variables refer to themselves: {}{}", cycle, quote_value(name));
   }
   if (path.size() == nesting_max) return nests_too_deeply(path.front());
   path.push_back(name);
@@ -68,7 +68,7 @@ struct text_piece {
 
 }  // namespace
 
-/// Runs `substitute` on one text. This is the first pass of expansion; `finish_text` is the second.
+/// Runs `substitute` on one text. This is the first pass of expansion; `substitute_deferred` is the second.
 class variables::substitution {
  public:
   substitution(const variables& scope, work_budget& budget, use as) : scope_{scope}, budget_{budget}, as_{as} {}
@@ -102,7 +102,7 @@ class variables::substitution {
       if (parameter != scope_.parameters_->end()) return append(parameter->second, false);
     }
     const auto* value = scope_.find(name);
-    if (value == nullptr) return fail(errc::invalid_argument, "undefined variable {}", cited(name));
+    if (value == nullptr) return fail(errc::invalid_argument, "undefined variable {}", quote_value(name));
     if (name == "session.id") return defer(name);
     if (auto entered = enter_variable(path_, name); !entered) return entered;
     auto appended = append(*value, false);
@@ -113,7 +113,7 @@ class variables::substitution {
   [[nodiscard]] result<void> defer(std::string_view name) {
     if (as_ == use::id) {
       return fail(errc::invalid_argument, "variable {} is not allowed here, because it has no value at deployment",
-                  cited(name));
+                  quote_value(name));
     }
     escape_trailing_dollars();
     out_.append("${").append(name).append("}");
@@ -141,7 +141,8 @@ class variables::nesting_check {
     if (value == nullptr) return 0U;  // an inner scope may define it
     if (const auto known = depths_.find(value); known != depths_.end()) return known->second;
     if (value->size() > text_bytes_max) {
-      return fail(errc::invalid_argument, "variable {} is larger than {} MiB", cited(name), text_bytes_max >> 20U);
+      return fail(errc::invalid_argument, "variable {} is larger than {} MiB", quote_value(name),
+                  text_bytes_max >> 20U);
     }
     if (auto entered = enter_variable(path_, name); !entered) return fail(entered.error());
     budget_.spend(value->size());
@@ -195,7 +196,7 @@ bool is_predefined(std::string_view name) noexcept {
   return is_machine_variable(name) || std::ranges::find(scope_variables, name) != scope_variables.end();
 }
 
-std::string finish_text(std::string_view text, const variables::values& facts, work_budget& budget) {
+std::string substitute_deferred(std::string_view text, const variables::values& facts, work_budget& budget) {
   std::string out;
   while (!text.empty()) {
     const auto piece = take_piece(text);
@@ -212,7 +213,7 @@ std::string finish_text(std::string_view text, const variables::values& facts, w
 
 std::string without_escapes(std::string_view text) {
   work_budget unused{0};
-  return finish_text(text, {}, unused);
+  return substitute_deferred(text, {}, unused);
 }
 
 }  // namespace muster::descriptor

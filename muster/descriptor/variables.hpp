@@ -14,7 +14,8 @@ namespace muster::descriptor {
 /// those of the outer scope, which must outlive this one.
 ///
 /// Expansion has two passes, because only a running node knows the values that describe its machine. `substitute` is
-/// the first pass, and `finish_text` the second. Both passes use the same escapes. In a run of `$` characters before
+/// the first pass, and `substitute_deferred` the second. Both passes use the same escapes. In a run of `$` characters
+/// before
 /// `{`, each `$$` stands for one `$`, and a remaining single `$` begins a reference.
 class variables {
  public:
@@ -58,7 +59,8 @@ class variables {
 
 /// Removes the escapes from a result of `substitute`, and replaces references to `facts` with their values, which are
 /// not expanded further. Other references remain. The result is incomplete if the budget is spent.
-[[nodiscard]] std::string finish_text(std::string_view text, const variables::values& facts, work_budget& budget);
+[[nodiscard]] std::string substitute_deferred(std::string_view text, const variables::values& facts,
+                                              work_budget& budget);
 /// Only removes the escapes. All references remain.
 [[nodiscard]] std::string without_escapes(std::string_view text);
 

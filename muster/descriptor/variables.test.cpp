@@ -6,12 +6,13 @@
 namespace muster::descriptor {
 namespace {
 
-/// The text after both passes of the expansion (`substitute`, then `finish_text`), or the error.
+/// The text after both passes of the expansion (`substitute`, then `substitute_deferred`), or the error.
 [[nodiscard]] std::string both_passes(const variables& scope, std::string_view text,
                                       variables::use as = variables::use::text) {
   work_budget budget{application_bytes_max};
   const auto first = scope.substitute(text, budget, as);
-  return first ? finish_text(*first, {{"node.os", "Linux"}, {"node.data", "/${odd}"}}, budget) : first.error().message;
+  return first ? substitute_deferred(*first, {{"node.os", "Linux"}, {"node.data", "/${odd}"}}, budget)
+               : first.error().message;
 }
 
 [[nodiscard]] std::string nesting_error(const variables& scope) {

@@ -9,8 +9,8 @@ startability activity::startability_of(const descriptor::adapter_entry& adapter)
   if (node == nullptr) return startability::none;
   if (node->presence == node_presence::awaited) return startability::awaited;
   const auto* server = servers.find(adapter.server);
-  if (server == nullptr) return startability::doubtful;
-  return node->presence == node_presence::silent && server->start != startability::none ? startability::doubtful
+  if (server == nullptr) return startability::last_resort;
+  return node->presence == node_presence::silent && server->start != startability::none ? startability::last_resort
                                                                                         : server->start;
 }
 

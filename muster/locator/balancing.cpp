@@ -32,11 +32,11 @@ usable_members usable_members_of(const catalog::replica_group& group, const acti
     const auto& adapter = member.entry;
     if (const auto* active = running.adapters.find(adapter.id)) {
       const auto proxy = catalog::trusted_view(active->proxy());
-      if (proxy.is_null() || !speaks(proxy, requested)) continue;
+      if (proxy.is_null() || !supports_encoding(proxy, requested)) continue;
       const auto* node = running.nodes.find(adapter.node);
       const bool is_silent = node != nullptr && node->presence == node_presence::silent;
       (is_silent ? members.last_resort : members.preferred).push_back({&adapter, proxy});
-    } else if (const auto start = running.startability_of(adapter); start == startability::doubtful) {
+    } else if (const auto start = running.startability_of(adapter); start == startability::last_resort) {
       members.last_resort.push_back({&adapter});
     } else if (start != startability::none) {
       members.preferred.push_back({.adapter = &adapter, .is_startable = start == startability::startable});
@@ -98,7 +98,7 @@ void order(candidates& list, const descriptor::replica_group_entry& rules, const
 }  // namespace
 
 selection select_members(const catalog::replica_group& group, const activity& running, encoding requested,
-                         turn_counters* turns, prng& random) {
+                         round_robin_counters* turns, prng& random) {
   const auto& rules = rules_of(group);
   const auto wanted =
       rules.n_replicas == 0 ? group.deployed_members.size() : static_cast<std::size_t>(std::max(rules.n_replicas, 1));
@@ -106,7 +106,7 @@ selection select_members(const catalog::replica_group& group, const activity& ru
   selection selected;
   if (members.preferred.empty() && members.last_resort.empty()) return selected;
   const bool takes_turn = rules.policy == load_balancing::round_robin && turns != nullptr;
-  const std::uint64_t turn = takes_turn ? turns->take(group.id()) : random();
+  const std::uint64_t turn = takes_turn ? turns->next(group.id()) : random();
 
   for (auto* list : {&members.preferred, &members.last_resort}) {
     if (!selected.proxies.empty()) break;

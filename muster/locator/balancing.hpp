@@ -6,12 +6,12 @@
 #include "muster/catalog/encoded_proxy.hpp"
 #include "muster/locator/activity.hpp"
 #include "muster/locator/ice_encoding.hpp"
-#include "muster/locator/turn_counters.hpp"
+#include "muster/locator/round_robin_counters.hpp"
 
 namespace muster::locator {
 
 /// Whether the server of `proxy` supports requests in this encoding.
-[[nodiscard]] inline bool speaks(const catalog::proxy_view& proxy, encoding requested) noexcept {
+[[nodiscard]] inline bool supports_encoding(const catalog::proxy_view& proxy, encoding requested) noexcept {
   return proxy.encoding.major == 1 && proxy.encoding.minor >= static_cast<std::uint8_t>(requested);
 }
 
@@ -21,13 +21,13 @@ struct selection {
   boost::container::small_vector<catalog::proxy_view, 8> proxies;
   /// The inactive members that the policy chose and that can start. If `proxies` is empty, this lists all members that
   /// may become active.
-  demand missing;
+  activation_candidates missing;
 };
 
 /// Orders the active and startable members by the group's policy, and selects the first active ones. Members whose node
 /// has missed several pings, or whose server has just failed, are a last resort. If `turns` is null, round robin begins
 /// at a random member.
 [[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& running, encoding requested,
-                                       turn_counters* turns, prng& random);
+                                       round_robin_counters* turns, prng& random);
 
 }  // namespace muster::locator

@@ -58,14 +58,14 @@ object_entry entry_of(const catalog::object& object) { return {object.proxy(), o
 // has its own object with the same identity.
 template <typename Stored, typename Visit>
 void for_each_listed(const view& from, const Stored& stored, Visit&& visit) {
-  for (const auto& own : from.own->objects()) {
+  for (const auto& own : from.builtins->objects()) {
     if (own.is_listed) {
       visit(keyed{catalog::trusted_identity(own.proxy.content()), {own.proxy.content(), own.type, {}}});
     }
   }
   for (const auto& object : stored) {
     const auto id = object.identity();
-    if (from.own->find(id) == nullptr) visit(keyed{id, entry_of(object)});
+    if (from.builtins->find(id) == nullptr) visit(keyed{id, entry_of(object)});
   }
 }
 
@@ -81,7 +81,7 @@ adapter_entry entry_of(const view& from, const catalog::deployed_adapter& adapte
 }  // namespace
 
 result<object_entry> find_object_entry(const view& from, catalog::identity_view id) {
-  if (const own_object* own = from.own->find(id); own != nullptr) {
+  if (const builtin_object* own = from.builtins->find(id); own != nullptr) {
     return object_entry{own->proxy.content(), own->type, {}};
   }
   if (const auto* object = from.state.find_object(id); object != nullptr) return entry_of(*object);

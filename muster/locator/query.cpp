@@ -14,7 +14,7 @@ namespace {
 // Visits the registry's own objects of a type. There are only a few, so a search through all of them is cheap.
 template <typename Visit>
 void for_each_own(const view& from, std::string_view type, Visit&& visit) {
-  for (const auto& own : from.own->objects()) {
+  for (const auto& own : from.builtins->objects()) {
     if (own.is_listed && own.type == type) visit(own.proxy.content());
   }
 }
@@ -116,7 +116,7 @@ std::vector<bytes> find_all_replicas(const view& from, const catalog::proxy_view
   catalog::proxy_view replicated = proxy;
   if (replicated.adapter_id.empty()) {
     // This may be the proxy of a well-known object. The registered proxy then decides whether it is replicated.
-    if (const own_object* own = from.own->find(proxy.identity); own != nullptr) {
+    if (const builtin_object* own = from.builtins->find(proxy.identity); own != nullptr) {
       replicated = own->proxy.view();
     } else if (const auto* object = from.state.find_object(proxy.identity); object != nullptr) {
       replicated = catalog::trusted_view(object->proxy());

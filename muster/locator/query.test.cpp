@@ -72,7 +72,7 @@ TEST(query, by_type_picks_each_object_with_the_same_probability) {
 
 TEST(query, by_type_includes_the_registrys_own_listed_objects) {
   view_builder from;
-  from.own(own_objects());
+  from.builtins(own_objects());
   prng random{1};
   EXPECT_EQ(identity_of(find_object_of_type(from, "::IceGrid::Registry", random)), "T/Registry");
   EXPECT_EQ(identities(find_all_objects_of_type(from, "::Ice::Locator")), std::vector<std::string>{"T/Locator"});
@@ -150,7 +150,7 @@ TEST(query, all_of_a_type_come_in_the_order_of_ice_3_7) {
 
 TEST(query, for_all_objects_of_a_type_returns_all_even_if_they_are_too_many_to_sort) {
   view_builder from;
-  from.own(own_objects());
+  from.builtins(own_objects());
   for (std::size_t i = 0; i <= ordered_objects_max; ++i)
     from.object(direct({std::to_string(i), ""}, {1}), "::IceGrid::Query");
   auto all = identities(find_all_objects_of_type(from, "::IceGrid::Query"));
@@ -194,7 +194,7 @@ TEST(query, all_replicas_include_members_that_are_not_available) {
 
 TEST(query, all_replicas_are_empty_for_a_proxy_that_is_not_replicated) {
   view_builder from;
-  from.adapter("alone", "", dummy({3})).own(own_objects());
+  from.adapter("alone", "", dummy({3})).builtins(own_objects());
   EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy{}.view()).empty());
   EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy::indirect({"obj", ""}, "alone").view()).empty());
   EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy::indirect({"obj", ""}, "unknown").view()).empty());
@@ -204,7 +204,7 @@ TEST(query, all_replicas_are_empty_for_a_proxy_that_is_not_replicated) {
 
 TEST(listing, of_an_object_has_its_proxy_type_and_application) {
   view_builder from;
-  from.own(own_objects())
+  from.builtins(own_objects())
       .object(direct({"a", ""}, {1}), "::T")
       .application(application("app", "", nullptr, {{.adapter = "A", .objects = {described("d", "", "::D")}}}));
   const auto own = find_object_entry(from, {"Query", "T"});
@@ -221,7 +221,7 @@ TEST(listing, of_an_object_has_its_proxy_type_and_application) {
 
 TEST(listing, of_objects_has_those_that_match_the_pattern) {
   view_builder from;
-  from.own(own_objects()).object(direct({"a", "cat"}, {1}), "::T").object(direct({"b", ""}, {1}), "::T");
+  from.builtins(own_objects()).object(direct({"a", "cat"}, {1}), "::T").object(direct({"b", ""}, {1}), "::T");
   EXPECT_EQ(identities(list_objects(from, pattern{"cat/*"})), std::vector<std::string>{"cat/a"});
   EXPECT_EQ(identities(list_objects(from, pattern{"b"})), std::vector<std::string>{"b"});
   const std::vector<std::string> all{"cat/a", "b", "T/Query", "T/Locator", "T/Registry", "T/LocatorRegistry"};

@@ -16,9 +16,9 @@ namespace {
 
 using catalog::proxy_view;
 
-located unknown() noexcept { return {}; }
-located unavailable() noexcept { return {located::status::unavailable, null_proxy}; }
-located found(byte_view proxy) noexcept { return {located::status::found, proxy}; }
+locate_result unknown() noexcept { return {}; }
+locate_result unavailable() noexcept { return {locate_result::status::unavailable, null_proxy}; }
+locate_result found(byte_view proxy) noexcept { return {locate_result::status::found, proxy}; }
 
 // The start of a combined proxy, before its endpoints: identity "dummy", default facet, twoway, not secure, protocol
 // 1.0, encoding 1.1. Clients use only the endpoints.
@@ -32,7 +32,7 @@ class merger {
 
   void add(const proxy_view& proxy) { several_.push_back(proxy); }
 
-  [[nodiscard]] located finish() {
+  [[nodiscard]] locate_result finish() {
     std::size_t endpoints = 0;
     for (const auto& proxy : several_) endpoints += proxy.endpoint_count;
     if (endpoints == 0) return unavailable();
@@ -50,17 +50,17 @@ class merger {
 
 // Copies `proxy` with all its options, but with the identity "dummy". This is the answer for an adapter of an
 // application, and for a replica group of an application when only one member is selected.
-located found_as_dummy(const proxy_view& proxy, bytes& out) {
+locate_result found_as_dummy(const proxy_view& proxy, bytes& out) {
   out.clear();
   append(out, byte_view{dummy_header}.first(dummy_identity_bytes));
-  ice_reader in{proxy.all};
+  ice_reader in{proxy.encoded};
   (void)in.string();
   (void)in.string();
   append(out, in.rest());
   return found(out);
 }
 
-located merge_dynamic(const catalog::replica_group& group, encoding requested, bytes& merged) {
+locate_result merge_dynamic(const catalog::replica_group& group, encoding requested, bytes& merged) {
   // Only a group with more than 32 members costs an allocation.
   boost::container::small_vector<const catalog::adapter*, 32> list;
   for (const auto& member : group.members) list.push_back(&member);
@@ -69,13 +69,13 @@ located merge_dynamic(const catalog::replica_group& group, encoding requested, b
   merger all{merged};
   for (const auto* member : list) {
     const proxy_view proxy = catalog::trusted_view(member->proxy());
-    if (speaks(proxy, requested)) all.add(proxy);
+    if (supports_encoding(proxy, requested)) all.add(proxy);
   }
   return all.finish();
 }
 
 // Members may publish the same endpoint, such as that of a load balancer. The answer has it once.
-located merge_deployed(std::span<const proxy_view> members, bytes& merged) {
+locate_result merge_deployed(std::span<const proxy_view> members, bytes& merged) {
   if (members.size() == 1) return found_as_dummy(members.front(), merged);
   if (std::ranges::none_of(members, &proxy_view::has_endpoints)) return unavailable();
   static const auto dummy = catalog::encoded_proxy::indirect({"dummy", ""}, "");
@@ -85,8 +85,8 @@ located merge_deployed(std::span<const proxy_view> members, bytes& merged) {
   return found(merged);
 }
 
-located find_group(const view& from, const catalog::replica_group& group, encoding requested, turn_counters* turns,
-                   prng& random, bytes& merged) {
+locate_result find_group(const view& from, const catalog::replica_group& group, encoding requested,
+                         round_robin_counters* turns, prng& random, bytes& merged) {
   if (!group.is_deployed() && group.deployed_members.empty()) return merge_dynamic(group, requested, merged);
   auto selected = select_members(group, from.running, requested, turns, random);
   auto answer = merge_deployed({selected.proxies.data(), selected.proxies.size()}, merged);
@@ -94,23 +94,24 @@ located find_group(const view& from, const catalog::replica_group& group, encodi
   return answer;
 }
 
-located find_deployed(const view& from, const descriptor::adapter_entry& adapter, encoding requested, bytes& merged) {
+locate_result find_deployed(const view& from, const descriptor::adapter_entry& adapter, encoding requested,
+                            bytes& merged) {
   if (const auto* active = from.running.adapters.find(adapter.id)) {
     const proxy_view proxy = catalog::trusted_view(active->proxy());
-    return !proxy.is_null() && speaks(proxy, requested) ? found_as_dummy(proxy, merged) : unavailable();
+    return !proxy.is_null() && supports_encoding(proxy, requested) ? found_as_dummy(proxy, merged) : unavailable();
   }
   auto answer = unavailable();
   if (from.running.startability_of(adapter) != startability::none) answer.missing.adapters.push_back(adapter.id);
   return answer;
 }
 
-located find_adapter_or_group(const view& from, std::string_view id, encoding requested, turn_counters* turns,
-                              prng& random, bytes& merged) {
+locate_result find_adapter_or_group(const view& from, std::string_view id, encoding requested,
+                                    round_robin_counters* turns, prng& random, bytes& merged) {
   // A dynamic adapter's proxy is returned unchecked, exactly as its server registered it.
   if (const auto* adapter = from.state.find_adapter(id); adapter != nullptr) return found(adapter->proxy());
 
   if (const auto* group = from.state.find_replica_group(id); group != nullptr) {
-    located answer = find_group(from, *group, requested, turns, random, merged);
+    locate_result answer = find_group(from, *group, requested, turns, random, merged);
     answer.is_group = true;
     return answer;
   }
@@ -121,18 +122,19 @@ located find_adapter_or_group(const view& from, std::string_view id, encoding re
 
 }  // namespace
 
-located resolver::find_object(const view& from, catalog::identity_view id) noexcept {
-  if (const own_object* own = from.own->find(id); own != nullptr) return found(own->proxy.content());
+locate_result resolver::find_object(const view& from, catalog::identity_view id) noexcept {
+  if (const builtin_object* own = from.builtins->find(id); own != nullptr) return found(own->proxy.content());
   if (const catalog::object* object = from.state.find_object(id); object != nullptr) return found(object->proxy());
   return unknown();
 }
 
-located resolver::find_adapter(const view& from, std::string_view id, encoding requested, prng& random, bytes& merged) {
+locate_result resolver::find_adapter(const view& from, std::string_view id, encoding requested, prng& random,
+                                     bytes& merged) {
   return find_adapter_or_group(from, id, requested, &turns_, random, merged);
 }
 
-located resolver::find_adapter_again(const view& from, std::string_view id, encoding requested, prng& random,
-                                     bytes& merged) {
+locate_result resolver::find_adapter_again(const view& from, std::string_view id, encoding requested, prng& random,
+                                           bytes& merged) {
   return find_adapter_or_group(from, id, requested, nullptr, random, merged);
 }
 

@@ -7,14 +7,14 @@
 #include "muster/base/prng.hpp"
 #include "muster/catalog/identity.hpp"
 #include "muster/locator/ice_encoding.hpp"
-#include "muster/locator/turn_counters.hpp"
+#include "muster/locator/round_robin_counters.hpp"
 #include "muster/locator/view.hpp"
 
 namespace muster::locator {
 
 /// The answer to a locate request. Clients treat the last two statuses differently: they retry an unavailable name, and
 /// report an unknown one as an error.
-struct located {
+struct locate_result {
   enum class status : std::uint8_t {
     found,        ///< reply with `proxy`
     unavailable,  ///< known, but without endpoints now: reply with the null proxy
@@ -27,7 +27,7 @@ struct located {
   byte_view proxy;
   bool is_group{false};  ///< the id is that of a replica group
   /// The adapters to activate. If the answer is `unavailable`, the request should wait for them.
-  demand missing{};
+  activation_candidates missing{};
 
   [[nodiscard]] bool should_wait() const noexcept { return !is_found() && !missing.adapters.empty(); }
   [[nodiscard]] bool is_found() const noexcept { return answer == status::found; }
@@ -39,7 +39,7 @@ struct located {
 class resolver {
  public:
   /// `Locator::findObjectById`: the proxy exactly as registered. If it is indirect, the client resolves it further.
-  [[nodiscard]] static located find_object(const view& from, catalog::identity_view id) noexcept;
+  [[nodiscard]] static locate_result find_object(const view& from, catalog::identity_view id) noexcept;
 
   /// `Locator::findAdapterById`, for adapters and replica groups.
   ///
@@ -50,16 +50,16 @@ class resolver {
   ///
   /// A member is left out if its server does not support the encoding of the request (a 1.0 server and a 1.1 request).
   /// `merged` is a buffer for answers that combine endpoints; its content is overwritten.
-  [[nodiscard]] located find_adapter(const view& from, std::string_view id, encoding requested, prng& random,
-                                     bytes& merged);
+  [[nodiscard]] locate_result find_adapter(const view& from, std::string_view id, encoding requested, prng& random,
+                                           bytes& merged);
 
   /// Like `find_adapter`, for a request that has waited for adapters to become active. The first attempt has already
   /// advanced the group's round-robin counter, so this function does not advance it again.
-  [[nodiscard]] static located find_adapter_again(const view& from, std::string_view id, encoding requested,
-                                                  prng& random, bytes& merged);
+  [[nodiscard]] static locate_result find_adapter_again(const view& from, std::string_view id, encoding requested,
+                                                        prng& random, bytes& merged);
 
  private:
-  turn_counters turns_;
+  round_robin_counters turns_;
 };
 
 }  // namespace muster::locator

@@ -15,7 +15,7 @@
 namespace muster::locator {
 namespace {
 
-using status = located::status;
+using status = locate_result::status;
 using testing::application;
 using testing::direct;
 using testing::dummy;
@@ -31,11 +31,11 @@ class resolver_client {
  public:
   explicit resolver_client(const view& from) : from_{from} {}
 
-  located adapter(std::string_view id, encoding requested = encoding::v1_1) {
+  locate_result adapter(std::string_view id, encoding requested = encoding::v1_1) {
     return resolver_.find_adapter(from_, id, requested, random_, merged_);
   }
   std::vector<int> ports(std::string_view id, encoding requested = encoding::v1_1) {
-    const located answer = adapter(id, requested);
+    const locate_result answer = adapter(id, requested);
     EXPECT_EQ(answer.answer, status::found) << id;
     return answer.is_found() ? ports_of(answer.proxy) : std::vector<int>{};
   }
@@ -80,7 +80,7 @@ TEST(find_object, finds_the_registrys_own_object_even_if_the_catalog_has_the_sam
   master.is_master = true;
   master.client = dummy({9});
   view_builder from;
-  from.object(direct({"Query", "T"}, {1}), "::Evil").own(well_known::make("T", "Master", std::vector{master}));
+  from.object(direct({"Query", "T"}, {1}), "::Evil").builtins(well_known::make("T", "Master", std::vector{master}));
   EXPECT_EQ(ports_of(resolver::find_object(from, {"Query", "T"}).proxy), std::vector{9});
   EXPECT_EQ(ports_of(resolver::find_object(from, {"Locator", "T"}).proxy), std::vector{9});
 }
@@ -279,7 +279,7 @@ TEST(find_adapter, answers_with_an_active_member_and_activates_the_inactive_one_
 
 TEST(find_adapter, tries_a_failing_member_last_and_not_at_all_while_another_is_active) {
   auto from = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("1"), {});
-  from.node("n", node_presence::responsive).reported("m3", startability::doubtful);
+  from.node("n", node_presence::responsive).reported("m3", startability::last_resort);
   from.reported("m1", startability::startable).reported("m2", startability::startable);
   EXPECT_EQ(resolver_client{from}.adapter("G").missing.adapters, (ids{"m2", "m1", "m3"}));
   from.active("m2", dummy({2}));
@@ -326,7 +326,7 @@ RC_GTEST_PROP(find_adapter, answers_with_a_proxy_made_of_members, ()) {
   }
   resolver_client ask{from};
   for (const auto& [group, expected] : groups) {
-    const located answer = ask.adapter(group);
+    const locate_result answer = ask.adapter(group);
     RC_ASSERT(answer.answer == (expected.empty() ? status::unavailable : status::found));
     if (!answer.is_found()) continue;
     const auto ports = ports_of(answer.proxy);

@@ -38,24 +38,24 @@ class view_builder {
   }
 
   view_builder& node(const std::string& name, node_presence presence, const std::array<float, 3>& load = {}) {
-    made_.running.nodes.set(new node_condition{name, presence, load});
+    made_.running.nodes.set(new node_activity{name, presence, load});
     return *this;
   }
 
   /// A node reports that the server of this adapter is enabled.
   view_builder& reported(const std::string& adapter, startability start, float load_factor = 1) {
-    made_.running.servers.set(new server_condition{"server of " + adapter, true, start, load_factor});
+    made_.running.servers.set(new server_activity{"server of " + adapter, true, start, load_factor});
     return *this;
   }
 
   view_builder& disabled(const std::string& adapter) {
-    made_.running.servers.set(new server_condition{"server of " + adapter, false, startability::none, 1});
+    made_.running.servers.set(new server_activity{"server of " + adapter, false, startability::none, 1});
     ++made_.running.disabled_servers;
     return *this;
   }
 
-  view_builder& own(std::shared_ptr<const well_known> objects) {
-    made_.own = std::move(objects);
+  view_builder& builtins(std::shared_ptr<const well_known> objects) {
+    made_.builtins = std::move(objects);
     return *this;
   }
 

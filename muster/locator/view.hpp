@@ -15,7 +15,7 @@ struct view {
   catalog::state state;
 
   /// The registry's own objects; never null.
-  std::shared_ptr<const well_known> own{std::make_shared<const well_known>()};
+  std::shared_ptr<const well_known> builtins{std::make_shared<const well_known>()};
 
   /// The nodes and their servers. An adapter that is deployed in `state` but not active here is reported as
   /// unavailable, not as unknown.

@@ -41,7 +41,7 @@ class builder {
     if (first != nullptr) several.push_back((first->*member).view());
     for (const auto* replica : in_order_) several.push_back((replica->*member).view());
     const encoded_proxy plain = encoded_proxy::indirect({name, instance_}, {});
-    return encoded_proxy::with_endpoints_of(plain.view(), several);
+    return encoded_proxy::merge_endpoints(plain.view(), several);
   }
 
   // A proxy with the endpoints of one replica, and with the options of the adapter that they belong to.
@@ -86,10 +86,10 @@ class builder {
     return with_suffix("Registry", replica);
   }
 
-  [[nodiscard]] std::vector<own_object> take() && {
-    const auto name_of = [](const own_object& object) { return object.proxy.view().identity.name; };
+  [[nodiscard]] std::vector<builtin_object> take() && {
+    const auto name_of = [](const builtin_object& object) { return object.proxy.view().identity.name; };
     std::sort(objects_.begin(), objects_.end(),
-              [&](const own_object& left, const own_object& right) { return name_of(left) < name_of(right); });
+              [&](const builtin_object& left, const builtin_object& right) { return name_of(left) < name_of(right); });
     return std::move(objects_);
   }
 
@@ -100,7 +100,7 @@ class builder {
 
   std::string_view instance_;
   std::vector<const active_replica*> in_order_;
-  std::vector<own_object> objects_;
+  std::vector<builtin_object> objects_;
 };
 
 }  // namespace
@@ -135,11 +135,11 @@ bool well_known::is_reserved(identity_view id) const noexcept {
   return !instance_name_.empty() && id.category == instance_name_;
 }
 
-const own_object* well_known::find(identity_view id) const noexcept {
+const builtin_object* well_known::find(identity_view id) const noexcept {
   if (id.category != instance_name_) return nullptr;
   const auto at = std::lower_bound(
       objects_.begin(), objects_.end(), id.name,
-      [](const own_object& object, std::string_view name) { return object.proxy.view().identity.name < name; });
+      [](const builtin_object& object, std::string_view name) { return object.proxy.view().identity.name < name; });
   if (at == objects_.end() || at->proxy.view().identity.name != id.name) return nullptr;
   return &*at;
 }

@@ -13,13 +13,13 @@
 namespace muster::locator {
 
 /// A well-known object of the registry itself.
-struct own_object {
+struct builtin_object {
   catalog::encoded_proxy proxy;
   std::string type;
   /// If false, clients find the object only by its identity: no list and no search by type shows it.
   bool is_listed{true};
 
-  friend bool operator==(const own_object&, const own_object&) = default;
+  friend bool operator==(const builtin_object&, const builtin_object&) = default;
 };
 
 /// The well-known objects of the registry itself, the same as in Ice 3.7, for one set of active replicas. Immutable; a
@@ -55,10 +55,10 @@ class well_known {
   [[nodiscard]] bool is_reserved(catalog::identity_view id) const noexcept;
 
   /// The object, or null.
-  [[nodiscard]] const own_object* find(catalog::identity_view id) const noexcept;
+  [[nodiscard]] const builtin_object* find(catalog::identity_view id) const noexcept;
 
   /// All objects in the order of their names.
-  [[nodiscard]] std::span<const own_object> objects() const noexcept { return objects_; }
+  [[nodiscard]] std::span<const builtin_object> objects() const noexcept { return objects_; }
 
   /// For `LocatorFinder::getLocator` and discovery: the endpoints of all replicas, this one's first.
   [[nodiscard]] const catalog::encoded_proxy& locator() const noexcept { return locator_; }
@@ -70,7 +70,7 @@ class well_known {
 
  private:
   std::string instance_name_;
-  std::vector<own_object> objects_;
+  std::vector<builtin_object> objects_;
   catalog::encoded_proxy locator_;
   catalog::encoded_proxy locator_registry_;
   catalog::encoded_proxy local_registry_;

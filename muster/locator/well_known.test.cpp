@@ -68,7 +68,7 @@ TEST(well_known, objects_that_all_replicas_serve_have_the_endpoints_of_all_begin
 TEST(well_known, registry_has_the_last_masters_endpoints_while_no_master_is_active) {
   const auto gone = master();
   const auto without = well_known::make("T", "S1", std::vector{slave("S1", 10)}, &gone);
-  const own_object* registry = without->find({"Registry", "T"});
+  const builtin_object* registry = without->find({"Registry", "T"});
   ASSERT_NE(registry, nullptr);
   EXPECT_FALSE(registry->is_listed);
   EXPECT_EQ(ports_of(registry->proxy.content()), std::vector{1});
@@ -129,7 +129,7 @@ TEST(well_known, only_the_master_has_session_managers_but_any_replica_may_have_a
 
 TEST(well_known, locator_of_one_replica_is_found_and_not_listed) {
   const auto objects = well_known::make("T", "S1", std::vector{master(), slave("S1", 10)});
-  const own_object* locator = objects->find({"Locator-S1", "T"});
+  const builtin_object* locator = objects->find({"Locator-S1", "T"});
   ASSERT_NE(locator, nullptr);
   EXPECT_FALSE(locator->is_listed);
   EXPECT_EQ(ports_of(locator->proxy.content()), std::vector{10});

@@ -101,8 +101,8 @@ IceGrid::ApplicationUpdateDescriptor update_between(const IceGrid::ApplicationDe
                   update.removeServiceTemplates);
   compare_entries(groups_of(before), groups_of(after), update.replicaGroups, update.removeReplicaGroups);
 
-  descriptor::findings old_findings;
-  descriptor::findings new_findings;
+  descriptor::expansion_state old_findings;
+  descriptor::expansion_state new_findings;
   const descriptor_scope old_scope{before, old_findings};
   const descriptor_scope new_scope{after, new_findings};
   for (const auto& node : before.nodes) {

@@ -11,7 +11,7 @@ namespace detail {
 template <typename Record, typename Visitor>
 void for_each_leaf(catalog::trie_slot<Record> slot, const Visitor& visit) {
   if (slot.is_node()) {
-    for (std::size_t i = 0; i != slot.below()->slots(); ++i) for_each_leaf(slot.below()->at(i), visit);
+    for (std::size_t i = 0; i != slot.child()->slots(); ++i) for_each_leaf(slot.child()->at(i), visit);
   } else if (slot.leaf() != nullptr) {
     visit(*slot.leaf());
   }
@@ -30,7 +30,7 @@ void for_each_unshared(const catalog::trie_node<Record>* node, const catalog::tr
     const bool has_twin = other != nullptr && (other->bitmap() & bit) != 0;
     const auto twin = has_twin ? other->at(other->position_of(bit)) : catalog::trie_slot<Record>{};
     if (slot.is_node() && twin.is_node()) {
-      for_each_unshared<Record>(slot.below(), twin.below(), visit);
+      for_each_unshared<Record>(slot.child(), twin.child(), visit);
     } else if (slot.is_node() || twin.is_node() || slot.leaf() != twin.leaf()) {
       for_each_leaf(slot, visit);
     }

@@ -72,7 +72,7 @@ administration::done administration::recording(audit_record record, done answer)
 
 result<void> administration::may_change_object(const Ice::Identity& id, std::string_view doing) const {
   if (auto allowed = may_change(); !allowed) return allowed;
-  if (!ports_.service.current()->view.own->is_reserved(catalog::view_of(id))) return {};
+  if (!ports_.service.current()->view.builtins->is_reserved(catalog::view_of(id))) return {};
   return fail(errc::invalid_argument,
               "{} object `{}' is not allowed:\nobjects with identity category `{}' are managed by IceGrid", doing,
               catalog::to_text(catalog::view_of(id)), id.category);

@@ -147,7 +147,7 @@ class administration : public std::enable_shared_from_this<administration> {
   [[nodiscard]] result<void> may_change_object(const Ice::Identity& id, std::string_view doing) const;
   [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view doing) const;
 
-  [[nodiscard]] catalog::edited edited_now(const requester& caller) const;
+  [[nodiscard]] catalog::edit_stamp edited_now(const requester& caller) const;
   void change_application(const requester& caller, const std::string& name, catalog::change change, restarts policy,
                           done answer);
   void enqueue(application_request request);

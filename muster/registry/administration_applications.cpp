@@ -31,7 +31,7 @@ result<const catalog::application*> find_application(const published& at, const 
 /// `icepatch` attribute that expands to an empty string turns distribution off.
 bool has_distribution(const IceGrid::ApplicationDescriptor& application) {
   if (application.distrib.icepatch.empty()) return false;
-  descriptor::findings ignored;
+  descriptor::expansion_state ignored;
   return !descriptor::expand_distribution({application, ignored}, application.distrib).icepatch.empty();
 }
 
@@ -66,7 +66,7 @@ void administration::finish_update(const requester& caller, done answer) {
 
 // --- Changes ---
 
-catalog::edited administration::edited_now(const requester& caller) const {
+catalog::edit_stamp administration::edited_now(const requester& caller) const {
   return {ports_.wall_clock_ms(), caller.user};
 }
 
@@ -98,7 +98,7 @@ void administration::instantiate_server(const requester& caller, const std::stri
                       instance = std::move(instance)](const published& at) -> result<catalog::change> {
     const auto found = find_application(at, application);
     if (!found) return fail(found.error());
-    auto update = descriptor::instantiation((*found)->info->descriptor, node, instance);
+    auto update = descriptor::make_instance_update((*found)->info->descriptor, node, instance);
     if (!update) return fail(update.error());
     return catalog::update_application{edited, share(*std::move(update))};
   };

@@ -76,7 +76,7 @@ admin_result<IceGrid::ServerInfo> administration::server_info(const std::string&
   info.uuid = application.uuid;
   info.revision = application.revision;
   info.node = entry.node;
-  if (descriptor::runs_for_sessions(entry)) info.sessionId = at->nodes.owner_of(id).session;
+  if (descriptor::has_session_activation(entry)) info.sessionId = at->nodes.owner_of(id).session;
   info.descriptor = node != nullptr
                         ? descriptor::resolved_descriptor(entry, node->facts, info.sessionId).value_or(entry.server)
                         : entry.server;

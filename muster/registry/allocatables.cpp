@@ -13,9 +13,9 @@ namespace {
 
 using session::availability;
 
-bool is_disabled(const locator::server_condition* server) { return server != nullptr && !server->is_enabled; }
+bool is_disabled(const locator::server_activity* server) { return server != nullptr && !server->is_enabled; }
 
-availability availability_of(const locator::node_condition* node) {
+availability availability_of(const locator::node_activity* node) {
   if (node == nullptr || node->presence == locator::node_presence::silent) return availability::unreachable;
   return node->presence == locator::node_presence::awaited ? availability::awaited : availability::ready;
 }
@@ -37,7 +37,7 @@ session::offer offer_of(const locator::view& at) {
   session::offer servers;
   for (auto& [id, objects] : by_server) {
     const auto& entry = at.state.find_server(id)->entry;
-    const bool is_exclusive = entry.server->allocatable || descriptor::runs_for_sessions(entry);
+    const bool is_exclusive = entry.server->allocatable || descriptor::has_session_activation(entry);
     servers.push_back({entry.id, is_exclusive, availability_of(entry, at.running), std::move(objects)});
   }
   return servers;
@@ -57,7 +57,7 @@ bool have_same_offer(const locator::view& left, const locator::view& right) {
 
 const descriptor::server_entry* find_session_server(const catalog::state& state, const std::string& id) {
   const auto* server = state.find_server(id);
-  return server != nullptr && descriptor::runs_for_sessions(server->entry) ? &server->entry : nullptr;
+  return server != nullptr && descriptor::has_session_activation(server->entry) ? &server->entry : nullptr;
 }
 
 session::filter_entries filter_entries_of(const catalog::state& state, const std::string& server) {

@@ -5,18 +5,18 @@
 namespace muster::registry {
 namespace {
 
-using locator::node_condition;
+using locator::node_activity;
 using locator::node_presence;
-using locator::server_condition;
+using locator::server_activity;
 using locator::startability;
 
 locator::view with_server(locator::view at, bool is_enabled, startability start) {
-  at.running.servers.set(catalog::ref<server_condition>{new server_condition{"a", is_enabled, start, 1.0F}});
+  at.running.servers.set(catalog::ref<server_activity>{new server_activity{"a", is_enabled, start, 1.0F}});
   return at;
 }
 
 locator::view with_node(locator::view at, node_presence presence, float load) {
-  at.running.nodes.set(catalog::ref<node_condition>{new node_condition{"node1", presence, {load, load, load}}});
+  at.running.nodes.set(catalog::ref<node_activity>{new node_activity{"node1", presence, {load, load, load}}});
   return at;
 }
 

@@ -76,7 +76,7 @@ void node_registry::set_owner(std::string server, descriptor::server_owner owner
   });
 }
 
-void node_registry::await_active(std::string id, locator::demand demand, request_done done) {
+void node_registry::await_active(std::string id, locator::activation_candidates demand, request_done done) {
   post_request(std::move(done),
                [this, id = std::move(id), demand = std::move(demand)](deployment::ticket caller) mutable {
                  tracker_->handle_locate(caller, id, std::move(demand), strand_.now());

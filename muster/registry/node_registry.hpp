@@ -68,7 +68,7 @@ class node_registry {
   /// Activates adapters from `demand`, and waits until one is active or none is left to try. `id` is the adapter or
   /// replica group that a client wants to locate. The call fails only if this replica is stopping or has too many
   /// requests (`failure_origin::replica`).
-  void await_active(std::string id, locator::demand demand, request_done done);
+  void await_active(std::string id, locator::activation_candidates demand, request_done done);
 
   // `registry::service` calls these on the strand.
   /// Passes the replica's state to the `node_tracker`. Then sends the messages and runs the callbacks that have become

@@ -26,7 +26,7 @@ void observer_registry::handle_published(const published& state) {
   replicas_ = state.replicas;
   observation::replica_hosts hosts;
   for (const auto& replica : replicas_->replicas) hosts.emplace(replica.objects.name, replica.host);
-  feed_.handle_replicas(std::move(hosts), *state.view.own);
+  feed_.handle_replicas(std::move(hosts), *state.view.builtins);
 }
 
 void observer_registry::turn() {

@@ -20,8 +20,8 @@ publisher::publisher(std::string instance_name, replica_endpoints own, const rep
 void publisher::start(observer on_published) {
   on_published_ = std::move(on_published);
   const auto& known = driver_.replica().known_replicas();
-  if (std::ranges::find(known, config::name_of_masters, &replication::replica_info::name) != known.end()) {
-    last_master_name_ = config::name_of_masters;
+  if (std::ranges::find(known, config::master_replica_name, &replication::replica_info::name) != known.end()) {
+    last_master_name_ = config::master_replica_name;
   }
   republish();
 }
@@ -30,7 +30,7 @@ void publisher::republish() {
   const auto& replica = driver_.replica();
   auto now = std::make_shared<published>();
   now->view.state = driver_.machine().published();
-  now->view.own = own_objects_;
+  now->view.builtins = own_objects_;
   now->view.running = nodes_.activity;
   now->nodes = nodes_;
   now->replicas = replicas_;
@@ -109,7 +109,7 @@ void publisher::adopt(std::shared_ptr<const replication::replica_set> replicas) 
 
 std::optional<replica_endpoints> publisher::endpoints_of_last_master() const {
   const auto& known = driver_.replica().known_replicas();
-  const auto found = std::ranges::find(known, config::name_of_masters, &replication::replica_info::name);
+  const auto found = std::ranges::find(known, config::master_replica_name, &replication::replica_info::name);
   if (found == known.end()) return std::nullopt;
   auto endpoints = decode_replica_endpoints(found->endpoints);
   return endpoints ? std::optional{*std::move(endpoints)} : std::nullopt;

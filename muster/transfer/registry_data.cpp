@@ -15,19 +15,19 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
   std::set<std::string> names;
   std::erase_if(applications, [&](const IceGrid::ApplicationInfo& info) {
     if (!info.descriptor.name.empty() && names.insert(info.descriptor.name).second) return false;
-    out.left_out.push_back(fmt::format("application '{}': its name is empty or appears twice", info.descriptor.name));
+    out.skipped.push_back(fmt::format("application '{}': its name is empty or appears twice", info.descriptor.name));
     return true;
   });
   const auto is_invalid = [&](const IceGrid::ApplicationInfo& info) {
     const auto& problems = out.state.find_application(info.descriptor.name)->contents->problems;
     if (problems.empty()) return false;
-    out.left_out.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));
+    out.skipped.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));
     return true;
   };
   // Repeat until all applications are valid: a removed application may have defined a replica group that another one
   // needs.
   do {
-    auto loaded = catalog_of(applications);
+    auto loaded = build_catalog(applications);
     if (!loaded) return fail(loaded.error());
     out.state = *std::move(loaded);
   } while (std::erase_if(applications, is_invalid) != 0);
@@ -42,7 +42,7 @@ result<void> add_entry(const catalog::change& change, validated_data& out) {
 
 }  // namespace
 
-registry_data data_of(const catalog::state& state, const proxy_notation& proxies) {
+registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& proxies) {
   registry_data out;
   for (const auto& application : state.applications()) out.applications.push_back(*application.info);
   for (const auto& object : state.objects()) {
@@ -58,7 +58,7 @@ registry_data data_of(const catalog::state& state, const proxy_notation& proxies
   return out;
 }
 
-result<catalog::state> catalog_of(const std::vector<IceGrid::ApplicationInfo>& applications) {
+result<catalog::state> build_catalog(const std::vector<IceGrid::ApplicationInfo>& applications) {
   catalog::loader loader;
   std::uint64_t row_key = 0;
   for (const auto& stored : applications) {
@@ -72,20 +72,20 @@ result<catalog::state> catalog_of(const std::vector<IceGrid::ApplicationInfo>& a
   return loader.finish();
 }
 
-result<validated_data> validate(registry_data data, const proxy_notation& proxies) {
+result<validated_data> validate(registry_data data, const proxy_text_codec& proxies) {
   validated_data out;
   if (auto added = add_applications(std::move(data.applications), out); !added) return fail(added.error());
   for (const object_data& object : data.objects) {
     const auto proxy = proxies.read(object.proxy);
     const auto added = proxy ? add_entry(catalog::add_object{object.type, *proxy}, out) : fail(proxy.error());
-    if (!added) out.left_out.push_back(fmt::format("object '{}': {}", object.proxy, added.error().message));
+    if (!added) out.skipped.push_back(fmt::format("object '{}': {}", object.proxy, added.error().message));
   }
   for (const adapter_data& adapter : data.adapters) {
     const bool is_new = out.state.find_adapter(adapter.id) == nullptr;
     const auto proxy = is_new ? proxies.read(adapter.proxy) : fail(errc::already_exists, "it appears twice");
     const auto added =
         proxy ? add_entry(catalog::set_adapter{adapter.id, adapter.replica_group, *proxy}, out) : fail(proxy.error());
-    if (!added) out.left_out.push_back(fmt::format("adapter '{}': {}", adapter.id, added.error().message));
+    if (!added) out.skipped.push_back(fmt::format("adapter '{}': {}", adapter.id, added.error().message));
   }
   return out;
 }

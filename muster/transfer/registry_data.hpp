@@ -33,26 +33,26 @@ struct registry_data {
 
 /// Converts proxies to and from text. The caller provides these functions, because they need Ice's run time. `read`
 /// must be the inverse of `write`.
-struct proxy_notation {
+struct proxy_text_codec {
   std::function<std::string(byte_view)> write;
   std::function<result<catalog::encoded_proxy>(const std::string&)> read;
 };
 
 /// The lists are sorted, so equal catalogs give equal data.
-[[nodiscard]] registry_data data_of(const catalog::state& state, const proxy_notation& proxies);
+[[nodiscard]] registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& proxies);
 
 /// Builds a catalog with these applications, including invalid ones. The keys of their database rows are 1, 2, and so
 /// on. Fails with `corrupt` if two applications have the same name.
-[[nodiscard]] result<catalog::state> catalog_of(const std::vector<IceGrid::ApplicationInfo>& applications);
+[[nodiscard]] result<catalog::state> build_catalog(const std::vector<IceGrid::ApplicationInfo>& applications);
 
 struct validated_data {
   catalog::state state;
   std::uint64_t last_row_key{};
-  std::vector<std::string> left_out;  ///< a sentence for each invalid entry
+  std::vector<std::string> skipped;  ///< a sentence for each invalid entry
 };
 
 /// Builds a catalog of the entries that a master would accept. Applications may refer to each other in any order. If an
 /// object or adapter conflicts with an application, the application wins.
-[[nodiscard]] result<validated_data> validate(registry_data data, const proxy_notation& proxies);
+[[nodiscard]] result<validated_data> validate(registry_data data, const proxy_text_codec& proxies);
 
 }  // namespace muster::transfer

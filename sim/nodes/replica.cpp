@@ -10,7 +10,7 @@ namespace {
 // for starting a server that its node has not reported.
 constexpr duration answer_bound = std::chrono::seconds{90};
 
-catalog::encoded_proxy proxy_of(const locator::located& answer) {
+catalog::encoded_proxy proxy_of(const locator::locate_result& answer) {
   return answer.is_found() ? catalog::encoded_proxy::read(answer.proxy).value() : catalog::encoded_proxy{};
 }
 

@@ -100,7 +100,7 @@ bytes workload::next_valid() {
     case 12: {
       const std::size_t application = number % (names_ / 4 + 1);
       auto described = small_application(application, unique_text(), random_.below(3), names_);
-      const catalog::edited by{static_cast<std::int64_t>(made_), "sim"};
+      const catalog::edit_stamp by{static_cast<std::int64_t>(made_), "sim"};
       if (random_.chance(1, 2)) {
         return encode(change{catalog::add_application{unique_text(), by, std::move(described)}});
       }

@@ -146,8 +146,8 @@ class running_replica {
       throw std::runtime_error{"the replica was not ready in time"};
     }
     const auto deadline = os::now() + wait_timeout;
-    while (service_->current()->view.own->locator().is_null() ||
-           !service_->current()->view.own->locator().has_endpoints()) {
+    while (service_->current()->view.builtins->locator().is_null() ||
+           !service_->current()->view.builtins->locator().has_endpoints()) {
       if (os::now() > deadline) throw std::runtime_error{"the well-known objects did not get their endpoints in time"};
       run_turn();
     }

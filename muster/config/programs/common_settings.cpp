@@ -33,11 +33,11 @@ bool is_ours(std::string_view name) {
   });
 }
 
-result<void> check_known(std::string_view name, const property_row& row, std::string_view value,
+result<void> check_known(std::string_view name, const property_spec& row, std::string_view value,
                          std::vector<std::string>& warnings) {
   if (auto fits = check_value(name, row, value); !fits) return fits;
-  if (row.supported == support::without_effect) {
-    warnings.push_back(fmt::format("{}={} has no effect. {}", name, value, row.otherwise));
+  if (row.supported == support::ignored) {
+    warnings.push_back(fmt::format("{}={} has no effect. {}", name, value, row.alternative));
   }
   return {};
 }
@@ -67,7 +67,7 @@ result<void> check_names(const property_map& properties, daemon_kind program, st
       warnings.push_back(fmt::format("{} has no effect, because {}", name,
                                      program == daemon_kind::node ? "IceGrid.Node.CollocateRegistry is off"
                                                                   : "this program is a registry and not a node"));
-    } else if (const property_row* row = find_property(name)) {
+    } else if (const property_spec* row = find_property(name)) {
       if (auto fits = check_known(name, *row, value, warnings); !fits) return fits;
     } else {
       const auto* old = std::ranges::find(old_names, std::string_view{name}, &old_name::name);
@@ -164,7 +164,7 @@ std::vector<endpoint_text> resolved_endpoints(const property_map& properties, st
   return endpoints;
 }
 
-void warn_of_lost_log(const start_options& start, const log_settings& log, std::vector<std::string>& warnings) {
+void warn_if_log_is_lost(const start_options& start, const log_settings& log, std::vector<std::string>& warnings) {
   if (start.closes_descriptors && log.target == log_target::standard_error && log.error_file.empty()) {
     warnings.emplace_back(
         "the log is lost, because a daemon closes standard error; set Ice.LogFile, Ice.UseSyslog or "

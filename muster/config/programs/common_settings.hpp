@@ -47,6 +47,6 @@ enum class daemon_kind { registry, node };
 /// Parses the endpoints, and fills in the defaults from Ice.Default.Protocol and Ice.Default.Host.
 [[nodiscard]] std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text);
 
-void warn_of_lost_log(const start_options& start, const log_settings& log, std::vector<std::string>& warnings);
+void warn_if_log_is_lost(const start_options& start, const log_settings& log, std::vector<std::string>& warnings);
 
 }  // namespace muster::config

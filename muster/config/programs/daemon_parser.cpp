@@ -76,7 +76,7 @@ result<registry_command_line> daemon_parser::parse(std::span<const std::string> 
   if (line_.requested != action::run) return line_;
   if (auto fits = check_daemon(line_.daemon); !fits) return fail(fits.error());
   line_.start.warns_of_security = !no_warnings_;
-  line_.start.leaves_directory = line_.daemon.is_enabled && !line_.daemon.keeps_directory;
+  line_.start.changes_directory = line_.daemon.is_enabled && !line_.daemon.keeps_directory;
   line_.start.closes_descriptors = line_.daemon.is_enabled && !line_.daemon.keeps_descriptors;
   return line_;
 }

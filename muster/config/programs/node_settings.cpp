@@ -91,7 +91,7 @@ void warn_of_odd_node_settings(const property_map& properties, const node_settin
   }
   for (const char* name : {"IceGrid.Node.Data", "IceGrid.Node.Output"}) {
     const std::string path = value_of(properties, name);
-    if (!start.leaves_directory || path.empty() || path.starts_with('/')) continue;
+    if (!start.changes_directory || path.empty() || path.starts_with('/')) continue;
     warnings.push_back(
         fmt::format("{0}={1} is relative and a daemon's working directory is /, so the directory is /{1}; give an "
                     "absolute path, or --nochdir",
@@ -129,7 +129,7 @@ result<node_settings_with_warnings> read_node_settings(const property_map& prope
     warnings.insert(warnings.end(), registry->warnings.begin(), registry->warnings.end());
   } else {
     if (auto usable = check_standalone(properties, *settings, start); !usable) return fail(usable.error());
-    warn_of_lost_log(start, settings->log, warnings);
+    warn_if_log_is_lost(start, settings->log, warnings);
   }
   return node_settings_with_warnings{*std::move(settings), std::move(warnings)};
 }

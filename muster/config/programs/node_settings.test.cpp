@@ -37,7 +37,7 @@ TEST(node_settings, fill_in_the_defaults_of_ice) {
 
 TEST(node_settings, let_every_property_have_an_effect_or_a_warning) {
   const node_settings before = node_with({}).value().settings;
-  for (const property_row& row : node_properties()) {
+  for (const property_spec& row : node_properties()) {
     if (row.name == "IceGrid.Node.CollocateRegistry") continue;
     const auto read = node_with({{std::string{row.name}, row.kind == value_kind::endpoints ? "tcp" : "7"}}).value();
     EXPECT_EQ(read.settings != before, row.supported == support::supported) << row.name;
@@ -102,7 +102,7 @@ TEST(node_settings, include_a_registry_only_if_it_is_collocated) {
 }
 
 TEST(node_settings, warn_about_relative_paths_and_a_lost_log_in_a_daemon) {
-  const auto read = node_with({{"IceGrid.Node.Data", "db"}}, {.leaves_directory = true, .closes_descriptors = true});
+  const auto read = node_with({{"IceGrid.Node.Data", "db"}}, {.changes_directory = true, .closes_descriptors = true});
   EXPECT_THAT(read.value().warnings, ElementsAre(HasSubstr("the directory is /db"), HasSubstr("the log is lost")));
 }
 

@@ -6,12 +6,12 @@
 
 namespace muster::config {
 
-std::span<const property_row> process_properties() {
+std::span<const property_spec> process_properties() {
   using enum value_kind;
   using enum support;
   constexpr std::int64_t most = std::numeric_limits<std::int32_t>::max();
   constexpr std::string_view elsewhere = "This property is for other platforms.";
-  static constexpr auto process_rows = std::to_array<property_row>({
+  static constexpr auto process_rows = std::to_array<property_spec>({
       {"Ice.LogFile", path, "", 0, 0, supported, "The log file. Its directory must exist.", ""},
       {"Ice.LogFile.SizeMax", value_kind::bytes, "0", -most, std::int64_t{1} << 40U, supported,
        "When the log file name.log reaches this size, it is archived as name-YYYYMMDD-HHMMSS.log. With 0 or less it is "
@@ -24,28 +24,27 @@ std::span<const property_row> process_properties() {
       {"Ice.StdOut", path, "", 0, 0, supported, "File to which standard output is appended.", ""},
       {"Ice.StdErr", path, "", 0, 0, supported,
        "File to which standard error is appended. By default the log goes to standard error.", ""},
-      {"Ice.ChangeUser", text, "", 0, 0, passed_on,
+      {"Ice.ChangeUser", text, "", 0, 0, passed_to_ice,
        "A process started as root switches to this account. It does so after it has opened the log and the pid file, "
        "and before it opens any data.",
        ""},
       {"Ice.Nohup", boolean, "1", 0, most, supported, "Ignore SIGHUP. With 0, SIGHUP ends the process as SIGTERM does.",
        ""},
-      {"Ice.PrintProcessId", boolean, "0", 0, most, passed_on, "Print the process id at the start.", ""},
-      {"Ice.PrintAdapterReady", boolean, "0", 0, most, passed_on, "Print a line when an adapter opens.", ""},
-      {"Ice.PrintStackTraces", boolean, "0", 0, most, passed_on, "Add stack traces to Ice's own warnings.", ""},
-      {"Ice.ServerIdleTime", text, "", 0, 0, without_effect, "End an idle server.",
-       "A daemon runs until it is stopped."},
-      {"Ice.Warn.UnusedProperties", text, "", 0, 0, without_effect, "List unused properties at the end.",
+      {"Ice.PrintProcessId", boolean, "0", 0, most, passed_to_ice, "Print the process id at the start.", ""},
+      {"Ice.PrintAdapterReady", boolean, "0", 0, most, passed_to_ice, "Print a line when an adapter opens.", ""},
+      {"Ice.PrintStackTraces", boolean, "0", 0, most, passed_to_ice, "Add stack traces to Ice's own warnings.", ""},
+      {"Ice.ServerIdleTime", text, "", 0, 0, ignored, "End an idle server.", "A daemon runs until it is stopped."},
+      {"Ice.Warn.UnusedProperties", text, "", 0, 0, ignored, "List unused properties at the end.",
        "Muster always warns about unused properties at the start."},
-      {"Ice.LogStdErr.Convert", text, "", 0, 0, without_effect, "Use the console's code page.", elsewhere},
-      {"Ice.EventLog.Source", text, "", 0, 0, without_effect, "Name in the event log of Windows.", elsewhere},
-      {"Ice.UseOSLog", text, "", 0, 0, without_effect, "Use the log of macOS.", elsewhere},
-      {"Ice.ConsoleListener", text, "", 0, 0, without_effect, "Log to the console of .NET.", elsewhere},
+      {"Ice.LogStdErr.Convert", text, "", 0, 0, ignored, "Use the console's code page.", elsewhere},
+      {"Ice.EventLog.Source", text, "", 0, 0, ignored, "Name in the event log of Windows.", elsewhere},
+      {"Ice.UseOSLog", text, "", 0, 0, ignored, "Use the log of macOS.", elsewhere},
+      {"Ice.ConsoleListener", text, "", 0, 0, ignored, "Log to the console of .NET.", elsewhere},
   });
   return process_rows;
 }
 
-std::optional<int> syslog_facility_named(std::string_view name) {
+std::optional<int> parse_syslog_facility(std::string_view name) {
   constexpr auto standard =
       std::to_array<std::string_view>({"LOG_KERN", "LOG_USER", "LOG_MAIL", "LOG_DAEMON", "LOG_AUTH", "LOG_SYSLOG",
                                        "LOG_LPR", "LOG_NEWS", "LOG_UUCP", "LOG_CRON", "LOG_AUTHPRIV", "LOG_FTP"});
@@ -63,7 +62,7 @@ result<void> check_process_properties(const property_map& properties, const star
                                       std::vector<std::string>& warnings) {
   const auto log = read_log_settings(properties);
   if (!log) return fail(log.error());
-  if (const auto name = value_of(properties, "Ice.SyslogFacility"); !name.empty() && !syslog_facility_named(name)) {
+  if (const auto name = value_of(properties, "Ice.SyslogFacility"); !name.empty() && !parse_syslog_facility(name)) {
     return fail(errc::invalid_argument,
                 "Ice.SyslogFacility={}: expected a facility of syslog(3), such as LOG_DAEMON or LOG_LOCAL0", name);
   }
@@ -78,9 +77,9 @@ result<void> check_process_properties(const property_map& properties, const star
   needs("Muster.Log.ArchivesMax", log->file_bytes_max != 0, "Ice.LogFile.SizeMax is not set");
   needs("Ice.UseSyslog", log->target == log_target::syslog, "the log goes to the journal");
   needs("Ice.SyslogFacility", log->target == log_target::syslog, "the log does not go to syslog");
-  for (const property_row& row : process_properties()) {
+  for (const property_spec& row : process_properties()) {
     const std::string file = value_of(properties, row.name);
-    if (row.kind != value_kind::path || !start.leaves_directory || file.empty() || file.starts_with('/')) continue;
+    if (row.kind != value_kind::path || !start.changes_directory || file.empty() || file.starts_with('/')) continue;
     warnings.push_back(
         fmt::format("{0}={1} is relative and a daemon's working directory is /, so the file is /{1}", row.name, file));
   }

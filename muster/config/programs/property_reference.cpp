@@ -11,8 +11,8 @@ namespace {
 std::string_view words(support supported) {
   switch (supported) {
     case support::supported: return "yes";
-    case support::passed_on: return "passed to Ice";
-    case support::without_effect: return "no (a warning is logged)";
+    case support::passed_to_ice: return "passed to Ice";
+    case support::ignored: return "no (a warning is logged)";
   }
   return {};
 }
@@ -48,7 +48,7 @@ std::string without_markup(std::string_view text) {
   return out;
 }
 
-bool shows_allowed_range(const property_row& row) {
+bool shows_allowed_range(const property_spec& row) {
   switch (row.kind) {
     case value_kind::seconds:
     case value_kind::milliseconds:
@@ -60,15 +60,15 @@ bool shows_allowed_range(const property_row& row) {
   }
 }
 
-void append_table(std::string& out, std::span<const property_row> rows) {
+void append_table(std::string& out, std::span<const property_spec> rows) {
   out += "| property | value | default | supported | meaning |\n| --- | --- | --- | --- | --- |\n";
-  for (const property_row& row : rows) {
-    std::string meaning = without_markup(row.meaning);
+  for (const property_spec& row : rows) {
+    std::string meaning = without_markup(row.description);
     if (shows_allowed_range(row)) meaning += fmt::format(" Allowed: {}.", allowed_values(row));
-    if (!row.otherwise.empty()) meaning += fmt::format(" *{}*", row.otherwise);
+    if (!row.alternative.empty()) meaning += fmt::format(" *{}*", row.alternative);
     out += fmt::format("| `{}` | {} | {} | {} | {} |\n", row.name, unit(row.kind),
-                       row.fallback.empty() ? std::string{} : fmt::format("`{}`", row.fallback), words(row.supported),
-                       meaning);
+                       row.default_value.empty() ? std::string{} : fmt::format("`{}`", row.default_value),
+                       words(row.supported), meaning);
   }
 }
 

@@ -27,12 +27,12 @@ TEST(property_reference, equals_the_pages_in_docs) {
 
 TEST(property_reference, has_one_row_for_each_name) {
   std::set<std::string_view> names;
-  for (const property_row& row : registry_properties()) {
+  for (const property_spec& row : registry_properties()) {
     EXPECT_TRUE(names.insert(row.name).second) << row.name << " has two rows";
     EXPECT_EQ(find_property(row.name), &row) << row.name;
-    EXPECT_FALSE(row.meaning.empty()) << row.name;
-    const bool is_missing = row.supported == support::without_effect;
-    EXPECT_EQ(is_missing, !row.otherwise.empty())
+    EXPECT_FALSE(row.description.empty()) << row.name;
+    const bool is_missing = row.supported == support::ignored;
+    EXPECT_EQ(is_missing, !row.alternative.empty())
         << row.name << ": exactly the properties without effect must say what happens instead";
   }
 }

@@ -15,7 +15,7 @@ constexpr std::int64_t day_s = 86'400;
 constexpr std::int64_t hour_ms = 3'600'000;
 constexpr std::int64_t tebibyte_mib = 1'048'576;
 
-constexpr auto rows = std::to_array<property_row>({
+constexpr auto rows = std::to_array<property_spec>({
     // The replica.
     {"IceGrid.InstanceName", identity, "", 0, 0, supported,
      "The category in the identities of the registry's own objects, such as the locator. The default is "
@@ -225,17 +225,17 @@ constexpr auto rows = std::to_array<property_row>({
      "Level 1 logs sessions that begin, end or are denied.", ""},
     {"IceGrid.Registry.Trace.Server", integer, "0", 0, int_max, supported,
      "Level 1 logs servers that are added to or removed from the database.", ""},
-    {"IceGrid.Registry.Trace.Patch", integer, "0", 0, int_max, without_effect, "Log the progress of patches.",
+    {"IceGrid.Registry.Trace.Patch", integer, "0", 0, int_max, ignored, "Log the progress of patches.",
      "Muster does not patch servers."},
-    {"IceGrid.Registry.Trace.Topic", integer, "0", 0, int_max, without_effect, "Trace the observers' topics.",
+    {"IceGrid.Registry.Trace.Topic", integer, "0", 0, int_max, ignored, "Trace the observers' topics.",
      "Muster does not use IceStorm topics. It always logs a dropped observer."},
-    {"IceGrid.Registry.Trace.TopicManager", integer, "0", 0, int_max, without_effect, "Trace the observers' topics.",
+    {"IceGrid.Registry.Trace.TopicManager", integer, "0", 0, int_max, ignored, "Trace the observers' topics.",
      "Muster does not use IceStorm topics. It always logs a dropped observer."},
-    {"IceGrid.Registry.Trace.Subscriber", integer, "0", 0, int_max, without_effect, "Trace the observers' topics.",
+    {"IceGrid.Registry.Trace.Subscriber", integer, "0", 0, int_max, ignored, "Trace the observers' topics.",
      "Muster does not use IceStorm topics. It always logs a dropped observer."},
 });
 
-constexpr auto node_rows = std::to_array<property_row>({
+constexpr auto node_rows = std::to_array<property_spec>({
     {"IceGrid.Node.Name", identity, "", 0, 0, supported,
      "Required. Name of this node in descriptors, unique among all nodes.", ""},
     {"IceGrid.Node.Data", path, "", 0, 0, supported,
@@ -298,65 +298,65 @@ constexpr auto node_rows = std::to_array<property_row>({
      "Level 1 logs each list of servers that a replica assigns.", ""},
     {"IceGrid.Node.Trace.Server", integer, "0", 0, int_max, supported, "Level 1 logs the state changes of servers.",
      ""},
-    {"IceGrid.Node.Trace.Admin", integer, "0", 0, int_max, without_effect,
+    {"IceGrid.Node.Trace.Admin", integer, "0", 0, int_max, ignored,
      "Log requests that are routed to the administrative objects of servers.",
      "Replicas log these requests; set IceGrid.Registry.Trace.Admin there."},
-    {"IceGrid.Node.Trace.Patch", integer, "0", 0, int_max, without_effect, "Log the progress of patches.",
+    {"IceGrid.Node.Trace.Patch", integer, "0", 0, int_max, ignored, "Log the progress of patches.",
      "Muster does not patch servers."},
 });
 
-constexpr auto adapter_rows = std::to_array<property_row>({
-    {"Endpoints", endpoints, "", 0, 0, passed_on,
+constexpr auto adapter_rows = std::to_array<property_spec>({
+    {"Endpoints", endpoints, "", 0, 0, passed_to_ice,
      "Endpoints on which the adapter listens. See the adapter's row in the first table.", ""},
-    {"PublishedEndpoints", endpoints, "", 0, 0, passed_on,
+    {"PublishedEndpoints", endpoints, "", 0, 0, passed_to_ice,
      "Endpoints in the proxies of this adapter, if they differ from the endpoints on which it listens.", ""},
-    {"ProxyOptions", proxy_options, "", 0, 0, passed_on, "Options of the proxies of this adapter.", ""},
-    {"AdapterId", text, "", 0, 0, without_effect, "Id under which an adapter registers.",
-     "Muster's own adapters have no id."},
-    {"ReplicaGroupId", text, "", 0, 0, without_effect, "Replica group of an adapter.",
+    {"ProxyOptions", proxy_options, "", 0, 0, passed_to_ice, "Options of the proxies of this adapter.", ""},
+    {"AdapterId", text, "", 0, 0, ignored, "Id under which an adapter registers.", "Muster's own adapters have no id."},
+    {"ReplicaGroupId", text, "", 0, 0, ignored, "Replica group of an adapter.",
      "Muster's own adapters belong to no replica group."},
-    {"Locator", proxy, "", 0, 0, passed_on, "Locator of this adapter.", ""},
-    {"Router", proxy, "", 0, 0, passed_on, "Router of this adapter.", ""},
-    {"MessageSizeMax", integer, "", -int_max, int_max, passed_on,
+    {"Locator", proxy, "", 0, 0, passed_to_ice, "Locator of this adapter.", ""},
+    {"Router", proxy, "", 0, 0, passed_to_ice, "Router of this adapter.", ""},
+    {"MessageSizeMax", integer, "", -int_max, int_max, passed_to_ice,
      "Largest message in KB; 0 or less means no limit. The default is Ice.MessageSizeMax, but at least 65536 for the "
      "adapter Internal.",
      ""},
-    {"ACM", integer, "", 0, int_max, passed_on, "The older name of ACM.Timeout.", ""},
-    {"ACM.Timeout", integer, "", 0, int_max, passed_on,
+    {"ACM", integer, "", 0, int_max, passed_to_ice, "The older name of ACM.Timeout.", ""},
+    {"ACM.Timeout", integer, "", 0, int_max, passed_to_ice,
      "Seconds without traffic after which a connection is idle. The default is SessionTimeout for the adapter Client, "
      "30 for Server, and ReplicaSessionTimeout for Internal.",
      ""},
-    {"ACM.Heartbeat", integer, "", 0, 3, passed_on, "Selects when heartbeats are sent; see Ice's manual.", ""},
-    {"ACM.Close", integer, "", 0, 4, passed_on, "Selects when an idle connection is closed; see Ice's manual.", ""},
-    {"ThreadPool.Size", integer, "", 0, 10'000, passed_on,
+    {"ACM.Heartbeat", integer, "", 0, 3, passed_to_ice, "Selects when heartbeats are sent; see Ice's manual.", ""},
+    {"ACM.Close", integer, "", 0, 4, passed_to_ice, "Selects when an idle connection is closed; see Ice's manual.", ""},
+    {"ThreadPool.Size", integer, "", 0, 10'000, passed_to_ice,
      "Number of threads that dispatch requests. Default: 1 for each adapter.", ""},
-    {"ThreadPool.SizeMax", integer, "", 0, 10'000, passed_on,
+    {"ThreadPool.SizeMax", integer, "", 0, 10'000, passed_to_ice,
      "Maximum number of threads. No request blocks a thread in Muster, so a few are enough.", ""},
-    {"ThreadPool.SizeWarn", integer, "", 0, 10'000, passed_on, "Warn at this number of busy threads.", ""},
-    {"ThreadPool.StackSize", integer, "", 0, int_max, passed_on, "Bytes of stack for each thread.", ""},
-    {"ThreadPool.Serialize", boolean, "", 0, int_max, passed_on,
+    {"ThreadPool.SizeWarn", integer, "", 0, 10'000, passed_to_ice, "Warn at this number of busy threads.", ""},
+    {"ThreadPool.StackSize", integer, "", 0, int_max, passed_to_ice, "Bytes of stack for each thread.", ""},
+    {"ThreadPool.Serialize", boolean, "", 0, int_max, passed_to_ice,
      "Dispatch the requests of a connection one after another. This is always on for the adapters Server and Internal.",
      ""},
-    {"ThreadPool.ThreadIdleTime", integer, "", 0, int_max, passed_on, "Seconds after which an idle thread ends.", ""},
-    {"ThreadPool.ThreadPriority", integer, "", -int_max, int_max, passed_on, "Priority of the threads.", ""},
+    {"ThreadPool.ThreadIdleTime", integer, "", 0, int_max, passed_to_ice, "Seconds after which an idle thread ends.",
+     ""},
+    {"ThreadPool.ThreadPriority", integer, "", -int_max, int_max, passed_to_ice, "Priority of the threads.", ""},
 });
 
-constexpr auto proxy_rows = std::to_array<property_row>({
-    {"EndpointSelection", text, "", 0, 0, passed_on, "Order in which endpoints are tried: Random or Ordered.", ""},
-    {"ConnectionCached", boolean, "", 0, int_max, passed_on, "The proxy keeps its connection.", ""},
-    {"PreferSecure", boolean, "", 0, int_max, passed_on, "Try secure endpoints first.", ""},
-    {"LocatorCacheTimeout", integer, "", -1, int_max, passed_on, "Seconds for which a location is cached.", ""},
-    {"InvocationTimeout", integer, "", -2, int_max, passed_on,
+constexpr auto proxy_rows = std::to_array<property_spec>({
+    {"EndpointSelection", text, "", 0, 0, passed_to_ice, "Order in which endpoints are tried: Random or Ordered.", ""},
+    {"ConnectionCached", boolean, "", 0, int_max, passed_to_ice, "The proxy keeps its connection.", ""},
+    {"PreferSecure", boolean, "", 0, int_max, passed_to_ice, "Try secure endpoints first.", ""},
+    {"LocatorCacheTimeout", integer, "", -1, int_max, passed_to_ice, "Seconds for which a location is cached.", ""},
+    {"InvocationTimeout", integer, "", -2, int_max, passed_to_ice,
      "Milliseconds that a request may take. For a permissions verifier the default is Muster.Registry.VerifierTimeout.",
      ""},
-    {"CollocationOptimized", boolean, "", 0, int_max, passed_on, "Call objects of this process without a connection.",
-     ""},
-    {"Locator", proxy, "", 0, 0, passed_on,
+    {"CollocationOptimized", boolean, "", 0, int_max, passed_to_ice,
+     "Call objects of this process without a connection.", ""},
+    {"Locator", proxy, "", 0, 0, passed_to_ice,
      "Locator of this proxy. It has no effect on a permissions verifier, which is always located through this "
      "registry.",
      ""},
-    {"Router", proxy, "", 0, 0, passed_on, "Router of this proxy.", ""},
-    {"Context.*", text, "", 0, 0, passed_on, "Entries of the request context.", ""},
+    {"Router", proxy, "", 0, 0, passed_to_ice, "Router of this proxy.", ""},
+    {"Context.*", text, "", 0, 0, passed_to_ice, "Entries of the request context.", ""},
 });
 
 constexpr auto adapters = std::to_array<std::string_view>({
@@ -377,11 +377,11 @@ constexpr auto proxies = std::to_array<std::string_view>({
 
 }  // namespace
 
-std::span<const property_row> registry_properties() { return rows; }
-std::span<const property_row> node_properties() { return node_rows; }
-std::span<const property_row> adapter_suffixes() { return adapter_rows; }
+std::span<const property_spec> registry_properties() { return rows; }
+std::span<const property_spec> node_properties() { return node_rows; }
+std::span<const property_spec> adapter_suffixes() { return adapter_rows; }
 std::span<const std::string_view> registry_adapters() { return adapters; }
-std::span<const property_row> proxy_suffixes() { return proxy_rows; }
+std::span<const property_spec> proxy_suffixes() { return proxy_rows; }
 std::span<const std::string_view> registry_proxies() { return proxies; }
 
 }  // namespace muster::config

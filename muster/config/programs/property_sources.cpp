@@ -48,7 +48,7 @@ bool is_quoted(std::string_view value) {
 /// Whether the value is in quotes by mistake. Some values may be quoted, such as the identity in a proxy.
 bool has_stray_quotes(std::string_view name, std::string_view value) {
   if (!is_quoted(value)) return false;
-  const property_row* row = find_property(name);
+  const property_spec* row = find_property(name);
   if (row == nullptr) return name == "Ice.Default.Host";
   if (row->kind == value_kind::proxy) return value.find_first_of(":@") != std::string_view::npos;
   return row->kind == value_kind::path || row->kind == value_kind::identity;
@@ -179,7 +179,7 @@ std::string property_sources::explain(std::string sentence, const property_map& 
   return sentence;
 }
 
-void warn_of_stray_properties(const property_map& properties, std::vector<std::string>& warnings) {
+void warn_of_unused_properties(const property_map& properties, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
     if (has_stray_quotes(name, value)) warnings.push_back(fmt::format("{}={} is in quotes", name, value));
     if (is_number_of_ice(name) && !is_whole_number(value)) {

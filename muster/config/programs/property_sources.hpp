@@ -33,6 +33,6 @@ class property_sources {
 
 /// Adds warnings about properties that nothing reads, properties of disabled features, values that are ignored, and
 /// names or paths in quotes.
-void warn_of_stray_properties(const property_map& properties, std::vector<std::string>& warnings);
+void warn_of_unused_properties(const property_map& properties, std::vector<std::string>& warnings);
 
 }  // namespace muster::config

@@ -22,7 +22,7 @@ std::optional<std::string_view> suffix_after(std::string_view name, std::string_
   return name.substr(prefix.size() + 1);
 }
 
-bool matches_name(const property_row& row, std::string_view name) {
+bool matches_name(const property_spec& row, std::string_view name) {
   if (row.name.ends_with(".*")) {
     const std::string_view fixed = row.name.substr(0, row.name.size() - 1);
     return name.size() > fixed.size() && name.starts_with(fixed);
@@ -30,14 +30,14 @@ bool matches_name(const property_row& row, std::string_view name) {
   return row.name == name;
 }
 
-const property_row* find_in(std::span<const property_row> rows, std::string_view name) {
+const property_spec* find_in(std::span<const property_spec> rows, std::string_view name) {
   const auto found =
-      std::find_if(rows.begin(), rows.end(), [&](const property_row& row) { return matches_name(row, name); });
+      std::find_if(rows.begin(), rows.end(), [&](const property_spec& row) { return matches_name(row, name); });
   return found == rows.end() ? nullptr : &*found;
 }
 
-const property_row* find_suffix(std::span<const std::string_view> owners, std::span<const property_row> rows,
-                                std::string_view name) {
+const property_spec* find_suffix(std::span<const std::string_view> owners, std::span<const property_spec> rows,
+                                 std::string_view name) {
   for (const std::string_view owner : owners) {
     if (const auto suffix = suffix_after(name, owner)) return find_in(rows, *suffix);
   }
@@ -46,7 +46,7 @@ const property_row* find_suffix(std::span<const std::string_view> owners, std::s
 
 /// Each adapter has two properties that hold a proxy, `Locator` and `Router`. Their names can be followed by the same
 /// suffixes as any proxy property, as in `<adapter>.Locator.PreferSecure`.
-const property_row* find_adapters_proxy_suffix(std::span<const std::string_view> adapters, std::string_view name) {
+const property_spec* find_adapters_proxy_suffix(std::span<const std::string_view> adapters, std::string_view name) {
   for (const std::string_view adapter : adapters) {
     const auto suffix = suffix_after(name, adapter);
     if (!suffix) continue;
@@ -82,13 +82,13 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
 
 template <typename Visit>
 void for_each_known_name(const Visit& visit) {
-  for (const property_row& row : registry_properties()) visit(std::string{row.name});
-  const auto visit_suffixes = [&](std::string_view owner, std::span<const property_row> rows) {
-    for (const property_row& row : rows) visit(std::string{owner} + "." + std::string{row.name});
+  for (const property_spec& row : registry_properties()) visit(std::string{row.name});
+  const auto visit_suffixes = [&](std::string_view owner, std::span<const property_spec> rows) {
+    for (const property_spec& row : rows) visit(std::string{owner} + "." + std::string{row.name});
   };
   for (const std::string_view adapter : registry_adapters()) visit_suffixes(adapter, adapter_suffixes());
   for (const std::string_view proxy : registry_proxies()) visit_suffixes(proxy, proxy_suffixes());
-  for (const property_row& row : node_properties()) visit(std::string{row.name});
+  for (const property_spec& row : node_properties()) visit(std::string{row.name});
   visit_suffixes(node_adapter, adapter_suffixes());
   visit_suffixes(node_proxy, proxy_suffixes());
 }
@@ -106,10 +106,10 @@ bool is_number(value_kind kind) {
   }
 }
 
-result<void> check_form(const property_row& row, std::string_view value) {
+result<void> check_form(const property_spec& row, std::string_view value) {
   if (is_number(row.kind)) {
     const auto number = parse_integer(value);
-    if (!number || *number < row.least || *number > row.most) return fail(errc::invalid_argument, "");
+    if (!number || *number < row.min || *number > row.max) return fail(errc::invalid_argument, "");
     return {};
   }
   switch (row.kind) {
@@ -140,25 +140,25 @@ result<void> check_form(const property_row& row, std::string_view value) {
   }
 }
 
-std::string number_range(const property_row& row, std::string_view unit) {
+std::string number_range(const property_spec& row, std::string_view unit) {
   constexpr auto unbounded = std::int64_t{std::numeric_limits<std::int32_t>::max()};
-  if (row.least <= -unbounded && row.most >= unbounded) return fmt::format("a whole number{}", unit);
-  if (row.least <= -unbounded) return fmt::format("a whole number{} up to {}", unit, row.most);
-  if (row.most >= unbounded && row.most <= unbounded + 1) {
-    return fmt::format("a whole number{} from {}", unit, row.least);
+  if (row.min <= -unbounded && row.max >= unbounded) return fmt::format("a whole number{}", unit);
+  if (row.min <= -unbounded) return fmt::format("a whole number{} up to {}", unit, row.max);
+  if (row.max >= unbounded && row.max <= unbounded + 1) {
+    return fmt::format("a whole number{} from {}", unit, row.min);
   }
-  return fmt::format("a whole number{} from {} to {}", unit, row.least, row.most);
+  return fmt::format("a whole number{} from {} to {}", unit, row.min, row.max);
 }
 
 }  // namespace
 
-const property_row* find_property(std::string_view name) {
+const property_spec* find_property(std::string_view name) {
   if (name.starts_with("Ice.")) return find_in(process_properties(), name);
   const bool is_of_node = name.starts_with(node_adapter);
   const auto adapters = is_of_node ? std::span{&node_adapter, 1} : registry_adapters();
-  if (const property_row* row = find_in(is_of_node ? node_properties() : registry_properties(), name)) return row;
-  if (const property_row* row = find_suffix(adapters, adapter_suffixes(), name)) return row;
-  if (const property_row* row = find_adapters_proxy_suffix(adapters, name)) return row;
+  if (const property_spec* row = find_in(is_of_node ? node_properties() : registry_properties(), name)) return row;
+  if (const property_spec* row = find_suffix(adapters, adapter_suffixes(), name)) return row;
+  if (const property_spec* row = find_adapters_proxy_suffix(adapters, name)) return row;
   return find_suffix(is_of_node ? std::span{&node_proxy, 1} : registry_proxies(), proxy_suffixes(), name);
 }
 
@@ -179,7 +179,7 @@ std::optional<std::string> nearest_property(std::string_view name) {
   return nearest;
 }
 
-std::string allowed_values(const property_row& row) {
+std::string allowed_values(const property_spec& row) {
   switch (row.kind) {
     case value_kind::boolean: return "0 (off) or 1 (on)";
     case value_kind::integer: return number_range(row, "");
@@ -201,7 +201,7 @@ std::string allowed_values(const property_row& row) {
   return {};
 }
 
-result<void> check_value(std::string_view name, const property_row& row, std::string_view value) {
+result<void> check_value(std::string_view name, const property_spec& row, std::string_view value) {
   const auto checked = check_form(row, value);
   if (checked) return {};
   const std::string& why = checked.error().message;

@@ -98,7 +98,7 @@ result<receptionist_command_line> parse_receptionist_command_line(std::string_vi
   return std::move(out);
 }
 
-result<property_map> complete_receptionist_properties(property_map from_files, const receptionist_command_line& line) {
+result<property_map> merge_receptionist_properties(property_map from_files, const receptionist_command_line& line) {
   property_map all = std::move(from_files);
   for (const auto& [name, value] : line.properties) all.insert_or_assign(name, value);
   if (!line.name.empty()) all.insert_or_assign("cluster.node-name", line.name);

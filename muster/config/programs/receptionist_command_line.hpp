@@ -34,8 +34,8 @@ struct receptionist_command_line {
 /// Merges the properties from files with the command line. Options such as `--name` override `--Name=Value` arguments,
 /// and both override the files. The default log level is `warning`. Fails with `invalid_argument` if the node has no
 /// name, if a seed is not a single endpoint, or if a property does not belong to the cluster, to Ice or to the log.
-[[nodiscard]] result<property_map> complete_receptionist_properties(property_map from_files,
-                                                                    const receptionist_command_line& line);
+[[nodiscard]] result<property_map> merge_receptionist_properties(property_map from_files,
+                                                                 const receptionist_command_line& line);
 
 /// The output of --help, which ends with a line feed.
 [[nodiscard]] std::string receptionist_help(std::string_view program);

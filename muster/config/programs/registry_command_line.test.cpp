@@ -40,7 +40,7 @@ TEST(registry_command_line, takes_the_options_of_icegridregistry) {
   EXPECT_EQ(line->daemon.pid_file, "/run/x.pid");
   EXPECT_TRUE(line->daemon.keeps_descriptors);
   EXPECT_FALSE(line->start.closes_descriptors);
-  EXPECT_FALSE(line->start.leaves_directory);
+  EXPECT_FALSE(line->start.changes_directory);
 }
 
 TEST(registry_command_line, takes_the_replica_to_copy_from_in_both_forms) {
@@ -51,7 +51,7 @@ TEST(registry_command_line, takes_the_replica_to_copy_from_in_both_forms) {
 }
 
 TEST(registry_command_line, daemon_options_need_the_daemon_flag) {
-  EXPECT_TRUE(parse({"--daemon"})->start.leaves_directory);
+  EXPECT_TRUE(parse({"--daemon"})->start.changes_directory);
   EXPECT_TRUE(parse({"--daemon"})->start.closes_descriptors);
   EXPECT_EQ(refusal_of({"--pidfile", "x"}), "--pidfile: this option needs --daemon");
   EXPECT_EQ(refusal_of({"--noclose"}), "--noclose: this option needs --daemon");

@@ -146,7 +146,7 @@ log_settings read_log(value_reader& from) {
   }
   out.file_bytes_max = static_cast<std::uint64_t>(std::max<std::int64_t>(0, from.number("Ice.LogFile.SizeMax")));
   out.archives_max = from.count<std::size_t>("Muster.Log.ArchivesMax");
-  out.syslog_facility = syslog_facility_named(from.raw("Ice.SyslogFacility")).value_or(out.syslog_facility);
+  out.syslog_facility = parse_syslog_facility(from.raw("Ice.SyslogFacility")).value_or(out.syslog_facility);
   out.output_file = from.raw("Ice.StdOut");
   out.error_file = from.raw("Ice.StdErr");
   out.program = from.raw("Ice.ProgramName");
@@ -195,10 +195,10 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   settings.start = start;
   if (auto read = from.outcome(); !read) return fail(read.error());
 
-  if (auto named = complete_instance_name(settings); !named) return fail(named.error());
+  if (auto named = resolve_instance_name(settings); !named) return fail(named.error());
   if (auto consistent = check_settings(properties, settings); !consistent) return fail(consistent.error());
-  warn_of_odd_settings(properties, settings, out.warnings);
-  if (start.warns_of_security) warn_of_openness(properties, settings, out.warnings);
+  warn_of_suspicious_settings(properties, settings, out.warnings);
+  if (start.warns_of_security) warn_of_insecure_settings(properties, settings, out.warnings);
   return out;
 }
 

@@ -15,7 +15,7 @@
 namespace muster::config {
 
 /// The name of every master. As in IceGrid, a slave cannot have it.
-inline constexpr std::string_view name_of_masters = "Master";
+inline constexpr std::string_view master_replica_name = "Master";
 
 /// Endpoints in Ice's syntax, already validated. If a string is empty, its adapter is not opened.
 struct endpoint_settings {
@@ -140,7 +140,7 @@ struct start_options {
   bool read_only{};
   bool force{};
   std::optional<std::string> initialise_from_replica{};
-  bool leaves_directory{};    ///< a daemon whose working directory becomes /
+  bool changes_directory{};   ///< a daemon whose working directory becomes /
   bool closes_descriptors{};  ///< a daemon that closes standard error
   friend bool operator==(const start_options&, const start_options&) = default;
 };
@@ -169,7 +169,7 @@ struct registry_settings {
   start_options start;
 
   /// IceGrid's rule: the replica named exactly `Master` is the master.
-  [[nodiscard]] bool is_master() const { return replica_name == name_of_masters; }
+  [[nodiscard]] bool is_master() const { return replica_name == master_replica_name; }
   friend bool operator==(const registry_settings&, const registry_settings&) = default;
 };
 

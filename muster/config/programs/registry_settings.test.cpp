@@ -121,9 +121,9 @@ TEST(registry_settings, fill_in_the_defaults_of_ice) {
 }
 
 /// An allowed value that is not the default.
-std::string other_value(const property_row& row) {
+std::string other_value(const property_spec& row) {
   switch (row.kind) {
-    case value_kind::boolean: return row.fallback == "0" ? "1" : "0";
+    case value_kind::boolean: return row.default_value == "0" ? "1" : "0";
     case value_kind::endpoints:
       return row.name.find("Discovery") != std::string_view::npos ? "udp -h 1.2.3.4" : "ssl -p 7";
     case value_kind::proxy: return "Some/Verifier";
@@ -134,16 +134,16 @@ std::string other_value(const property_row& row) {
     case value_kind::path: return "/other";
     default: break;
   }
-  const std::int64_t next = std::stoll(std::string{row.fallback}) + 1;
-  return std::to_string(next <= row.most ? next : next - 2);
+  const std::int64_t next = std::stoll(std::string{row.default_value}) + 1;
+  return std::to_string(next <= row.max ? next : next - 2);
 }
 
 TEST(registry_settings, let_every_supported_property_have_an_effect) {
   const property_map base = master_with("Ice.Default.Locator=Other/Locator:tcp -h localhost -p 1");
   const registry_settings before = settings_of(base);
-  for (const property_row& row : registry_properties()) {
-    if (!row.fallback.empty()) {
-      EXPECT_TRUE(check_value(row.name, row, row.fallback)) << row.name;
+  for (const property_spec& row : registry_properties()) {
+    if (!row.default_value.empty()) {
+      EXPECT_TRUE(check_value(row.name, row, row.default_value)) << row.name;
     }
     if (row.supported != support::supported) continue;
     property_map changed = base;
@@ -380,7 +380,7 @@ TEST(registry_settings, select_the_log_target) {
 
 TEST(registry_settings, warn_about_relative_paths_and_a_lost_log_in_a_daemon) {
   const auto warnings = warnings_of(master_with("IceGrid.Registry.LMDB.Path=db/master"),
-                                    {.leaves_directory = true, .closes_descriptors = true});
+                                    {.changes_directory = true, .closes_descriptors = true});
   EXPECT_THAT(warnings, ElementsAre(HasSubstr("so the database is /db/master"), HasSubstr("the log is lost")));
 }
 

@@ -183,7 +183,7 @@ bool is_relative(const std::string& path) { return !path.empty() && path.front()
 
 }  // namespace
 
-result<void> complete_instance_name(registry_settings& settings) {
+result<void> resolve_instance_name(registry_settings& settings) {
   settings.instance_name = instance_name_of(settings.instance_name, settings.locator);
   if (settings.is_master()) return {};
   return check_instance_name(settings.instance_name, settings.locator, "slave");
@@ -210,8 +210,8 @@ result<void> check_settings(const property_map& properties, const registry_setti
   return check_discovery(settings.discovery);
 }
 
-void warn_of_odd_settings(const property_map& properties, const registry_settings& settings,
-                          std::vector<std::string>& warnings) {
+void warn_of_suspicious_settings(const property_map& properties, const registry_settings& settings,
+                                 std::vector<std::string>& warnings) {
   std::string lower = settings.replica_name;
   std::transform(lower.begin(), lower.end(), lower.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
@@ -245,17 +245,17 @@ void warn_of_odd_settings(const property_map& properties, const registry_setting
   }
   warn_of_unused_passwords(settings.client_permissions, "");
   warn_of_unused_passwords(settings.admin_permissions, "Admin");
-  if (settings.start.leaves_directory && is_relative(settings.database.path)) {
+  if (settings.start.changes_directory && is_relative(settings.database.path)) {
     warnings.push_back(
         fmt::format("IceGrid.Registry.LMDB.Path={0} is relative and a daemon's working directory is /, so the database "
                     "is /{0}; give an absolute path, or --nochdir",
                     settings.database.path));
   }
-  warn_of_lost_log(settings.start, settings.log, warnings);
+  warn_if_log_is_lost(settings.start, settings.log, warnings);
 }
 
-void warn_of_openness(const property_map& properties, const registry_settings& settings,
-                      std::vector<std::string>& warnings) {
+void warn_of_insecure_settings(const property_map& properties, const registry_settings& settings,
+                               std::vector<std::string>& warnings) {
   const auto client = resolved_endpoints(properties, settings.endpoints.client);
   const auto server = resolved_endpoints(properties, settings.endpoints.server);
   const auto internal = resolved_endpoints(properties, settings.endpoints.internal);

@@ -26,10 +26,10 @@ std::shared_ptr<IceGrid::LoadBalancingPolicy> read_policy(element_reader& reader
 }  // namespace
 
 void application(element_reader& reader, scope inside) {
-  inside.application = reader.pass().begin_application();
+  inside.application = reader.walk().begin_application();
   if (!inside.application) return reader.refuse("this is a second <application>; give each its own file");
-  reader.pass().note_part(reader.at(), {});
-  const options& chosen = reader.pass().chosen();
+  reader.walk().record_position(reader.start(), {});
+  const options& chosen = reader.walk().read_options();
   if (reader.boolean("import-default-templates", false) && chosen.default_templates) {
     auto defaults = chosen.default_templates();
     if (!defaults) return reader.refuse("the default templates cannot be imported: {}", defaults.error().message);
@@ -45,10 +45,10 @@ void node(element_reader& reader, scope inside) {
   const std::string name = reader.required("name");
   // A second <node> with the same name adds to the first.
   inside.node = &inside.application->nodes[name];
-  reader.pass().note_part(reader.at(), {application_part::kind::node, inside.node});
+  reader.walk().record_position(reader.start(), {application_part::kind::node, inside.node});
   if (!inside.node->loadFactor.empty() && !reader.has("load-factor")) {
-    reader.pass().warn(
-        reader.at(),
+    reader.walk().warn(
+        reader.start(),
         fmt::format("node '{}' loses its load-factor, because this element does not repeat it", excerpt(name)));
   }
   inside.node->loadFactor = reader.optional("load-factor");
@@ -61,15 +61,15 @@ void variable(element_reader& reader, scope inside) {
   const std::string name = reader.required("name");
   std::string value = reader.optional("value");
   auto& defined = inside.node ? inside.node->variables : inside.application->variables;
-  if (!reader.pass().chosen().variables.contains(name)) defined[name] = std::move(value);
+  if (!reader.walk().read_options().variables.contains(name)) defined[name] = std::move(value);
   reader.read_children(inside);
 }
 
 void description(element_reader& reader, scope inside) { *inside.description = reader.read_text(inside); }
 
 void replica_group(element_reader& reader, scope inside) {
-  reader.pass().note_part(reader.at(),
-                          {application_part::kind::replica_group, nullptr, inside.application->replicaGroups.size()});
+  reader.walk().record_position(
+      reader.start(), {application_part::kind::replica_group, nullptr, inside.application->replicaGroups.size()});
   auto& group = inside.application->replicaGroups.emplace_back();
   group.id = reader.required("id");
   group.proxyOptions = reader.optional("proxy-options");

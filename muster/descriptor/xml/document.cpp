@@ -60,7 +60,7 @@ class tree_builder {
     if (XML_Parse(parser_.get(), input.data(), static_cast<int>(input.size()), XML_TRUE) == XML_STATUS_OK) {
       return document{std::move(open_.front().children.front()), tree_bytes_};
     }
-    return fail(error{errc::invalid_argument, refusal_ ? *refusal_ : located(file_, here(), explain_error())});
+    return fail(error{errc::invalid_argument, refusal_ ? *refusal_ : with_position(file_, here(), explain_error())});
   }
 
  private:
@@ -72,7 +72,7 @@ class tree_builder {
 
   void refuse(std::string_view sentence) {
     if (refusal_) return;
-    refusal_ = located(file_, here(), sentence);
+    refusal_ = with_position(file_, here(), sentence);
     XML_StopParser(parser_.get(), XML_FALSE);
   }
 

@@ -19,8 +19,8 @@ class element_reader {
   element_reader(traversal& pass, const element& source) : pass_{pass}, element_{source} {}
 
   [[nodiscard]] const std::string& name() const { return element_.name; }
-  [[nodiscard]] position at() const { return element_.at; }
-  [[nodiscard]] traversal& pass() const { return pass_; }
+  [[nodiscard]] position start() const { return element_.at; }
+  [[nodiscard]] traversal& walk() const { return pass_; }
 
   [[nodiscard]] bool has(const char* attribute) { return find(attribute) != nullptr; }
   /// The attribute must be present and not empty.
@@ -38,7 +38,7 @@ class element_reader {
 
   template <typename... Args>
   void refuse(fmt::format_string<Args...> sentence, Args&&... args) {
-    pass_.refuse(at(), fmt::format(sentence, std::forward<Args>(args)...));
+    pass_.refuse(start(), fmt::format(sentence, std::forward<Args>(args)...));
   }
 
  private:

@@ -79,7 +79,7 @@ result<std::string> convert(std::string_view file, std::string_view content, con
         "the byte 0x{:02X} is not valid {}; save the file as UTF-8, or name its encoding in the first line, such as "
         "<?xml version=\"1.0\" encoding=\"windows-1252\"?>",
         static_cast<unsigned char>(*input), encoding);
-    return fail(error{errc::invalid_argument, located(file, position_after(text), sentence)});
+    return fail(error{errc::invalid_argument, with_position(file, position_after(text), sentence)});
   }
   return text;
 }
@@ -100,7 +100,7 @@ result<std::string> decode_text(std::string_view file, std::string_view content,
   auto text = convert(file, content, encoding);
   if (!text) return text;
   if (evident.empty() && *text != content && utf8_prefix(content) == content.size()) {
-    warnings.push_back(located(
+    warnings.push_back(with_position(
         file, {}, fmt::format("the file looks like UTF-8, but is read as {} because it declares that", encoding)));
   }
   if (text->starts_with(utf8_mark)) text->erase(0, utf8_mark.size());

@@ -19,7 +19,7 @@ position position_after(std::string_view text, position start) {
   return start;
 }
 
-std::string located(std::string_view file, position at, std::string_view sentence) {
+std::string with_position(std::string_view file, position at, std::string_view sentence) {
   return fmt::format("{}:{}:{}: {}", file, at.line, at.column, sentence);
 }
 

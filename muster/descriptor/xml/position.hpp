@@ -16,7 +16,7 @@ struct position {
 [[nodiscard]] position position_after(std::string_view text, position start = {});
 
 /// `file:line:column: sentence`, the form that editors understand.
-[[nodiscard]] std::string located(std::string_view file, position at, std::string_view sentence);
+[[nodiscard]] std::string with_position(std::string_view file, position at, std::string_view sentence);
 
 /// The beginning of `text`, short enough to be quoted in a message of one line.
 [[nodiscard]] std::string excerpt(std::string_view text);

@@ -42,7 +42,8 @@ void server(element_reader& reader, scope inside) {
   inside.icebox = icebox.get();
   read_communicator(reader, inside, *added);
   if (inside.node) {
-    reader.pass().note_part(reader.at(), {application_part::kind::server, inside.node, inside.node->servers.size()});
+    reader.walk().record_position(reader.start(),
+                                  {application_part::kind::server, inside.node, inside.node->servers.size()});
     inside.node->servers.push_back(added);
   } else {
     inside.server_template->descriptor = added;
@@ -63,8 +64,8 @@ void service(element_reader& reader, scope inside) {
 }
 
 void server_instance(element_reader& reader, scope inside) {
-  reader.pass().note_part(reader.at(),
-                          {application_part::kind::server_instance, inside.node, inside.node->serverInstances.size()});
+  reader.walk().record_position(
+      reader.start(), {application_part::kind::server_instance, inside.node, inside.node->serverInstances.size()});
   inside.server_instance = &inside.node->serverInstances.emplace_back();
   inside.server_instance->_cpp_template = reader.required("template");
   inside.server_instance->parameterValues = reader.other_attributes();

@@ -23,7 +23,7 @@ class source_map {
   /// element.
   [[nodiscard]] std::string locate(const application_part& part, std::string_view sentence) const {
     const place& found = places_.at(places_.contains(part) ? part : application_part{});
-    return located(files_[found.file], found.at, sentence);
+    return with_position(files_[found.file], found.at, sentence);
   }
 
  private:

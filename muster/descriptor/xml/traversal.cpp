@@ -42,8 +42,8 @@ result<loaded_application> traversal::read(const std::string& path) {
              {.parent = "icegrid"});
   if (error_) return fail(*error_);
   if (!application_) {
-    return fail(error{errc::invalid_argument,
-                      located(path, documents_.at(file->identity).root.at, "<icegrid> contains no <application>")});
+    return fail(error{errc::invalid_argument, with_position(path, documents_.at(file->identity).root.at,
+                                                            "<icegrid> contains no <application>")});
   }
   for (const std::string& target : chosen_.targets) {
     if (!used_targets_.contains(target)) {
@@ -59,11 +59,12 @@ IceGrid::ApplicationDescriptor* traversal::begin_application() {
 }
 
 void traversal::refuse(position at, std::string_view sentence) {
-  keep_error(located(open_files_.back().path, at, sentence));
+  keep_error(with_position(open_files_.back().path, at, sentence));
 }
 
 void traversal::warn(position at, std::string_view sentence) {
-  if (warnings_.size() < element_warnings_max) warnings_.push_back(located(open_files_.back().path, at, sentence));
+  if (warnings_.size() < element_warnings_max)
+    warnings_.push_back(with_position(open_files_.back().path, at, sentence));
 }
 
 void traversal::keep_error(std::string message) {
@@ -184,7 +185,8 @@ void traversal::include(element_reader& reader, const scope& inside) {
 
   std::istringstream words{target_list};
   std::set<std::string> targets(std::istream_iterator<std::string>{words}, std::istream_iterator<std::string>{});
-  visit_file({std::move(path), file->identity, std::move(targets), reader.at(), target_bytes}, file->content, inside);
+  visit_file({std::move(path), file->identity, std::move(targets), reader.start(), target_bytes}, file->content,
+             inside);
 }
 
 }  // namespace muster::descriptor::xml

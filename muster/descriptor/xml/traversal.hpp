@@ -29,9 +29,9 @@ class traversal {
   /// `at` is a position in the file that is being visited.
   void refuse(position at, std::string_view sentence);
   void warn(position at, std::string_view sentence);
-  void note_part(position at, const application_part& part) { sources_.add(part, open_files_.back().path, at); }
+  void record_position(position at, const application_part& part) { sources_.add(part, open_files_.back().path, at); }
 
-  [[nodiscard]] const options& chosen() const { return chosen_; }
+  [[nodiscard]] const options& read_options() const { return chosen_; }
   /// Returns the descriptor to fill. Later calls return null, because only one application is allowed.
   [[nodiscard]] IceGrid::ApplicationDescriptor* begin_application();
 

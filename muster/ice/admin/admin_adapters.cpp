@@ -16,7 +16,7 @@ void answer_adapters(const session_host& host, const std::vector<locator::adapte
                      const std::function<void(const IceGrid::AdapterInfoSeq&)>& response) {
   std::size_t bytes = 0;
   for (const auto& entry : entries) bytes += entry.id.size() + entry.proxy.size() + entry.replica_group.size() + 10;
-  note_reply_size(host.communicator(), "getAdapterInfo", bytes);
+  log_if_large_reply(host.communicator(), "getAdapterInfo", bytes);
   IceGrid::AdapterInfoSeq infos;
   infos.reserve(entries.size());
   for (const auto& entry : entries) {

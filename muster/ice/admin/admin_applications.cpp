@@ -26,7 +26,7 @@ std::size_t size_of_reply(const Description& description) {
 template <typename Description>
 void answer_description(const session_host& host, const Description& description, std::string_view operation,
                         const admin_servant::reply<Description>& response) {
-  note_reply_size(host.communicator(), operation, size_of_reply(description));
+  log_if_large_reply(host.communicator(), operation, size_of_reply(description));
   response(description);
 }
 

@@ -23,7 +23,7 @@ void answer_list(const session_host& host, const std::vector<locator::object_ent
                  std::string_view operation, const std::function<void(const IceGrid::ObjectInfoSeq&)>& response) {
   std::size_t bytes = 0;
   for (const auto& entry : entries) bytes += entry.proxy.size() + entry.type.size() + 5;
-  note_reply_size(host.communicator(), operation, bytes);
+  log_if_large_reply(host.communicator(), operation, bytes);
   IceGrid::ObjectInfoSeq infos;
   infos.reserve(entries.size());
   for (const auto& entry : entries) infos.push_back(to_info(host.communicator(), entry));

@@ -24,7 +24,7 @@ void admin_servant::answer_names(const session_host& host, const Ice::StringSeq&
                                  const reply<Ice::StringSeq>& response) {
   std::size_t bytes = 0;
   for (const auto& name : names) bytes += name.size() + (name.size() < 255 ? 1 : 5);
-  note_reply_size(host.communicator(), operation, bytes);
+  log_if_large_reply(host.communicator(), operation, bytes);
   response(names);
 }
 

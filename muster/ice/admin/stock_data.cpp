@@ -49,7 +49,7 @@ std::string write_proxy_text(const Ice::CommunicatorPtr& communicator, byte_view
 }
 
 void add_registrations(transfer::registry_data& out, const IceGrid::ObjectInfoSeq& objects,
-                       const IceGrid::AdapterInfoSeq& adapters, const transfer::proxy_notation& proxies) {
+                       const IceGrid::AdapterInfoSeq& adapters, const transfer::proxy_text_codec& proxies) {
   for (const auto& object : objects)
     out.objects.push_back({proxies.write(to_encoded(object.proxy).content()), object.type});
   for (const auto& adapter : adapters) {
@@ -89,15 +89,15 @@ IceGrid::AdapterInfoSeq dynamic_adapters(IceGrid::AdminPrx& admin, const catalog
 
 }  // namespace
 
-transfer::proxy_notation make_proxy_notation(const Ice::CommunicatorPtr& communicator) {
+transfer::proxy_text_codec make_proxy_text_codec(const Ice::CommunicatorPtr& communicator) {
   return {[communicator](byte_view encoded) { return write_proxy_text(communicator, encoded); },
           [communicator](const std::string& text) { return read_proxy_text(communicator, text); }};
 }
 
-result<transfer::registry_data> read_registry(const admin_client& client, const transfer::proxy_notation& proxies) {
+result<transfer::registry_data> read_registry(const admin_client& client, const transfer::proxy_text_codec& proxies) {
   auto applications = client.applications();
   if (!applications) return fail(applications.error());
-  const auto deployed = transfer::catalog_of(*applications);
+  const auto deployed = transfer::build_catalog(*applications);
   if (!deployed) return fail(deployed.error());
   transfer::registry_data out{*std::move(applications), {}, {}};
   try {
@@ -139,7 +139,7 @@ result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& 
     in.readAll(out.applications, adapters, objects, internal_objects, serials);
     if (in.i != in.b.end()) return fail(errc::corrupt, "this icegriddb file is damaged: it has extra bytes at the end");
     remove_own_objects(objects);
-    add_registrations(out, objects, adapters, make_proxy_notation(communicator));
+    add_registrations(out, objects, adapters, make_proxy_text_codec(communicator));
     return out;
   } catch (const Ice::Exception&) {
     return fail(errc::corrupt, "this icegriddb file is damaged or truncated: {}", to_text(std::current_exception()));

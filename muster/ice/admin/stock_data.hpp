@@ -10,11 +10,11 @@ namespace muster::ice {
 /// Converts proxies to and from text. A proxy is written in Ice's notation, or as `bytes:HEX` if reading that notation
 /// back would change the proxy. The communicator must have no `Ice.Default.*` settings that change proxies, and must
 /// know the transport ssl.
-[[nodiscard]] transfer::proxy_notation make_proxy_notation(const Ice::CommunicatorPtr& communicator);
+[[nodiscard]] transfer::proxy_text_codec make_proxy_text_codec(const Ice::CommunicatorPtr& communicator);
 
 /// Reads the data of a running registry, without the registry's own objects.
 [[nodiscard]] result<transfer::registry_data> read_registry(const admin_client& client,
-                                                            const transfer::proxy_notation& proxies);
+                                                            const transfer::proxy_text_codec& proxies);
 
 /// These functions handle the files of `icegriddb --export` and `--import`.
 [[nodiscard]] bool is_icegriddb_file(byte_view content);

@@ -2,13 +2,13 @@
 
 #include <Ice/Ice.h>
 
-#include "muster/ice/base/start_refusal.hpp"
+#include "muster/ice/base/start_failure.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
 namespace muster::ice {
 
 result<Ice::CommunicatorPtr> make_client_communicator(config::property_map properties, std::string_view locator) {
-  complete_tls(properties, has_secure_endpoint(locator));
+  configure_tls_plugin(properties, has_secure_endpoint(locator));
   properties.try_emplace("Ice.RetryIntervals", "-1");
   properties.try_emplace("Ice.Override.CloseTimeout", "1000");
   properties.erase("Ice.Admin.Endpoints");
@@ -21,7 +21,7 @@ result<Ice::CommunicatorPtr> make_client_communicator(config::property_map prope
     for (const auto& [name, value] : properties) start.properties->setProperty(name, value);
     return Ice::initialize(start);
   } catch (const Ice::Exception&) {
-    return fail(errc::invalid_argument, "{}", start_refusal(properties, std::current_exception()));
+    return fail(errc::invalid_argument, "{}", explain_start_failure(properties, std::current_exception()));
   }
 }
 

@@ -40,7 +40,8 @@ void log_large_replies(Ice::Communicator& communicator, event_log& log) {
   communicator.getPluginManager()->addPlugin(large_reply_log::name, std::make_shared<large_reply_log>(log));
 }
 
-void note_reply_size(const Ice::CommunicatorPtr& communicator, std::string_view operation, std::size_t result_bytes) {
+void log_if_large_reply(const Ice::CommunicatorPtr& communicator, std::string_view operation,
+                        std::size_t result_bytes) {
   if (!is_large_reply(result_bytes)) return;
   try {
     const auto plugin = communicator->getPluginManager()->getPlugin(large_reply_log::name);

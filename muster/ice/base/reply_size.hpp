@@ -15,11 +15,11 @@ namespace muster::ice {
   return result_bytes + header_bytes > std::size_t{1024} * 1024;
 }
 
-/// Makes `note_reply_size` write to `log`, which must outlive the communicator.
+/// Makes `log_if_large_reply` write to `log`, which must outlive the communicator.
 void log_large_replies(Ice::Communicator& communicator, event_log& log);
 
 /// Logs the first large reply of an operation. It logs a later one only if the size has doubled, so that clients cannot
 /// fill the log. Any thread may call it.
-void note_reply_size(const Ice::CommunicatorPtr& communicator, std::string_view operation, std::size_t result_bytes);
+void log_if_large_reply(const Ice::CommunicatorPtr& communicator, std::string_view operation, std::size_t result_bytes);
 
 }  // namespace muster::ice

@@ -23,7 +23,7 @@ bool has_secure_endpoint(std::string_view endpoints) {
   return false;
 }
 
-void complete_tls(config::property_map& properties, bool is_needed) {
+void configure_tls_plugin(config::property_map& properties, bool is_needed) {
   constexpr std::string_view prefix = "IceSSL.";
   const auto first = properties.lower_bound(prefix);
   const bool is_configured = first != properties.end() && first->first.starts_with(prefix);

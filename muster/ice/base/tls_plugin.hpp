@@ -18,7 +18,7 @@ namespace muster::ice {
 
 /// Makes Ice load the plug-in for TLS if `is_needed` is true or an `IceSSL.` property is set. If `Ice.Plugin.IceSSL` is
 /// "1", as Ice's scripting languages allow, replaces that value with the entry point that C++ needs.
-void complete_tls(config::property_map& properties, bool is_needed);
+void configure_tls_plugin(config::property_map& properties, bool is_needed);
 
 /// The certificate of IceSSL.CertFile, as it was when this object was made. Any thread may use it.
 class own_certificate {

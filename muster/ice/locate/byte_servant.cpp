@@ -46,7 +46,7 @@ bool object_types::answer(std::string_view operation, byte_view params, bytes& r
   return false;
 }
 
-void throw_unreadable(const error& why) {
+void throw_marshal_error(const error& why) {
   if (why.code == errc::incompatible) {
     throw Ice::UnsupportedEncodingException{"byte_servant.cpp", __LINE__, why.message, Ice::EncodingVersion{},
                                             Ice::Encoding_1_1};
@@ -60,7 +60,7 @@ void throw_no_such_operation(const Ice::Current& current) {
 
 void check_reply_size(const bytes& reply, const Ice::Current& current) {
   if (is_large_reply(reply.size())) {
-    note_reply_size(current.adapter->getCommunicator(), current.operation, reply.size());
+    log_if_large_reply(current.adapter->getCommunicator(), current.operation, reply.size());
   }
 }
 
@@ -68,9 +68,9 @@ bool byte_servant::ice_invoke(std::pair<const Ice::Byte*, const Ice::Byte*> in, 
                               const Ice::Current& current) {
   const byte_view params = to_view(in);
   switch (answer(current.operation, params, out)) {
-    case answered::reply: check_reply_size(out, current); return true;
-    case answered::user_exception: return false;
-    case answered::no_such_operation: break;
+    case reply_kind::reply: check_reply_size(out, current); return true;
+    case reply_kind::user_exception: return false;
+    case reply_kind::no_such_operation: break;
   }
   if (!types_.answer(current.operation, params, out)) throw_no_such_operation(current);
   return true;

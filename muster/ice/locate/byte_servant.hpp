@@ -29,7 +29,7 @@ class object_types {
   std::vector<std::string> all_;  // sorted
 };
 
-[[noreturn]] void throw_unreadable(const error& why);
+[[noreturn]] void throw_marshal_error(const error& why);
 [[noreturn]] void throw_no_such_operation(const Ice::Current& current);
 /// Logs the size of a reply if it may exceed the default `Ice.MessageSizeMax` of clients.
 void check_reply_size(const bytes& reply, const Ice::Current& current);
@@ -38,7 +38,7 @@ void check_reply_size(const bytes& reply, const Ice::Current& current);
 /// skeletons: `MarshalException`, or `UnsupportedEncodingException` for an encoding that Ice 3.7 does not know.
 template <typename Params>
 [[nodiscard]] locator::request<Params> unwrap(result<locator::request<Params>> read) {
-  if (!read) throw_unreadable(read.error());
+  if (!read) throw_marshal_error(read.error());
   return *std::move(read);
 }
 
@@ -52,10 +52,10 @@ class byte_servant : public Ice::BlobjectArray {
                   const Ice::Current& current) final;
 
  protected:
-  enum class answered : std::uint8_t { reply, user_exception, no_such_operation };
+  enum class reply_kind : std::uint8_t { reply, user_exception, no_such_operation };
 
   /// Appends the encapsulation of the reply or of the user exception.
-  [[nodiscard]] virtual answered answer(const std::string& operation, byte_view params, bytes& reply) = 0;
+  [[nodiscard]] virtual reply_kind answer(const std::string& operation, byte_view params, bytes& reply) = 0;
 
  private:
   const object_types types_;

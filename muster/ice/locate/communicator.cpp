@@ -13,7 +13,7 @@
 #include "muster/ice/base/event_logger.hpp"
 #include "muster/ice/base/properties.hpp"
 #include "muster/ice/base/reply_size.hpp"
-#include "muster/ice/base/start_refusal.hpp"
+#include "muster/ice/base/start_failure.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
 namespace muster::ice {
@@ -126,9 +126,9 @@ config::property_map complete_node_properties(const config::node_settings& setti
   fill_daemon(settings.locator, to);
   // A replica that does not respond delays the end of the process by at most this time.
   to.fill("Ice.Override.CloseTimeout", "500");
-  complete_tls(properties, has_secure_endpoint(settings.endpoints) ||
-                               has_secure_endpoint(settings.locator.default_locator) ||
-                               (settings.registry && needs_tls(*settings.registry)));
+  configure_tls_plugin(properties, has_secure_endpoint(settings.endpoints) ||
+                                       has_secure_endpoint(settings.locator.default_locator) ||
+                                       (settings.registry && needs_tls(*settings.registry)));
   return properties;
 }
 
@@ -146,26 +146,27 @@ result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, 
     log_large_replies(*communicator, log);
     return communicator;
   } catch (const Ice::Exception&) {
-    return fail(errc::invalid_argument, "{}", start_refusal(configured, std::current_exception()));
+    return fail(errc::invalid_argument, "{}", explain_start_failure(configured, std::current_exception()));
   }
 }
 
 }  // namespace
 
-config::property_map complete_properties(const config::registry_settings& settings, config::property_map properties) {
+config::property_map with_registry_defaults(const config::registry_settings& settings,
+                                            config::property_map properties) {
   completion to{properties};
   fill_daemon(settings.locator, to);
   to.force("Ice.ACM.Server.Close", "3");
   // A client that does not respond delays the end of the process by at most this time.
   to.fill("Ice.Override.CloseTimeout", "2000");
   fill_adapters(settings, to);
-  complete_tls(properties, needs_tls(settings));
+  configure_tls_plugin(properties, needs_tls(settings));
   return properties;
 }
 
 result<Ice::CommunicatorPtr> make_communicator(const config::registry_settings& settings,
                                                const config::property_map& properties, event_log& log) {
-  return initialize(properties, complete_properties(settings, properties), log);
+  return initialize(properties, with_registry_defaults(settings, properties), log);
 }
 
 result<Ice::CommunicatorPtr> make_communicator(const config::node_settings& settings,

@@ -16,8 +16,8 @@ namespace muster::ice {
 /// thread, because dispatch never blocks and Ice 3.7 is slower with more threads. The timeouts for idle connections and
 /// for closing are those of Ice 3.7's registry. Adapter ids are removed, because a registry does not register its
 /// adapters with another registry.
-[[nodiscard]] config::property_map complete_properties(const config::registry_settings& settings,
-                                                       config::property_map properties);
+[[nodiscard]] config::property_map with_registry_defaults(const config::registry_settings& settings,
+                                                          config::property_map properties);
 
 /// Makes the replica's only communicator, with the plug-ins for TLS and discovery if they are configured. Ice's own log
 /// messages are written to `log` as events named `ice_*`. `log` must outlive the communicator. If Ice refuses the

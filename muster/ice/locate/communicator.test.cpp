@@ -19,7 +19,7 @@ config::registry_settings settings_at(const std::string& client_endpoints) {
 
 TEST(communicator, gives_each_adapter_one_thread_of_its_own_unless_configured_otherwise) {
   const auto completed =
-      complete_properties(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Server.ThreadPool.Size", "3"}});
+      with_registry_defaults(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Server.ThreadPool.Size", "3"}});
   EXPECT_EQ(completed.at("IceGrid.Registry.Client.ThreadPool.Size"), "1");
   EXPECT_EQ(completed.at("IceGrid.Registry.Server.ThreadPool.Size"), "3");
   EXPECT_EQ(completed.at("IceGrid.Registry.Internal.ThreadPool.Serialize"), "1");
@@ -29,7 +29,7 @@ TEST(communicator, gives_each_adapter_one_thread_of_its_own_unless_configured_ot
 
 TEST(communicator, bounds_idle_connections_by_the_session_timeouts) {
   const auto completed =
-      complete_properties(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Server.ACM.Timeout", "5"}});
+      with_registry_defaults(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Server.ACM.Timeout", "5"}});
   EXPECT_EQ(completed.at("IceGrid.Registry.Client.ACM.Timeout"), "17");
   EXPECT_EQ(completed.at("IceGrid.Registry.Server.ACM.Timeout"), "5");
   EXPECT_EQ(completed.at("IceGrid.Registry.Internal.ACM.Timeout"), "40");
@@ -37,14 +37,14 @@ TEST(communicator, bounds_idle_connections_by_the_session_timeouts) {
 
 TEST(communicator, removes_the_adapter_ids_of_the_registry) {
   const auto completed =
-      complete_properties(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Client.AdapterId", "Elsewhere"}});
+      with_registry_defaults(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Client.AdapterId", "Elsewhere"}});
   EXPECT_EQ(completed.at("IceGrid.Registry.Client.AdapterId"), "");
 }
 
 TEST(communicator, loads_tls_where_an_endpoint_needs_it) {
-  const auto plain = complete_properties(settings_at("tcp -h 127.0.0.1:ws -h 127.0.0.1"), {});
+  const auto plain = with_registry_defaults(settings_at("tcp -h 127.0.0.1:ws -h 127.0.0.1"), {});
   EXPECT_EQ(plain.count("Ice.Plugin.IceSSL"), 0U);
-  const auto tls = complete_properties(settings_at("tcp -h 127.0.0.1: ssl -h 127.0.0.1"), {});
+  const auto tls = with_registry_defaults(settings_at("tcp -h 127.0.0.1: ssl -h 127.0.0.1"), {});
   EXPECT_EQ(tls.at("Ice.Plugin.IceSSL"), "IceSSL:createIceSSL");
   tests::event_recorder log;
   const auto made = make_communicator(settings_at("ssl -h 127.0.0.1"), {}, log);

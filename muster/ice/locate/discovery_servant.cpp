@@ -8,18 +8,18 @@
 
 namespace muster::ice {
 
-byte_servant::answered discovery_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
-  if (operation != "findLocator") return answered::no_such_operation;
+byte_servant::reply_kind discovery_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
+  if (operation != "findLocator") return reply_kind::no_such_operation;
   // The parameters look like those of an adapter's registration: a string and a proxy.
   const auto request = unwrap(locator::read_adapter_registration(params));
   find_locator(request.params.adapter_id, request.params.proxy);
   locator::append(reply, locator::void_reply(request.version));
-  return answered::reply;
+  return reply_kind::reply;
 }
 
 void discovery_servant::find_locator(std::string_view instance, const catalog::encoded_proxy& reply_to) {
   const auto now = service_.current();
-  const auto& own = *now->view.own;
+  const auto& own = *now->view.builtins;
   if (!instance.empty() && instance != own.instance_name()) {
     trace(2, "discovery_passed_over", instance);
     return;

@@ -23,7 +23,7 @@ class discovery_servant final : public byte_servant {
         trace_level_{trace_level} {}
 
  protected:
-  [[nodiscard]] answered answer(const std::string& operation, byte_view params, bytes& reply) override;
+  [[nodiscard]] reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override;
 
  private:
   void find_locator(std::string_view instance, const catalog::encoded_proxy& reply_to);

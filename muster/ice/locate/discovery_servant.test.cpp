@@ -28,14 +28,14 @@ class locator_recorder final : public byte_servant {
   }
 
  protected:
-  answered answer(const std::string& operation, byte_view params, bytes& reply) override {
-    if (operation != "foundLocator") return answered::no_such_operation;
+  reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override {
+    if (operation != "foundLocator") return reply_kind::no_such_operation;
     const auto found = unwrap(locator::read_proxy(params));
     const std::lock_guard lock{mutex_};
     locators_.push_back(found.params);
     answered_.notify_all();
     locator::append(reply, locator::void_reply(found.version));
-    return answered::reply;
+    return reply_kind::reply;
   }
 
  private:
@@ -84,7 +84,7 @@ class discovery : public ::testing::Test {
 TEST_F(discovery, sends_the_locator_to_a_client) {
   ask_for("T", "udp -h 127.0.0.1", "datagram");
   ASSERT_TRUE(recorder_->wait_for_answer());
-  EXPECT_EQ(recorder_->locators().front(), replica_->service().current()->view.own->locator());
+  EXPECT_EQ(recorder_->locators().front(), replica_->service().current()->view.builtins->locator());
 }
 
 TEST_F(discovery, answers_a_client_that_names_no_instance) {

@@ -14,7 +14,7 @@ class finder_servant final : public byte_servant {
       : byte_servant{object_types{"::Ice::LocatorFinder"}}, service_{service} {}
 
  protected:
-  [[nodiscard]] answered answer(const std::string& operation, byte_view params, bytes& reply) override;
+  [[nodiscard]] reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override;
 
  private:
   registry::service& service_;

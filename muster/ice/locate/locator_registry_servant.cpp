@@ -17,8 +17,9 @@ registration_outcome outcome_of(registry::registration_failure why) noexcept {
 
 }  // namespace
 
-void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const Ice::Byte*> in, respond response,
-                                               refuse error, const Ice::Current& current) {
+void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const Ice::Byte*> in,
+                                               response_callback response, exception_callback error,
+                                               const Ice::Current& current) {
   const byte_view params = to_view(in);
   if (current.operation == "setAdapterDirectProxy") {
     set_adapter(unwrap(locator::read_adapter_registration(params)), registration_kind::adapter, current,
@@ -41,8 +42,8 @@ void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const
 }
 
 void locator_registry_servant::set_adapter(const locator::request<locator::adapter_registration>& request,
-                                           registration_kind kind, const Ice::Current& current, respond response,
-                                           refuse error) {
+                                           registration_kind kind, const Ice::Current& current,
+                                           response_callback response, exception_callback error) {
   registry::adapter_registration registration{std::string{request.params.adapter_id},
                                               std::string{request.params.replica_group_id}, request.params.proxy,
                                               remote_address(current.con)};
@@ -66,14 +67,15 @@ registry::registration_done locator_registry_servant::logged(const registry::ada
 }
 
 void locator_registry_servant::set_process(const locator::request<locator::adapter_registration>& request,
-                                           respond response, refuse error) {
+                                           response_callback response, exception_callback error) {
   registry::process_registration registration{std::string{request.params.adapter_id}, request.params.proxy};
   service_.register_process(std::move(registration), answer_to(request.version, registration_kind::server_process,
                                                                false, std::move(response), std::move(error)));
 }
 
 registry::registration_done locator_registry_servant::answer_to(locator::encoding version, registration_kind kind,
-                                                                bool unregisters, respond response, refuse error) {
+                                                                bool unregisters, response_callback response,
+                                                                exception_callback error) {
   return [this, version, kind, unregisters, response = std::move(response),
           error = std::move(error)](const registry::registration_outcome& outcome) {
     auto& counters = metrics_.registrations[kind];

@@ -22,22 +22,24 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
                            bool logs_registrations)
       : service_{service}, metrics_{metrics}, log_{log}, logs_registrations_{logs_registrations} {}
 
-  using respond = std::function<void(bool, const std::pair<const Ice::Byte*, const Ice::Byte*>&)>;
-  using refuse = std::function<void(std::exception_ptr)>;
+  using response_callback = std::function<void(bool, const std::pair<const Ice::Byte*, const Ice::Byte*>&)>;
+  using exception_callback = std::function<void(std::exception_ptr)>;
 
-  void ice_invokeAsync(std::pair<const Ice::Byte*, const Ice::Byte*> in, respond response, refuse error,
-                       const Ice::Current& current) override;
+  void ice_invokeAsync(std::pair<const Ice::Byte*, const Ice::Byte*> in, response_callback response,
+                       exception_callback error, const Ice::Current& current) override;
 
  private:
   void set_adapter(const locator::request<locator::adapter_registration>& request, metrics::registration_kind kind,
-                   const Ice::Current& current, respond response, refuse error);
-  void set_process(const locator::request<locator::adapter_registration>& request, respond response, refuse error);
+                   const Ice::Current& current, response_callback response, exception_callback error);
+  void set_process(const locator::request<locator::adapter_registration>& request, response_callback response,
+                   exception_callback error);
   /// A callback that logs a successful registration, and then calls `done`.
   [[nodiscard]] registry::registration_done logged(const registry::adapter_registration& registration,
                                                    registry::registration_done done);
   /// A callback that counts the service's outcome and turns it into the answer to the server.
   [[nodiscard]] registry::registration_done answer_to(locator::encoding version, metrics::registration_kind kind,
-                                                      bool unregisters, respond response, refuse error);
+                                                      bool unregisters, response_callback response,
+                                                      exception_callback error);
 
   registry::service& service_;
   metrics::registry_metrics& metrics_;

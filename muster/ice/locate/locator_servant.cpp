@@ -10,7 +10,7 @@ namespace muster::ice {
 
 namespace {
 
-using locator::located;
+using locator::locate_result;
 using locator::locator_exception;
 using metrics::locate_kind;
 using metrics::locate_outcome;
@@ -20,11 +20,11 @@ constexpr std::string_view replica_object_name = "MusterReplica";
 // Enough for most replies, so that the reply buffer is allocated only once.
 constexpr std::size_t usual_reply_bytes = 256;
 
-locate_outcome outcome_of(located::status answer) noexcept {
+locate_outcome outcome_of(locate_result::status answer) noexcept {
   switch (answer) {
-    case located::status::found: return locate_outcome::found;
-    case located::status::unavailable: return locate_outcome::unavailable;
-    case located::status::unknown: return locate_outcome::unknown;
+    case locate_result::status::found: return locate_outcome::found;
+    case locate_result::status::unavailable: return locate_outcome::unavailable;
+    case locate_result::status::unknown: return locate_outcome::unknown;
   }
   return locate_outcome::unknown;
 }
@@ -45,37 +45,38 @@ locator_servant::scratch& locator_servant::scratch_of_this_thread() {
   return reused;
 }
 
-byte_servant::answered locator_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
+byte_servant::reply_kind locator_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
   if (operation == "findObjectById") return find_object(params, reply);
 
   const auto give = [&](const auto& pick) {
     const auto request = unwrap(locator::read_no_params(params));
     const auto now = service_.current();
-    locator::append_proxy_reply(request.version, pick(*now->view.own).content(), reply);
-    return answered::reply;
+    locator::append_proxy_reply(request.version, pick(*now->view.builtins).content(), reply);
+    return reply_kind::reply;
   };
   if (operation == "getRegistry") return give([](const auto& own) -> auto& { return own.locator_registry(); });
   if (operation == "getLocalRegistry") return give([](const auto& own) -> auto& { return own.local_registry(); });
   if (operation == "getLocalQuery") return give([](const auto& own) -> auto& { return own.local_query(); });
-  return answered::no_such_operation;
+  return reply_kind::no_such_operation;
 }
 
-byte_servant::answered locator_servant::find_object(byte_view params, bytes& reply) {
+byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& reply) {
   const auto request = unwrap(locator::read_identity(params));
   const auto now = service_.current();
   auto found = locator::resolver::find_object(now->view, request.params);
-  if (!found.is_found() && request.params.name == replica_object_name && now->view.own->is_reserved(request.params)) {
-    found = {located::status::found, options_.replica.content()};
+  if (!found.is_found() && request.params.name == replica_object_name &&
+      now->view.builtins->is_reserved(request.params)) {
+    found = {locate_result::status::found, options_.replica.content()};
   }
   metrics_.locates[locate_kind::object][outcome_of(found.answer)].add();
-  if (found.answer == located::status::unknown) {
+  if (found.answer == locate_result::status::unknown) {
     if (options_.logs_unknown) log_unknown("object", catalog::to_text(request.params));
     locator::append(reply, locator::exception_reply(request.version, locator_exception::object_not_found));
-    return answered::user_exception;
+    return reply_kind::user_exception;
   }
   reply.reserve(usual_reply_bytes);
   locator::append_proxy_reply(request.version, found.proxy, reply);
-  return answered::reply;
+  return reply_kind::reply;
 }
 
 bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) {
@@ -99,7 +100,7 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
 
 // The callback may use `this`: Ice destroys the servant's object adapter only after all requests to it are answered.
 void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
-                                   locator::demand missing, const Ice::Current& current) {
+                                   locator::activation_candidates missing, const Ice::Current& current) {
   std::string id{request.params};
   auto finish = [this, id, version = request.version, current,
                  waiting = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
@@ -122,11 +123,11 @@ void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapte
 }
 
 void locator_servant::write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,
-                                   const located& found, const Ice::Current& current) {
+                                   const locate_result& found, const Ice::Current& current) {
   metrics_.locates[found.is_group ? locate_kind::replica_group : locate_kind::adapter][outcome_of(found.answer)].add();
   auto& reply = scratch_of_this_thread().reply;
   reply.clear();
-  const bool is_known = found.answer != located::status::unknown;
+  const bool is_known = found.answer != locate_result::status::unknown;
   if (is_known) {
     locator::append_proxy_reply(request.version, found.proxy, reply);
     check_reply_size(reply, current);

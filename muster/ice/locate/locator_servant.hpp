@@ -35,7 +35,7 @@ class locator_servant final : public byte_servant {
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
 
  protected:
-  [[nodiscard]] answered answer(const std::string& operation, byte_view params, bytes& reply) override;
+  [[nodiscard]] reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override;
 
  private:
   // The random generator and the buffers that a dispatch thread reuses from request to request.
@@ -47,11 +47,11 @@ class locator_servant final : public byte_servant {
   using adapter_request = locator::request<std::string_view>;
 
   [[nodiscard]] scratch& scratch_of_this_thread();
-  [[nodiscard]] answered find_object(byte_view params, bytes& reply);
-  void answer_later(IceInternal::Incoming& incoming, const adapter_request& request, locator::demand missing,
-                    const Ice::Current& current);
-  void write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request, const locator::located& found,
-                    const Ice::Current& current);
+  [[nodiscard]] reply_kind find_object(byte_view params, bytes& reply);
+  void answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
+                    locator::activation_candidates missing, const Ice::Current& current);
+  void write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,
+                    const locator::locate_result& found, const Ice::Current& current);
   void log_unknown(std::string_view kind, const std::string& name);
 
   registry::service& service_;

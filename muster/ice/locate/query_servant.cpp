@@ -23,7 +23,7 @@ prng& random_of_this_thread(std::uint64_t seed) {
 
 }  // namespace
 
-byte_servant::answered query_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
+byte_servant::reply_kind query_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
   const auto now = service_.current();
   const auto& view = now->view;
   auto& random = random_of_this_thread(seed_);
@@ -37,26 +37,26 @@ byte_servant::answered query_servant::answer(const std::string& operation, byte_
     } else {
       locator::append_null_reply(request.version, reply);
     }
-    return answered::reply;
+    return reply_kind::reply;
   }
   if (operation == "findObjectByType") {
     const auto request = unwrap(locator::read_string(params));
     metrics_.queries[query_kind::object_by_type].add();
     locator::append_proxy_reply(request.version, locator::find_object_of_type(view, request.params, random), reply);
-    return answered::reply;
+    return reply_kind::reply;
   }
   if (operation == "findObjectByTypeOnLeastLoadedNode") {
     const auto request = unwrap(locator::read_type_and_sample(params));
     metrics_.queries[query_kind::object_by_type_on_least_loaded_node].add();
     locator::append_proxy_reply(request.version,
                                 locator::find_object_of_type_on_least_loaded_node(view, request.params, random), reply);
-    return answered::reply;
+    return reply_kind::reply;
   }
   if (operation == "findAllObjectsByType") {
     const auto request = unwrap(locator::read_string(params));
     metrics_.queries[query_kind::all_objects_by_type].add();
     locator::append_proxies_reply(request.version, locator::find_all_objects_of_type(view, request.params), reply);
-    return answered::reply;
+    return reply_kind::reply;
   }
   if (operation == "findAllReplicas") {
     const auto request = unwrap(locator::read_proxy(params));
@@ -64,9 +64,9 @@ byte_servant::answered query_servant::answer(const std::string& operation, byte_
     const auto replicas = locator::find_all_replicas(view, request.params.view());
     const std::vector<byte_view> views{replicas.begin(), replicas.end()};
     locator::append_proxies_reply(request.version, views, reply);
-    return answered::reply;
+    return reply_kind::reply;
   }
-  return answered::no_such_operation;
+  return reply_kind::no_such_operation;
 }
 
 }  // namespace muster::ice

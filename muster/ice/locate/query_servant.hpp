@@ -16,7 +16,7 @@ class query_servant final : public byte_servant {
       : byte_servant{object_types{"::IceGrid::Query"}}, service_{service}, metrics_{metrics}, seed_{seed} {}
 
  protected:
-  [[nodiscard]] answered answer(const std::string& operation, byte_view params, bytes& reply) override;
+  [[nodiscard]] reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override;
 
  private:
   registry::service& service_;

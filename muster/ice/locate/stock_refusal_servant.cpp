@@ -4,8 +4,8 @@
 
 namespace muster::ice {
 
-byte_servant::answered stock_refusal_servant::answer(const std::string& operation, byte_view, bytes&) {
-  if (operation.starts_with("ice_")) return answered::no_such_operation;  // the base class answers these
+byte_servant::reply_kind stock_refusal_servant::answer(const std::string& operation, byte_view, bytes&) {
+  if (operation.starts_with("ice_")) return reply_kind::no_such_operation;  // the base class answers these
   log_.write(event{severity::warning, "stock_peer_refused"}
                  .with("operation", operation)
                  .with("message",

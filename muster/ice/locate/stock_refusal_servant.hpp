@@ -16,7 +16,7 @@ class stock_refusal_servant final : public byte_servant {
       : byte_servant{object_types{"::IceGrid::InternalRegistry"}}, log_{log} {}
 
  protected:
-  [[nodiscard]] answered answer(const std::string& operation, byte_view params, bytes& reply) override;
+  [[nodiscard]] reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override;
 
  private:
   event_log& log_;

@@ -521,9 +521,9 @@ std::optional<std::string> replica_transport::certificate_problem(const Ice::Con
         "them to be the same",
         claims.name, *name);
   }
-  if (claims.role == replication::role::master && claims.name != config::name_of_masters) {
+  if (claims.role == replication::role::master && claims.name != config::master_replica_name) {
     return fmt::format("the peer says that it is the master, but its certificate is for '{}', not for '{}'", *name,
-                       config::name_of_masters);
+                       config::master_replica_name);
   }
   return std::nullopt;
 }
@@ -543,7 +543,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
                                .from = *claims};
   refusal.from.name = options_.replica_name;
   refusal.from.role =
-      options_.replica_name == config::name_of_masters ? replication::role::master : replication::role::slave;
+      options_.replica_name == config::master_replica_name ? replication::role::master : replication::role::slave;
   if (const auto* asked = std::get_if<replication::open>(&message)) {
     refusal.attempt = asked->attempt;
   } else if (!std::holds_alternative<replication::describe>(message)) {

@@ -15,14 +15,14 @@ namespace muster::locator {
 /// The number of counters is fixed, which bounds memory however many groups are added and removed. The hash of a
 /// group's name selects a few counters, and the group claims a free one of these at its first request. If none is free,
 /// it shares one with another group. Its requests are then spread over its members only roughly evenly.
-class turn_counters {
+class round_robin_counters {
  public:
-  static constexpr std::size_t places = 4096;
+  static constexpr std::size_t capacity = 4096;
 
-  turn_counters();
+  round_robin_counters();
 
   /// Takes a turn. Returns the number of turns that the group has taken before.
-  [[nodiscard]] std::uint32_t take(std::string_view group) noexcept;
+  [[nodiscard]] std::uint32_t next(std::string_view group) noexcept;
 
  private:
   static constexpr std::size_t probes_max = 16;
@@ -32,7 +32,7 @@ class turn_counters {
     std::atomic<std::uint32_t> turns{0};
   };
 
-  std::unique_ptr<std::array<place, places>> places_;
+  std::unique_ptr<std::array<place, capacity>> places_;
 };
 
 }  // namespace muster::locator

@@ -1,4 +1,4 @@
-#include "muster/locator/turn_counters.hpp"
+#include "muster/locator/round_robin_counters.hpp"
 
 #include <gtest/gtest.h>
 
@@ -11,24 +11,24 @@ namespace muster::locator {
 namespace {
 
 TEST(turn_counters, count_each_group_separately) {
-  turn_counters turns;
-  EXPECT_EQ(turns.take("a"), 0U);
-  EXPECT_EQ(turns.take("b"), 0U);
-  EXPECT_EQ(turns.take("a"), 1U);
-  EXPECT_EQ(turns.take("a"), 2U);
-  EXPECT_EQ(turns.take("b"), 1U);
-  EXPECT_EQ(turns.take(""), 0U);
+  round_robin_counters turns;
+  EXPECT_EQ(turns.next("a"), 0U);
+  EXPECT_EQ(turns.next("b"), 0U);
+  EXPECT_EQ(turns.next("a"), 1U);
+  EXPECT_EQ(turns.next("a"), 2U);
+  EXPECT_EQ(turns.next("b"), 1U);
+  EXPECT_EQ(turns.next(""), 0U);
 }
 
 TEST(turn_counters, never_give_the_same_number_to_two_threads) {
-  turn_counters turns;
+  round_robin_counters turns;
   constexpr std::uint32_t each = 10'000;
   std::vector<std::vector<std::uint32_t>> taken(4);
   {
     std::vector<std::jthread> threads;
     for (auto& of_thread : taken) {
       threads.emplace_back([&turns, &of_thread] {
-        for (std::uint32_t i = 0; i < each; ++i) of_thread.push_back(turns.take("group"));
+        for (std::uint32_t i = 0; i < each; ++i) of_thread.push_back(turns.next("group"));
       });
     }
   }
@@ -39,11 +39,11 @@ TEST(turn_counters, never_give_the_same_number_to_two_threads) {
 }
 
 TEST(turn_counters, keep_counting_when_there_are_more_groups_than_counters) {
-  turn_counters turns;
-  for (std::size_t i = 0; i < 4 * turn_counters::places; ++i) (void)turns.take("group " + std::to_string(i));
-  const auto first = turns.take("one more");
-  EXPECT_EQ(turns.take("one more"), first + 1);
-  EXPECT_EQ(turns.take("group 0"), 1U) << "an early group keeps its own counter";
+  round_robin_counters turns;
+  for (std::size_t i = 0; i < 4 * round_robin_counters::capacity; ++i) (void)turns.next("group " + std::to_string(i));
+  const auto first = turns.next("one more");
+  EXPECT_EQ(turns.next("one more"), first + 1);
+  EXPECT_EQ(turns.next("group 0"), 1U) << "an early group keeps its own counter";
 }
 
 }  // namespace

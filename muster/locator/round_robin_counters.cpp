@@ -1,17 +1,17 @@
-#include "muster/locator/turn_counters.hpp"
+#include "muster/locator/round_robin_counters.hpp"
 
 #include "muster/catalog/hash.hpp"
 
 namespace muster::locator {
 
-turn_counters::turn_counters() : places_{std::make_unique<std::array<place, places>>()} {}
+round_robin_counters::round_robin_counters() : places_{std::make_unique<std::array<place, capacity>>()} {}
 
-std::uint32_t turn_counters::take(std::string_view group) noexcept {
+std::uint32_t round_robin_counters::next(std::string_view group) noexcept {
   const std::uint64_t hash = catalog::hash_bytes(group) | 1U;  // never 0, which marks a free place
   // The lowest bit is always 1, so the index does not use it.
-  const std::size_t home = static_cast<std::size_t>(hash >> 1U) % places;
+  const std::size_t home = static_cast<std::size_t>(hash >> 1U) % capacity;
   for (std::size_t probe = 0; probe < probes_max; ++probe) {
-    place& here = (*places_)[(home + probe) % places];
+    place& here = (*places_)[(home + probe) % capacity];
     std::uint64_t owner = here.group.load(std::memory_order_relaxed);
     // If another thread has taken the place first, the exchange fails and sets `owner` to the hash of that thread's
     // group, which may equal `hash`.

@@ -1,4 +1,4 @@
-#include "muster/ice/base/start_refusal.hpp"
+#include "muster/ice/base/start_failure.hpp"
 
 #include <algorithm>
 #include <array>
@@ -73,7 +73,7 @@ std::vector<std::string> mentioned_in(const config::property_map& properties, st
 
 }  // namespace
 
-std::string start_refusal(const config::property_map& properties, const std::exception_ptr& thrown) {
+std::string explain_start_failure(const config::property_map& properties, const std::exception_ptr& thrown) {
   const auto text = to_text(thrown);
   constexpr std::string_view tls_prefix = "IceSSL: ";
   if (const auto at = text.find(tls_prefix); at != std::string::npos) {
