@@ -38,7 +38,7 @@ result<IceGrid::ApplicationDescriptor> read_default_templates(const std::string&
 result<std::vector<std::string>> deploy_application_file(const Ice::CommunicatorPtr& communicator,
                                                          const std::string& path, std::span<const std::string> words,
                                                          const std::filesystem::path& record) {
-  const auto client = ice::admin_client::log_in(communicator, ice::admin_client::purpose::changing);
+  const auto client = ice::admin_client::log_in(communicator, ice::admin_client::purpose::for_writing);
   if (!client) return fail(client.error());
   auto chosen = descriptor::xml::options_from(words);
   chosen.default_templates = [&] { return client->default_templates(); };

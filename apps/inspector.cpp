@@ -14,31 +14,33 @@ void inspector::open(Ice::CommunicatorPtr communicator, std::function<void()> on
   const auto properties = communicator_->getProperties();
   own_streams_ = {properties->getProperty("Ice.StdOut"), properties->getProperty("Ice.StdErr")};
   own_facets_ = ice::serve_facets_locally(communicator_);
-  log_.show_in(communicator_->getLogger());
+  log_.attach_logger(communicator_->getLogger());
 }
 
 void inspector::close() {
-  log_.show_in(nullptr);
+  log_.attach_logger(nullptr);
   if (communicator_) communicator_->destroy();
   files_.stop();
 }
 
 void inspector::inspect_own(const node_protocol::inspection& request, const node_protocol::inspection_done& done) {
   const auto* call = std::get_if<node_protocol::facet_call>(&request);
-  if (call == nullptr) return files_.read_own(own_streams_, std::get<node_protocol::file_read>(request), done);
+  if (call == nullptr) return files_.read_own_file(own_streams_, std::get<node_protocol::file_read>(request), done);
   const bool is_shutdown = call->facet == "Process" && call->operation == "shutdown";
-  ice::call_facet(own_facets_, *call, [this, is_shutdown, done](const result<node_protocol::finding>& outcome) {
-    // Send the answer before shutting down, because the shutdown closes the link that carries the answer.
-    done(outcome);
-    if (outcome && is_shutdown) on_shutdown_();
-  });
+  ice::call_facet(own_facets_, *call,
+                  [this, is_shutdown, done](const result<node_protocol::inspection_result>& outcome) {
+                    // Send the answer before shutting down, because the shutdown closes the link that carries the
+                    // answer.
+                    done(outcome);
+                    if (outcome && is_shutdown) on_shutdown_();
+                  });
 }
 
 void inspector::perform(const grid_node::inspection_job& job, bool allows_root,
                         const node_protocol::inspection_done& done) {
   if (!job.server) return inspect_own(job.content, done);
   if (const auto* read = std::get_if<node_protocol::file_read>(&job.content)) {
-    return files_.read_of_server(*job.server, allows_root, *read, done);
+    return files_.read_server_file(*job.server, allows_root, *read, done);
   }
   const auto process = ice::to_proxy(communicator_, job.process.content());
   if (!process) return done(fail(process.error()));

@@ -34,7 +34,7 @@ result<void> node_driver::open() {
   auto host = os::server_host::open({settings_.data_directory, settings_.output_directory, settings_.allows_root},
                                     {.done = input(&grid_node::node::handle_action_done),
                                      .ended = input(&grid_node::node::handle_process_ended),
-                                     .trash_remains = log_remains});
+                                     .trash_failed = log_remains});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
   return {};
@@ -43,11 +43,11 @@ result<void> node_driver::open() {
 grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communicator) const {
   return {.facts = os::machine_facts(settings_.name, host_->data_directory(), settings_.processor_sockets),
           .incarnation = os::random_uuid(),
-          .added = {.default_locator = communicator->getProperties()->getProperty("Ice.Default.Locator"),
-                    .discovery = settings_.discovery,
-                    .overrides = settings_.properties_override,
-                    .output_directory = host_->output_directory().string(),
-                    .redirects_error_to_output = settings_.redirects_error_to_output},
+          .server_configuration = {.default_locator = communicator->getProperties()->getProperty("Ice.Default.Locator"),
+                                   .discovery = settings_.discovery,
+                                   .overrides = settings_.properties_override,
+                                   .output_directory = host_->output_directory().string(),
+                                   .redirects_error_to_output = settings_.redirects_error_to_output},
           .wait_time = settings_.wait_time,
           .disable_on_failure = settings_.disable_on_failure,
           .allows_endpoints_override = settings_.allows_endpoints_override,
@@ -65,7 +65,7 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator, const std::sha
   links_.emplace(communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
                  ice::replica_connector::handlers{input(&node::handle_connected), input(&node::handle_message),
                                                   input(&node::handle_closed)});
-  search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_, input(&node::handle_found));
+  search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_, input(&node::handle_replica_found));
   if (collocated) search_->add(collocated);
   calls_.emplace(communicator, std::move(users), input(&node::handle_call_done));
   strand_.post([this, options = core_options(communicator)] {
@@ -96,8 +96,8 @@ void node_driver::turn() {
 
 void node_driver::inspect(const grid_node::inspection_job& job) {
   const auto done = [pass = input(&grid_node::node::handle_inspected), link = job.link,
-                     request = job.request](const result<node_protocol::finding>& outcome) {
-    pass(grid_node::outgoing{link, node_protocol::reply_with(request, outcome)});
+                     request = job.request](const result<node_protocol::inspection_result>& outcome) {
+    pass(grid_node::outgoing{link, node_protocol::make_reply(request, outcome)});
   };
   inspector_.perform(job, settings_.allows_root, done);
 }

@@ -37,8 +37,8 @@ std::string host_name() {
   return gethostname(name.data(), name.size() - 1) == 0 ? std::string{name.data()} : std::string{"localhost"};
 }
 
-os::health to_health(const registry::published& now, bool is_open, const std::string& replica) {
-  return {.is_serving = now.serves && is_open,
+os::health to_health(const registry::published_state& now, bool is_open, const std::string& replica) {
+  return {.is_serving = now.is_serving && is_open,
           .replica = replica,
           .role = std::string{replication::to_string(now.role)},
           .phase = std::string{replication::to_string(now.phase)},
@@ -269,7 +269,7 @@ registry_process::~registry_process() {
   http_.reset();
   // Stop allocating first. Otherwise, closing a client's connection would pass its allocated objects to a waiting
   // client, whose connection is about to close too.
-  if (service_ && begun_) service_->allocated().stop();
+  if (service_ && begun_) service_->allocator().stop();
   if (host_) host_->close();
   if (service_ && begun_) {
     auto done = std::make_shared<std::promise<void>>();

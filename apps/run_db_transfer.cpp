@@ -8,7 +8,7 @@
 #include "muster/catalog/row_cursor.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/programs/stock_properties.hpp"
-#include "muster/ice/admin/stock_data.hpp"
+#include "muster/ice/admin/data_transfer.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 #include "muster/os/base/entropy.hpp"
 #include "muster/os/store/database_tools.hpp"
@@ -81,7 +81,7 @@ result<transfer::registry_data> read_source(const config::import_database& comma
     config::app_command_line line;
     line.properties = command.properties;
     line.properties.emplace_back("Ice.Default.Locator", command.source);
-    app::registry_access access{line, ice::admin_client::purpose::reading};
+    app::registry_access access{line, ice::admin_client::purpose::for_reading};
     if (!access.client()) return fail(access.client().error());
     return ice::read_registry(*access.client(), ice::make_proxy_text_codec(communicator));
   }

@@ -7,7 +7,7 @@
 #include <Ice/Initialize.h>
 
 #include "muster/base/invariant.hpp"
-#include "muster/ice/admin/stock_data.hpp"
+#include "muster/ice/admin/data_transfer.hpp"
 #include "muster/transfer/text_format.hpp"
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls

@@ -147,7 +147,7 @@ void report_step(const config::app_command_line& line, const step& next, report&
 
 void change_applications(const config::app_command_line& line, report& out) {
   using purpose = ice::admin_client::purpose;
-  registry_access grid{line, line.is_dry_run ? purpose::reading : purpose::changing};
+  registry_access grid{line, line.is_dry_run ? purpose::for_reading : purpose::for_writing};
   const auto files = read_valid_files(line.files, grid.reader_options(), out);
   if (out.has_errors()) return;
   const auto stored = grid.copy_applications();

@@ -80,7 +80,7 @@ void report_whole(json::object tree, const IceGrid::ApplicationDescriptor& appli
 }
 
 std::vector<valid_file> read_files_alone(const config::app_command_line& line, report& out) {
-  registry_access grid{line, ice::admin_client::purpose::reading};
+  registry_access grid{line, ice::admin_client::purpose::for_reading};
   auto files = read_valid_files(line.files, grid.reader_options(), out);
   for (const valid_file& file : files) {
     if (const auto found = catalog::check_groups_exist({}, file.expanded, file.application->name); !found) {
@@ -107,7 +107,7 @@ void show_files(const config::app_command_line& line, report& out) {
 }
 
 void list_applications(const config::app_command_line& line, report& out) {
-  const auto copy = registry_access{line, ice::admin_client::purpose::reading}.copy_applications();
+  const auto copy = registry_access{line, ice::admin_client::purpose::for_reading}.copy_applications();
   if (!copy) return out.add_error(copy.error());
   std::map<std::string_view, const catalog::application*> by_name;
   std::size_t width = 0;
@@ -126,7 +126,7 @@ void list_applications(const config::app_command_line& line, report& out) {
 }
 
 void describe_applications(const config::app_command_line& line, report& out) {
-  const auto copy = registry_access{line, ice::admin_client::purpose::reading}.copy_applications();
+  const auto copy = registry_access{line, ice::admin_client::purpose::for_reading}.copy_applications();
   if (!copy) return out.add_error(copy.error());
   for (const std::string& name : line.names) {
     if (const auto* stored = copy->find_application(name)) {

@@ -18,8 +18,8 @@ void activations::locate(ticket caller, const std::string& id, locator::activati
   if (waiting_ >= shared_.settings.waiting_locates_max) {
     error cause{errc::limit_exceeded,
                 fmt::format("{} locate requests are already waiting for servers to start", waiting_)};
-    shared_.out.answers.emplace_back(caller,
-                                     tl::unexpected{request_failure{failure_origin::replica, std::move(cause)}});
+    shared_.effects.answers.emplace_back(caller,
+                                         tl::unexpected{request_failure{failure_origin::replica, std::move(cause)}});
     return;
   }
   ++waiting_;
@@ -34,7 +34,7 @@ void activations::handle_outcome(const std::string& adapter, const request_outco
   const auto ended = running_.extract(adapter);
   if (ended.empty()) return;
   const auto& attempt = ended.mapped();
-  shared_.out.activations.push_back({outcome.has_value(), shared_.now - attempt.since});
+  shared_.effects.activations.push_back({outcome.has_value(), shared_.now - attempt.since});
   if (outcome) return;
   shared_.log(event{severity::warning, "activation_failed"}
                   .with("adapter", adapter)
@@ -44,7 +44,7 @@ void activations::handle_outcome(const std::string& adapter, const request_outco
   if (outcome.error().origin == failure_origin::node) grid_.handle_failed_activation(attempt.server);
 }
 
-void activations::review() {
+void activations::advance_searches() {
   for (auto at = searches_.begin(); at != searches_.end();) {
     if (advance(at->second)) {
       ++at;
@@ -98,7 +98,7 @@ void activations::begin(const descriptor::adapter_entry& adapter) {
 
 void activations::answer(const search& pending, const request_outcome& outcome) {
   waiting_ -= pending.callers.size();
-  for (const auto caller : pending.callers) shared_.out.answers.emplace_back(caller, outcome);
+  for (const auto caller : pending.callers) shared_.effects.answers.emplace_back(caller, outcome);
 }
 
 }  // namespace muster::deployment

@@ -22,7 +22,7 @@ class activations {
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
   /// Answers each search that has found an active adapter or has no adapter left to try. Starts activations for the
   /// other searches.
-  void review();
+  void advance_searches();
   void fail_all(const request_failure& failure);
 
   [[nodiscard]] std::size_t waiting_locates() const noexcept { return waiting_; }

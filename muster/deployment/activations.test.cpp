@@ -27,7 +27,7 @@ class activation : public tracker_fixture {
     return adapters;
   }
 
-  void fail_last() { say(node, wire::reply{last_request, error{errc::unavailable, "exit code 3"}}); }
+  void fail_last() { send_from(node, wire::reply{last_request, error{errc::unavailable, "exit code 3"}}); }
 
   link_number node{0};
   std::uint64_t last_request{0};
@@ -41,7 +41,7 @@ TEST_F(activation, happens_once_for_any_number_of_callers) {
   locate("group", {"a", "b"});
   EXPECT_EQ(requested(), names{});
   EXPECT_TRUE(answers.empty());
-  say(node, wire::report{{active("a")}});
+  send_from(node, wire::report{{active("a")}});
   EXPECT_EQ(answers.size(), 10U);
   EXPECT_EQ(tracker->waiting_locates(), 0U);
 }
@@ -62,18 +62,18 @@ TEST_F(activation, failure_makes_the_server_a_last_resort_for_a_while) {
   locate("a", {"a"});
   EXPECT_EQ(requested(), names{"a"});
   fail_last();
-  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::startability::last_resort);
+  EXPECT_EQ(last_grid_state.activity.servers.find("a")->start, locator::startability::last_resort);
   locate("a", {"a"});
   EXPECT_EQ(requested(), names{"a"});
   pass(6s);
-  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::startability::startable);
+  EXPECT_EQ(last_grid_state.activity.servers.find("a")->start, locator::startability::startable);
 }
 
 TEST_F(activation, of_another_member_begins_while_the_first_member_hangs) {
   const auto caller = locate("group", {"a", "b"});
   pass(3s);
   EXPECT_EQ(requested(), (names{"a", "b"}));
-  say(node, wire::report{{active("b")}});
+  send_from(node, wire::report{{active("b")}});
   EXPECT_TRUE(answers.contains(caller));
 }
 
@@ -113,7 +113,7 @@ TEST_F(activation, fails_if_too_many_callers_wait_or_the_replica_stops_but_activ
   tracker->handle_stop(now);
   poll();
   EXPECT_FALSE(answers.at(waiting));
-  EXPECT_NE(seen.activity.adapters.find("b"), nullptr);
+  EXPECT_NE(last_grid_state.activity.adapters.find("b"), nullptr);
 }
 
 }  // namespace

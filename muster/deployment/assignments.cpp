@@ -32,9 +32,9 @@ void assignments::unsubscribe(const std::string& node) {
   withheld_.erase(node);
 }
 
-void assignments::note_removals(const by_name<std::vector<server_change>>& changes) {
+void assignments::record_removals(const by_name<std::vector<server_change>>& changes) {
   const auto& state = shared_.replica.contents;
-  const auto serial = shared_.replica.status.at.serial;
+  const auto serial = shared_.replica.status.log_position.serial;
   for (auto& [node, pending] : removals_) {
     std::erase_if(pending, [&](const auto& removal) { return is_deployed(removal.content, state); });
   }
@@ -126,7 +126,7 @@ void assignments::handle_owner_changed(const std::string& server) {
   (void)handle_changes(placed->entry.node, {{nullptr, &placed->entry}});
 }
 
-void assignments::review() {
+void assignments::send_withheld() {
   for (const auto& [node, servers] : std::exchange(withheld_, {})) {
     draft next;
     for (const auto& id : servers) add(next, shared_.replica.contents.find_server(id)->entry);
@@ -159,11 +159,11 @@ void assignments::add(draft& next, const descriptor::server_entry& server, const
 void assignments::send(const std::string& node, draft next) {
   auto& message = next.message;
   message.number = ++last_number_;
-  message.at = shared_.replica.status.at;
+  message.log_position = shared_.replica.status.log_position;
   add_removals(node, message);
   auto& sent = subscribers_.at(node);
   if (sent.size() >= unconfirmed_max) sent.pop_front();
-  sent.push_back({message.number, {message.at.serial, withheld_.contains(node), std::move(next.failures)}});
+  sent.push_back({message.number, {message.log_position.serial, withheld_.contains(node), std::move(next.failures)}});
   sessions_.send(node, std::move(message));
 }
 

@@ -38,7 +38,7 @@ class assignments {
 
   /// Records the removals among these changes. Call it only for changes that this master has committed itself, and
   /// before `handle_changes`.
-  void note_removals(const by_name<std::vector<server_change>>& changes);
+  void record_removals(const by_name<std::vector<server_change>>& changes);
   /// Sends the removals that are held for the change with this serial. Returns the nodes that were sent any.
   name_set release_removals(std::uint64_t serial);
   /// Forgets the removals that are held for the change with this serial. Returns whether there were any.
@@ -52,7 +52,7 @@ class assignments {
   [[nodiscard]] std::optional<confirmation> handle_applied(const std::string& node,
                                                            const node_protocol::applied& applied);
   /// Sends the withheld servers that have stopped on their former nodes.
-  void review();
+  void send_withheld();
 
   [[nodiscard]] bool is_subscribed(const std::string& node) const { return subscribers_.contains(node); }
   /// True until the node has confirmed the removals of the change with this serial.

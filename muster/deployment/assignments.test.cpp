@@ -28,7 +28,7 @@ class assignment : public tracker_fixture {
 
   link_number subscribe(const std::string& name) {
     const auto opened = connect(name);
-    say(opened, wire::subscription{});
+    send_from(opened, wire::subscription{});
     return opened;
   }
 
@@ -50,7 +50,7 @@ class assignment : public tracker_fixture {
 
   void confirm(link_number by, names failures = {}) {
     received(by);
-    say(by, wire::applied{numbers[by], std::move(failures)});
+    send_from(by, wire::applied{numbers[by], std::move(failures)});
   }
 
   ticket await(std::uint64_t serial) {
@@ -72,7 +72,7 @@ TEST_F(assignment, lists_only_the_new_and_changed_servers_of_the_node) {
   changed.nodes["n"].servers[1]->description = "not part of the plan";
   deploy(changed);
   EXPECT_EQ(received(node), "+a");
-  say(node, wire::subscription{false});
+  send_from(node, wire::subscription{false});
   deploy(application_with({}));
   EXPECT_EQ(received(node), "");
 }
@@ -112,7 +112,7 @@ TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_th
   confirm(node);
   EXPECT_EQ(received(node), "");
   confirm(other, {"disk full"});
-  EXPECT_TRUE(rolled_out.at(caller).has_kept_data);
+  EXPECT_TRUE(rollout_outcomes.at(caller).has_kept_data);
   EXPECT_EQ(received(node), "-a") << "the server is dropped again, so that the node warns about the kept data";
   EXPECT_TRUE(take<wire::removal_notice>(node).empty());
   EXPECT_EQ(received(subscribe("n")), "all");
@@ -129,9 +129,9 @@ TEST_F(assignment, delays_a_removal_on_a_reconnected_node_until_the_update_has_s
 }
 
 TEST_F(assignment, delays_a_removal_but_sends_no_removal_notice_to_a_node_of_protocol_version_1) {
-  say(node = ++last_link, wire::hello{.newest_version = 1, .incarnation = uuid{{1}}, .facts = {.name = "n"}});
-  say(node, wire::report{});
-  say(node, wire::subscription{});
+  send_from(node = ++last_link, wire::hello{.newest_version = 1, .incarnation = uuid{{1}}, .facts = {.name = "n"}});
+  send_from(node, wire::report{});
+  send_from(node, wire::subscription{});
   EXPECT_EQ(take<wire::welcome>(node).at(0).version, 1U);
   await(deploy(application_with({{"b"}})));
   EXPECT_EQ(received(node), "all +a +b -a");
@@ -146,7 +146,7 @@ TEST_F(assignment, deletes_nothing_on_a_slave_or_across_a_change_of_role_or_term
   await(deploy(application_with({{"b"}})));
   replica.takes_changes = true;
   await(deploy(application_with({{"c"}})));
-  ++replica.status.at.term;
+  ++replica.status.log_position.term;
   await(deploy(application_with({})));
   EXPECT_EQ(received(node), "+b -a +c -b -c");
   confirm(node);
@@ -180,22 +180,22 @@ TEST_F(assignment, forgets_a_removal_when_the_server_is_deployed_again) {
 }
 
 TEST_F(assignment, moves_a_server_after_it_has_stopped_and_keeps_its_data) {
-  say(node, wire::report{{active("a")}});
+  send_from(node, wire::report{{active("a")}});
   const auto other = subscribe("m");
   const auto caller = await(deploy(application_with({{.adapter = "a", .node = "m"}, {.adapter = "b", .node = "m"}})));
   EXPECT_EQ(received(node), "-a");
   EXPECT_EQ(received(other), "all +b");
   confirm(other);
-  say(node, wire::report{{{.id = "a", .state = wire::server_state::destroyed}}});
+  send_from(node, wire::report{{{.id = "a", .state = wire::server_state::destroyed}}});
   confirm(node);
   EXPECT_EQ(received(other), "+a");
-  EXPECT_FALSE(rolled_out.contains(caller));
+  EXPECT_FALSE(rollout_outcomes.contains(caller));
   confirm(other);
-  EXPECT_TRUE(rolled_out.contains(caller));
+  EXPECT_TRUE(rollout_outcomes.contains(caller));
 }
 
 TEST_F(assignment, moves_a_server_away_from_a_silent_node) {
-  say(node, wire::report{{active("a")}});
+  send_from(node, wire::report{{active("a")}});
   paused.insert(node);
   const auto other = subscribe("m");
   deploy(application_with({{.adapter = "a", .node = "m"}}));
@@ -208,11 +208,11 @@ using rollout = assignment;
 TEST_F(rollout, gives_the_failures_whether_the_caller_asks_before_or_after_the_node_answers) {
   const auto serial = deploy(application_with({{"a"}, {"b"}}));
   const auto early = await(serial);
-  say(node, wire::applied{numbers[node]});
-  EXPECT_FALSE(rolled_out.contains(early)) << "that was an earlier assignment";
+  send_from(node, wire::applied{numbers[node]});
+  EXPECT_FALSE(rollout_outcomes.contains(early)) << "that was an earlier assignment";
   confirm(node, {"no such user"});
-  EXPECT_EQ(rolled_out.at(early).failures, names{"no such user"});
-  EXPECT_EQ(rolled_out.at(await(serial)).failures, names{"no such user"});
+  EXPECT_EQ(rollout_outcomes.at(early).failures, names{"no such user"});
+  EXPECT_EQ(rollout_outcomes.at(await(serial)).failures, names{"no such user"});
 }
 
 TEST_F(rollout, waits_only_for_the_connected_nodes_that_it_concerns) {
@@ -222,30 +222,30 @@ TEST_F(rollout, waits_only_for_the_connected_nodes_that_it_concerns) {
   const auto quick =
       await(deploy(application_with({{"b"}, {.adapter = "c", .node = "m"}, {.adapter = "d", .node = "away"}})));
   confirm(other);
-  EXPECT_EQ(rolled_out.at(quick).unconfirmed, names{});
+  EXPECT_EQ(rollout_outcomes.at(quick).unconfirmed, names{});
   pass(4s);
-  EXPECT_EQ(rolled_out.at(stuck).unconfirmed, names{"n"});
+  EXPECT_EQ(rollout_outcomes.at(stuck).unconfirmed, names{"n"});
 }
 
 TEST_F(rollout, gives_a_responsive_node_the_time_to_stop_its_servers) {
-  say(node, wire::report{{active("a")}});
+  send_from(node, wire::report{{active("a")}});
   const auto caller = await(deploy(application_with({})));
   pass(49s);
-  EXPECT_FALSE(rolled_out.contains(caller));
+  EXPECT_FALSE(rollout_outcomes.contains(caller));
   pass(2s);
-  EXPECT_EQ(rolled_out.at(caller).unconfirmed, names{"n"});
+  EXPECT_EQ(rollout_outcomes.at(caller).unconfirmed, names{"n"});
 }
 
 TEST_F(rollout, waits_for_a_node_that_returns_to_a_restarted_master) {
   restart();
   const auto caller = await(deploy(application_with({{"b"}})));
   pass(2s);
-  EXPECT_FALSE(rolled_out.contains(caller));
+  EXPECT_FALSE(rollout_outcomes.contains(caller));
   node = subscribe("n");
   confirm(node);
-  EXPECT_FALSE(rolled_out.contains(caller)) << "the node has yet to delete the data of server a";
+  EXPECT_FALSE(rollout_outcomes.contains(caller)) << "the node has yet to delete the data of server a";
   confirm(node);
-  EXPECT_EQ(rolled_out.at(caller).unconfirmed, names{});
+  EXPECT_EQ(rollout_outcomes.at(caller).unconfirmed, names{});
 }
 
 TEST_F(rollout, deletes_a_removed_servers_data_even_if_another_node_of_the_update_never_answers) {
@@ -255,7 +255,7 @@ TEST_F(rollout, deletes_a_removed_servers_data_even_if_another_node_of_the_updat
   pass(4s);
   EXPECT_EQ(received(node), "!a/");
   confirm(node);
-  EXPECT_EQ(rolled_out.at(caller).unconfirmed, names{"m"});
+  EXPECT_EQ(rollout_outcomes.at(caller).unconfirmed, names{"m"});
 }
 
 }  // namespace

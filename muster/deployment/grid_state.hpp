@@ -53,10 +53,10 @@ struct grid_state {
   reported_server_map leaving_servers;
   locator::activity activity;
   /// The servers that client sessions have allocated. Empty on a slave.
-  catalog::persistent_map<catalog::by_id<owned_server>> owned;
+  catalog::persistent_map<catalog::by_id<owned_server>> owned_servers;
 
   [[nodiscard]] descriptor::server_owner owner_of(std::string_view server) const {
-    const auto* found = owned.find(server);
+    const auto* found = owned_servers.find(server);
     return found != nullptr ? found->owner : descriptor::server_owner{};
   }
 

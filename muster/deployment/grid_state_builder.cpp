@@ -115,9 +115,9 @@ void grid_state_builder::handle_applications_changed() {
 void grid_state_builder::handle_owner(const std::string& server, const descriptor::server_owner& owner) {
   has_changed_ = true;
   if (owner.allocation == 0) {
-    current_.owned.erase(server);
+    current_.owned_servers.erase(server);
   } else {
-    current_.owned.set(make_record<owned_server>(server, owner));
+    current_.owned_servers.set(make_record<owned_server>(server, owner));
   }
 }
 

@@ -70,7 +70,7 @@ void node_requests::handle_reply(const std::string& node, const node_protocol::r
   requests->second.erase(found);
 }
 
-void node_requests::review(const std::string& node) {
+void node_requests::handle_presence_changed(const std::string& node) {
   if (const auto found = pending_.find(node); found != pending_.end()) advance_all(node, found->second);
 }
 

@@ -24,10 +24,10 @@ TEST_F(node_request, distinguishes_a_refusal_by_the_node_from_an_unreachable_nod
   const auto node = connect("n");
   const auto refused = ask();
   const wire::reply reply{take<wire::request>(node).at(0).id, error{errc::unavailable, "no such file"}};
-  say(connect("m"), reply);
+  send_from(connect("m"), reply);
   EXPECT_FALSE(answers.contains(refused)) << "only the node that was asked can answer";
-  say(node, reply);
-  say(node, reply);
+  send_from(node, reply);
+  send_from(node, reply);
   EXPECT_TRUE(has_failed(refused, failure_origin::node));
   const auto lost = ask();
   disconnect(node);
@@ -52,13 +52,13 @@ TEST_F(node_request, fails_within_seconds_on_a_silent_node_and_is_not_sent_to_it
   const auto first = ask();
   pass(4s);
   EXPECT_TRUE(has_failed(first, failure_origin::unreachable));
-  EXPECT_NE(seen.activity.adapters.find("a"), nullptr);
+  EXPECT_NE(last_grid_state.activity.adapters.find("a"), nullptr);
   const auto second = ask();
   pass(3s);
   EXPECT_TRUE(has_failed(second, failure_origin::unreachable));
   ask();
   EXPECT_EQ(take<wire::request>(node).size(), 1U);
-  say(node, wire::pong{});
+  send_from(node, wire::pong{});
   EXPECT_EQ(take<wire::request>(node).size(), 1U) << "only the third request is sent";
 }
 
@@ -70,12 +70,12 @@ TEST_F(node_request, waits_for_the_first_report_after_the_replica_has_started) {
   const auto to_absent_node = ask(wire::ping_node{}, "away");
   pass(4s);
   const auto node = connect("n");
-  say(node, wire::reply{take<wire::request>(node).at(0).id});
+  send_from(node, wire::reply{take<wire::request>(node).at(0).id});
   EXPECT_TRUE(answers.at(early));
   EXPECT_FALSE(answers.contains(to_absent_node));
   pass(2s);
   EXPECT_TRUE(has_failed(to_absent_node, failure_origin::unreachable));
-  EXPECT_FALSE(seen.is_awaited("away"));
+  EXPECT_FALSE(last_grid_state.is_awaited("away"));
 }
 
 TEST_F(node_request, does_not_refuse_a_server_that_registers_just_before_its_node_connects) {
@@ -85,7 +85,7 @@ TEST_F(node_request, does_not_refuse_a_server_that_registers_just_before_its_nod
   EXPECT_TRUE(has_failed(ask(wire::register_adapter{"a", "a", {}}), failure_origin::unreachable));
   pass(1500ms);
   const auto node = connect("n");
-  for (const auto& request : take<wire::request>(node)) say(node, wire::reply{request.id});
+  for (const auto& request : take<wire::request>(node)) send_from(node, wire::reply{request.id});
   for (const auto caller : early) EXPECT_TRUE(answers.at(caller));
   pass(1s);
   EXPECT_TRUE(has_failed(to_absent_node, failure_origin::unreachable));

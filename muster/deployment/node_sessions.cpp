@@ -29,7 +29,7 @@ bool asks_for_pong(const node_protocol::to_node& message) {
 
 void node_sessions::handle_hello(connecting_node node) {
   if (names_.contains(node.link)) {
-    expel(node.link, "it has sent a second hello");
+    close_link(node.link, "it has sent a second hello");
     return;
   }
   if (auto allowed = may_open(node.hello); !allowed) {
@@ -41,18 +41,18 @@ void node_sessions::handle_hello(connecting_node node) {
   if (present == sessions_.end()) {
     open(std::move(node));
   } else if (present->second.node.hello.incarnation == node.hello.incarnation) {
-    shared_.out.links_to_close.push_back(present->second.node.link);
+    shared_.effects.links_to_close.push_back(present->second.node.link);
     end(name, "it has connected again");
     open(std::move(node));
     if (const auto contested = challenges_.find(name); contested != challenges_.end()) {
-      send(name, node_protocol::ping{shared_.replica.status.at});
+      send(name, node_protocol::ping{shared_.replica.status.log_position});
       contested->second.deciding_pong = 1;
       contested->second.deadline = shared_.now + shared_.settings.challenge_timeout;
     }
   } else if (challenges_.contains(name)) {
     refuse(node, {errc::unavailable, fmt::format("another process is claiming the name of node '{}'", name)});
   } else {
-    send(name, node_protocol::ping{shared_.replica.status.at});
+    send(name, node_protocol::ping{shared_.replica.status.log_position});
     names_.emplace(node.link, name);
     challenges_.emplace(name, challenge{std::move(node), present->second.pongs_requested,
                                         shared_.now + shared_.settings.challenge_timeout});
@@ -73,7 +73,7 @@ result<void> node_sessions::may_open(const node_protocol::hello& hello) const {
     return fail(errc::invalid_argument, "a node needs a name, and its description may have at most {} bytes",
                 facts_bytes_max);
   }
-  if (!shared_.replica.serves) return fail(errc::unavailable, "replica '{}' is starting or stopping", replica);
+  if (!shared_.replica.is_serving) return fail(errc::unavailable, "replica '{}' is starting or stopping", replica);
   if (sessions_.size() >= shared_.settings.nodes_max && !sessions_.contains(hello.facts.name)) {
     return fail(errc::limit_exceeded, "replica '{}' has reached its limit of {} nodes", replica, sessions_.size());
   }
@@ -95,14 +95,14 @@ void node_sessions::open(connecting_node node) {
 
 void node_sessions::refuse(const connecting_node& node, error reason) {
   if (reason.code != errc::unavailable) {
-    ++shared_.out.nodes_refused;
+    ++shared_.effects.nodes_refused;
     shared_.log(event{severity::warning, "node_refused"}
                     .with("node", node.name().substr(0, facts_bytes_max))
                     .with("address", node.address)
                     .with("message", reason.message));
   }
   shared_.send(node.link, node_protocol::refusal{std::move(reason)});
-  shared_.out.links_to_close.push_back(node.link);
+  shared_.effects.links_to_close.push_back(node.link);
   names_.erase(node.link);
 }
 
@@ -112,7 +112,7 @@ std::optional<std::string> node_sessions::handle_traffic(node_protocol::link_id 
   const auto named = names_.find(link);
   auto* present = named == names_.end() ? nullptr : &sessions_.at(named->second);
   if (present == nullptr || present->node.link != link) {
-    expel(link, "it has no session");
+    close_link(link, "it has no session");
     return std::nullopt;
   }
   present->last_heard = shared_.now;
@@ -141,7 +141,7 @@ void node_sessions::tick() {
   for (const auto& [name, contested] : challenges_) {
     if (shared_.now >= contested.deadline) timed_out.push_back(sessions_.at(name).node.link);
   }
-  for (const auto link : timed_out) expel(link, "it does not answer, and a new process has its name");
+  for (const auto link : timed_out) close_link(link, "it does not answer, and a new process has its name");
   if (shared_.now >= next_ping_) ping_all();
 }
 
@@ -161,10 +161,11 @@ void node_sessions::ping_all() {
       observer_.on_silence_changed(name, true);
     }
     ++present.missed_pings;
-    send(name, node_protocol::ping{shared_.replica.status.at});
+    send(name, node_protocol::ping{shared_.replica.status.log_position});
   }
   for (const auto link : expired) {
-    expel(link, fmt::format("it was silent for {} (IceGrid.Registry.NodeSessionTimeout)", to_duration_text(timeout)));
+    close_link(link,
+               fmt::format("it was silent for {} (IceGrid.Registry.NodeSessionTimeout)", to_duration_text(timeout)));
   }
 }
 
@@ -200,14 +201,14 @@ const descriptor::node_facts& node_sessions::facts_of(const std::string& node) c
 
 void node_sessions::handle_closed(node_protocol::link_id link) { forget(link, "its connection has closed"); }
 
-void node_sessions::expel(node_protocol::link_id link, std::string_view reason) {
-  shared_.out.links_to_close.push_back(link);
+void node_sessions::close_link(node_protocol::link_id link, std::string_view reason) {
+  shared_.effects.links_to_close.push_back(link);
   forget(link, reason);
 }
 
-void node_sessions::expel_all(std::string_view reason) {
-  while (!challenges_.empty()) expel(challenges_.begin()->second.rival.link, reason);
-  while (!sessions_.empty()) expel(sessions_.begin()->second.node.link, reason);
+void node_sessions::close_all(std::string_view reason) {
+  while (!challenges_.empty()) close_link(challenges_.begin()->second.rival.link, reason);
+  while (!sessions_.empty()) close_link(sessions_.begin()->second.node.link, reason);
 }
 
 void node_sessions::forget(node_protocol::link_id link, std::string_view reason) {
@@ -223,7 +224,7 @@ void node_sessions::forget(node_protocol::link_id link, std::string_view reason)
 void node_sessions::end(const std::string& node, std::string_view reason) {
   const auto ended = sessions_.extract(node);
   names_.erase(ended.mapped().node.link);
-  ++shared_.out.sessions_ended;
+  ++shared_.effects.sessions_ended;
   if (const bool was_silent = ended.mapped().is_silent; was_silent || shared_.settings.logs_nodes) {
     shared_.log(
         event{was_silent ? severity::warning : severity::info, "node_down"}.with("node", node).with("message", reason));

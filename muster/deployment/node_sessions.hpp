@@ -51,8 +51,8 @@ class node_sessions {
   void send(const std::string& node, node_protocol::to_node message);
   void broadcast(const node_protocol::to_node& message);
   /// Closes the link and ends its session.
-  void expel(node_protocol::link_id link, std::string_view reason);
-  void expel_all(std::string_view reason);
+  void close_link(node_protocol::link_id link, std::string_view reason);
+  void close_all(std::string_view reason);
 
   /// The node must have a session.
   [[nodiscard]] const descriptor::node_facts& facts_of(const std::string& node) const;

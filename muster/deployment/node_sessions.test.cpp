@@ -6,18 +6,18 @@ namespace {
 using node_session = tracker_fixture;
 
 TEST_F(node_session, uses_the_newest_common_version_or_is_refused) {
-  say(1, wire::hello{.newest_version = 99, .facts = {.name = "n"}});
+  send_from(1, wire::hello{.newest_version = 99, .facts = {.name = "n"}});
   EXPECT_EQ(take<wire::welcome>(1).at(0).version, wire::version_newest);
-  say(2, wire::hello{.oldest_version = 98, .newest_version = 99, .facts = {.name = "m"}});
+  send_from(2, wire::hello{.oldest_version = 98, .newest_version = 99, .facts = {.name = "m"}});
   EXPECT_EQ(take<wire::refusal>(2).at(0).reason.code, errc::incompatible);
   EXPECT_EQ(closed, std::set<link_number>{2});
 }
 
 TEST_F(node_session, is_unavailable_before_the_replica_serves_and_after_it_stops) {
-  replica.serves = false;
+  replica.is_serving = false;
   restart();
   EXPECT_EQ(take<wire::refusal>(send_hello("n")).at(0).reason.code, errc::unavailable);
-  replica.serves = true;
+  replica.is_serving = true;
   publish();
   const auto node = connect("n");
   EXPECT_FALSE(closed.contains(node));
@@ -32,9 +32,9 @@ TEST_F(node_session, ends_after_the_session_timeout_of_silence) {
   pass(100s);
   paused.insert(node);
   pass(29s);
-  EXPECT_EQ(seen.nodes.size(), 1U);
+  EXPECT_EQ(last_grid_state.nodes.size(), 1U);
   pass(2s);
-  EXPECT_TRUE(seen.nodes.empty());
+  EXPECT_TRUE(last_grid_state.nodes.empty());
   EXPECT_TRUE(closed.contains(node));
   EXPECT_THAT(log, HasSubstr("NodeSessionTimeout"));
   EXPECT_EQ(tracker->next_deadline(), instant_never);
@@ -44,7 +44,7 @@ TEST_F(node_session, without_a_timeout_outlasts_any_silence) {
   restart({.session_timeout = 0s});
   paused.insert(connect("n"));
   pass(100s);
-  EXPECT_EQ(seen.nodes.size(), 1U);
+  EXPECT_EQ(last_grid_state.nodes.size(), 1U);
 }
 
 TEST_F(node_session, outlasts_a_pause_of_the_replica) {
@@ -60,7 +60,7 @@ TEST_F(node_session, is_replaced_immediately_when_the_same_node_process_connects
   EXPECT_EQ(closed, std::set{first});
   disconnect(first);
   EXPECT_EQ(take<wire::welcome>(second).size(), 1U);
-  EXPECT_EQ(seen.nodes.find("n")->address, "address 2");
+  EXPECT_EQ(last_grid_state.nodes.find("n")->address, "address 2");
 }
 
 TEST_F(node_session, of_a_live_node_stays_and_a_rival_with_the_same_name_is_refused_with_that_nodes_address) {
@@ -87,7 +87,7 @@ TEST_F(node_session, goes_to_the_rival_after_two_seconds_despite_a_pong_to_an_ea
   paused.insert(old);
   pass(1s);
   const auto rival = send_hello("n", 2);
-  say(old, wire::pong{});
+  send_from(old, wire::pong{});
   pass(1999ms);
   EXPECT_TRUE(inboxes[rival].empty());
   pass(1ms);
@@ -113,14 +113,14 @@ TEST_F(node_session, gets_a_replica_status_when_a_replica_joins_but_not_when_an_
 
 TEST_F(node_session, ends_when_the_node_breaks_the_protocol_or_a_limit) {
   restart({.nodes_max = 1, .servers_max = 1});
-  say(99, wire::pong{});
+  send_from(99, wire::pong{});
   EXPECT_TRUE(closed.contains(99));
   EXPECT_TRUE(closed.contains(send_hello("")));
   EXPECT_TRUE(closed.contains(connect("n", {inactive("a"), inactive("b")})));
   const auto node = connect("n");
   EXPECT_EQ(take<wire::refusal>(send_hello("m")).at(0).reason.code, errc::limit_exceeded);
-  say(node, wire::hello{.facts = {.name = "other"}});
-  EXPECT_TRUE(seen.nodes.empty());
+  send_from(node, wire::hello{.facts = {.name = "other"}});
+  EXPECT_TRUE(last_grid_state.nodes.empty());
 }
 
 }  // namespace

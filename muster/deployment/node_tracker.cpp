@@ -14,11 +14,12 @@ bool is_same_term(const node_protocol::position& left, const node_protocol::posi
 }
 
 bool stays_master_in_term(const replica_state& previous, const replica_state& present) {
-  return previous.takes_changes && present.takes_changes && is_same_term(previous.status.at, present.status.at);
+  return previous.takes_changes && present.takes_changes &&
+         is_same_term(previous.status.log_position, present.status.log_position);
 }
 
 bool concerns_nodes(const node_protocol::replica_status& previous, const node_protocol::replica_status& present) {
-  return previous.is_master != present.is_master || !is_same_term(previous.at, present.at) ||
+  return previous.is_master != present.is_master || !is_same_term(previous.log_position, present.log_position) ||
          previous.replicas != present.replicas;
 }
 
@@ -52,9 +53,9 @@ void node_tracker::handle_replica(replica_state present, instant now) {
   const bool applications_changed = !previous.contents.applications().is_same_as(replica.contents.applications());
   if (applications_changed) grid_.handle_applications_changed();
   if (!stays_master_in_term(previous, replica)) assignments_.forget_removals();
-  if (!replica.serves) {
-    sessions_.expel_all("this replica is no longer serving");
-  } else if (!previous.serves) {
+  if (!replica.is_serving) {
+    sessions_.close_all("this replica is no longer serving");
+  } else if (!previous.is_serving) {
     for (const auto& node : nodes_named_in(replica.contents)) grid_.expect(node);
   } else {
     if (concerns_nodes(previous.status, replica.status)) sessions_.broadcast(replica.status);
@@ -65,23 +66,23 @@ void node_tracker::handle_replica(replica_state present, instant now) {
 void node_tracker::handle_applications_changed(const replica_state& previous) {
   const bool is_own = stays_master_in_term(previous, shared_.replica);
   const auto changes = changes_between(previous.contents, shared_.replica.contents);
-  if (is_own) assignments_.note_removals(changes);
+  if (is_own) assignments_.record_removals(changes);
   name_set concerned;
   for (const auto& [node, of_node] : changes) {
     if (shared_.settings.logs_servers) log_changes(of_node, shared_);
     if (assignments_.handle_changes(node, of_node)) concerned.insert(node);
   }
-  if (is_own) rollouts_.begin(previous.status.at.serial + 1, std::move(concerned));
+  if (is_own) rollouts_.begin(previous.status.log_position.serial + 1, std::move(concerned));
 }
 
 void node_tracker::handle_stop(instant now) {
   shared_.now = now;
-  shared_.replica.serves = false;
+  shared_.replica.is_serving = false;
   is_stopped_ = true;
   activations_.fail_all(stop_failure());
   requests_.fail_all(stop_failure());
   rollouts_.give_up_all();
-  sessions_.expel_all("this replica is shutting down");
+  sessions_.close_all("this replica is shutting down");
 }
 
 request_failure node_tracker::stop_failure() const {
@@ -122,9 +123,9 @@ void node_tracker::handle_report(node_protocol::link_id link, const std::string&
   const bool is_first = grid_.current().nodes.find(node) == nullptr;
   if (const auto taken = grid_.handle_report(node, std::move(report.servers)); !taken) {
     shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", taken.error().message));
-    sessions_.expel(link, taken.error().message);
+    sessions_.close_link(link, taken.error().message);
   } else if (is_first) {
-    requests_.review(node);
+    requests_.handle_presence_changed(node);
   }
 }
 
@@ -137,13 +138,13 @@ void node_tracker::on_opened(const connecting_node& node) { grid_.handle_opened(
 
 void node_tracker::on_silence_changed(const std::string& node, bool is_silent) {
   grid_.handle_silence(node, is_silent);
-  requests_.review(node);
+  requests_.handle_presence_changed(node);
 }
 
 void node_tracker::on_ended(const std::string& node) {
   assignments_.unsubscribe(node);
   grid_.handle_ended(node);
-  requests_.review(node);
+  requests_.handle_presence_changed(node);
 }
 
 // --- Callers ---
@@ -151,7 +152,7 @@ void node_tracker::on_ended(const std::string& node) {
 void node_tracker::handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now) {
   shared_.now = now;
   if (is_stopped_) {
-    shared_.out.answers.emplace_back(caller, tl::unexpected{stop_failure()});
+    shared_.effects.answers.emplace_back(caller, tl::unexpected{stop_failure()});
   } else {
     requests_.start(caller, node, std::move(command));
   }
@@ -161,7 +162,7 @@ void node_tracker::handle_locate(ticket caller, const std::string& id, locator::
                                  instant now) {
   shared_.now = now;
   if (is_stopped_) {
-    shared_.out.answers.emplace_back(caller, tl::unexpected{stop_failure()});
+    shared_.effects.answers.emplace_back(caller, tl::unexpected{stop_failure()});
   } else {
     activations_.locate(caller, id, std::move(demand));
   }
@@ -190,14 +191,14 @@ ready node_tracker::poll_ready(instant now) {
   const bool is_due = now >= next_deadline();
   if (is_due) tick();
   if (is_due || grid_.has_changed() || requests_.has_finished()) {
-    assignments_.review();
+    assignments_.send_withheld();
     do {
       route_outcomes();
-      activations_.review();
+      activations_.advance_searches();
     } while (requests_.has_finished());
   }
-  if (grid_.take_change() && !is_stopped_) shared_.out.grid_state = grid_.current();
-  return std::exchange(shared_.out, {});
+  if (grid_.take_change() && !is_stopped_) shared_.effects.grid_state = grid_.current();
+  return std::exchange(shared_.effects, {});
 }
 
 void node_tracker::tick() {
@@ -211,7 +212,7 @@ void node_tracker::tick() {
 void node_tracker::route_outcomes() {
   for (auto& [owner, outcome] : requests_.take_finished()) {
     if (const auto* caller = std::get_if<ticket>(&owner)) {
-      shared_.out.answers.emplace_back(*caller, std::move(outcome));
+      shared_.effects.answers.emplace_back(*caller, std::move(outcome));
     } else {
       activations_.handle_outcome(std::get<std::string>(owner), outcome);
     }

@@ -22,7 +22,7 @@ struct request_failure {
   error cause{};
 };
 
-using request_outcome = tl::expected<node_protocol::finding, request_failure>;
+using request_outcome = tl::expected<node_protocol::inspection_result, request_failure>;
 
 /// How the nodes have carried out a change of applications. A node without a session is in neither list: it gets its
 /// servers when it connects.

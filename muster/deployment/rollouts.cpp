@@ -16,7 +16,7 @@ constexpr duration caller_margin = std::chrono::seconds{30};
 
 void rollouts::begin(std::uint64_t first_serial, name_set nodes) {
   std::erase_if(nodes, [this](const auto& node) { return !grid_.presence_of(node); });
-  const auto last_serial = shared_.replica.status.at.serial;
+  const auto last_serial = shared_.replica.status.log_position.serial;
   if (!nodes.empty() || assignments_.has_removals(last_serial)) {
     running_.push_back({first_serial, last_serial, shared_.now, std::move(nodes)});
   }
@@ -31,7 +31,7 @@ void rollouts::await(ticket caller, std::uint64_t serial) {
     return answer_finished();
   }
   const auto finished = std::ranges::find_if(finished_, covers);
-  shared_.out.rollouts.emplace_back(caller, finished != finished_.end() ? finished->outcome : rollout_outcome{});
+  shared_.effects.rollouts.emplace_back(caller, finished != finished_.end() ? finished->outcome : rollout_outcome{});
 }
 
 void rollouts::handle_confirmation(const std::string& node, const confirmation& confirmed) {
@@ -96,7 +96,7 @@ void rollouts::answer_finished() {
   for (auto& change : running_) {
     if (change.pending_nodes.empty() && !change.is_decided) decide_removals(change);
     if (!is_finished(change)) continue;
-    for (const auto caller : change.callers) shared_.out.rollouts.emplace_back(caller, change.outcome);
+    for (const auto caller : change.callers) shared_.effects.rollouts.emplace_back(caller, change.outcome);
     if (finished_.size() >= remembered_rollouts_max) finished_.pop_front();
     finished_.push_back(change);
   }

@@ -20,7 +20,7 @@ using name_set = std::set<std::string, std::less<>>;
 struct replica_state {
   catalog::state contents{};
   node_protocol::replica_status status{};
-  bool serves{false};
+  bool is_serving{false};
   bool takes_changes{false};
 };
 
@@ -29,12 +29,12 @@ struct shared_state {
   options settings;
   replica_state replica{};
   instant now{};
-  ready out{};
+  ready effects{};
 
   void send(node_protocol::link_id link, node_protocol::to_node message) {
-    out.messages.push_back({link, std::move(message)});
+    effects.messages.push_back({link, std::move(message)});
   }
-  void log(event line) { out.events.push_back(std::move(line)); }
+  void log(event line) { effects.events.push_back(std::move(line)); }
 };
 
 }  // namespace muster::deployment

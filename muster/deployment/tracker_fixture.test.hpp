@@ -47,7 +47,7 @@ class tracker_fixture : public ::testing::Test {
 
   void restart(options settings = {}) {
     tracker = std::make_unique<node_tracker>(std::move(settings));
-    seen = {};
+    last_grid_state = {};
     publish();
   }
 
@@ -62,25 +62,25 @@ class tracker_fixture : public ::testing::Test {
     std::vector<catalog::row> rows;
     replica.contents = {};
     EXPECT_TRUE(catalog::replay(replica.contents, catalog::add_application{"id", {}, described}, 1, rows));
-    ++replica.status.at.serial;
+    ++replica.status.log_position.serial;
     publish();
-    return replica.status.at.serial;
+    return replica.status.log_position.serial;
   }
 
-  void say(link_number from, wire::to_replica message) {
+  void send_from(link_number from, wire::to_replica message) {
     tracker->handle_message(wire::link_id{from}, fmt::format("address {}", from), std::move(message), now);
     poll();
   }
 
   link_number send_hello(const std::string& name, std::uint8_t incarnation = 1) {
     const std::array<std::uint8_t, 16> octets{incarnation};
-    say(++last_link, wire::hello{.incarnation = uuid{octets}, .facts = {.name = name, .processors = 4}});
+    send_from(++last_link, wire::hello{.incarnation = uuid{octets}, .facts = {.name = name, .processors = 4}});
     return last_link;
   }
 
   link_number connect(const std::string& name, std::vector<wire::server_status> servers = {}) {
     const auto opened = send_hello(name);
-    say(opened, wire::report{std::move(servers)});
+    send_from(opened, wire::report{std::move(servers)});
     return opened;
   }
 
@@ -111,28 +111,30 @@ class tracker_fixture : public ::testing::Test {
 
   void poll() {
     auto effects = tracker->poll_ready(now);
-    if (effects.grid_state) seen = *effects.grid_state;
+    if (effects.grid_state) last_grid_state = *effects.grid_state;
     for (const auto ended : effects.links_to_close) closed.insert(ended.value());
     for (const auto& answer : effects.answers) EXPECT_TRUE(answers.insert(answer).second) << "a second answer";
-    for (const auto& answer : effects.rollouts) EXPECT_TRUE(rolled_out.insert(answer).second) << "a second answer";
+    for (const auto& answer : effects.rollouts)
+      EXPECT_TRUE(rollout_outcomes.insert(answer).second) << "a second answer";
     for (const auto& line : effects.events) log += fmt::format("{} {}\n", line.name, line.fields.back().value);
     for (const auto& [to, message] : effects.messages) {
       inboxes[to.value()].push_back(message);
-      if (std::holds_alternative<wire::ping>(message) && !paused.contains(to.value())) say(to.value(), wire::pong{});
+      if (std::holds_alternative<wire::ping>(message) && !paused.contains(to.value()))
+        send_from(to.value(), wire::pong{});
     }
   }
 
   ticket next_ticket() { return ticket{++last_ticket}; }
 
-  replica_state replica{.status = {.is_master = true}, .serves = true, .takes_changes = true};
+  replica_state replica{.status = {.is_master = true}, .is_serving = true, .takes_changes = true};
   std::unique_ptr<node_tracker> tracker;
   instant now{};
-  grid_state seen;
+  grid_state last_grid_state;
   std::map<link_number, std::vector<wire::to_node>> inboxes;
   std::set<link_number> closed;
   std::set<link_number> paused;  ///< their nodes answer no pings
   std::map<ticket, request_outcome> answers;
-  std::map<ticket, rollout_outcome> rolled_out;
+  std::map<ticket, rollout_outcome> rollout_outcomes;
   std::string log;
   link_number last_link{0};
   std::uint64_t last_ticket{0};

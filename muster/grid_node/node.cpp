@@ -15,14 +15,14 @@ node::node(options settings, const std::vector<found_server>& found, prng& rando
 
 // --- Replicas ---
 
-void node::handle_found(const catalog::encoded_proxy& internal, instant now) {
+void node::handle_replica_found(const catalog::encoded_proxy& internal, instant now) {
   shared_.now = now;
-  sessions_.handle_found(internal);
+  sessions_.handle_replica_found(internal);
 }
 
 void node::handle_connected(link_id link, instant now) {
   shared_.now = now;
-  if (!sessions_.has(link)) return;
+  if (!sessions_.has_link(link)) return;
   const auto& settings = shared_.settings;
   shared_.effects.messages.push_back(
       {link, node_protocol::hello{.incarnation = settings.incarnation, .facts = settings.facts, .load = load_}});
@@ -35,7 +35,7 @@ void node::handle_closed(link_id link, const std::string& reason, instant now) {
 
 void node::handle_message(link_id link, node_protocol::to_node message, instant now) {
   shared_.now = now;
-  if (!sessions_.has(link)) return;
+  if (!sessions_.has_link(link)) return;
   const bool is_welcome = std::holds_alternative<node_protocol::welcome>(message);
   if (is_welcome == sessions_.is_open(link) && !std::holds_alternative<node_protocol::refusal>(message)) {
     return sessions_.handle_closed(link, "it sent a message out of order");
@@ -91,7 +91,8 @@ void node::receive(link_id link, node_protocol::assignment& message) {
     dropped.erase(id);
   }
   for (auto& plan : message.servers) {
-    auto configured = std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.added));
+    auto configured =
+        std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.server_configuration));
     dropped.erase(configured->id);
     change(configured->id).assign(configured);
   }
@@ -196,10 +197,10 @@ ready node::poll_ready(instant now) {
   settle_assignments();
   report();
   for (auto& answer : std::exchange(shared_.answers, {})) {
-    if (sessions_.has(answer.link)) shared_.effects.messages.push_back(std::move(answer));
+    if (sessions_.has_link(answer.link)) shared_.effects.messages.push_back(std::move(answer));
   }
-  const auto is_at_rest = [](const auto& known) { return known.second.life_cycle.is_at_rest(); };
-  if (shared_.is_stopping && std::ranges::all_of(servers_, is_at_rest)) {
+  const auto is_idle = [](const auto& known) { return known.second.life_cycle.is_idle(); };
+  if (shared_.is_stopping && std::ranges::all_of(servers_, is_idle)) {
     has_stopped_ = true;
     sessions_.close_all();
     shared_.effects.new_links.clear();
@@ -215,7 +216,7 @@ void node::settle_assignments() {
       answer.failures.push_back(fmt::format("server '{}': {}", id, life_cycle.install_failure()));
     }
   }
-  std::erase_if(assignments_, [&](const auto& assignment) { return !sessions_.has(assignment.link); });
+  std::erase_if(assignments_, [&](const auto& assignment) { return !sessions_.has_link(assignment.link); });
   // Assignments are answered in order, so an answer also confirms all earlier assignments.
   while (!assignments_.empty() && assignments_.front().unsettled.empty()) {
     shared_.answers.push_back({assignments_.front().link, std::move(assignments_.front().answer)});

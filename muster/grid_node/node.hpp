@@ -23,7 +23,7 @@ class node {
   node& operator=(const node&) = delete;
 
   /// The search for replicas has found one with these internal endpoints.
-  void handle_found(const catalog::encoded_proxy& internal, instant now);
+  void handle_replica_found(const catalog::encoded_proxy& internal, instant now);
   void handle_connected(link_id link, instant now);
   void handle_message(link_id link, node_protocol::to_node message, instant now);
   /// The link has closed, or could not be opened.

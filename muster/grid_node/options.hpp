@@ -12,7 +12,7 @@ namespace muster::grid_node {
 struct options {
   descriptor::node_facts facts{};
   uuid incarnation{};
-  configuration added{};  ///< the node adds this to the configuration of each server
+  configuration server_configuration{};  ///< the node adds this to the configuration of each server
   /// The activation and deactivation timeout of servers that have none of their own.
   duration wait_time{std::chrono::seconds{60}};
   /// How long a failed server stays disabled. Zero: it is not disabled. Negative: until an administrator enables it.

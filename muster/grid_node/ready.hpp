@@ -82,7 +82,7 @@ struct ready {
   std::vector<link_id> closed_links;  ///< to close after their messages
   std::vector<new_link> new_links;
   /// If true, the driver asks the locators for the registry's replicas, and passes each replica to
-  /// `node::handle_found`.
+  /// `node::handle_replica_found`.
   bool wants_search{false};
 };
 

@@ -34,12 +34,12 @@ replica_sessions::replica_sessions(context& shared)
 
 // --- Inputs ---
 
-void replica_sessions::handle_found(const catalog::encoded_proxy& internal) {
+void replica_sessions::handle_replica_found(const catalog::encoded_proxy& internal) {
   if (auto* peer = learn(internal)) peer->is_found = true;
 }
 
 void replica_sessions::handle_closed(link_id link, const std::string& reason) {
-  if (has(link)) close(at(link), reason);
+  if (has_link(link)) close(at(link), reason);
 }
 
 void replica_sessions::handle_traffic(link_id link) {
@@ -86,11 +86,13 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
   }
 }
 
-void replica_sessions::handle(link_id link, const node_protocol::ping& message) { at(link).status.at = message.at; }
+void replica_sessions::handle(link_id link, const node_protocol::ping& message) {
+  at(link).status.log_position = message.log_position;
+}
 
 bool replica_sessions::accept(link_id link, const node_protocol::assignment& message) {
   auto& peer = at(link);
-  peer.status.at = message.at;
+  peer.status.log_position = message.log_position;
   if (link != source_) return false;
   if (!may_be_source(peer)) {
     shared_.effects.messages.push_back({link, node_protocol::subscription{false}});
@@ -99,13 +101,13 @@ bool replica_sessions::accept(link_id link, const node_protocol::assignment& mes
   }
   if (awaits_complete_ && !message.is_complete) return false;
   awaits_complete_ = false;
-  if (applied_ && applied_->database != message.at.database) latest_term_ = 0;
-  latest_term_ = std::max(latest_term_, message.at.term);
-  applied_ = message.at;
+  if (applied_ && applied_->database != message.log_position.database) latest_term_ = 0;
+  latest_term_ = std::max(latest_term_, message.log_position.term);
+  applied_ = message.log_position;
   if (shared_.settings.traces_replicas) {
     shared_.effects.events.push_back(event{severity::info, "servers_assigned"}
                                          .with("replica", peer.name)
-                                         .with("serial", message.at.serial)
+                                         .with("serial", message.log_position.serial)
                                          .with("servers", message.servers.size()));
   }
   return true;
@@ -113,7 +115,7 @@ bool replica_sessions::accept(link_id link, const node_protocol::assignment& mes
 
 bool replica_sessions::may_remove(link_id link) const {
   const auto& status = find(link)->status;
-  return status.is_master && status.at.term >= latest_term_;
+  return status.is_master && status.log_position.term >= latest_term_;
 }
 
 // --- Links ---
@@ -184,12 +186,12 @@ void replica_sessions::search_if_due() {
 
 bool replica_sessions::may_be_source(const replica& peer) const {
   if (!peer.is_open) return false;
-  const auto& own = peer.status.at;
+  const auto& own = peer.status.log_position;
   if (peer.status.is_master) {
     // Accept a master even if it is behind what this node has applied, because its database may be restored or new. But
     // if another replica has a later term of the same database, a new master has replaced this one.
     return std::ranges::none_of(replicas_, [&](const auto& entry) {
-      const auto& other = entry.second.status.at;
+      const auto& other = entry.second.status.log_position;
       return other.database == own.database && other.term > own.term;
     });
   }
@@ -203,7 +205,7 @@ bool replica_sessions::may_be_source(const replica& peer) const {
 
 void replica_sessions::choose_source() {
   const auto rank = [&](const replica& peer) {
-    const auto& own = peer.status.at;
+    const auto& own = peer.status.log_position;
     const bool has_same_database = applied_ && own.database == applied_->database;
     return std::tuple{peer.status.is_master, has_same_database, own.term, own.serial, peer.link == source_};
   };

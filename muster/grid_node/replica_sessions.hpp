@@ -18,11 +18,11 @@ class replica_sessions {
   explicit replica_sessions(context& shared);
 
   /// The search for replicas has found one with these internal endpoints.
-  void handle_found(const catalog::encoded_proxy& internal);
+  void handle_replica_found(const catalog::encoded_proxy& internal);
   void handle_closed(link_id link, const std::string& reason);
 
-  // The functions below take only links for which `has` is true.
-  [[nodiscard]] bool has(link_id link) const { return find(link) != nullptr; }
+  // The functions below take only links for which `has_link` is true.
+  [[nodiscard]] bool has_link(link_id link) const { return find(link) != nullptr; }
   /// Any message shows that the replica is alive.
   void handle_traffic(link_id link);
   void handle(link_id link, const node_protocol::refusal& message);

@@ -66,9 +66,9 @@ TEST(sessions, a_node_whose_name_is_taken_stops_only_if_it_has_no_servers_yet) {
 TEST(source, a_slave_that_is_behind_or_has_another_database_does_not_replace_a_lost_master) {
   test_node grid;
   const auto master = grid.connect(1);
-  grid.receive(assignment{.at = {.serial = 5}, .is_complete = true});
-  const auto foreign = grid.connect(2, {.at = {.database = uuid::random(grid.random), .serial = 9}});
-  const auto behind = grid.connect(3, {.at = {.serial = 4}});
+  grid.receive(assignment{.log_position = {.serial = 5}, .is_complete = true});
+  const auto foreign = grid.connect(2, {.log_position = {.database = uuid::random(grid.random), .serial = 9}});
+  const auto behind = grid.connect(3, {.log_position = {.serial = 4}});
   grid.core.handle_closed(master, "killed", grid.now);
   grid.pass(1s);
   EXPECT_FALSE(grid.subscribes_to(foreign));
@@ -79,8 +79,8 @@ TEST(source, a_slave_that_is_behind_or_has_another_database_does_not_replace_a_l
 
 TEST(source, a_master_of_an_earlier_term_is_not_obeyed) {
   test_node grid;
-  const auto slave = grid.connect(1, {.at = {.term = 2}});
-  grid.connect(2, {.is_master = true, .at = {.term = 1}});
+  const auto slave = grid.connect(1, {.log_position = {.term = 2}});
+  grid.connect(2, {.is_master = true, .log_position = {.term = 1}});
   grid.assign(test_plan());
   EXPECT_TRUE(grid.subscribes_to(slave));
   EXPECT_EQ(grid.steps(), "");
@@ -88,11 +88,11 @@ TEST(source, a_master_of_an_earlier_term_is_not_obeyed) {
 
 TEST(source, a_node_deletes_no_data_for_a_deposed_master_even_if_no_other_replica_is_reachable) {
   test_node grid;
-  const auto successor = grid.connect(1, {.is_master = true, .at = {.term = 2}});
-  grid.receive(assignment{.at = {.term = 2}, .is_complete = true, .servers = {test_plan()}});
+  const auto successor = grid.connect(1, {.is_master = true, .log_position = {.term = 2}});
+  grid.receive(assignment{.log_position = {.term = 2}, .is_complete = true, .servers = {test_plan()}});
   grid.core.handle_closed(successor, "partition", grid.now);
-  grid.connect(2, {.is_master = true, .at = {.term = 1}});
-  grid.receive(assignment{.at = {.term = 1}, .is_complete = true, .removed = {{"s"}}});
+  grid.connect(2, {.is_master = true, .log_position = {.term = 1}});
+  grid.receive(assignment{.log_position = {.term = 1}, .is_complete = true, .removed = {{"s"}}});
   EXPECT_EQ(grid.steps(), "install");
 }
 

@@ -337,7 +337,7 @@ instant server::next_deadline() const noexcept {
 node_protocol::server_status server::status() const {
   node_protocol::server_status now{.id = id_, .state = state_, .pid = pid_, .is_enabled = is_enabled()};
   if (!desired_plan_) {
-    now.state = is_at_rest() ? state::destroyed : state::destroying;
+    now.state = is_idle() ? state::destroyed : state::destroying;
     return now;
   }
   now.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
@@ -352,7 +352,7 @@ bool server::is_settled() const noexcept {
   return installed_ == desired_plan_ && !changes_files && !is_outdated_ && removed_data_.empty() && deliveries_.empty();
 }
 
-bool server::is_at_rest() const noexcept {
+bool server::is_idle() const noexcept {
   const bool host_is_busy = (step_ != step::none && step_ != step::mapping) || !host_waiters_.empty();
   return state_ == state::inactive && !host_is_busy && removed_data_.empty();
 }

@@ -58,7 +58,7 @@ class server {
   [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] const std::string& install_failure() const noexcept { return install_failure_; }
   /// The server has no process, and no `host_action` (an operation on files or processes) is pending for it.
-  [[nodiscard]] bool is_at_rest() const noexcept;
+  [[nodiscard]] bool is_idle() const noexcept;
 
  private:
   using state = node_protocol::server_state;

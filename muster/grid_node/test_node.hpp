@@ -39,7 +39,7 @@ class test_node {
   /// Opens a session with the replica at `port`. Later calls use this session.
   link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
                   duration timeout = {}) {
-    core.handle_found(proxy_at(port), now);
+    core.handle_replica_found(proxy_at(port), now);
     turn();
     link = new_links.back().link;
     core.handle_connected(link, now);

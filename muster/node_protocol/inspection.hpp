@@ -69,9 +69,9 @@ struct file_chunk {
 };
 
 using inspection = std::variant<facet_call, file_read>;
-using finding = std::variant<std::monostate, facet_reply, file_chunk>;
+using inspection_result = std::variant<std::monostate, facet_reply, file_chunk>;
 
 /// Called once, on any thread. It must not block.
-using inspection_done = std::function<void(const result<finding>&)>;
+using inspection_done = std::function<void(const result<inspection_result>&)>;
 
 }  // namespace muster::node_protocol

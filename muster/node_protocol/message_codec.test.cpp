@@ -21,8 +21,8 @@ std::map<std::string, to_replica> messages_to_replica() {
           {"pong", pong{{1, 2, 0.5}}},
           {"subscription", subscription{true}},
           {"applied", applied{3, {"failure"}}},
-          {"facet_reply", reply_with(5, finding{facet_reply{true, {200}}})},
-          {"file_chunk", reply_with(6, finding{file_chunk{"t", {{1}, 2, {3}}, true}})},
+          {"facet_reply", make_reply(5, inspection_result{facet_reply{true, {200}}})},
+          {"file_chunk", make_reply(6, inspection_result{file_chunk{"t", {{1}, 2, {3}}, true}})},
           {"reply", reply{4, error{errc::timed_out, "late"}}}};
 }
 

@@ -117,10 +117,10 @@ struct applied {
 struct reply {
   std::uint64_t request{0};
   std::optional<error> failure{};  ///< `not_found`: no such server or adapter; see each command for other codes
-  finding content{};               ///< the result of `inspect`
+  inspection_result content{};     ///< the result of `inspect`
 };
 
-[[nodiscard]] inline reply reply_with(std::uint64_t request_id, const result<finding>& outcome) {
+[[nodiscard]] inline reply make_reply(std::uint64_t request_id, const result<inspection_result>& outcome) {
   return outcome ? reply{request_id, std::nullopt, *outcome} : reply{request_id, outcome.error()};
 }
 
@@ -138,7 +138,7 @@ struct refusal {
 /// Sent when the role, the term or the active replicas change. The node does not answer it.
 struct replica_status {
   bool is_master{false};
-  position at{};
+  position log_position{};
   std::vector<replica_address> replicas{};  ///< the active ones
 };
 
@@ -151,7 +151,7 @@ struct welcome {
 
 /// Sent at least three times per session timeout, and at least every 5 s.
 struct ping {
-  position at{};
+  position log_position{};
 };
 
 /// A server, or one service of it, that an administrator has removed from the node.
@@ -163,7 +163,7 @@ struct removal {
 /// The servers that the node should have.
 struct assignment {
   std::uint64_t number{0};  ///< counts up within a session
-  position at{};
+  position log_position{};
   bool is_complete{false};                         ///< the node drops all servers that `servers` lacks
   std::vector<descriptor::server_plan> servers{};  ///< new and changed ones
   std::vector<std::string> dropped{};              ///< the node stops and forgets them, and keeps their data
@@ -230,7 +230,7 @@ struct ping_node {};
 /// Answered immediately, without waiting for the node's servers to stop.
 struct shut_down_node {};
 
-/// Answered with a `finding`. It starts no server.
+/// Answered with a `inspection_result`. It starts no server.
 struct inspect {
   std::string server{};  ///< empty: the node itself
   inspection content{};

@@ -54,6 +54,6 @@ using admin_answer = std::function<void(const admin_result<T>&)>;
 }
 
 /// Joins the first items and counts the others, so that an error about very many servers fits into a reply.
-[[nodiscard]] std::string join_some(std::span<const std::string> items, std::string_view separator);
+[[nodiscard]] std::string join_truncated(std::span<const std::string> items, std::string_view separator);
 
 }  // namespace muster::registry

@@ -15,7 +15,7 @@ bool is_traced(const config::trace_settings& trace, const catalog::change& chang
   return std::holds_alternative<catalog::remove_adapter>(change) ? trace.adapter > 0 : trace.application > 0;
 }
 
-std::string describe_master(const published& at) {
+std::string describe_master(const published_state& at) {
   if (!at.master_name.empty()) return fmt::format("the master is replica '{}'", at.master_name);
   if (at.last_master_name.empty()) return "it does not know of a master";
   return fmt::format("the master, last known as replica '{}', cannot be reached now", at.last_master_name);

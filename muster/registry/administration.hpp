@@ -116,7 +116,7 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Answers from memory if the node is connected.
   void describe_node(const std::string& name, admin_answer<node_description> answer) const;
   /// Asks the node for its present load.
-  void measure_node(const std::string& name, admin_answer<node_description> answer) const;
+  void query_node_load(const std::string& name, admin_answer<node_description> answer) const;
   void ping_node(const std::string& name, done answer) const;
   void shut_down_node(const requester& caller, const std::string& name, done answer) const;
 
@@ -135,7 +135,7 @@ class administration : public std::enable_shared_from_this<administration> {
     requester caller;
     std::string application;
     change_queue::kind kind;
-    std::function<result<catalog::change>(const published&)> make_change;
+    std::function<result<catalog::change>(const published_state&)> make_change;
     done answer;
   };
 
@@ -161,7 +161,7 @@ class administration : public std::enable_shared_from_this<administration> {
                       done answer) const;
   void command_node(const std::string& name, node_protocol::command command, done answer) const;
   void inspect(const process_name& process, node_protocol::inspection request,
-               admin_answer<node_protocol::finding> answer) const;
+               admin_answer<node_protocol::inspection_result> answer) const;
 
   const config::registry_settings& settings_;
   const ports ports_;

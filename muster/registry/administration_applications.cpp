@@ -22,7 +22,7 @@ std::shared_ptr<const T> share(T value) {
   return std::make_shared<const T>(std::move(value));
 }
 
-result<const catalog::application*> find_application(const published& at, const std::string& name) {
+result<const catalog::application*> find_application(const published_state& at, const std::string& name) {
   if (const auto* application = at.view.state.find_application(name)) return application;
   return fail(errc::not_found, "no application is named `{}'", name);
 }
@@ -53,8 +53,8 @@ void administration::start_update(const requester& caller, admin_answer<std::int
   replica.sessions().acquire_lock(caller.id, [&replica, answer = std::move(answer)](const auto& outcome) {
     if (!outcome) return answer(refuse_access(outcome.error()));
     // The session will read applications and write them back changed, so it must first see the changes of other
-    // sessions. `settle` waits until those are visible.
-    replica.settle([&replica, answer] { answer(replica.observers().feed().application_serial()); });
+    // sessions. `barrier` waits until those are visible.
+    replica.barrier([&replica, answer] { answer(replica.observers().feed().application_serial()); });
   });
 }
 
@@ -95,7 +95,7 @@ void administration::instantiate_server(const requester& caller, const std::stri
                                         const std::string& node, IceGrid::ServerInstanceDescriptor instance,
                                         done answer) {
   auto make_change = [edited = edited_now(caller), application, node,
-                      instance = std::move(instance)](const published& at) -> result<catalog::change> {
+                      instance = std::move(instance)](const published_state& at) -> result<catalog::change> {
     const auto found = find_application(at, application);
     if (!found) return fail(found.error());
     auto update = descriptor::make_instance_update((*found)->info->descriptor, node, instance);
@@ -107,7 +107,7 @@ void administration::instantiate_server(const requester& caller, const std::stri
 
 void administration::change_application(const requester& caller, const std::string& name, catalog::change change,
                                         restarts policy, done answer) {
-  auto make_change = [name, change = std::move(change), policy](const published& at) -> result<catalog::change> {
+  auto make_change = [name, change = std::move(change), policy](const published_state& at) -> result<catalog::change> {
     if (policy == restarts::allowed) return change;
     return check_no_restart(at, name, change).map([&] { return change; });
   };
@@ -163,7 +163,7 @@ void administration::roll_out(const std::string& application, replication::seria
     // The change is not undone: removing the servers that it added would delete any data that they already have.
     auto reason =
         fmt::format("the change of application `{}' is stored, but not all of its servers could be installed:\n{}",
-                    application, join_some(outcome.failures, "\n"));
+                    application, join_truncated(outcome.failures, "\n"));
     if (outcome.has_kept_data) {
       reason += "\nThe data of the servers and services that the change removes stays on their nodes.";
     }

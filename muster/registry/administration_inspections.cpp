@@ -10,8 +10,8 @@ namespace {
 
 /// Checks the type of the answer, because a peer could send any type.
 template <typename Finding>
-admin_answer<node_protocol::finding> expecting(admin_answer<Finding> answer) {
-  return [answer = std::move(answer)](const admin_result<node_protocol::finding>& outcome) {
+admin_answer<node_protocol::inspection_result> expecting(admin_answer<Finding> answer) {
+  return [answer = std::move(answer)](const admin_result<node_protocol::inspection_result>& outcome) {
     if (!outcome) return answer(tl::unexpected{outcome.error()});
     if (const auto* found = std::get_if<Finding>(&*outcome)) return answer(*found);
     answer(refuse({errc::corrupt, "the answer does not match the request"}, admin_failure::not_inspected));
@@ -50,11 +50,12 @@ void administration::read_file(const process_name& process, node_protocol::file_
 }
 
 void administration::inspect(const process_name& process, node_protocol::inspection request,
-                             admin_answer<node_protocol::finding> answer) const {
+                             admin_answer<node_protocol::inspection_result> answer) const {
   const auto host = host_of(process);
   if (!host) return answer(tl::unexpected{host.error()});
   if (process.kind == process_kind::replica) {
-    auto on_reply = [name = *host, answer = std::move(answer)](const result<node_protocol::finding>& outcome) {
+    auto on_reply = [name = *host,
+                     answer = std::move(answer)](const result<node_protocol::inspection_result>& outcome) {
       if (outcome) return answer(*outcome);
       const bool is_reached = outcome.error().code != errc::outcome_unknown;
       answer(refuse(outcome.error(), is_reached ? admin_failure::not_inspected : admin_failure::replica_unreachable,

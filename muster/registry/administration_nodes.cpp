@@ -9,7 +9,7 @@
 namespace muster::registry {
 namespace {
 
-admin_result<const catalog::deployed_server*> find_server(const published& at, const std::string& id) {
+admin_result<const catalog::deployed_server*> find_server(const published_state& at, const std::string& id) {
   if (const auto* server = at.view.state.find_server(id)) return server;
   return refuse({errc::not_found, fmt::format("no application has a server `{}'", id)}, admin_failure::server_unknown,
                 id);
@@ -17,7 +17,7 @@ admin_result<const catalog::deployed_server*> find_server(const published& at, c
 
 /// The name of the server's node. Fails for a server of an invalid application, which an earlier version of Muster may
 /// have stored.
-admin_result<std::string> node_of(const published& at, const std::string& id) {
+admin_result<std::string> node_of(const published_state& at, const std::string& id) {
   const auto server = find_server(at, id);
   if (!server) return tl::unexpected{server.error()};
   const auto& entry = (*server)->entry;
@@ -31,7 +31,7 @@ tl::unexpected<admin_error> not_installed(const std::string& id, const std::stri
                                                 node, id)});
 }
 
-bool is_known_node(const published& at, const std::string& name) {
+bool is_known_node(const published_state& at, const std::string& name) {
   if (at.nodes.nodes.find(name) != nullptr || at.nodes.is_awaited(name)) return true;
   for (const auto& application : at.view.state.applications()) {
     const auto& nodes = application.contents->nodes;
@@ -40,7 +40,7 @@ bool is_known_node(const published& at, const std::string& name) {
   return false;
 }
 
-admin_result<node_description> describe_active(const published& at, const std::string& name) {
+admin_result<node_description> describe_active(const published_state& at, const std::string& name) {
   if (const auto* node = at.nodes.nodes.find(name)) return node_description{node->facts, node->load};
   return refuse({errc::unavailable, fmt::format("node '{}' is not active", name)}, admin_failure::node_unreachable,
                 name);
@@ -148,10 +148,10 @@ std::vector<std::string> administration::node_names() const {
 
 void administration::describe_node(const std::string& name, admin_answer<node_description> answer) const {
   const auto known = describe_active(*ports_.service.current(), name);
-  known ? answer(known) : measure_node(name, std::move(answer));
+  known ? answer(known) : query_node_load(name, std::move(answer));
 }
 
-void administration::measure_node(const std::string& name, admin_answer<node_description> answer) const {
+void administration::query_node_load(const std::string& name, admin_answer<node_description> answer) const {
   ping_node(name, [&replica = ports_.service, name, answer = std::move(answer)](const admin_result<void>& outcome) {
     answer(outcome ? describe_active(*replica.current(), name) : tl::unexpected{outcome.error()});
   });

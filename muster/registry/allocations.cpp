@@ -9,7 +9,7 @@ namespace {
 
 constexpr const char* master_replaced = "this replica is not the master any more: create a session at the new master";
 
-bool is_acting_master(const published& state) {
+bool is_acting_master(const published_state& state) {
   return state.role == replication::role::master && !state.master_name.empty();
 }
 
@@ -18,8 +18,8 @@ bool is_acting_master(const published& state) {
 // --- Calls from any thread ---
 
 void allocations::allocate(session::session_id asker, session::allocation_target target, duration timeout,
-                           allocated done) {
-  auto shared = std::make_shared<allocated>(std::move(done));
+                           allocate_done done) {
+  auto shared = std::make_shared<allocate_done>(std::move(done));
   auto posted = ports_.strand.try_post([this, asker, target = std::move(target), timeout, shared] {
     if (const auto admitted = admit(asker); !admitted) return (*shared)(fail(admitted.error()));
     const auto deadline = timeout < duration::zero() ? instant_never : ports_.strand.now() + timeout;
@@ -29,8 +29,8 @@ void allocations::allocate(session::session_id asker, session::allocation_target
   if (!posted) (*shared)(fail(std::move(posted).error()));
 }
 
-void allocations::release(session::session_id holder, Ice::Identity id, released done) {
-  auto shared = std::make_shared<released>(std::move(done));
+void allocations::release(session::session_id holder, Ice::Identity id, release_done done) {
+  auto shared = std::make_shared<release_done>(std::move(done));
   const auto posted =
       ports_.strand.try_post([this, holder, id = std::move(id), shared] { release_now(holder, id, *shared); });
   if (!posted) (*shared)(posted);
@@ -60,7 +60,7 @@ result<void> allocations::admit(session::session_id id) {
   return {};
 }
 
-session::filter_entries allocations::reach_of(session::session_id holder) const {
+session::filter_entries allocations::allowed_entries_of(session::session_id holder) const {
   session::filter_entries entries;
   std::set<std::string> owned;
   for (const auto& id : table_.objects_of(holder)) {
@@ -99,13 +99,13 @@ void allocations::refresh() {
 
 void allocations::perform_effects() {
   const auto effects = table_.poll_effects(ports_.strand.now());
-  ports_.metrics.allocated_objects.set_count(table_.held());
-  ports_.metrics.allocations_waiting.set_count(table_.waiting());
-  for (const auto& [server, owner] : effects.owners) {
+  ports_.metrics.allocated_objects.set_count(table_.held_count());
+  ports_.metrics.allocations_waiting.set_count(table_.waiting_count());
+  for (const auto& [server, owner] : effects.owner_changes) {
     ports_.nodes.set_owner(server, owner ? descriptor::server_owner{clients_.at(*owner).user, ++last_number_}
                                          : descriptor::server_owner{});
   }
-  for (const auto id : effects.changed) {
+  for (const auto id : effects.changed_sessions) {
     const auto known = clients_.find(id);
     if (known != clients_.end() && known->second.on_change) known->second.on_change();
   }
@@ -130,7 +130,7 @@ bytes allocations::proxy_of(const Ice::Identity& id) const {
 // A node stops a server when the owner in its `server_plan` changes. The node gets the plan with the new owner first,
 // and then the `start_server` command, on the same link. So after the node's answer, no locate request finds the
 // process of the previous owner.
-void allocations::start_server(session::session_id asker, const Ice::Identity& id, allocated done) {
+void allocations::start_server(session::session_id asker, const Ice::Identity& id, allocate_done done) {
   const auto* server = find_session_server(offered_->view.state, table_.server_of(id));
   if (server == nullptr) return done(proxy_of(id));
   ports_.nodes.send(server->node, node_protocol::start_server{server->id},
@@ -155,7 +155,7 @@ result<bytes> allocations::finish_start(session::session_id asker, const Ice::Id
               outcome.error().cause.message);
 }
 
-void allocations::release_now(session::session_id holder, const Ice::Identity& id, const released& done) {
+void allocations::release_now(session::session_id holder, const Ice::Identity& id, const release_done& done) {
   if (const auto admitted = admit(holder); !admitted) return done(admitted);
   const auto frees_server = table_.handle_release(holder, id);
   if (!frees_server) return done(fail(frees_server.error()));

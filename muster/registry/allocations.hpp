@@ -30,27 +30,27 @@ class allocations {
     node_registry& nodes;
     metrics::registry_metrics& metrics;
   };
-  using allocated = std::function<void(const result<bytes>& proxy)>;
-  using released = std::function<void(const result<void>&)>;
+  using allocate_done = std::function<void(const result<bytes>& proxy)>;
+  using release_done = std::function<void(const result<void>&)>;
 
   allocations(ports used, std::uint64_t seed) : ports_{used}, table_{seed}, last_number_{seed / 2} {}
 
   /// Waits for a free object, without a time limit if `timeout` is negative. If the object's server has
   /// `activation="session"`, `done` runs after the server has started or has failed to start. Any thread may call it.
-  void allocate(session::session_id asker, session::allocation_target target, duration timeout, allocated done);
+  void allocate(session::session_id asker, session::allocation_target target, duration timeout, allocate_done done);
   /// If this frees a server with `activation="session"`, `done` runs after the server has stopped. Any thread may call
   /// it.
-  void release(session::session_id holder, Ice::Identity id, released done);
+  void release(session::session_id holder, Ice::Identity id, release_done done);
   /// Fails all waiting requests, and ends all client sessions. Any thread may call it, also more than once.
   void stop();
 
   // The rest is for callers on the strand.
 
-  /// Admits a new client session. `on_change` may be empty; it is called when `reach_of` may have changed.
+  /// Admits a new client session. `on_change` may be empty; it is called when `allowed_entries_of` may have changed.
   void handle_created(session::session_id id, std::string user, std::function<void()> on_change);
   void handle_ended(session::session_id id);
   /// The session's objects, and the adapters and objects of the servers that it owns.
-  [[nodiscard]] session::filter_entries reach_of(session::session_id holder) const;
+  [[nodiscard]] session::filter_entries allowed_entries_of(session::session_id holder) const;
 
   void turn();
   [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
@@ -65,18 +65,18 @@ class allocations {
   void refresh();
   [[nodiscard]] result<void> admit(session::session_id id);
   void perform_effects();
-  void start_server(session::session_id asker, const Ice::Identity& id, allocated done);
+  void start_server(session::session_id asker, const Ice::Identity& id, allocate_done done);
   [[nodiscard]] result<bytes> finish_start(session::session_id asker, const Ice::Identity& id,
                                            const deployment::request_outcome& outcome);
   [[nodiscard]] bytes proxy_of(const Ice::Identity& id) const;
-  void release_now(session::session_id holder, const Ice::Identity& id, const released& done);
+  void release_now(session::session_id holder, const Ice::Identity& id, const release_done& done);
 
   const ports ports_;
   session::allocation_table table_;
   /// The registry state from which `table_` got its allocatable objects; null until a session allocates.
-  std::shared_ptr<const published> offered_;
+  std::shared_ptr<const published_state> offered_;
   std::map<session::session_id, client> clients_;
-  std::map<session::allocation_ticket, allocated> requests_;
+  std::map<session::allocation_ticket, allocate_done> requests_;
   /// The number of the last allocation. It starts at a random value, so that a node can distinguish this master's
   /// allocations from those of the previous master.
   std::uint64_t last_number_;

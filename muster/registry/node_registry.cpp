@@ -7,11 +7,11 @@
 namespace muster::registry {
 namespace {
 
-deployment::replica_state to_replica_state(const published& state, const replication::history& history) {
+deployment::replica_state to_replica_state(const published_state& state, const replication::history& history) {
   deployment::replica_state replica{
-      .contents = state.view.state, .serves = state.serves, .takes_changes = state.takes_changes};
+      .contents = state.view.state, .is_serving = state.is_serving, .takes_changes = state.takes_changes};
   replica.status.is_master = state.role == replication::role::master && !state.master_name.empty();
-  replica.status.at = {history.database, history.terms.current().number, history.last.value()};
+  replica.status.log_position = {history.database, history.terms.current().number, history.last.value()};
   for (const auto& active : state.replicas->replicas) {
     replica.status.replicas.push_back({active.objects.name, active.objects.internal});
   }
@@ -101,7 +101,7 @@ void node_registry::await_applied(replication::serial change, rollout_done done)
 
 // --- The strand ---
 
-void node_registry::turn(const std::shared_ptr<const published>& state, const replication::history& history) {
+void node_registry::turn(const std::shared_ptr<const published_state>& state, const replication::history& history) {
   if (state != noted_) {
     noted_ = state;
     tracker_->handle_replica(to_replica_state(*state, history), strand_.now());

@@ -15,7 +15,7 @@
 #include "muster/deployment/outcomes.hpp"
 #include "muster/metrics/registry_metrics.hpp"
 #include "muster/registry/node_transport.hpp"
-#include "muster/registry/published.hpp"
+#include "muster/registry/published_state.hpp"
 
 namespace muster::deployment {
 class node_tracker;
@@ -28,8 +28,8 @@ namespace muster::registry {
 /// thread may call it.
 ///
 /// Each callback runs exactly once, within a bounded time, and must not block. It runs on the strand, after
-/// `published::nodes` shows everything that the node reported before its answer. If the strand is overloaded or has
-/// stopped, the callback runs in the caller's thread.
+/// `published_state::nodes` shows everything that the node reported before its answer. If the strand is overloaded or
+/// has stopped, the callback runs in the caller's thread.
 class node_registry {
  public:
   using request_done = std::function<void(deployment::request_outcome)>;
@@ -73,7 +73,7 @@ class node_registry {
   // `registry::service` calls these on the strand.
   /// Passes the replica's state to the `node_tracker`. Then sends the messages and runs the callbacks that have become
   /// due since the previous `turn`.
-  void turn(const std::shared_ptr<const published>& state, const replication::history& history);
+  void turn(const std::shared_ptr<const published_state>& state, const replication::history& history);
   [[nodiscard]] instant next_deadline() const noexcept;
   /// While this is on, the state of the nodes is published after each message from a node, not just once per `turn`. So
   /// observers miss no intermediate state.
@@ -94,7 +94,7 @@ class node_registry {
   node_transport* transport_{nullptr};
 
   std::unique_ptr<deployment::node_tracker> tracker_;
-  std::shared_ptr<const published> noted_;                           ///< the state that the tracker knows
+  std::shared_ptr<const published_state> noted_;                     ///< the state that the tracker knows
   boost::unordered_flat_map<std::uint64_t, request_done> requests_;  ///< by ticket
   boost::unordered_flat_map<std::uint64_t, rollout_done> rollouts_;  ///< by ticket
   std::uint64_t last_ticket_{0};

@@ -19,7 +19,7 @@ void observer_registry::remove(session::session_id session) {
   by_session_.erase(found);
 }
 
-void observer_registry::handle_published(const published& state) {
+void observer_registry::handle_published(const published_state& state) {
   feed_.handle_catalog(state.view.state);
   feed_.handle_nodes(state.nodes);
   if (state.replicas == replicas_) return;

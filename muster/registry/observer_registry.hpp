@@ -11,7 +11,7 @@
 #include "muster/metrics/registry_metrics.hpp"
 #include "muster/observation/feed.hpp"
 #include "muster/registry/observer_link.hpp"
-#include "muster/registry/published.hpp"
+#include "muster/registry/published_state.hpp"
 #include "muster/registry/requester.hpp"
 
 namespace muster::registry {
@@ -42,7 +42,7 @@ class observer_registry {
   /// Takes the catalog as it was after one change of a committed batch. Readers see only the state after the whole
   /// batch, but observers are told about each change.
   void handle_step(const catalog::state& contents) { feed_.handle_catalog(contents); }
-  void handle_published(const published& state);
+  void handle_published(const published_state& state);
   /// Admits new observers and starts deliveries. Do not call it while a change is applied but not yet committed: a new
   /// observer might get no `handle_step` for that change.
   void turn();

@@ -28,14 +28,14 @@ void publisher::start(observer on_published) {
 
 void publisher::republish() {
   const auto& replica = driver_.replica();
-  auto now = std::make_shared<published>();
+  auto now = std::make_shared<published_state>();
   now->view.state = driver_.machine().published();
   now->view.builtins = own_objects_;
   now->view.running = nodes_.activity;
   now->nodes = nodes_;
   now->replicas = replicas_;
   now->role = replica.own_role();
-  now->serves = driver_.serves();
+  now->is_serving = driver_.is_serving();
   now->takes_changes = replica.takes_changes();
   if (now->role == replication::role::master) {
     // A read-only master counts as the master. A master that has stepped down does not.
@@ -61,7 +61,7 @@ void publisher::republish_if_trouble_changed() {
 
 void publisher::set_endpoints(replica_endpoints own) {
   own_ = std::move(own);
-  adopt(roster_);
+  set_replicas(roster_);
 }
 
 void publisher::set_nodes(const deployment::grid_state& nodes) {
@@ -69,7 +69,7 @@ void publisher::set_nodes(const deployment::grid_state& nodes) {
   republish();
 }
 
-void publisher::adopt(std::shared_ptr<const replication::replica_set> replicas) {
+void publisher::set_replicas(std::shared_ptr<const replication::replica_set> replicas) {
   roster_ = std::move(replicas);
   auto list = std::make_shared<replica_list>();
   std::vector<locator::active_replica> active;

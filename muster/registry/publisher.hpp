@@ -8,16 +8,16 @@
 
 #include "muster/base/event.hpp"
 #include "muster/registry/application_problems.hpp"
-#include "muster/registry/published.hpp"
+#include "muster/registry/published_state.hpp"
 #include "muster/registry/replication_driver.hpp"
 
 namespace muster::registry {
 
-/// Builds the `published` state from the replication core, the catalog and the list of replicas. Any thread may call
+/// Builds the `published_state` from the replication core, the catalog and the list of replicas. Any thread may call
 /// `current`; the other functions must be called on the registry's strand.
 class publisher {
  public:
-  using observer = std::function<void(const published&)>;
+  using observer = std::function<void(const published_state&)>;
 
   /// `own.objects.name` is this replica's name.
   publisher(std::string instance_name, replica_endpoints own, const replication_driver& driver, event_log& log);
@@ -26,7 +26,7 @@ class publisher {
   void start(observer on_published);
 
   /// Never null after `start`.
-  [[nodiscard]] std::shared_ptr<const published> current() const noexcept {
+  [[nodiscard]] std::shared_ptr<const published_state> current() const noexcept {
     return current_.load(std::memory_order_acquire);
   }
 
@@ -35,7 +35,7 @@ class publisher {
   /// whenever the core has handled input.
   void republish_if_trouble_changed();
   /// Publishes a new list of the active replicas.
-  void adopt(std::shared_ptr<const replication::replica_set> replicas);
+  void set_replicas(std::shared_ptr<const replication::replica_set> replicas);
   /// Publishes new endpoints of this replica.
   void set_endpoints(replica_endpoints own);
   /// Publishes a new state of the grid's nodes and their servers.
@@ -58,9 +58,9 @@ class publisher {
   std::shared_ptr<const replica_list> replicas_;
   deployment::grid_state nodes_;
   application_problems problems_;
-  std::string trouble_;           ///< `published::trouble`
-  std::string last_master_name_;  ///< `published::last_master_name`
-  std::atomic<std::shared_ptr<const published>> current_;
+  std::string trouble_;           ///< `published_state::trouble`
+  std::string last_master_name_;  ///< `published_state::last_master_name`
+  std::atomic<std::shared_ptr<const published_state>> current_;
 };
 
 }  // namespace muster::registry

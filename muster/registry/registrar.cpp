@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "muster/registry/unplaced_registration.hpp"
+#include "muster/registry/node_fallback.hpp"
 
 namespace muster::registry {
 namespace {
@@ -47,7 +47,7 @@ void registrar::register_or_forward(Registration registration, registration_done
   auto shared = std::make_shared<registration_done>(std::move(done));
   auto posted = strand_.try_post([this, registration = std::move(registration), shared]() mutable {
     const bool is_master = driver_.replica().own_role() == replication::role::master;
-    if (!is_master) *shared = or_ask_nodes(registration, publisher_, nodes_, std::move(*shared));
+    if (!is_master) *shared = with_node_fallback(registration, publisher_, nodes_, std::move(*shared));
     if (pass_to_node(registration, *shared)) return;
     if (is_master) {
       register_here(std::move(registration), std::move(*shared));
@@ -77,8 +77,8 @@ registration_outcome registrar::may_forward(const adapter_registration& registra
   // While this slave catches up, it may not know yet which adapters the applications describe. So it also forwards the
   // registration of an unknown adapter, and the master decides.
   const bool is_up_to_date = driver_.replica().current_phase() == replication::phase::active;
-  return may_be_known(driver_.machine().published(), registration.adapter_id,
-                      options_.dynamic_registration || !is_up_to_date);
+  return may_register_id(driver_.machine().published(), registration.adapter_id,
+                         options_.dynamic_registration || !is_up_to_date);
 }
 
 void registrar::register_adapter(adapter_registration registration, registration_done done) {
@@ -133,7 +133,7 @@ void registrar::register_here(adapter_registration registration, registration_do
     change = catalog::set_adapter{request->adapter_id, request->replica_group_id, request->proxy};
   }
   std::optional<audit_record> record;
-  if (!driver_.is_needless(change)) record = audit_record_of({.address = request->address}, change);
+  if (!driver_.is_no_op(change)) record = audit_record_of({.address = request->address}, change);
   driver_.propose(change, [this, request, record = std::move(record),
                            done = std::move(done)](result<replication::serial> outcome) mutable {
     if (record) audit_.add(*std::move(record), outcome);

@@ -15,8 +15,8 @@ tl::unexpected<registration_refusal> refuse(registration_failure failure, fmt::f
 
 }  // namespace
 
-registration_outcome may_be_known(const catalog::state& state, const std::string& adapter_id,
-                                  bool dynamic_registration) {
+registration_outcome may_register_id(const catalog::state& state, const std::string& adapter_id,
+                                     bool dynamic_registration) {
   if (dynamic_registration || state.find_deployed_adapter(adapter_id) != nullptr) return {};
   return refuse(registration_failure::adapter_unknown,
                 "no application describes adapter '{}', and dynamic registration is off. To allow it, set "
@@ -36,7 +36,7 @@ registration_outcome may_register(const catalog::state& state, const adapter_reg
                   "adapter '{}' belongs to server '{}' of application '{}', so it cannot register dynamically",
                   registration.adapter_id, deployed->entry.server, deployed->application->text());
   }
-  if (auto known = may_be_known(state, registration.adapter_id, dynamic_registration); !known) return known;
+  if (auto known = may_register_id(state, registration.adapter_id, dynamic_registration); !known) return known;
   if (state.find_replica_group(registration.adapter_id) != nullptr) {
     return refuse(registration_failure::adapter_unknown, "'{}' is the id of a replica group, not of an adapter",
                   registration.adapter_id);

@@ -57,8 +57,8 @@ using registration_done = std::function<void(registration_outcome)>;
 
 /// Checks only the last rule of `may_register`. Succeeds if dynamic registration is on, or if an application describes
 /// the adapter.
-[[nodiscard]] registration_outcome may_be_known(const catalog::state& state, const std::string& adapter_id,
-                                                bool dynamic_registration);
+[[nodiscard]] registration_outcome may_register_id(const catalog::state& state, const std::string& adapter_id,
+                                                   bool dynamic_registration);
 
 /// Checks the registration of an adapter that an application describes. It must name either no replica group, or the
 /// one in the adapter's descriptor.

@@ -52,7 +52,7 @@ void replica_metrics::measure_replica(const replication::replica& replica, activ
   const auto& history = replica.history();
   metrics_.set_role(replica.own_role() == replication::role::master ? metrics::replica_role::master
                                                                     : metrics::replica_role::slave);
-  metrics_.serving.set(current.serves ? 1 : 0);
+  metrics_.serving.set(current.is_serving ? 1 : 0);
   metrics_.term.set_count(history.terms.current().number);
   metrics_.serial.set_count(history.last.value());
   metrics_.acknowledged_serial.set_count(history.acknowledged.value());

@@ -13,7 +13,7 @@ class replica_metrics {
  public:
   /// The values that the replication core does not know.
   struct activity {
-    bool serves{false};
+    bool is_serving{false};
     std::size_t changes_waiting{0};
   };
 

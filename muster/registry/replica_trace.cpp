@@ -7,15 +7,16 @@
 namespace muster::registry {
 namespace {
 
-event line_of(std::string_view action, traffic way, replication::peer_id peer) {
-  return event{severity::info, way == traffic::sent ? "replica_message_sent" : "replica_message_received"}
+event line_of(std::string_view action, message_direction way, replication::peer_id peer) {
+  return event{severity::info, way == message_direction::sent ? "replica_message_sent" : "replica_message_received"}
       .with("what", action)
       .with("peer", peer);
 }
 
 }  // namespace
 
-std::optional<event> trace_of(const replication::message& message, traffic way, replication::peer_id peer, int level) {
+std::optional<event> trace_of(const replication::message& message, message_direction way, replication::peer_id peer,
+                              int level) {
   if (level < 2) return std::nullopt;
   return std::visit(
       [&]<typename Message>(const Message& content) -> std::optional<event> {

@@ -13,7 +13,7 @@ namespace {
 using replication::message;
 
 bool is_shown(const message& message, int level) {
-  return trace_of(message, traffic::sent, replication::peer_id{7}, level).has_value();
+  return trace_of(message, message_direction::sent, replication::peer_id{7}, level).has_value();
 }
 
 TEST(replica_trace, shows_the_opening_and_closing_of_sessions_from_level_2_on_and_keep_alives_at_level_3) {
@@ -41,7 +41,7 @@ TEST(replica_trace, names_the_refusing_replica_and_the_reason) {
   replication::refused denial;
   denial.from.name = "Master";
   denial.reason = replication::refusal::other_database;
-  const auto line = trace_of(denial, traffic::received, replication::peer_id{7}, 2);
+  const auto line = trace_of(denial, message_direction::received, replication::peer_id{7}, 2);
   ASSERT_TRUE(line);
   EXPECT_EQ(line->name, "replica_message_received");
   std::map<std::string_view, std::string> said;

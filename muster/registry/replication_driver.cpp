@@ -88,7 +88,7 @@ result<void> replication_driver::load(const replication::options& options, obser
   return {};
 }
 
-bool replication_driver::serves() const {
+bool replication_driver::is_serving() const {
   using enum replication::phase;
   const auto phase = replica_->current_phase();
   const bool is_started =
@@ -104,7 +104,7 @@ replication::ticket replication_driver::enlist(waiting caller) {
   return ticket;
 }
 
-bool replication_driver::is_needless(const catalog::change& change) const {
+bool replication_driver::is_no_op(const catalog::change& change) const {
   // An earlier proposal may still be queued, so a no-op is skipped only when nothing is ahead of it.
   const bool is_next = replica_->takes_changes() && !replica_->has_queued_proposals();
   return is_next && catalog::changes_nothing(machine_.published(), change);
@@ -113,7 +113,7 @@ bool replication_driver::is_needless(const catalog::change& change) const {
 void replication_driver::propose(const catalog::change& change, change_done done) {
   const auto now = strand_.now();
   const auto ticket = enlist({.done = std::move(done), .since = now});
-  if (is_needless(change)) {
+  if (is_no_op(change)) {
     // The change has no effect on this replica's state, but a slave may not have that state yet. The barrier delays the
     // answer until all active slaves have it.
     replica_->handle_barrier(ticket, now);
@@ -122,14 +122,14 @@ void replication_driver::propose(const catalog::change& change, change_done done
   }
 }
 
-void replication_driver::settle(std::function<void()> done) {
+void replication_driver::barrier(std::function<void()> done) {
   // A barrier waits for all earlier proposals. A slave refuses it, which is fine: a slave has no proposals to wait for.
   auto ignore_outcome = [done = std::move(done)](const result<replication::serial>&) { done(); };
   replica_->handle_barrier(enlist({.done = std::move(ignore_outcome), .is_change = false}), strand_.now());
 }
 
 void replication_driver::handle_message(replication::peer_id from, replication::message message) {
-  trace(message, traffic::received, from);
+  trace(message, message_direction::received, from);
   replica_->handle_message(from, std::move(message), strand_.now());
 }
 
@@ -148,10 +148,10 @@ void replication_driver::perform_effects() {
   }
   if (!any) return;
   metrics_.measure_catalog(machine_.published());
-  metrics_.measure_replica(*replica_, {.serves = serves(), .changes_waiting = waiting_.size()}, strand_.now());
+  metrics_.measure_replica(*replica_, {.is_serving = is_serving(), .changes_waiting = waiting_.size()}, strand_.now());
 }
 
-void replication_driver::answer_only() { answer(replica_->poll_ready(strand_.now()).completions); }
+void replication_driver::answer_callers() { answer(replica_->poll_ready(strand_.now()).completions); }
 
 void replication_driver::answer(std::vector<replication::completion> done) {
   for (auto& completion : done) {
@@ -166,7 +166,7 @@ void replication_driver::answer(std::vector<replication::completion> done) {
 
 void replication_driver::perform(replication::ready& effects) {
   for (auto& message : effects.messages) {
-    trace(message.content, traffic::sent, message.to);
+    trace(message.content, message_direction::sent, message.to);
     peers_.send(std::move(message));
   }
   if (effects.replicas) observers_.on_roster(std::move(effects.replicas));
@@ -199,7 +199,7 @@ void replication_driver::report(const replication::event& reported) {
   observers_.on_event(reported);
 }
 
-void replication_driver::trace(const replication::message& message, traffic way, replication::peer_id peer) {
+void replication_driver::trace(const replication::message& message, message_direction way, replication::peer_id peer) {
   if (const auto line = trace_of(message, way, peer, trace_level_)) log_.write(*line);
 }
 

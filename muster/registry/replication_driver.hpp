@@ -51,25 +51,25 @@ class replication_driver {
   [[nodiscard]] const replication::replica& replica() const noexcept { return *replica_; }
   [[nodiscard]] catalog_machine& machine() noexcept { return machine_; }
   [[nodiscard]] const catalog_machine& machine() const noexcept { return machine_; }
-  /// See `published::serves`.
-  [[nodiscard]] bool serves() const;
+  /// See `published_state::is_serving`.
+  [[nodiscard]] bool is_serving() const;
 
   /// Whether a change is certain to have no effect if it is proposed now.
-  [[nodiscard]] bool is_needless(const catalog::change& change) const;
+  [[nodiscard]] bool is_no_op(const catalog::change& change) const;
   /// Gives the same answers as `service::propose`.
   void propose(const catalog::change& change, change_done done);
   /// Calls `done` once every earlier change is either visible on every active replica or refused.
-  void settle(std::function<void()> done);
+  void barrier(std::function<void()> done);
   void handle_message(replication::peer_id from, replication::message message);
 
   void tick(instant now);
   /// Performs effects until the core has no more.
   void perform_effects();
   /// Answers the waiting callers and drops all other effects. Use it after the core has stopped.
-  void answer_only();
+  void answer_callers();
 
  private:
-  /// A caller that waits for the outcome of `propose` or `settle`.
+  /// A caller that waits for the outcome of `propose` or `barrier`.
   struct waiting {
     change_done done;
     instant since{};
@@ -81,7 +81,7 @@ class replication_driver {
   void answer(std::vector<replication::completion> done);
   void persist(replication::commit step);
   void report(const replication::event& reported);
-  void trace(const replication::message& message, traffic way, replication::peer_id peer);
+  void trace(const replication::message& message, message_direction way, replication::peer_id peer);
 
   executor& strand_;
   replication::store& store_;

@@ -19,7 +19,7 @@ bool is_stopped(const deployment::grid_state& nodes, const descriptor::server_en
 
 }  // namespace
 
-result<void> check_no_restart(const published& at, std::string_view application, const catalog::change& change) {
+result<void> check_no_restart(const published_state& at, std::string_view application, const catalog::change& change) {
   const auto& before = at.view.state;
   auto after = before;
   std::vector<catalog::row> rows;
@@ -40,7 +40,7 @@ result<void> check_no_restart(const published& at, std::string_view application,
   std::ranges::sort(stopped);
   return fail(errc::conflict,
               "application `{}' cannot be changed without a restart: the server{} {} would need to be stopped",
-              application, stopped.size() == 1 ? "" : "s", join_some(stopped, ", "));
+              application, stopped.size() == 1 ? "" : "s", join_truncated(stopped, ", "));
 }
 
 }  // namespace muster::registry

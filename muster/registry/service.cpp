@@ -61,11 +61,11 @@ result<std::unique_ptr<service>> service::make(service_options options, const po
 result<void> service::load(const replication::options& options) {
   replication_driver::observers observers{
       .on_state = [this](const catalog::state&) { publish_batch(); },
-      .on_roster = [this](auto replicas) { publisher_.adopt(std::move(replicas)); },
+      .on_roster = [this](auto replicas) { publisher_.set_replicas(std::move(replicas)); },
       .on_event = [this](const replication::event& reported) { handle_event(reported); },
   };
   if (auto loaded = driver_.load(options, std::move(observers)); !loaded) return loaded;
-  publisher_.start([this](const published& state) { observers_.handle_published(state); });
+  publisher_.start([this](const published_state& state) { observers_.handle_published(state); });
   return {};
 }
 
@@ -92,7 +92,7 @@ void service::turn() {
   if (stopped_) {
     // A call that was accepted before the stop can reach the strand after the stop. It needs an answer, because the Ice
     // run time waits for it.
-    driver_.answer_only();
+    driver_.answer_callers();
     nodes_.turn(current(), driver_.replica().history());
     observers_.turn();
     audit_.flush();
@@ -103,7 +103,7 @@ void service::turn() {
   sessions_.tick(now);
   driver_.perform_effects();
   publisher_.republish_if_trouble_changed();
-  const bool opens = !opened_ && driver_.serves();
+  const bool opens = !opened_ && driver_.is_serving();
   if (opens) publisher_.republish();
   // Do this before `on_serving` admits clients. It marks the nodes that are expected to report soon, so that even the
   // first client's request waits for such a node instead of failing.
@@ -134,7 +134,7 @@ void service::publish_batch() {
 }
 
 void service::handle_event(const replication::event& reported) {
-  if (ends_process(reported.kind)) listener_.on_must_end(reported.message);
+  if (ends_process(reported.kind)) listener_.on_exit_required(reported.message);
   publisher_.republish();
 }
 
@@ -147,8 +147,8 @@ void service::propose(catalog::change change, change_done done) {
   if (!posted) (*shared)(fail(std::move(posted).error()));
 }
 
-void service::settle(std::function<void()> done) {
-  strand_.post([this, done = std::move(done)]() mutable { driver_.settle(std::move(done)); });
+void service::barrier(std::function<void()> done) {
+  strand_.post([this, done = std::move(done)]() mutable { driver_.barrier(std::move(done)); });
 }
 
 // --- Registrations ---
@@ -190,7 +190,7 @@ void service::shut_down_replica(const requester& caller, const std::string& name
     audit_.add({caller, "shut_down_replica", name});
     if (slave) peers_.shut_down(*slave);
     done({});
-    if (name == name_) listener_.on_must_end({});
+    if (name == name_) listener_.on_exit_required({});
   });
 }
 
@@ -209,7 +209,7 @@ void service::handle_discovery_complete(std::uint64_t round) {
 
 void service::handle_shut_down(replication::peer_id from) {
   strand_.post([this, from] {
-    if (driver_.replica().master_peer() == from) listener_.on_must_end({});
+    if (driver_.replica().master_peer() == from) listener_.on_exit_required({});
   });
 }
 

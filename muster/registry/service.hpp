@@ -44,11 +44,11 @@ class listener {
   listener& operator=(const listener&) = delete;
   virtual ~listener() = default;
 
-  /// `published::serves` has become true, so the process may open the client endpoints. Called once.
+  /// `published_state::is_serving` has become true, so the process may open the client endpoints. Called once.
   virtual void on_serving() = 0;
   /// The process must end. Either this replica cannot serve correctly any more, and `sentence` says why and what to do,
   /// or the replica was asked to shut down, and `sentence` is empty.
-  virtual void on_must_end(std::string sentence) = 0;
+  virtual void on_exit_required(std::string sentence) = 0;
 };
 
 /// One replica of the registry. It connects its parts to each other and to the outside world (`ports`), and runs them
@@ -87,21 +87,21 @@ class service {
   void stop(std::function<void()> done);
 
   /// The published state. Never null.
-  [[nodiscard]] std::shared_ptr<const published> current() const noexcept { return publisher_.current(); }
+  [[nodiscard]] std::shared_ptr<const published_state> current() const noexcept { return publisher_.current(); }
 
   /// Proposes a change. Once it is durable here and visible on every active replica, `done` gets its serial number.
   /// Errors: the catalog's refusals, `not_master` (names the master), `unavailable`, `limit_exceeded`, `storage_full`,
   /// `outcome_unknown`.
   void propose(catalog::change change, change_done done);
   /// Calls `done` once every change proposed before this call is either visible on every active replica or refused.
-  void settle(std::function<void()> done);
+  void barrier(std::function<void()> done);
 
   /// Registers a server's adapter or process object. See `registrar`.
   void register_adapter(adapter_registration registration, registration_done done);
   void register_process(process_registration registration, registration_done done);
 
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
-  [[nodiscard]] allocations& allocated() noexcept { return *allocations_; }
+  [[nodiscard]] allocations& allocator() noexcept { return *allocations_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
   [[nodiscard]] replica_inspections& inspections() noexcept { return inspections_; }
   [[nodiscard]] observer_registry& observers() noexcept { return observers_; }

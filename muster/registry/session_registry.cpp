@@ -17,8 +17,8 @@ session_registry::session_registry(executor& strand, metrics::registry_metrics& 
                                    session::session_options bounds)
     : strand_{strand}, metrics_{metrics}, table_{bounds} {}
 
-void session_registry::create(request requested, created answer) {
-  auto shared = std::make_shared<created>(std::move(answer));
+void session_registry::create(request requested, create_done answer) {
+  auto shared = std::make_shared<create_done>(std::move(answer));
   auto posted = strand_.try_post([this, requested = std::move(requested), shared]() mutable {
     if (closed_) {
       (*shared)(fail(errc::unavailable, "this replica is shutting down and accepts no more sessions: use another one"));
@@ -39,7 +39,7 @@ void session_registry::keep_alive(session::session_id id, done answer) {
   auto shared = std::make_shared<done>(std::move(answer));
   auto posted = strand_.try_post([this, id, shared] {
     const auto now = strand_.now();
-    // The table refuses a keep-alive for an overdue session. A session with a `silent` callback must survive its
+    // The table refuses a keep-alive for an overdue session. A session with a `on_timeout` callback must survive its
     // timeout, so let `tick` restart that timeout first.
     tick(now);
     (*shared)(table_.keep_alive(id, now));
@@ -89,9 +89,9 @@ void session_registry::when_not_locked(session::session_id id, task allowed,
 
 void session_registry::tick(instant now) {
   const auto is_spared = [this](session::session_id id) {
-    const auto& silent = requests_.at(id.value()).silent;
-    if (silent) silent();
-    return static_cast<bool>(silent);
+    const auto& on_timeout = requests_.at(id.value()).on_timeout;
+    if (on_timeout) on_timeout();
+    return static_cast<bool>(on_timeout);
   };
   for (const auto& session : table_.expire(now, is_spared)) end(session);
 }
@@ -110,7 +110,7 @@ void session_registry::end(const session::session_info& session) {
   metrics_.sessions[figure_of(session.kind)].set_count(table_.size(session.kind));
   const auto found = requests_.find(session.id.value());
   if (found == requests_.end()) return;
-  auto on_ended = std::move(found->second.ended);
+  auto on_ended = std::move(found->second.on_ended);
   requests_.erase(found);
   if (on_ended) on_ended();
 }

@@ -18,10 +18,10 @@ namespace muster::registry {
 /// Servants call this class from any thread. The strand performs the calls in order and runs their callbacks.
 ///
 /// A session ends exactly once: its owner destroys it, its connection closes, its time runs out, or the replica shuts
-/// down. The strand then calls `request::ended`.
+/// down. The strand then calls `request::on_ended`.
 class session_registry {
  public:
-  using created = std::function<void(result<session::session_id>)>;
+  using create_done = std::function<void(result<session::session_id>)>;
   using done = std::function<void(result<void>)>;
   using lock_done = std::function<void(session::update_lock::outcome)>;
 
@@ -31,13 +31,13 @@ class session_registry {
     session::session_kind kind{};
     std::string user;
     duration timeout{};  ///< zero: the session lives as long as its connection
-    std::function<void()> ended;
+    std::function<void()> on_ended;
     /// If set, a timeout does not end the session. Instead this function is called, and the timeout starts again.
-    std::function<void()> silent{};
+    std::function<void()> on_timeout{};
   };
 
   /// `limit_exceeded` if this replica has too many sessions. `answer` runs before anything can end the session.
-  void create(request requested, created answer);
+  void create(request requested, create_done answer);
   /// `not_found` if the session has ended.
   void keep_alive(session::session_id id, done answer);
   /// Like `keep_alive`, for several sessions and without an answer.
@@ -48,7 +48,7 @@ class session_registry {
   void acquire_lock(session::session_id id, lock_done answer);
   void release_lock(session::session_id id, lock_done answer);
   /// Runs `allowed` on the strand, or `denied` if another session holds the lock. A change that `allowed` proposes may
-  /// still be in progress when another session acquires the lock; `service::settle` waits for such a change.
+  /// still be in progress when another session acquires the lock; `service::barrier` waits for such a change.
   void when_not_locked(session::session_id id, task allowed, std::function<void(session::access_denied)> denied);
   /// The check of `when_not_locked`, for a caller on the strand.
   [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }

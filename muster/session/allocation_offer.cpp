@@ -20,7 +20,7 @@ void allocation_table::handle_offer(offer present) {
       finish(ticket, fail(unknown(request.target)));
     }
   }
-  agenda pending;
+  pending_queues pending;
   for (const auto& [target, target_queue] : queues_) schedule(target_queue, pending);
   serve(std::move(pending));
 }
@@ -51,7 +51,7 @@ void allocation_table::restore_holders() {
   held_ = 0;
   for (auto& [holder, own] : clients_) {
     for (const auto& id : std::exchange(own.objects, {})) {
-      effects_.changed.insert(holder);
+      effects_.changed_sessions.insert(holder);
       if (const auto found = objects_.find(id); found != objects_.end()) hold(holder, found->second);
     }
   }

@@ -11,17 +11,17 @@ error held_already() { return {errc::conflict, "already allocated by the session
 
 // --- Requests ---
 
-allocation_ticket allocation_table::handle_request(session_id asker, const allocation_target& target,
+allocation_ticket allocation_table::handle_request(session_id requester, const allocation_target& target,
                                                    instant deadline) {
   const allocation_ticket ticket{++last_ticket_};
-  if (auto allowed = check(asker, target); !allowed) {
-    effects_.answers.push_back({ticket, asker, fail(std::move(allowed).error())});
+  if (auto allowed = check(requester, target); !allowed) {
+    effects_.answers.push_back({ticket, requester, fail(std::move(allowed).error())});
     return ticket;
   }
-  auto& tickets = clients_[asker].tickets;
+  auto& tickets = clients_[requester].tickets;
   tickets.insert(ticket);
   if (deadline != instant_never) deadlines_.emplace(deadline, ticket);
-  enqueue(ticket, waiters_[ticket] = {asker, target, deadline});
+  enqueue(ticket, waiters_[ticket] = {requester, target, deadline});
   serve({{ticket, &queues_.at(target)}});
   // The limits are checked last, so that a session gets a free object even if the queue is full.
   if (tickets.size() > limits_.waiting_per_session_max) {
@@ -34,11 +34,11 @@ allocation_ticket allocation_table::handle_request(session_id asker, const alloc
   return ticket;
 }
 
-result<void> allocation_table::check(session_id asker, const allocation_target& target) const {
+result<void> allocation_table::check(session_id requester, const allocation_target& target) const {
   const auto target_queue = queues_.find(target);
   if (target_queue == queues_.end()) return fail(unknown(target));
   if (const auto* id = std::get_if<Ice::Identity>(&target)) {
-    if (objects_of(asker).contains(*id)) return fail(held_already());
+    if (objects_of(requester).contains(*id)) return fail(held_already());
   } else if (!target_queue->second.is_enabled) {
     return fail(errc::unavailable, "no allocatable objects with type `{}' enabled", std::get<std::string>(target));
   }
@@ -56,18 +56,18 @@ error allocation_table::unknown(const allocation_target& target) {
 void allocation_table::enqueue(allocation_ticket ticket, const waiter& request) {
   auto& target_queue = queues_.at(request.target);
   target_queue.tickets.insert(ticket);
-  target_queue.by_session.emplace(request.asker, ticket);
+  target_queue.by_session.emplace(request.requester, ticket);
 }
 
 void allocation_table::finish(allocation_ticket ticket, result<Ice::Identity> outcome) {
   const auto& request = waiters_.at(ticket);
   if (const auto target_queue = queues_.find(request.target); target_queue != queues_.end()) {
     target_queue->second.tickets.erase(ticket);
-    target_queue->second.by_session.erase({request.asker, ticket});
+    target_queue->second.by_session.erase({request.requester, ticket});
   }
-  clients_.at(request.asker).tickets.erase(ticket);
+  clients_.at(request.requester).tickets.erase(ticket);
   deadlines_.erase({request.deadline, ticket});
-  effects_.answers.push_back({ticket, request.asker, std::move(outcome)});
+  effects_.answers.push_back({ticket, request.requester, std::move(outcome)});
   waiters_.erase(ticket);
 }
 
@@ -77,20 +77,20 @@ void allocation_table::fail_all_requests(const error& cause) {
 
 // --- Grants ---
 
-std::optional<allocation_ticket> allocation_table::queue::first_of(session_id asker) const {
-  const auto first = by_session.lower_bound({asker, allocation_ticket{}});
-  if (first == by_session.end() || first->first != asker) return std::nullopt;
+std::optional<allocation_ticket> allocation_table::queue::first_of(session_id requester) const {
+  const auto first = by_session.lower_bound({requester, allocation_ticket{}});
+  if (first == by_session.end() || first->first != requester) return std::nullopt;
   return first->second;
 }
 
-void allocation_table::schedule(const queue& target_queue, agenda& pending) {
+void allocation_table::schedule(const queue& target_queue, pending_queues& pending) {
   if (!target_queue.tickets.empty()) pending.emplace(*target_queue.tickets.begin(), &target_queue);
 }
 
 // Grants the requests of the queues in `pending`, oldest first. Each queue is filed under the ticket of its oldest
 // request that may be grantable. If only a later request is grantable, the queue is filed again under that ticket. No
 // request is missed in this way, because a grant never makes an older request grantable.
-void allocation_table::serve(agenda pending) {
+void allocation_table::serve(pending_queues pending) {
   while (!pending.empty()) {
     const auto [place, target_queue] = *pending.begin();
     pending.erase(pending.begin());
@@ -120,13 +120,13 @@ std::optional<allocation_table::match> allocation_table::first_match(const queue
 }
 
 void allocation_table::grant(const match& found) {
-  const auto asker = waiters_.at(found.ticket).asker;
+  const auto requester = waiters_.at(found.ticket).requester;
   const auto& id = found.object->offered->id;
-  hold(asker, *found.object);
+  hold(requester, *found.object);
   update_owner(found.object->host->offered->id);
   finish(found.ticket, id);
   // The session's other requests for this object fail. Otherwise they would wait for an object that the session holds.
-  while (const auto repeated = queues_.at(id).first_of(asker)) finish(*repeated, fail(held_already()));
+  while (const auto repeated = queues_.at(id).first_of(requester)) finish(*repeated, fail(held_already()));
 }
 
 void allocation_table::hold(session_id holder, object_state& object) {
@@ -134,7 +134,7 @@ void allocation_table::hold(session_id holder, object_state& object) {
   ++object.host->holders[holder];
   ++held_;
   clients_.at(holder).objects.insert(object.offered->id);
-  effects_.changed.insert(holder);
+  effects_.changed_sessions.insert(holder);
 }
 
 void allocation_table::update_owner(const std::string& server) {
@@ -145,10 +145,10 @@ void allocation_table::update_owner(const std::string& server) {
     if (!owner) is_exclusive = offered->is_exclusive;
   }
   if (owner == owner_of(server)) return;
-  effects_.owners.push_back({server, owner});
+  effects_.owner_changes.push_back({server, owner});
   if (owner) {
     owners_[server] = *owner;
-    effects_.changed.insert(*owner);
+    effects_.changed_sessions.insert(*owner);
   } else {
     owners_.erase(server);
   }
@@ -160,7 +160,7 @@ result<bool> allocation_table::handle_release(session_id holder, const Ice::Iden
   const auto object = objects_.find(id);
   if (object == objects_.end()) return fail(unknown(id));
   if (!objects_of(holder).contains(id)) return fail(errc::conflict, "can't release object which is not allocated");
-  agenda pending;
+  pending_queues pending;
   vacate(holder, object->second, pending);
   const bool frees_server = object->second.host->holders.empty();
   serve(std::move(pending));
@@ -172,13 +172,13 @@ void allocation_table::handle_ended(session_id ended) {
   if (found == clients_.end()) return;
   const auto& own = found->second;
   while (!own.tickets.empty()) finish(*own.tickets.begin(), fail(errc::unavailable, "session destroyed"));
-  agenda pending;
+  pending_queues pending;
   while (!own.objects.empty()) vacate(ended, objects_.at(*own.objects.begin()), pending);
   clients_.erase(found);
   serve(std::move(pending));
 }
 
-void allocation_table::vacate(session_id holder, object_state& object, agenda& pending) {
+void allocation_table::vacate(session_id holder, object_state& object, pending_queues& pending) {
   const auto offer_again = [&](const offered_object& freed) {
     schedule(queues_.at(freed.id), pending);
     schedule(queues_.at(freed.type), pending);
@@ -186,7 +186,7 @@ void allocation_table::vacate(session_id holder, object_state& object, agenda& p
   object.is_held = false;
   --held_;
   clients_.at(holder).objects.erase(object.offered->id);
-  effects_.changed.insert(holder);
+  effects_.changed_sessions.insert(holder);
   offer_again(*object.offered);
 
   auto& host = *object.host;

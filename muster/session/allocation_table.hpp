@@ -36,14 +36,14 @@ struct allocation_effects {
   };
   struct answer {
     allocation_ticket ticket;
-    session_id asker;
+    session_id requester;
     /// `not_found`: the object does not exist. `timed_out`: the deadline has passed. For all other codes only the
     /// message matters.
     result<Ice::Identity> outcome;
   };
 
-  std::vector<owner_change> owners;
-  std::set<session_id> changed;  ///< the sessions whose objects or servers may have changed
+  std::vector<owner_change> owner_changes;
+  std::set<session_id> changed_sessions;  ///< the sessions whose objects or servers may have changed
   std::vector<answer> answers;
 };
 
@@ -71,7 +71,8 @@ class allocation_table {
   /// object or type is not in the new offer. All other requests keep their places in the queues.
   void handle_offer(offer present);
   /// If the request is not granted, it fails in the first `poll_effects` at or after `deadline`.
-  [[nodiscard]] allocation_ticket handle_request(session_id asker, const allocation_target& target, instant deadline);
+  [[nodiscard]] allocation_ticket handle_request(session_id requester, const allocation_target& target,
+                                                 instant deadline);
   /// Releases an object. Returns true if no object of its server is held afterwards. `not_found`: no such object.
   /// `conflict`: the session does not hold it.
   [[nodiscard]] result<bool> handle_release(session_id holder, const Ice::Identity& id);
@@ -87,8 +88,8 @@ class allocation_table {
     return objects_.at(id).host->offered->id;
   }
   [[nodiscard]] std::optional<session_id> owner_of(const std::string& server) const;
-  [[nodiscard]] std::size_t held() const noexcept { return held_; }
-  [[nodiscard]] std::size_t waiting() const noexcept { return waiters_.size(); }
+  [[nodiscard]] std::size_t held_count() const noexcept { return held_; }
+  [[nodiscard]] std::size_t waiting_count() const noexcept { return waiters_.size(); }
 
  private:
   struct server_state {
@@ -108,10 +109,10 @@ class allocation_table {
     std::set<allocation_ticket> tickets;
     std::set<std::pair<session_id, allocation_ticket>> by_session;
 
-    [[nodiscard]] std::optional<allocation_ticket> first_of(session_id asker) const;
+    [[nodiscard]] std::optional<allocation_ticket> first_of(session_id requester) const;
   };
   struct waiter {
-    session_id asker;
+    session_id requester;
     allocation_target target;
     instant deadline;
   };
@@ -125,22 +126,22 @@ class allocation_table {
   };
   /// The queues that `serve` has yet to check. The key is the ticket of the queue's oldest request that may be
   /// grantable.
-  using agenda = std::map<allocation_ticket, const queue*>;
+  using pending_queues = std::map<allocation_ticket, const queue*>;
 
   // Defined in allocation_offer.cpp.
   void index_offer();
   void restore_holders();
 
-  [[nodiscard]] result<void> check(session_id asker, const allocation_target& target) const;
+  [[nodiscard]] result<void> check(session_id requester, const allocation_target& target) const;
   [[nodiscard]] static error unknown(const allocation_target& target);
   void enqueue(allocation_ticket ticket, const waiter& request);
   void finish(allocation_ticket ticket, result<Ice::Identity> outcome);
-  static void schedule(const queue& target_queue, agenda& pending);
-  void serve(agenda pending);
+  static void schedule(const queue& target_queue, pending_queues& pending);
+  void serve(pending_queues pending);
   [[nodiscard]] std::optional<match> first_match(const queue& target_queue);
   void grant(const match& found);
   void hold(session_id holder, object_state& object);
-  void vacate(session_id holder, object_state& object, agenda& pending);
+  void vacate(session_id holder, object_state& object, pending_queues& pending);
   void update_owner(const std::string& server);
 
   const allocation_limits limits_;

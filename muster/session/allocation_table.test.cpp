@@ -15,8 +15,8 @@ class allocating : public ::testing::Test {
   }
 
   /// Makes a request. Returns the name of the granted object, the error message, or "waits".
-  std::string ask(std::uint64_t asker, const allocation_target& target) {
-    (void)table_.handle_request(session_id{asker}, target, instant_never);
+  std::string ask(std::uint64_t requester, const allocation_target& target) {
+    (void)table_.handle_request(session_id{requester}, target, instant_never);
     const auto effects = table_.poll_effects({});
     if (effects.answers.empty()) return "waits";
     const auto& outcome = effects.answers.back().outcome;
@@ -39,9 +39,9 @@ TEST_F(allocating, refuses_too_many_waiters_but_still_grants_free_objects) {
 
 TEST_F(allocating, by_type_spreads_evenly) {
   int seats = 0;
-  for (std::uint64_t asker = 1; asker <= 1000; ++asker) {
-    if (ask(asker, "::Seat") == "seat") ++seats;
-    table_.handle_ended(session_id{asker});
+  for (std::uint64_t requester = 1; requester <= 1000; ++requester) {
+    if (ask(requester, "::Seat") == "seat") ++seats;
+    table_.handle_ended(session_id{requester});
   }
   EXPECT_NEAR(seats, 500, 60);
 }
@@ -52,9 +52,9 @@ TEST_F(allocating, reports_a_new_owner_even_if_the_same_session_gets_the_server_
   EXPECT_EQ(ask(1, "::Seat"), "waits");
   EXPECT_TRUE(table_.handle_release(session_id{1}, seat_).value());
   const auto effects = table_.poll_effects({});
-  ASSERT_EQ(effects.owners.size(), 2U);
-  EXPECT_FALSE(effects.owners[0].owner);
-  EXPECT_TRUE(effects.owners[1].owner == session_id{1});
+  ASSERT_EQ(effects.owner_changes.size(), 2U);
+  EXPECT_FALSE(effects.owner_changes[0].owner);
+  EXPECT_TRUE(effects.owner_changes[1].owner == session_id{1});
 }
 
 }  // namespace

@@ -9,13 +9,13 @@ std::vector<filter_call> router_filter::update(filter_entries allocated) {
 
   std::vector<filter_call> calls;
   std::size_t call_bytes = 0;
-  for (const bool adds : {false, true}) {
-    for (const auto& entry : adds ? present_ : former) {
-      if ((adds ? former : present_).contains(entry)) continue;
+  for (const bool is_add : {false, true}) {
+    for (const auto& entry : is_add ? present_ : former) {
+      if ((is_add ? former : present_).contains(entry)) continue;
       const auto entry_bytes = entry.name.size() + entry.category.size() + length_bytes;
-      const bool continues = !calls.empty() && calls.back().kind == entry.kind && calls.back().adds == adds;
+      const bool continues = !calls.empty() && calls.back().kind == entry.kind && calls.back().is_add == is_add;
       if (!continues || call_bytes + entry_bytes > call_bytes_max_) {
-        calls.push_back({entry.kind, adds});
+        calls.push_back({entry.kind, is_add});
         call_bytes = 0;
       }
       calls.back().entries.push_back(entry);

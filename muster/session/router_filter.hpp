@@ -27,7 +27,7 @@ using filter_entries = std::set<filter_entry>;
 /// One call to one of the router's sets.
 struct filter_call {
   filter_kind kind{};
-  bool adds{false};
+  bool is_add{false};
   std::vector<filter_entry> entries{};
 };
 

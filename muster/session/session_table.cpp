@@ -35,7 +35,7 @@ result<session_id> session_table::create(session_kind kind, std::string user, du
   session.kind = kind;
   session.user = std::move(user);
   session.timeout = std::max(timeout, duration::zero());
-  session.created = now;
+  session.created_at = now;
   session.last_keep_alive = now;
 
   const session_id id = session.id;

@@ -24,7 +24,7 @@ using session_id = strong<struct admitted_session_tag, std::uint64_t>;
 /// Each kind has a limit of its own, so that clients cannot lock administrators out.
 enum class session_kind : std::uint8_t { client, admin };
 
-inline constexpr std::size_t session_kinds = 2;
+inline constexpr std::size_t session_kind_count = 2;
 
 [[nodiscard]] std::string_view to_string(session_kind kind) noexcept;
 
@@ -36,7 +36,7 @@ struct session_info {
   std::string user;
   /// How long the session lives without a keep-alive. Zero: as long as its connection.
   duration timeout{};
-  instant created{};
+  instant created_at{};
   instant last_keep_alive{};
 
   friend bool operator==(const session_info&, const session_info&) = default;
@@ -97,7 +97,7 @@ class session_table {
   table sessions_;
   /// The deadlines of the sessions that have a timeout, the earliest first.
   std::set<std::pair<instant, session_id>> deadlines_;
-  std::size_t counts_[session_kinds]{};
+  std::size_t counts_[session_kind_count]{};
 };
 
 }  // namespace muster::session

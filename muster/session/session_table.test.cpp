@@ -31,7 +31,7 @@ TEST(session_table, find_returns_a_new_session_with_all_its_properties) {
   EXPECT_EQ(session->user, "alice");
   EXPECT_EQ(session->kind, session_kind::admin);
   EXPECT_EQ(session->timeout, seconds{30});
-  EXPECT_EQ(session->created, at(5));
+  EXPECT_EQ(session->created_at, at(5));
   EXPECT_EQ(table.next_deadline(), at(35));
   EXPECT_EQ(table.size(session_kind::admin), 1U);
   EXPECT_EQ(table.size(session_kind::client), 0U);

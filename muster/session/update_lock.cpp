@@ -11,7 +11,7 @@ constexpr session_id no_session{};
 }  // namespace
 
 error access_denied::as_error() const {
-  if (!held) return error{errc::locked, "this session does not hold the update lock: call startUpdate first"};
+  if (!is_held) return error{errc::locked, "this session does not hold the update lock: call startUpdate first"};
   return error{errc::locked, fmt::format("the update lock is held by '{}'", holder)};
 }
 

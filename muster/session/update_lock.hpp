@@ -14,7 +14,7 @@ namespace muster::session {
 /// Why a session may not change applications, or take or release the lock, now.
 struct access_denied {
   /// Another session holds the lock. If false, no session does.
-  bool held{};
+  bool is_held{};
   /// The user whose session holds the lock, for `IceGrid::AccessDeniedException`. A user's name may be empty.
   std::string holder;
 

@@ -13,7 +13,7 @@ TEST(update_lock, is_exclusive_and_names_its_holder) {
   EXPECT_TRUE(lock.acquire(alice, "alice"));
   const auto denied = lock.acquire(bob, "bob");
   ASSERT_FALSE(denied);
-  EXPECT_TRUE(denied.error().held);
+  EXPECT_TRUE(denied.error().is_held);
   EXPECT_EQ(denied.error().holder, "alice");
   EXPECT_EQ(denied.error().as_error(), (error{errc::locked, "the update lock is held by 'alice'"}));
   EXPECT_EQ(lock.holder(), "alice");
@@ -32,7 +32,7 @@ TEST(update_lock, can_be_held_by_a_user_without_a_name) {
   EXPECT_TRUE(lock.acquire(alice, ""));
   const auto denied = lock.check(bob);
   ASSERT_FALSE(denied);
-  EXPECT_TRUE(denied.error().held);
+  EXPECT_TRUE(denied.error().is_held);
   EXPECT_EQ(denied.error().as_error().message, "the update lock is held by ''");
 }
 
@@ -49,7 +49,7 @@ TEST(update_lock, can_be_released_only_by_its_holder) {
   update_lock lock;
   const auto while_free = lock.release(bob);
   ASSERT_FALSE(while_free);
-  EXPECT_FALSE(while_free.error().held);
+  EXPECT_FALSE(while_free.error().is_held);
   EXPECT_EQ(while_free.error().as_error().message,
             "this session does not hold the update lock: call startUpdate first");
   ASSERT_TRUE(lock.acquire(alice, "alice"));

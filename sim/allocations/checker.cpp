@@ -35,17 +35,17 @@ void checker::handle_ended(session::session_id ended) {
 
 // --- Promises ---
 
-result<void> checker::judge(const session::allocation_effects& effects, instant now) {
+result<void> checker::check(const session::allocation_effects& effects, instant now) {
   for (const auto& answer : effects.answers) {
-    if (auto verdict = judge(answer, now); !verdict) return verdict;
+    if (auto verdict = check(answer, now); !verdict) return verdict;
   }
   for (const auto& [ticket, asked] : waiting_) {
-    const bool is_over = asked.deadline <= now || ended_.contains(asked.asker) || states_for(asked).empty();
+    const bool is_over = asked.deadline <= now || ended_.contains(asked.requester) || states_for(asked).empty();
     if (is_over || !grantable(asked).empty()) {
       return fail(errc::conflict, "request {} still waits, although it should have been answered", ticket);
     }
   }
-  for (const auto& [server, owner] : effects.owners) {
+  for (const auto& [server, owner] : effects.owner_changes) {
     announced_owners_.erase(server);
     if (owner) announced_owners_.emplace(server, *owner);
   }
@@ -53,7 +53,7 @@ result<void> checker::judge(const session::allocation_effects& effects, instant 
   return {};
 }
 
-result<void> checker::judge(const session::allocation_effects::answer& answer, instant now) {
+result<void> checker::check(const session::allocation_effects::answer& answer, instant now) {
   const auto answered = waiting_.extract(answer.ticket);
   if (answered.empty()) return fail(errc::conflict, "request {} is answered twice", answer.ticket);
   const auto& asked = answered.mapped();
@@ -69,7 +69,7 @@ result<void> checker::judge(const session::allocation_effects::answer& answer, i
       return fail(errc::conflict, "request {} overtakes request {}", answer.ticket, ticket);
     }
   }
-  holders_.emplace(*answer.outcome, asked.asker);
+  holders_.emplace(*answer.outcome, asked.requester);
   update_owners();
   return {};
 }
@@ -77,16 +77,16 @@ result<void> checker::judge(const session::allocation_effects::answer& answer, i
 bool checker::may_fail(const request& asked, errc code, instant now) const {
   if (code == errc::timed_out) return asked.deadline <= now && grantable(asked).empty();
   const auto states = states_for(asked);
-  if (states.empty() || ended_.contains(asked.asker)) return true;
+  if (states.empty() || ended_.contains(asked.requester)) return true;
   const auto* id = std::get_if<Ice::Identity>(&asked.target);
   if (id == nullptr) return states == std::set{availability::disabled};
-  return holders_.contains(*id) && holders_.at(*id) == asked.asker;
+  return holders_.contains(*id) && holders_.at(*id) == asked.requester;
 }
 
 // --- The model ---
 
 std::set<Ice::Identity> checker::grantable(const request& asked) const {
-  if (ended_.contains(asked.asker)) return {};
+  if (ended_.contains(asked.requester)) return {};
   const auto states = states_for(asked);
   const bool has_node = states.contains(availability::ready) || states.contains(availability::awaited);
   const auto needed = has_node ? availability::ready : availability::unreachable;
@@ -96,7 +96,7 @@ std::set<Ice::Identity> checker::grantable(const request& asked) const {
     for (const auto& object : server.objects) {
       if (!fits(object, asked.target) || holders_.contains(object.id)) continue;
       auto others = holders_of(server);
-      others.erase(asked.asker);
+      others.erase(asked.requester);
       if (others.empty() || !is_exclusive(server)) objects.insert(object.id);
     }
   }

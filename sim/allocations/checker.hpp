@@ -13,7 +13,7 @@ namespace muster::sim::allocations {
 class checker {
  public:
   struct request {
-    session::session_id asker;
+    session::session_id requester;
     session::allocation_target target;
     instant deadline;
   };
@@ -25,10 +25,10 @@ class checker {
   void handle_ended(session::session_id ended);
 
   /// Call this after each input. The error says which rule the table has broken.
-  [[nodiscard]] result<void> judge(const session::allocation_effects& effects, instant now);
+  [[nodiscard]] result<void> check(const session::allocation_effects& effects, instant now);
 
  private:
-  [[nodiscard]] result<void> judge(const session::allocation_effects::answer& answer, instant now);
+  [[nodiscard]] result<void> check(const session::allocation_effects::answer& answer, instant now);
   [[nodiscard]] bool may_fail(const request& asked, errc code, instant now) const;
   [[nodiscard]] std::set<Ice::Identity> grantable(const request& asked) const;
   /// The states of the servers that have an object for this request.

@@ -29,7 +29,7 @@ class master {
     update();
     for (std::uint64_t i = 0; i < clients; ++i) act({});
     while (violation_.empty() && clock_.run_one()) plan_tick();
-    if (sessions_.size() + table_.held() + table_.waiting() != 0) {
+    if (sessions_.size() + table_.held_count() + table_.waiting_count() != 0) {
       violate("sessions, allocations or requests remain after all clients have vanished");
     }
     finish_outcome(out_, violation_, clock_, log_);
@@ -82,13 +82,13 @@ class master {
     if (clock_.now() < clients_vanish_at_) clock_.after(pause, [this, id] { act(id); });
   }
 
-  void allocate(session::session_id asker) {
-    checker::request asked{asker, any_type(), instant_never};
+  void allocate(session::session_id requester) {
+    checker::request asked{requester, any_type(), instant_never};
     if (random_.chance(1, 2)) asked.target = any_identity();
     if (random_.chance(1, 2)) asked.deadline = clock_.now() + up_to_ms(4) * 200;
-    const auto ticket = table_.handle_request(asker, asked.target, asked.deadline);
+    const auto ticket = table_.handle_request(requester, asked.target, asked.deadline);
     const auto* id = std::get_if<Ice::Identity>(&asked.target);
-    log_.line(clock_.now(), "m", "request {} of session {} for {}", ticket, asker,
+    log_.line(clock_.now(), "m", "request {} of session {} for {}", ticket, requester,
               id != nullptr ? id->name : std::get<std::string>(asked.target));
     model_.handle_request(ticket, asked);
     check();
@@ -122,12 +122,12 @@ class master {
   void check() {
     auto effects = table_.poll_effects(clock_.now());
     if (defect_ == sabotage::reverses_answers) std::ranges::reverse(effects.answers);
-    if (defect_ == sabotage::loses_owners) effects.owners.clear();
-    for (const auto& [ticket, asker, outcome] : effects.answers) {
+    if (defect_ == sabotage::loses_owners) effects.owner_changes.clear();
+    for (const auto& [ticket, requester, outcome] : effects.answers) {
       log_.line(clock_.now(), "m", "request {}: {}", ticket, outcome ? outcome->name : outcome.error().message);
       if (outcome) ++out_.work_done;
     }
-    if (const auto verdict = model_.judge(effects, clock_.now()); !verdict) violate(verdict.error().message);
+    if (const auto verdict = model_.check(effects, clock_.now()); !verdict) violate(verdict.error().message);
   }
 
   void violate(const std::string& promise) {

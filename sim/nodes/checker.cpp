@@ -8,7 +8,8 @@ namespace {
 using node_protocol::server_state;
 
 // Empty if the server is as desired.
-std::string_view flaw_of(const node_protocol::server_status& status, const intent& wanted, const machine& host) {
+std::string_view flaw_of(const node_protocol::server_status& status, const desired_server& wanted,
+                         const machine& host) {
   const auto files = host.directories().find(status.id);
   if (files == host.directories().end() || !files->second.installed) return "is not installed";
   const auto& plan = *files->second.installed;
@@ -50,7 +51,7 @@ bool shows(const deployment::grid_state& seen, const node_protocol::server_statu
 result<void> check_node(const node& checked, const grid& all) {
   const auto& name = checked.host().name();
   if (checked.core() == nullptr) return fail(errc::conflict, "{} is not running", name);
-  if (checked.owes_replies()) return fail(errc::conflict, "{} has left a request without a reply", name);
+  if (checked.has_unanswered_requests()) return fail(errc::conflict, "{} has left a request without a reply", name);
   const auto statuses = checked.core()->statuses();
   const auto& desired = all.committed.desired();
   const auto wanted_here = std::ranges::count(desired, name, [](const auto& server) { return server.second.node; });
@@ -78,7 +79,7 @@ result<void> check_node(const node& checked, const grid& all) {
 
 }  // namespace
 
-result<void> check_quiet(const grid& all) {
+result<void> check_converged(const grid& all) {
   for (const auto& checked : all.nodes) {
     if (auto verdict = check_node(checked, all); !verdict) return verdict;
   }

@@ -8,19 +8,19 @@ namespace muster::sim::nodes {
 
 /// All registry replicas and grid nodes of one simulation run.
 struct grid {
-  explicit grid(site& in_place) : place{in_place} {
-    for (std::size_t i = 0; i < place.settings.replicas; ++i) replicas.emplace_back(place, committed, i).start();
-    for (std::size_t i = 0; i < place.settings.nodes; ++i)
-      nodes.emplace_back(place, committed, replicas, wires, i).start();
+  explicit grid(run_context& in_place) : context{in_place} {
+    for (std::size_t i = 0; i < context.settings.replicas; ++i) replicas.emplace_back(context, committed, i).start();
+    for (std::size_t i = 0; i < context.settings.nodes; ++i)
+      nodes.emplace_back(context, committed, replicas, net, i).start();
   }
 
-  [[nodiscard]] scheduler& clock() noexcept { return place.clock; }
+  [[nodiscard]] scheduler& clock() noexcept { return context.clock; }
   /// Runs the next event. Returns false once a check has failed.
-  [[nodiscard]] bool step() { return place.violation.empty() && place.clock.run_one(); }
+  [[nodiscard]] bool step() { return context.violation.empty() && context.clock.run_one(); }
 
-  site& place;
-  history committed{place};
-  network wires{place};
+  run_context& context;
+  history committed{context};
+  network net{context};
   replica_list replicas;
   std::deque<node> nodes;
 };

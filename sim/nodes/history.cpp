@@ -10,7 +10,7 @@
 namespace muster::sim::nodes {
 namespace {
 
-std::shared_ptr<IceGrid::ServerDescriptor> descriptor_of(const std::string& id, const intent& wanted) {
+std::shared_ptr<IceGrid::ServerDescriptor> descriptor_of(const std::string& id, const desired_server& wanted) {
   auto server = std::make_shared<IceGrid::ServerDescriptor>();
   server->id = id;
   server->exe = wanted.executable;
@@ -27,7 +27,7 @@ std::shared_ptr<IceGrid::ServerDescriptor> descriptor_of(const std::string& id, 
 
 }  // namespace
 
-history::history(site& place) : site_{place} {
+history::history(run_context& context) : site_{context} {
   commit();
   for (std::size_t i = 0; i < site_.settings.servers; ++i) commit_change();
 }
@@ -38,21 +38,22 @@ void history::commit_change() {
   static constexpr std::array modes{"on-demand", "on-demand", "always", "manual"};
   const auto id = random_server_id();
   const auto serial = states_.size();
-  const intent drawn{fmt::format("n{}", site_.random.below(site_.settings.nodes)),
-                     modes.at(site_.random.below(modes.size())), serial, fmt::format("program-{}", serial),
-                     std::to_string(serial)};
+  const desired_server drawn{fmt::format("n{}", site_.random.below(site_.settings.nodes)),
+                             modes.at(site_.random.below(modes.size())), serial, fmt::format("program-{}", serial),
+                             std::to_string(serial)};
   const auto [found, is_new] = desired_.try_emplace(id, drawn);
   auto& wanted = found->second;
   if (!is_new && site_.random.chance(1, 5)) {
-    site_.note("adm", "** change {} removes {}", serial, id);
+    site_.log_line("adm", "** change {} removes {}", serial, id);
     removed_.insert(wanted.generation);
     desired_.erase(found);
   } else {
-    static constexpr std::array parts{&intent::node, &intent::activation, &intent::executable, &intent::setting};
+    static constexpr std::array parts{&desired_server::node, &desired_server::activation, &desired_server::executable,
+                                      &desired_server::setting};
     const auto part = parts.at(site_.random.below(parts.size()));
     wanted.*part = drawn.*part;
-    site_.note("adm", "** change {}: {} on {}, {}, {}, setting {}", serial, id, wanted.node, wanted.activation,
-               wanted.executable, wanted.setting);
+    site_.log_line("adm", "** change {}: {} on {}, {}, {}, setting {}", serial, id, wanted.node, wanted.activation,
+                   wanted.executable, wanted.setting);
   }
   commit();
 }

@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "muster/catalog/state.hpp"
-#include "sim/nodes/site.hpp"
+#include "sim/nodes/run_context.hpp"
 
 namespace muster::sim::nodes {
 
 /// The administrator's intent for one server. The server has one adapter, which has the same id as the server and is a
 /// member of the replica group `group_id`.
-struct intent {
+struct desired_server {
   std::string node;
   std::string activation;
   /// Increases each time a server with this id is added. The node sees it as the server's first command-line option.
@@ -29,7 +29,7 @@ inline constexpr const char* setting_name = "Setting";
 /// of replicating them; sim/replicas simulates replication.
 class history {
  public:
-  explicit history(site& place);
+  explicit history(run_context& context);
 
   /// Adds, changes, moves or removes one random server.
   void commit_change();
@@ -42,15 +42,15 @@ class history {
   [[nodiscard]] std::uint64_t term() const noexcept { return term_; }
   [[nodiscard]] std::uint64_t last_serial() const noexcept { return states_.size() - 1; }
   [[nodiscard]] const catalog::state& state_at(std::uint64_t serial) const { return states_.at(serial); }
-  [[nodiscard]] const std::map<std::string, intent>& desired() const noexcept { return desired_; }
+  [[nodiscard]] const std::map<std::string, desired_server>& desired() const noexcept { return desired_; }
   [[nodiscard]] bool is_removed(std::uint64_t generation) const { return removed_.contains(generation); }
   [[nodiscard]] std::string random_server_id() const;
 
  private:
   void commit();
 
-  site& site_;
-  std::map<std::string, intent> desired_;
+  run_context& site_;
+  std::map<std::string, desired_server> desired_;
   std::set<std::uint64_t> removed_;
   std::vector<catalog::state> states_;
   std::size_t master_{0};

@@ -10,9 +10,9 @@ std::string setting_of(const descriptor::server_plan& plan) {
   return std::ranges::find(properties, setting_name, &descriptor::property::name)->value;
 }
 
-machine::machine(site& place, const history& committed, replica_list& replicas, std::size_t number,
+machine::machine(run_context& context, const history& committed, replica_list& replicas, std::size_t number,
                  std::function<void(const grid_node::process_ended&)> on_ended)
-    : site_{place},
+    : site_{context},
       history_{committed},
       replicas_{replicas},
       name_{fmt::format("n{}", number)},
@@ -99,16 +99,16 @@ void machine::register_then(const std::string& server, std::int32_t pid, const n
   // A slow start may outlast the activation timeout.
   const duration longest = site_.fails_by_chance() ? std::chrono::seconds{8} : site_.settings.host_delay_max;
   site_.clock.after(site_.delay(longest), [=, this] {
-    if (!runs(server, pid) || processes_.at(server).is_stopping) return;
+    if (!is_running(server, pid) || processes_.at(server).is_stopping) return;
     auto* through = any_running(replicas_, site_.random);
     if (through == nullptr) {
       crash(server);
       return;
     }
-    site_.note(name_, "process {} of {} registers through {}", pid, server, through->name());
+    site_.log_line(name_, "process {} of {} registers through {}", pid, server, through->name());
     through->request(server, command, [=, this](bool has_succeeded) {
       if (has_succeeded) next();
-      if (!has_succeeded && runs(server, pid)) crash(server);
+      if (!has_succeeded && is_running(server, pid)) crash(server);
     });
   });
 }
@@ -119,7 +119,7 @@ void machine::shut_down(const std::string& server) {
   if (site_.fails_by_chance()) return;  // it hangs until it is killed
   const auto exit = [this, server, pid = found->second.pid](bool /*has_unregistered*/) {
     site_.clock.after(site_.delay(site_.settings.host_delay_max), [=, this] {
-      if (runs(server, pid)) end(server, false);
+      if (is_running(server, pid)) end(server, false);
     });
   };
   if (auto* through = any_running(replicas_, site_.random)) {
@@ -133,7 +133,7 @@ void machine::end(const std::string& server, bool has_failed) {
   if (processes_.erase(server) != 0) on_ended_({server, has_failed, has_failed ? "exit code 1" : "exit code 0"});
 }
 
-bool machine::runs(const std::string& server, std::int32_t pid) const {
+bool machine::is_running(const std::string& server, std::int32_t pid) const {
   return processes_.contains(server) && processes_.at(server).pid == pid;
 }
 

@@ -26,11 +26,11 @@ class machine {
 
   struct directory {
     grid_node::shared_plan installed;
-    std::uint64_t generation{0};  ///< the latest `intent::generation` that has used the directory
+    std::uint64_t generation{0};  ///< the latest `desired_server::generation` that has used the directory
     bool is_enabled{true};
   };
 
-  machine(site& place, const history& committed, replica_list& replicas, std::size_t number,
+  machine(run_context& context, const history& committed, replica_list& replicas, std::size_t number,
           std::function<void(const grid_node::process_ended&)> on_ended);
 
   [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);
@@ -50,9 +50,9 @@ class machine {
                      const std::function<void()>& next);
   void shut_down(const std::string& server);
   void end(const std::string& server, bool has_failed);
-  [[nodiscard]] bool runs(const std::string& server, std::int32_t pid) const;
+  [[nodiscard]] bool is_running(const std::string& server, std::int32_t pid) const;
 
-  site& site_;
+  run_context& site_;
   const history& history_;
   replica_list& replicas_;
   std::string name_;

@@ -7,7 +7,7 @@
 
 #include "muster/node_protocol/messages.hpp"
 #include "sim/links.hpp"
-#include "sim/nodes/site.hpp"
+#include "sim/nodes/run_context.hpp"
 
 namespace muster::sim::nodes {
 
@@ -15,8 +15,8 @@ namespace muster::sim::nodes {
 template <typename Message>
 class stream {
  public:
-  stream(site& place, const links& cuts, node_index from, node_index to)
-      : site_{place}, cuts_{cuts}, from_{from}, to_{to} {}
+  stream(run_context& context, const links& cuts, node_index from, node_index to)
+      : site_{context}, cuts_{cuts}, from_{from}, to_{to} {}
 
   void send(Message message) { push(std::move(message)); }
   /// The receiver sees the close after the messages that were sent before.
@@ -56,7 +56,7 @@ class stream {
     });
   }
 
-  site& site_;
+  run_context& site_;
   const links& cuts_;
   node_index from_;
   node_index to_;
@@ -72,7 +72,8 @@ struct connection {
 /// All connections of a run. The machines are numbered: first the replicas, then the nodes.
 class network {
  public:
-  explicit network(site& place) : site_{place}, cuts_{place.settings.replicas + place.settings.nodes, place.random} {}
+  explicit network(run_context& context)
+      : site_{context}, cuts_{context.settings.replicas + context.settings.nodes, context.random} {}
 
   [[nodiscard]] connection& connect(node_index node, node_index replica) {
     return connections_.emplace_back(connection{{site_, cuts_, node, replica}, {site_, cuts_, replica, node}});
@@ -89,7 +90,7 @@ class network {
   [[nodiscard]] links& cuts() noexcept { return cuts_; }
 
  private:
-  site& site_;
+  run_context& site_;
   links cuts_;
   std::deque<connection> connections_;
 };

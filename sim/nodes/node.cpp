@@ -5,18 +5,18 @@
 
 namespace muster::sim::nodes {
 
-node::node(site& place, const history& committed, replica_list& replicas, network& wires, std::size_t number)
-    : site_{place},
+node::node(run_context& context, const history& committed, replica_list& replicas, network& net, std::size_t number)
+    : site_{context},
       replicas_{replicas},
-      network_{wires},
-      index_{place.settings.replicas + number},
-      machine_{place, committed, replicas, number, [this](const auto& ended) { handle_ended(ended); }},
-      timer_{place.clock, [this] { turn(); }} {}
+      network_{net},
+      index_{context.settings.replicas + number},
+      machine_{context, committed, replicas, number, [this](const auto& ended) { handle_ended(ended); }},
+      timer_{context.clock, [this] { turn(); }} {}
 
 // --- Start and stop ---
 
 void node::start() {
-  site_.note(machine_.name(), "** starts");
+  site_.log_line(machine_.name(), "** starts");
   grid_node::options settings{.facts = {.name = machine_.name(), .data_directory = "/data"},
                               .incarnation = uuid::random(site_.random),
                               .wait_time = std::chrono::seconds{4},
@@ -30,14 +30,14 @@ void node::start() {
 
 void node::stop() {
   if (!core_) return;
-  site_.note(machine_.name(), "** is told to stop");
+  site_.log_line(machine_.name(), "** is told to stop");
   core_->handle_stop(site_.clock.now());
   timer_.wake();
 }
 
 void node::kill() {
   if (!core_) return;
-  site_.note(machine_.name(), "** ends");
+  site_.log_line(machine_.name(), "** ends");
   core_.reset();
   ++life_;
   for (const auto& [link, open] : std::exchange(links_, {})) open.wire->to_replica.close();
@@ -45,7 +45,7 @@ void node::kill() {
 }
 
 void node::lose_power() {
-  site_.note(machine_.name(), "** loses power");
+  site_.log_line(machine_.name(), "** loses power");
   machine_.lose_power();
   links_.clear();
   kill();
@@ -54,7 +54,7 @@ void node::lose_power() {
 void node::turn() {
   if (!core_) return;
   auto effects = core_->poll_ready(site_.clock.now());
-  site_.note_events(machine_.name(), effects.events);
+  site_.log_events(machine_.name(), effects.events);
   for (const auto& action : effects.actions) {
     input_in_order(actions_[action.server], [this, action] {
       const auto done = machine_.perform(action);
@@ -101,9 +101,9 @@ void node::input_in_order(instant& queue, task input) {
 
 void node::search() {
   for (node_index peer = 0; peer < replicas_.size(); ++peer) {
-    if (!replicas_[peer].runs() || network_.cuts().is_cut(index_, peer)) continue;
+    if (!replicas_[peer].is_running() || network_.cuts().is_cut(index_, peer)) continue;
     input_at(site_.clock.now() + site_.delay(site_.settings.network_delay_max),
-             [this, peer] { core_->handle_found(replicas_[peer].address(), site_.clock.now()); });
+             [this, peer] { core_->handle_replica_found(replicas_[peer].address(), site_.clock.now()); });
   }
 }
 
@@ -114,7 +114,7 @@ void node::connect(const grid_node::new_link& wanted) {
   wire.to_node.receiver = [this, link = wanted.link, life = life_](auto message) {
     if (life == life_) receive(link, std::move(message));
   };
-  if (peer->runs()) {
+  if (peer->is_running()) {
     peer->accept(wire);
     input_at(site_.clock.now(), [this, link = wanted.link] { core_->handle_connected(link, site_.clock.now()); });
   } else {
@@ -146,7 +146,7 @@ void node::send(grid_node::outgoing message) {
   open->second.wire->to_replica.send(std::move(message.message));
 }
 
-bool node::owes_replies() const {
+bool node::has_unanswered_requests() const {
   return std::ranges::any_of(links_, [](const auto& open) { return !open.second.unanswered.empty(); });
 }
 

@@ -14,7 +14,7 @@ namespace muster::sim::nodes {
 /// It checks that the core answers no request twice.
 class node {
  public:
-  node(site& place, const history& committed, replica_list& replicas, network& wires, std::size_t number);
+  node(run_context& context, const history& committed, replica_list& replicas, network& net, std::size_t number);
 
   void start();
   /// Stops the node cleanly. A simulated service manager starts the node again after every stop or kill.
@@ -28,7 +28,7 @@ class node {
   [[nodiscard]] machine& host() noexcept { return machine_; }
   [[nodiscard]] const machine& host() const noexcept { return machine_; }
   /// Whether a request on an open link has no reply yet.
-  [[nodiscard]] bool owes_replies() const;
+  [[nodiscard]] bool has_unanswered_requests() const;
 
  private:
   struct open_link {
@@ -48,7 +48,7 @@ class node {
   /// `queue` holds the time of that previous input, and is updated.
   void input_in_order(instant& queue, task input);
 
-  site& site_;
+  run_context& site_;
   replica_list& replicas_;
   network& network_;
   node_index index_;

@@ -16,19 +16,19 @@ catalog::encoded_proxy proxy_of(const locator::locate_result& answer) {
 
 }  // namespace
 
-replica::replica(site& place, const history& committed, node_index index)
-    : site_{place},
+replica::replica(run_context& context, const history& committed, node_index index)
+    : site_{context},
       history_{committed},
       index_{index},
       name_{fmt::format("r{}", index)},
       address_{proxy_at(static_cast<std::int32_t>(index))},
-      timer_{place.clock, [this] { turn(); }} {}
+      timer_{context.clock, [this] { turn(); }} {}
 
 // --- Start and stop ---
 
 void replica::start() {
-  if (runs()) return;
-  site_.note(name_, "** starts");
+  if (is_running()) return;
+  site_.log_line(name_, "** starts");
   tracker_ = std::make_unique<deployment::node_tracker>(deployment::options{
       .replica_name = name_, .logs_nodes = true, .session_timeout = site_.settings.session_timeout});
   if (history_.master() == index_) {
@@ -40,7 +40,7 @@ void replica::start() {
 }
 
 void replica::stop() {
-  if (!runs()) return;
+  if (!is_running()) return;
   tracker_->handle_stop(site_.clock.now());
   turn();
   if (has_open_calls()) site_.violate("{} has stopped and left a call without an answer", name_);
@@ -48,8 +48,8 @@ void replica::stop() {
 }
 
 void replica::kill() {
-  if (!runs()) return;
-  site_.note(name_, "** ends");
+  if (!is_running()) return;
+  site_.log_line(name_, "** ends");
   tracker_.reset();
   grid_state_ = {};
   observer_.handle_grid_state(grid_state_);
@@ -59,7 +59,7 @@ void replica::kill() {
 }
 
 void replica::catch_up(std::uint64_t serial) {
-  if (!runs()) return;
+  if (!is_running()) return;
   stored_.term = history_.term();
   stored_.serial = std::max(stored_.serial, serial);
   publish();
@@ -70,7 +70,7 @@ void replica::publish() {
   view_.state = history_.state_at(stored_.serial);
   tracker_->handle_replica({.contents = view_.state,
                             .status = {is_master, stored_, {{name_, address_}}},
-                            .serves = true,
+                            .is_serving = true,
                             .takes_changes = is_master},
                            site_.clock.now());
   turn();
@@ -98,7 +98,7 @@ void replica::receive(node_protocol::link_id link, std::optional<node_protocol::
 }
 
 void replica::turn() {
-  if (!runs()) return;
+  if (!is_running()) return;
   auto effects = tracker_->poll_ready(site_.clock.now());
   if (effects.grid_state) {
     grid_state_ = *effects.grid_state;
@@ -109,7 +109,7 @@ void replica::turn() {
   for (const auto link : effects.links_to_close) {
     if (const auto open = links_.extract(link)) open.mapped()->to_node.close();
   }
-  site_.note_events(name_, effects.events);
+  site_.log_events(name_, effects.events);
   for (const auto& [caller, outcome] : effects.answers) answer(caller, outcome.has_value());
   for (const auto& [caller, outcome] : effects.rollouts) answer(caller, outcome.unconfirmed.empty());
   timer_.wake_at(tracker_->next_deadline());
@@ -181,7 +181,7 @@ void replica::answer(deployment::ticket caller, bool has_succeeded) {
 replica* any_running(replica_list& replicas, prng& random) {
   const auto first = random.below(replicas.size());
   for (std::size_t step = 0; step < replicas.size(); ++step) {
-    if (auto& candidate = replicas[(first + step) % replicas.size()]; candidate.runs()) return &candidate;
+    if (auto& candidate = replicas[(first + step) % replicas.size()]; candidate.is_running()) return &candidate;
   }
   return nullptr;
 }

@@ -22,7 +22,7 @@ class replica {
   /// Gets the null proxy if the request failed.
   using locate_done = std::function<void(const catalog::encoded_proxy&)>;
 
-  replica(site& place, const history& committed, node_index index);
+  replica(run_context& context, const history& committed, node_index index);
 
   void start();
   void stop();
@@ -37,7 +37,7 @@ class replica {
   void locate(const std::string& id, const locate_done& done);
   void await_applied();
 
-  [[nodiscard]] bool runs() const noexcept { return tracker_ != nullptr; }
+  [[nodiscard]] bool is_running() const noexcept { return tracker_ != nullptr; }
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const catalog::encoded_proxy& address() const noexcept { return address_; }
   [[nodiscard]] const deployment::grid_state& grid_state() const noexcept { return grid_state_; }
@@ -52,7 +52,7 @@ class replica {
   [[nodiscard]] deployment::ticket enlist(call_done done);
   void answer(deployment::ticket caller, bool has_succeeded);
 
-  site& site_;
+  run_context& site_;
   const history& history_;
   node_index index_;
   std::string name_;

@@ -16,23 +16,23 @@ void run_for(grid& all, duration time) {
 
 void end_faults(grid& all) {
   using std::chrono::seconds;
-  all.place.note("sim", "** the faults end");
-  all.place.is_fault_free = true;
-  all.wires.cuts().heal_all();
+  all.context.log_line("sim", "** the faults end");
+  all.context.is_fault_free = true;
+  all.net.cuts().heal_all();
   for (auto& ended : all.replicas) ended.start();
-  // Wait first: `check_quiet` could pass too early, while delayed messages and slow processes are still under way.
+  // Wait first: `check_converged` could pass too early, while delayed messages and slow processes are still under way.
   run_for(all, seconds{10});
   if (step_until(
-          all, [&] { return check_quiet(all).has_value(); }, seconds{100}, seconds{1}))
+          all, [&] { return check_converged(all).has_value(); }, seconds{100}, seconds{1}))
     return;
-  if (const auto verdict = check_quiet(all); !verdict) all.place.violate("{}", verdict.error().message);
+  if (const auto verdict = check_converged(all); !verdict) all.context.violate("{}", verdict.error().message);
 }
 
-void expect_located(site& place, replica& through, const machine& host, const std::string& server) {
-  through.locate(server, [&place, &through, &host, server](const catalog::encoded_proxy& proxy) {
+void expect_located(run_context& context, replica& through, const machine& host, const std::string& server) {
+  through.locate(server, [&context, &through, &host, server](const catalog::encoded_proxy& proxy) {
     const auto process = host.processes().find(server);
     if (process == host.processes().end() || proxy != proxy_at(process->second.pid)) {
-      place.violate("{} cannot locate {}", through.name(), server);
+      context.violate("{} cannot locate {}", through.name(), server);
     }
   });
 }
@@ -43,13 +43,13 @@ void locate_all(grid& all) {
     for (const auto& status : located.core()->statuses()) {
       if (!status.is_enabled || !status.starts_on_demand) continue;
       for (auto& through : all.replicas) {
-        if (through.runs()) expect_located(all.place, through, located.host(), status.id);
+        if (through.is_running()) expect_located(all.context, through, located.host(), status.id);
       }
     }
   }
   run_for(all, std::chrono::seconds{1});
   for (const auto& through : all.replicas) {
-    if (through.has_open_calls()) all.place.violate("{} has left a locate request without an answer", through.name());
+    if (through.has_open_calls()) all.context.violate("{} has left a locate request without an answer", through.name());
   }
 }
 
@@ -59,20 +59,20 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   prng random{seed};
   const auto settings = scenario::of_seed(random, options.is_long);
   trace log{options.trace};
-  site place{settings, options.defect, random, log};
+  run_context context{settings, options.defect, random, log};
   run_outcome out;
   out.seed = seed;
   out.scenario = settings.describe();
-  place.note("sim", "seed {}: {}", seed, out.scenario);
+  context.log_line("sim", "seed {}: {}", seed, out.scenario);
 
-  grid all{place};
-  keep_calling(all);
-  keep_injecting_faults(all);
+  grid all{context};
+  start_workload(all);
+  start_faults(all);
   run_for(all, settings.fault_phase);
-  if (place.violation.empty()) end_faults(all);
-  if (place.violation.empty()) locate_all(all);
+  if (context.violation.empty()) end_faults(all);
+  if (context.violation.empty()) locate_all(all);
 
-  finish_outcome(out, place.violation, place.clock, log);
+  finish_outcome(out, context.violation, context.clock, log);
   for (const auto& counted : all.replicas) out.work_done += counted.successes();
   return out;
 }

@@ -7,27 +7,28 @@ namespace {
 
 void change_application(grid& all) {
   auto& master = all.replicas[all.committed.master()];
-  if (!master.runs()) return;
+  if (!master.is_running()) return;
   all.committed.commit_change();
   const auto serial = all.committed.last_serial();
   master.catch_up(serial);
   master.await_applied();
   for (auto& slave : all.replicas) {
-    all.clock().after(all.place.delay(all.place.settings.slave_lag_max), [&slave, serial] { slave.catch_up(serial); });
+    all.clock().after(all.context.delay(all.context.settings.slave_lag_max),
+                      [&slave, serial] { slave.catch_up(serial); });
   }
 }
 
 void call(grid& all, replica& through) {
   const auto server = all.committed.random_server_id();
   const auto request = [&](std::string_view verb, node_protocol::command command) {
-    all.place.note(through.name(), "** {} {}", verb, server);
+    all.context.log_line(through.name(), "** {} {}", verb, server);
     through.request(server, std::move(command), [](bool) {});
   };
   const auto locate = [&](const std::string& id) {
-    all.place.note(through.name(), "** locate {}", id);
+    all.context.log_line(through.name(), "** locate {}", id);
     through.locate(id, [](const catalog::encoded_proxy&) {});
   };
-  switch (all.place.random.below(12)) {
+  switch (all.context.random.below(12)) {
     case 0:
     case 1: change_application(all); break;
     case 2: request("start", node_protocol::start_server{server}); break;
@@ -44,11 +45,11 @@ void call(grid& all, replica& through) {
 
 }  // namespace
 
-void keep_calling(grid& all) {
-  all.clock().after(until_next_fault(all.place.random, all.place.settings.call_interval), [&all] {
-    if (all.place.is_fault_free) return;
-    if (auto* through = any_running(all.replicas, all.place.random)) call(all, *through);
-    keep_calling(all);
+void start_workload(grid& all) {
+  all.clock().after(until_next_fault(all.context.random, all.context.settings.call_interval), [&all] {
+    if (all.context.is_fault_free) return;
+    if (auto* through = any_running(all.replicas, all.context.random)) call(all, *through);
+    start_workload(all);
   });
 }
 

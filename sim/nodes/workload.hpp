@@ -5,6 +5,6 @@
 namespace muster::sim::nodes {
 
 /// Makes random calls as administrators and clients would, until the run stops injecting faults.
-void keep_calling(grid& all);
+void start_workload(grid& all);
 
 }  // namespace muster::sim::nodes

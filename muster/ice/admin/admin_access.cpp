@@ -48,7 +48,7 @@ std::shared_ptr<Ice::ObjectPrx> admin_access::callback_template() {
 }
 
 void admin_access::open_file(const registry::process_name& process, const node_protocol::file_read& request,
-                             file_reply response, session_host::failed exception) {
+                             file_reply response, session_host::exception_callback exception) {
   auto on_found = [self = shared_from_this(), process, request, response = std::move(response),
                    exception](const node_protocol::file_chunk& start) {
     try {
@@ -58,7 +58,7 @@ void admin_access::open_file(const registry::process_name& process, const node_p
       exception(std::current_exception());
     }
   };
-  host_->administration().read_file(process, request, answering(std::move(on_found), std::move(exception)));
+  host_->administration().read_file(process, request, reply_callback(std::move(on_found), std::move(exception)));
 }
 
 Ice::Identity admin_access::add_iterator(const registry::process_name& process, node_protocol::file_read first) {

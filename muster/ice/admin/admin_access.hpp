@@ -29,7 +29,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
   /// Null for a session through Glacier2, because Glacier2 routes such callbacks.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> callback_template();
   void open_file(const registry::process_name& process, const node_protocol::file_read& request, file_reply response,
-                 session_host::failed exception);
+                 session_host::exception_callback exception);
   void close();
 
  private:

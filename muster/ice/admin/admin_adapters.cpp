@@ -28,8 +28,8 @@ void answer_adapters(const session_host& host, const std::vector<locator::adapte
 
 }  // namespace
 
-void admin_servant::getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterInfoSeq> response, failed exception,
-                                        const Ice::Current&) const {
+void admin_servant::getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterInfoSeq> response,
+                                        exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, id = std::move(id), response = std::move(response), exception] {
         const auto at = host->service().current();
@@ -42,11 +42,13 @@ void admin_servant::getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterIn
       exception);
 }
 
-void admin_servant::removeAdapterAsync(std::string id, done response, failed exception, const Ice::Current&) {
-  administration().remove_adapter(session_, id, answering(std::move(response), std::move(exception)));
+void admin_servant::removeAdapterAsync(std::string id, done response, exception_callback exception,
+                                       const Ice::Current&) {
+  administration().remove_adapter(session_, id, reply_callback(std::move(response), std::move(exception)));
 }
 
-void admin_servant::getAllAdapterIdsAsync(reply<Ice::StringSeq> response, failed exception, const Ice::Current&) const {
+void admin_servant::getAllAdapterIdsAsync(reply<Ice::StringSeq> response, exception_callback exception,
+                                          const Ice::Current&) const {
   in_background(
       [host = host_, response = std::move(response)] {
         const auto at = host->service().current();

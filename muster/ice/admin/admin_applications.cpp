@@ -32,72 +32,74 @@ void answer_description(const session_host& host, const Description& description
 
 }  // namespace
 
-void admin_servant::addApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response, failed exception,
-                                        const Ice::Current&) {
+void admin_servant::addApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response,
+                                        exception_callback exception, const Ice::Current&) {
   administration().add_application(session_, std::move(descriptor),
-                                   answering(std::move(response), std::move(exception)));
+                                   reply_callback(std::move(response), std::move(exception)));
 }
 
-void admin_servant::syncApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response, failed exception,
-                                         const Ice::Current&) {
+void admin_servant::syncApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response,
+                                         exception_callback exception, const Ice::Current&) {
   administration().sync_application(session_, std::move(descriptor), registry::restarts::allowed,
-                                    answering(std::move(response), std::move(exception)));
+                                    reply_callback(std::move(response), std::move(exception)));
 }
 
 void admin_servant::updateApplicationAsync(IceGrid::ApplicationUpdateDescriptor descriptor, done response,
-                                           failed exception, const Ice::Current&) {
+                                           exception_callback exception, const Ice::Current&) {
   administration().update_application(session_, std::move(descriptor), registry::restarts::allowed,
-                                      answering(std::move(response), std::move(exception)));
+                                      reply_callback(std::move(response), std::move(exception)));
 }
 
 void admin_servant::syncApplicationWithoutRestartAsync(IceGrid::ApplicationDescriptor descriptor, done response,
-                                                       failed exception, const Ice::Current&) {
+                                                       exception_callback exception, const Ice::Current&) {
   administration().sync_application(session_, std::move(descriptor), registry::restarts::refused,
-                                    answering(std::move(response), std::move(exception)));
+                                    reply_callback(std::move(response), std::move(exception)));
 }
 
 void admin_servant::updateApplicationWithoutRestartAsync(IceGrid::ApplicationUpdateDescriptor descriptor, done response,
-                                                         failed exception, const Ice::Current&) {
+                                                         exception_callback exception, const Ice::Current&) {
   administration().update_application(session_, std::move(descriptor), registry::restarts::refused,
-                                      answering(std::move(response), std::move(exception)));
+                                      reply_callback(std::move(response), std::move(exception)));
 }
 
-void admin_servant::removeApplicationAsync(std::string name, done response, failed exception, const Ice::Current&) {
-  administration().remove_application(session_, name, answering(std::move(response), std::move(exception)));
+void admin_servant::removeApplicationAsync(std::string name, done response, exception_callback exception,
+                                           const Ice::Current&) {
+  administration().remove_application(session_, name, reply_callback(std::move(response), std::move(exception)));
 }
 
 void admin_servant::instantiateServerAsync(std::string application, std::string node,
-                                           IceGrid::ServerInstanceDescriptor instance, done response, failed exception,
-                                           const Ice::Current&) {
+                                           IceGrid::ServerInstanceDescriptor instance, done response,
+                                           exception_callback exception, const Ice::Current&) {
   administration().instantiate_server(session_, application, node, std::move(instance),
-                                      answering(std::move(response), std::move(exception)));
+                                      reply_callback(std::move(response), std::move(exception)));
 }
 
-void admin_servant::patchApplicationAsync(std::string name, bool, done response, failed exception,
+void admin_servant::patchApplicationAsync(std::string name, bool, done response, exception_callback exception,
                                           const Ice::Current&) {
-  answering(std::move(response), std::move(exception))(administration().patch_application(name));
+  reply_callback(std::move(response), std::move(exception))(administration().patch_application(name));
 }
 
-void admin_servant::patchServerAsync(std::string id, bool, done response, failed exception, const Ice::Current&) {
-  answering(std::move(response), std::move(exception))(administration().patch_server(id));
+void admin_servant::patchServerAsync(std::string id, bool, done response, exception_callback exception,
+                                     const Ice::Current&) {
+  reply_callback(std::move(response), std::move(exception))(administration().patch_server(id));
 }
 
 void admin_servant::getApplicationInfoAsync(std::string name, reply<IceGrid::ApplicationInfo> response,
-                                            failed exception, const Ice::Current&) const {
+                                            exception_callback exception, const Ice::Current&) const {
   const auto found = administration().application_info(name);
   if (!found) return exception(to_admin_exception(found.error()));
   answer_description(*host_, **found, "getApplicationInfo", response);
 }
 
-void admin_servant::getServerInfoAsync(std::string id, reply<IceGrid::ServerInfo> response, failed exception,
-                                       const Ice::Current&) const {
+void admin_servant::getServerInfoAsync(std::string id, reply<IceGrid::ServerInfo> response,
+                                       exception_callback exception, const Ice::Current&) const {
   const auto found = administration().server_info(id);
   if (!found) return exception(to_admin_exception(found.error()));
   answer_description(*host_, *found, "getServerInfo", response);
 }
 
 void admin_servant::getDefaultApplicationDescriptorAsync(reply<IceGrid::ApplicationDescriptor> response,
-                                                         failed exception, const Ice::Current&) const {
+                                                         exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, response = std::move(response), exception] {
         const auto found = host->administration().default_templates();
@@ -107,7 +109,8 @@ void admin_servant::getDefaultApplicationDescriptorAsync(reply<IceGrid::Applicat
       exception);
 }
 
-void admin_servant::getAllApplicationNamesAsync(reply<Ice::StringSeq> response, failed, const Ice::Current&) const {
+void admin_servant::getAllApplicationNamesAsync(reply<Ice::StringSeq> response, exception_callback,
+                                                const Ice::Current&) const {
   const auto at = snapshot();
   Ice::StringSeq names;
   for (const auto& application : at->view.state.applications()) names.emplace_back(application.id());

@@ -109,7 +109,7 @@ std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const IceGrid::Re
 
 result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose) {
   const std::string replica = communicator->getProperties()->getProperty("IceGridAdmin.Replica");
-  const bool takes_any = replica.empty() && session_purpose == purpose::reading;
+  const bool takes_any = replica.empty() && session_purpose == purpose::for_reading;
   const std::string unnamed = takes_any ? "the registry" : "the master";
   const std::string peer = replica.empty() ? unnamed : fmt::format("the replica '{}'", replica);
   const auto configured = Ice::uncheckedCast<IceGrid::LocatorPrx>(communicator->getDefaultLocator());

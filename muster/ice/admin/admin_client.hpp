@@ -19,8 +19,8 @@ namespace muster::ice {
 class admin_client {
  public:
   enum class purpose {
-    changing,  ///< needs the master
-    reading,   ///< prefers the master, and otherwise uses the replica that answers as the locator
+    for_writing,  ///< needs the master
+    for_reading,  ///< prefers the master, and otherwise uses the replica that answers as the locator
   };
   enum class restarts { allowed, refused };
 

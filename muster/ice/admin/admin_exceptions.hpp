@@ -19,7 +19,7 @@ namespace muster::ice {
 
 /// Joins the two callbacks of a dispatch into one that takes an `admin_result`.
 template <typename Response>
-[[nodiscard]] auto answering(Response response, std::function<void(std::exception_ptr)> exception) {
+[[nodiscard]] auto reply_callback(Response response, std::function<void(std::exception_ptr)> exception) {
   return [response = std::move(response), exception = std::move(exception)](const auto& outcome) {
     if (!outcome) return exception(to_admin_exception(outcome.error()));
     if constexpr (!std::is_invocable_v<Response>) {
@@ -32,8 +32,9 @@ template <typename Response>
 
 /// The same for a response that takes only a part of the result. `select` is a member pointer or a function.
 template <typename Select, typename Response>
-[[nodiscard]] auto answering_with(Select select, Response response, std::function<void(std::exception_ptr)> exception) {
-  return answering(
+[[nodiscard]] auto reply_callback_selecting(Select select, Response response,
+                                            std::function<void(std::exception_ptr)> exception) {
+  return reply_callback(
       [select, response = std::move(response)](const auto& whole) { response(std::invoke(select, whole)); },
       std::move(exception));
 }

@@ -32,10 +32,10 @@ void answer_list(const session_host& host, const std::vector<locator::object_ent
 
 }  // namespace
 
-void admin_servant::addObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done response, failed exception,
+void admin_servant::addObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done response, exception_callback exception,
                                    const Ice::Current&) {
   const auto proxy = to_encoded(object);
-  const registry::administration::done answer = answering(std::move(response), std::move(exception));
+  const registry::administration::done answer = reply_callback(std::move(response), std::move(exception));
   const auto allowed = administration().may_add_object(proxy);
   if (!allowed) return answer(registry::refuse(allowed.error()));
   const auto bound = static_cast<int>(host_->settings().requests.probe_timeout.count());
@@ -46,22 +46,24 @@ void admin_servant::addObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done 
 }
 
 void admin_servant::addObjectWithTypeAsync(std::shared_ptr<Ice::ObjectPrx> object, std::string type, done response,
-                                           failed exception, const Ice::Current&) {
+                                           exception_callback exception, const Ice::Current&) {
   administration().add_object(session_, to_encoded(object), std::move(type),
-                              answering(std::move(response), std::move(exception)));
+                              reply_callback(std::move(response), std::move(exception)));
 }
 
-void admin_servant::updateObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done response, failed exception,
+void admin_servant::updateObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done response,
+                                      exception_callback exception, const Ice::Current&) {
+  administration().update_object(session_, to_encoded(object),
+                                 reply_callback(std::move(response), std::move(exception)));
+}
+
+void admin_servant::removeObjectAsync(Ice::Identity id, done response, exception_callback exception,
                                       const Ice::Current&) {
-  administration().update_object(session_, to_encoded(object), answering(std::move(response), std::move(exception)));
+  administration().remove_object(session_, id, reply_callback(std::move(response), std::move(exception)));
 }
 
-void admin_servant::removeObjectAsync(Ice::Identity id, done response, failed exception, const Ice::Current&) {
-  administration().remove_object(session_, id, answering(std::move(response), std::move(exception)));
-}
-
-void admin_servant::getObjectInfoAsync(Ice::Identity id, reply<IceGrid::ObjectInfo> response, failed exception,
-                                       const Ice::Current&) const {
+void admin_servant::getObjectInfoAsync(Ice::Identity id, reply<IceGrid::ObjectInfo> response,
+                                       exception_callback exception, const Ice::Current&) const {
   const auto at = snapshot();
   const auto found = locator::find_object_entry(at->view, catalog::view_of(id));
   if (found) {
@@ -72,7 +74,7 @@ void admin_servant::getObjectInfoAsync(Ice::Identity id, reply<IceGrid::ObjectIn
 }
 
 void admin_servant::getObjectInfosByTypeAsync(std::string type, reply<IceGrid::ObjectInfoSeq> response,
-                                              failed exception, const Ice::Current&) const {
+                                              exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, type = std::move(type), response = std::move(response)] {
         const auto at = host->service().current();
@@ -82,7 +84,7 @@ void admin_servant::getObjectInfosByTypeAsync(std::string type, reply<IceGrid::O
 }
 
 void admin_servant::getAllObjectInfosAsync(std::string expression, reply<IceGrid::ObjectInfoSeq> response,
-                                           failed exception, const Ice::Current&) const {
+                                           exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, expression = std::move(expression), response = std::move(response)] {
         const auto at = host->service().current();

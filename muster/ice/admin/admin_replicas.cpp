@@ -17,8 +17,8 @@ std::exception_ptr no_such_registry(const std::string& name) {
 
 }  // namespace
 
-void admin_servant::pingRegistryAsync(std::string name, std::function<void(bool)> response, failed exception,
-                                      const Ice::Current&) const {
+void admin_servant::pingRegistryAsync(std::string name, std::function<void(bool)> response,
+                                      exception_callback exception, const Ice::Current&) const {
   if (name == host_->settings().replica_name || snapshot()->replicas->find(name) != nullptr) {
     response(true);
   } else {
@@ -26,8 +26,8 @@ void admin_servant::pingRegistryAsync(std::string name, std::function<void(bool)
   }
 }
 
-void admin_servant::getRegistryInfoAsync(std::string name, reply<IceGrid::RegistryInfo> response, failed exception,
-                                         const Ice::Current&) const {
+void admin_servant::getRegistryInfoAsync(std::string name, reply<IceGrid::RegistryInfo> response,
+                                         exception_callback exception, const Ice::Current&) const {
   const auto at = snapshot();
   if (const auto* replica = at->replicas->find(name)) {
     response(IceGrid::RegistryInfo{name, replica->host});
@@ -36,12 +36,13 @@ void admin_servant::getRegistryInfoAsync(std::string name, reply<IceGrid::Regist
   }
 }
 
-void admin_servant::getRegistryAdminAsync(std::string name, proxy_reply response, failed exception,
+void admin_servant::getRegistryAdminAsync(std::string name, proxy_reply response, exception_callback exception,
                                           const Ice::Current&) const {
   answer_admin({registry::process_kind::replica, std::move(name)}, response, exception);
 }
 
-void admin_servant::shutdownRegistryAsync(std::string name, done response, failed exception, const Ice::Current&) {
+void admin_servant::shutdownRegistryAsync(std::string name, done response, exception_callback exception,
+                                          const Ice::Current&) {
   host_->service().shut_down_replica(
       session_, name,
       [host = host_, name, response = std::move(response),
@@ -61,7 +62,8 @@ void admin_servant::shutdownRegistryAsync(std::string name, done response, faile
 }
 
 // In the order of Ice 3.7: the other replicas by name, then this one.
-void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, failed, const Ice::Current&) const {
+void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, exception_callback,
+                                             const Ice::Current&) const {
   const auto at = snapshot();
   const auto& own_name = host_->settings().replica_name;
   Ice::StringSeq names;
@@ -73,7 +75,7 @@ void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, fai
   response(names);
 }
 
-void admin_servant::shutdownAsync(done response, failed exception, const Ice::Current&) {
+void admin_servant::shutdownAsync(done response, exception_callback exception, const Ice::Current&) {
   host_->service().shut_down_replica(
       session_, host_->settings().replica_name,
       [response = std::move(response), exception = std::move(exception)](const result<void>& outcome) {
@@ -81,7 +83,8 @@ void admin_servant::shutdownAsync(done response, failed exception, const Ice::Cu
       });
 }
 
-void admin_servant::getSliceChecksumsAsync(reply<Ice::SliceChecksumDict> response, failed, const Ice::Current&) const {
+void admin_servant::getSliceChecksumsAsync(reply<Ice::SliceChecksumDict> response, exception_callback,
+                                           const Ice::Current&) const {
   response({});
 }
 

@@ -9,12 +9,12 @@
 namespace muster::ice {
 
 void admin_servant::answer_admin(const registry::process_name& process, const proxy_reply& response,
-                                 const failed& exception) const {
+                                 const exception_callback& exception) const {
   const auto known = administration().host_of(process);
   known ? response(access_->admin_of(process)) : exception(to_admin_exception(known.error()));
 }
 
-void admin_servant::in_background(task work, const failed& exception) const {
+void admin_servant::in_background(task work, const exception_callback& exception) const {
   if (auto posted = host_->background().try_post(std::move(work)); !posted) {
     exception(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, posted.error().message}));
   }

@@ -11,9 +11,9 @@
 
 namespace muster::ice {
 
-/// Serves `IceGrid::Admin` to one session. It answers reads from the replica's latest snapshot (`registry::published`):
-/// short answers within the dispatch, long lists on the background thread. It passes all other requests to
-/// `registry::administration`.
+/// Serves `IceGrid::Admin` to one session. It answers reads from the replica's latest snapshot
+/// (`registry::published_state`): short answers within the dispatch, long lists on the background thread. It passes all
+/// other requests to `registry::administration`.
 ///
 /// The sources are split by subject: admin_objects.cpp, admin_adapters.cpp, admin_applications.cpp, admin_servers.cpp
 /// (with nodes) and admin_replicas.cpp; admin_servant.cpp has their common parts.
@@ -23,121 +23,129 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
       : host_{std::move(host)}, session_{std::move(session)}, access_{std::move(access)} {}
 
   using done = std::function<void()>;
-  using failed = std::function<void(std::exception_ptr)>;
+  using exception_callback = std::function<void(std::exception_ptr)>;
   template <typename T>
   using reply = std::function<void(const T&)>;
   using proxy_reply = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
 
   // Applications.
-  void addApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response, failed exception,
+  void addApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response, exception_callback exception,
                            const Ice::Current& current) override;
-  void syncApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response, failed exception,
+  void syncApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response, exception_callback exception,
                             const Ice::Current& current) override;
-  void updateApplicationAsync(IceGrid::ApplicationUpdateDescriptor descriptor, done response, failed exception,
-                              const Ice::Current& current) override;
-  void syncApplicationWithoutRestartAsync(IceGrid::ApplicationDescriptor descriptor, done response, failed exception,
-                                          const Ice::Current& current) override;
+  void updateApplicationAsync(IceGrid::ApplicationUpdateDescriptor descriptor, done response,
+                              exception_callback exception, const Ice::Current& current) override;
+  void syncApplicationWithoutRestartAsync(IceGrid::ApplicationDescriptor descriptor, done response,
+                                          exception_callback exception, const Ice::Current& current) override;
   void updateApplicationWithoutRestartAsync(IceGrid::ApplicationUpdateDescriptor descriptor, done response,
-                                            failed exception, const Ice::Current& current) override;
-  void removeApplicationAsync(std::string name, done response, failed exception, const Ice::Current& current) override;
+                                            exception_callback exception, const Ice::Current& current) override;
+  void removeApplicationAsync(std::string name, done response, exception_callback exception,
+                              const Ice::Current& current) override;
   void instantiateServerAsync(std::string application, std::string node, IceGrid::ServerInstanceDescriptor instance,
-                              done response, failed exception, const Ice::Current& current) override;
-  void patchApplicationAsync(std::string name, bool shutdown, done response, failed exception,
+                              done response, exception_callback exception, const Ice::Current& current) override;
+  void patchApplicationAsync(std::string name, bool shutdown, done response, exception_callback exception,
                              const Ice::Current& current) override;
-  void getApplicationInfoAsync(std::string name, reply<IceGrid::ApplicationInfo> response, failed exception,
+  void getApplicationInfoAsync(std::string name, reply<IceGrid::ApplicationInfo> response, exception_callback exception,
                                const Ice::Current& current) const override;
-  void getDefaultApplicationDescriptorAsync(reply<IceGrid::ApplicationDescriptor> response, failed exception,
-                                            const Ice::Current& current) const override;
-  void getAllApplicationNamesAsync(reply<Ice::StringSeq> response, failed exception,
+  void getDefaultApplicationDescriptorAsync(reply<IceGrid::ApplicationDescriptor> response,
+                                            exception_callback exception, const Ice::Current& current) const override;
+  void getAllApplicationNamesAsync(reply<Ice::StringSeq> response, exception_callback exception,
                                    const Ice::Current& current) const override;
 
   // Servers.
-  void getServerInfoAsync(std::string id, reply<IceGrid::ServerInfo> response, failed exception,
+  void getServerInfoAsync(std::string id, reply<IceGrid::ServerInfo> response, exception_callback exception,
                           const Ice::Current& current) const override;
-  void getServerStateAsync(std::string id, std::function<void(IceGrid::ServerState)> response, failed exception,
-                           const Ice::Current& current) const override;
-  void getServerPidAsync(std::string id, std::function<void(int)> response, failed exception,
+  void getServerStateAsync(std::string id, std::function<void(IceGrid::ServerState)> response,
+                           exception_callback exception, const Ice::Current& current) const override;
+  void getServerPidAsync(std::string id, std::function<void(int)> response, exception_callback exception,
                          const Ice::Current& current) const override;
-  void getServerAdminCategoryAsync(reply<std::string> response, failed exception,
+  void getServerAdminCategoryAsync(reply<std::string> response, exception_callback exception,
                                    const Ice::Current& current) const override;
-  void getServerAdminAsync(std::string id, proxy_reply response, failed exception,
+  void getServerAdminAsync(std::string id, proxy_reply response, exception_callback exception,
                            const Ice::Current& current) const override;
-  void enableServerAsync(std::string id, bool enabled, done response, failed exception,
+  void enableServerAsync(std::string id, bool enabled, done response, exception_callback exception,
                          const Ice::Current& current) override;
-  void isServerEnabledAsync(std::string id, std::function<void(bool)> response, failed exception,
+  void isServerEnabledAsync(std::string id, std::function<void(bool)> response, exception_callback exception,
                             const Ice::Current& current) const override;
-  void startServerAsync(std::string id, done response, failed exception, const Ice::Current& current) override;
-  void stopServerAsync(std::string id, done response, failed exception, const Ice::Current& current) override;
-  void patchServerAsync(std::string id, bool shutdown, done response, failed exception,
+  void startServerAsync(std::string id, done response, exception_callback exception,
                         const Ice::Current& current) override;
-  void sendSignalAsync(std::string id, std::string signal, done response, failed exception,
+  void stopServerAsync(std::string id, done response, exception_callback exception,
                        const Ice::Current& current) override;
-  void getAllServerIdsAsync(reply<Ice::StringSeq> response, failed exception,
+  void patchServerAsync(std::string id, bool shutdown, done response, exception_callback exception,
+                        const Ice::Current& current) override;
+  void sendSignalAsync(std::string id, std::string signal, done response, exception_callback exception,
+                       const Ice::Current& current) override;
+  void getAllServerIdsAsync(reply<Ice::StringSeq> response, exception_callback exception,
                             const Ice::Current& current) const override;
 
   // Adapters.
-  void getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterInfoSeq> response, failed exception,
+  void getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterInfoSeq> response, exception_callback exception,
                            const Ice::Current& current) const override;
-  void removeAdapterAsync(std::string id, done response, failed exception, const Ice::Current& current) override;
-  void getAllAdapterIdsAsync(reply<Ice::StringSeq> response, failed exception,
+  void removeAdapterAsync(std::string id, done response, exception_callback exception,
+                          const Ice::Current& current) override;
+  void getAllAdapterIdsAsync(reply<Ice::StringSeq> response, exception_callback exception,
                              const Ice::Current& current) const override;
 
   // Objects.
-  void addObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done response, failed exception,
+  void addObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done response, exception_callback exception,
                       const Ice::Current& current) override;
-  void updateObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done response, failed exception,
+  void updateObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done response, exception_callback exception,
                          const Ice::Current& current) override;
-  void addObjectWithTypeAsync(std::shared_ptr<Ice::ObjectPrx> object, std::string type, done response, failed exception,
-                              const Ice::Current& current) override;
-  void removeObjectAsync(Ice::Identity id, done response, failed exception, const Ice::Current& current) override;
-  void getObjectInfoAsync(Ice::Identity id, reply<IceGrid::ObjectInfo> response, failed exception,
+  void addObjectWithTypeAsync(std::shared_ptr<Ice::ObjectPrx> object, std::string type, done response,
+                              exception_callback exception, const Ice::Current& current) override;
+  void removeObjectAsync(Ice::Identity id, done response, exception_callback exception,
+                         const Ice::Current& current) override;
+  void getObjectInfoAsync(Ice::Identity id, reply<IceGrid::ObjectInfo> response, exception_callback exception,
                           const Ice::Current& current) const override;
-  void getObjectInfosByTypeAsync(std::string type, reply<IceGrid::ObjectInfoSeq> response, failed exception,
+  void getObjectInfosByTypeAsync(std::string type, reply<IceGrid::ObjectInfoSeq> response, exception_callback exception,
                                  const Ice::Current& current) const override;
-  void getAllObjectInfosAsync(std::string expression, reply<IceGrid::ObjectInfoSeq> response, failed exception,
-                              const Ice::Current& current) const override;
+  void getAllObjectInfosAsync(std::string expression, reply<IceGrid::ObjectInfoSeq> response,
+                              exception_callback exception, const Ice::Current& current) const override;
 
   // Nodes.
-  void pingNodeAsync(std::string name, std::function<void(bool)> response, failed exception,
+  void pingNodeAsync(std::string name, std::function<void(bool)> response, exception_callback exception,
                      const Ice::Current& current) const override;
-  void getNodeLoadAsync(std::string name, reply<IceGrid::LoadInfo> response, failed exception,
+  void getNodeLoadAsync(std::string name, reply<IceGrid::LoadInfo> response, exception_callback exception,
                         const Ice::Current& current) const override;
-  void getNodeInfoAsync(std::string name, reply<IceGrid::NodeInfo> response, failed exception,
+  void getNodeInfoAsync(std::string name, reply<IceGrid::NodeInfo> response, exception_callback exception,
                         const Ice::Current& current) const override;
-  void getNodeAdminAsync(std::string name, proxy_reply response, failed exception,
+  void getNodeAdminAsync(std::string name, proxy_reply response, exception_callback exception,
                          const Ice::Current& current) const override;
-  void getNodeProcessorSocketCountAsync(std::string name, std::function<void(int)> response, failed exception,
-                                        const Ice::Current& current) const override;
-  void shutdownNodeAsync(std::string name, done response, failed exception, const Ice::Current& current) override;
-  void getNodeHostnameAsync(std::string name, reply<std::string> response, failed exception,
+  void getNodeProcessorSocketCountAsync(std::string name, std::function<void(int)> response,
+                                        exception_callback exception, const Ice::Current& current) const override;
+  void shutdownNodeAsync(std::string name, done response, exception_callback exception,
+                         const Ice::Current& current) override;
+  void getNodeHostnameAsync(std::string name, reply<std::string> response, exception_callback exception,
                             const Ice::Current& current) const override;
-  void getAllNodeNamesAsync(reply<Ice::StringSeq> response, failed exception,
+  void getAllNodeNamesAsync(reply<Ice::StringSeq> response, exception_callback exception,
                             const Ice::Current& current) const override;
 
   // Replicas.
-  void pingRegistryAsync(std::string name, std::function<void(bool)> response, failed exception,
+  void pingRegistryAsync(std::string name, std::function<void(bool)> response, exception_callback exception,
                          const Ice::Current& current) const override;
-  void getRegistryInfoAsync(std::string name, reply<IceGrid::RegistryInfo> response, failed exception,
+  void getRegistryInfoAsync(std::string name, reply<IceGrid::RegistryInfo> response, exception_callback exception,
                             const Ice::Current& current) const override;
-  void getRegistryAdminAsync(std::string name, proxy_reply response, failed exception,
+  void getRegistryAdminAsync(std::string name, proxy_reply response, exception_callback exception,
                              const Ice::Current& current) const override;
-  void shutdownRegistryAsync(std::string name, done response, failed exception, const Ice::Current& current) override;
-  void getAllRegistryNamesAsync(reply<Ice::StringSeq> response, failed exception,
+  void shutdownRegistryAsync(std::string name, done response, exception_callback exception,
+                             const Ice::Current& current) override;
+  void getAllRegistryNamesAsync(reply<Ice::StringSeq> response, exception_callback exception,
                                 const Ice::Current& current) const override;
-  void shutdownAsync(done response, failed exception, const Ice::Current& current) override;
-  void getSliceChecksumsAsync(reply<Ice::SliceChecksumDict> response, failed exception,
+  void shutdownAsync(done response, exception_callback exception, const Ice::Current& current) override;
+  void getSliceChecksumsAsync(reply<Ice::SliceChecksumDict> response, exception_callback exception,
                               const Ice::Current& current) const override;
 
  private:
-  [[nodiscard]] std::shared_ptr<const registry::published> snapshot() const { return host_->service().current(); }
+  [[nodiscard]] std::shared_ptr<const registry::published_state> snapshot() const { return host_->service().current(); }
   [[nodiscard]] registry::administration& administration() const noexcept { return host_->administration(); }
 
   /// Calls `response` with the proxy of the `Ice.Admin` object of `process`, or `exception` if no such process is
   /// known. It does so before it returns.
-  void answer_admin(const registry::process_name& process, const proxy_reply& response, const failed& exception) const;
+  void answer_admin(const registry::process_name& process, const proxy_reply& response,
+                    const exception_callback& exception) const;
   /// Runs slow work on the background thread, so that other requests need not wait for it. Calls `exception`
   /// immediately if that thread refuses the work.
-  void in_background(task work, const failed& exception) const;
+  void in_background(task work, const exception_callback& exception) const;
   static void answer_names(const session_host& host, const Ice::StringSeq& names, std::string_view operation,
                            const reply<Ice::StringSeq>& response);
 

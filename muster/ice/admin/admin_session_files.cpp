@@ -18,44 +18,44 @@ node_protocol::file_read last_errors(int lines) {
 }  // namespace
 
 void admin_session_servant::openServerLogAsync(std::string id, std::string path, int count, file_reply response,
-                                               failed exception, const Ice::Current&) {
+                                               exception_callback exception, const Ice::Current&) {
   access_->open_file({registry::process_kind::server, std::move(id)},
                      {.kind = node_protocol::file_kind::log, .log = std::move(path), .last_lines = count},
                      std::move(response), std::move(exception));
 }
 
-void admin_session_servant::openServerStdErrAsync(std::string id, int count, file_reply response, failed exception,
-                                                  const Ice::Current&) {
+void admin_session_servant::openServerStdErrAsync(std::string id, int count, file_reply response,
+                                                  exception_callback exception, const Ice::Current&) {
   access_->open_file({registry::process_kind::server, std::move(id)}, last_errors(count), std::move(response),
                      std::move(exception));
 }
 
-void admin_session_servant::openServerStdOutAsync(std::string id, int count, file_reply response, failed exception,
-                                                  const Ice::Current&) {
+void admin_session_servant::openServerStdOutAsync(std::string id, int count, file_reply response,
+                                                  exception_callback exception, const Ice::Current&) {
   access_->open_file({registry::process_kind::server, std::move(id)}, last_output(count), std::move(response),
                      std::move(exception));
 }
 
-void admin_session_servant::openNodeStdErrAsync(std::string name, int count, file_reply response, failed exception,
-                                                const Ice::Current&) {
+void admin_session_servant::openNodeStdErrAsync(std::string name, int count, file_reply response,
+                                                exception_callback exception, const Ice::Current&) {
   access_->open_file({registry::process_kind::node, std::move(name)}, last_errors(count), std::move(response),
                      std::move(exception));
 }
 
-void admin_session_servant::openNodeStdOutAsync(std::string name, int count, file_reply response, failed exception,
-                                                const Ice::Current&) {
+void admin_session_servant::openNodeStdOutAsync(std::string name, int count, file_reply response,
+                                                exception_callback exception, const Ice::Current&) {
   access_->open_file({registry::process_kind::node, std::move(name)}, last_output(count), std::move(response),
                      std::move(exception));
 }
 
-void admin_session_servant::openRegistryStdErrAsync(std::string name, int count, file_reply response, failed exception,
-                                                    const Ice::Current&) {
+void admin_session_servant::openRegistryStdErrAsync(std::string name, int count, file_reply response,
+                                                    exception_callback exception, const Ice::Current&) {
   access_->open_file({registry::process_kind::replica, std::move(name)}, last_errors(count), std::move(response),
                      std::move(exception));
 }
 
-void admin_session_servant::openRegistryStdOutAsync(std::string name, int count, file_reply response, failed exception,
-                                                    const Ice::Current&) {
+void admin_session_servant::openRegistryStdOutAsync(std::string name, int count, file_reply response,
+                                                    exception_callback exception, const Ice::Current&) {
   access_->open_file({registry::process_kind::replica, std::move(name)}, last_output(count), std::move(response),
                      std::move(exception));
 }

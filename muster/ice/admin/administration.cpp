@@ -33,7 +33,7 @@ class missing_object_watch final : public Ice::ServantLocator {
 // sessions of the connection on which it arrives.
 void watch_shared_objects(const open_adapters& open, const session_host& host) {
   const auto watch = [&](const Ice::ObjectAdapterPtr& adapter, const Ice::Identity& id) {
-    adapter->add(host.watched(adapter->remove(id)), id);
+    adapter->add(host.with_keep_alive(adapter->remove(id)), id);
   };
   const auto& instance = open.settings.instance_name;
   watch(open.client, {"Locator", instance});
@@ -44,7 +44,7 @@ void watch_shared_objects(const open_adapters& open, const session_host& host) {
   using registry::process_kind;
   for (const auto kind : {process_kind::server, process_kind::node, process_kind::replica}) {
     const auto category = admin_category(instance, kind);
-    open.client->addDefaultServant(host.watched(open.client->removeDefaultServant(category)), category);
+    open.client->addDefaultServant(host.with_keep_alive(open.client->removeDefaultServant(category)), category);
   }
   open.client->addServantLocator(std::make_shared<missing_object_watch>(host.connections()), "");
 }
@@ -71,7 +71,7 @@ result<void> add_administration(const open_adapters& open, verifier_sources pass
   // The names of a slave's objects end with the replica's name.
   const auto suffix = settings.is_master() ? std::string{} : "-" + settings.replica_name;
 
-  open.client->add(host->watched(std::make_shared<registry_servant>(host, *std::move(verifiers), open.client)),
+  open.client->add(host->with_keep_alive(std::make_shared<registry_servant>(host, *std::move(verifiers), open.client)),
                    {"Registry" + suffix, instance});
   watch_shared_objects(open, *host);
   if (open.session_manager && settings.is_master()) {

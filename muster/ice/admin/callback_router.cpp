@@ -19,7 +19,7 @@ void callback_router::ice_invokeAsync(byte_range parameters, std::function<void(
   waiting_bytes_ += size;
   call_facet(target, to_facet_call(to_view(parameters), current),
              [self = shared_from_this(), size, response = std::move(response),
-              exception = std::move(exception)](const result<node_protocol::finding>& outcome) {
+              exception = std::move(exception)](const result<node_protocol::inspection_result>& outcome) {
                self->waiting_bytes_ -= size;
                if (!outcome) {
                  return exception(std::make_exception_ptr(Ice::ObjectNotExistException{__FILE__, __LINE__}));

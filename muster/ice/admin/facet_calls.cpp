@@ -23,7 +23,7 @@ void call_facet(const std::shared_ptr<Ice::ObjectPrx>& object, const node_protoc
   Ice::Context context;
   for (const auto& [name, value] : call.context) context[name] = value;
   const auto answered = [done](bool is_ok, std::pair<const Ice::Byte*, const Ice::Byte*> results) {
-    done(node_protocol::finding{node_protocol::facet_reply{is_ok, bytes(results.first, results.second)}});
+    done(node_protocol::inspection_result{node_protocol::facet_reply{is_ok, bytes(results.first, results.second)}});
   };
   const auto failed = [done](const std::exception_ptr& failure) { done(fail(to_error(failure))); };
   try {

@@ -6,7 +6,7 @@
 
 namespace muster::ice {
 
-void facet_log::show_in(std::shared_ptr<Ice::Logger> logger) {
+void facet_log::attach_logger(std::shared_ptr<Ice::Logger> logger) {
   const std::lock_guard lock{mutex_};
   logger_ = std::move(logger);
 }

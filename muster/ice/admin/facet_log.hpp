@@ -17,7 +17,7 @@ class facet_log final : public event_log {
 
   /// Sets the communicator's logger, through which events reach the facet. That logger writes its messages back to this
   /// log, but `write` ignores the echo of an event. Pass null before the communicator is destroyed.
-  void show_in(std::shared_ptr<Ice::Logger> logger);
+  void attach_logger(std::shared_ptr<Ice::Logger> logger);
 
   [[nodiscard]] bool wants(severity level) const noexcept override { return log_.wants(level); }
   void write(const event& entry) override;

@@ -35,7 +35,7 @@ file_iterator::file_iterator(std::shared_ptr<session_host> host, registry::proce
     : host_{std::move(host)}, owner_{std::move(owner)}, on_destroy_{std::move(on_destroy)}, next_{std::move(next)} {}
 
 void file_iterator::readAsync(int size, std::function<void(bool, const Ice::StringSeq&)> response,
-                              session_host::failed exception, const Ice::Current&) {
+                              session_host::exception_callback exception, const Ice::Current&) {
   const auto refuse = [exception = std::move(exception)](const std::string& reason) {
     exception(std::make_exception_ptr(IceGrid::FileNotAvailableException{reason}));
   };
@@ -54,7 +54,8 @@ void file_iterator::readAsync(int size, std::function<void(bool, const Ice::Stri
   host_->administration().read_file(owner_, next_, std::move(answer));
 }
 
-void file_iterator::destroyAsync(std::function<void()> response, session_host::failed, const Ice::Current&) {
+void file_iterator::destroyAsync(std::function<void()> response, session_host::exception_callback,
+                                 const Ice::Current&) {
   on_destroy_();
   response();
 }

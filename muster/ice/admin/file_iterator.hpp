@@ -19,9 +19,9 @@ class file_iterator final : public IceGrid::FileIterator, public std::enable_sha
   file_iterator(std::shared_ptr<session_host> host, registry::process_name owner, node_protocol::file_read next,
                 std::function<void()> on_destroy);
 
-  void readAsync(int size, std::function<void(bool, const Ice::StringSeq&)> response, session_host::failed exception,
-                 const Ice::Current& current) override;
-  void destroyAsync(std::function<void()> response, session_host::failed exception,
+  void readAsync(int size, std::function<void(bool, const Ice::StringSeq&)> response,
+                 session_host::exception_callback exception, const Ice::Current& current) override;
+  void destroyAsync(std::function<void()> response, session_host::exception_callback exception,
                     const Ice::Current& current) override;
 
  private:

@@ -6,7 +6,7 @@
 
 namespace muster::ice {
 
-void filter_updates::update(updated done) {
+void filter_updates::update(update_done done) {
   if (!health_) {
     if (done) done(health_);
     return;
@@ -64,7 +64,7 @@ void filter_updates::send(const session::filter_call& call, const std::shared_pt
   };
   const auto on_failed = failure_handler();
   const auto invoke = [&](const auto& typed, const auto& items) {
-    call.adds ? typed->addAsync(items, on_done, on_failed) : typed->removeAsync(items, on_done, on_failed);
+    call.is_add ? typed->addAsync(items, on_done, on_failed) : typed->removeAsync(items, on_done, on_failed);
   };
   if (call.kind == session::filter_kind::identity) {
     Ice::IdentitySeq identities;

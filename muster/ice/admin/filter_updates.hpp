@@ -19,7 +19,7 @@ namespace muster::ice {
 /// waits for the router.
 class filter_updates : public std::enable_shared_from_this<filter_updates> {
  public:
-  using updated = std::function<void(const result<void>&)>;
+  using update_done = std::function<void(const result<void>&)>;
 
   struct ports {
     executor& strand;
@@ -33,7 +33,7 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
       : ports_{std::move(used)}, filter_{std::move(permanent)} {}
 
   /// Calls `done`, which may be empty, once the router's filters match the session's current allocations.
-  void update(updated done);
+  void update(update_done done);
 
  private:
   void begin_round();
@@ -47,8 +47,8 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
   session::router_filter filter_;
   std::map<session::filter_kind, std::shared_ptr<Ice::ObjectPrx>> sets_;
   std::vector<session::filter_call> calls_;  ///< the rest of this round; the first call is in progress
-  std::vector<updated> this_round_;
-  std::vector<updated> next_round_;
+  std::vector<update_done> this_round_;
+  std::vector<update_done> next_round_;
   bool is_outdated_{false};
   result<void> health_;
 };

@@ -28,7 +28,7 @@ struct session_owner {
 
   [[nodiscard]] std::string address() const { return connection ? remote_address(connection) : route; }
 
-  [[nodiscard]] bool has_sent(const Ice::Current& current) const {
+  [[nodiscard]] bool is_sender_of(const Ice::Current& current) const {
     if (connection) return current.con == connection;
     return certificate.empty() || peer_certificate(current.con) == certificate;
   }
@@ -46,7 +46,7 @@ class owned_object final : public Ice::DispatchInterceptor {
 
   bool dispatch(Ice::Request& request) override {
     const auto& current = request.getCurrent();
-    if (!owner_.has_sent(current)) {
+    if (!owner_.is_sender_of(current)) {
       throw Ice::ObjectNotExistException{__FILE__, __LINE__, current.id, current.facet, current.operation};
     }
     if (on_request_) on_request_(current);

@@ -112,7 +112,7 @@ result<std::size_t> reapply(std::span<const catalog::change> changes, const conf
   if (!made_communicator) return fail(std::move(made_communicator).error());
   const Ice::CommunicatorHolder holder{*std::move(made_communicator)};
   const auto& communicator = holder.communicator();
-  const auto client = admin_client::log_in(communicator, admin_client::purpose::changing);
+  const auto client = admin_client::log_in(communicator, admin_client::purpose::for_writing);
   if (!client) return fail(client.error());
   try {
     const auto locator = communicator->getDefaultLocator()->ice_invocationTimeout(request_timeout_ms);

@@ -19,7 +19,7 @@ std::string no_verifier(session::session_kind kind, bool is_ssl) {
 }
 
 template <typename Proxy>
-session_host::opened as(std::function<void(const std::shared_ptr<Proxy>&)> response) {
+session_host::open_done as(std::function<void(const std::shared_ptr<Proxy>&)> response) {
   return [response = std::move(response)](const std::shared_ptr<Ice::ObjectPrx>& session) {
     response(Ice::uncheckedCast<Proxy>(session));
   };
@@ -27,7 +27,7 @@ session_host::opened as(std::function<void(const std::shared_ptr<Proxy>&)> respo
 
 }  // namespace
 
-bool registry_servant::accepts_client_sessions(const failed& exception) const {
+bool registry_servant::accepts_client_sessions(const exception_callback& exception) const {
   if (host_->settings().is_master()) return true;
   const auto master = host_->service().current()->last_master_name;
   exception(to_permission_denied(fmt::format("client session creation is only allowed with the master registry{}",
@@ -36,38 +36,39 @@ bool registry_servant::accepts_client_sessions(const failed& exception) const {
 }
 
 void registry_servant::createSessionAsync(std::string user, std::string password, client_session response,
-                                          failed exception, const Ice::Current& current) {
-  auto on_failed = host_->traced(session::session_kind::client, user, std::move(exception));
+                                          exception_callback exception, const Ice::Current& current) {
+  auto on_failed = host_->with_denial_trace(session::session_kind::client, user, std::move(exception));
   if (!accepts_client_sessions(on_failed)) return;
   open_by_password(session::session_kind::client, verifiers_.client, user, password,
                    as<IceGrid::SessionPrx>(std::move(response)), std::move(on_failed), current);
 }
 
 void registry_servant::createAdminSessionAsync(std::string user, std::string password, admin_session response,
-                                               failed exception, const Ice::Current& current) {
+                                               exception_callback exception, const Ice::Current& current) {
   open_by_password(session::session_kind::admin, verifiers_.admin, user, password,
                    as<IceGrid::AdminSessionPrx>(std::move(response)),
-                   host_->traced(session::session_kind::admin, user, std::move(exception)), current);
+                   host_->with_denial_trace(session::session_kind::admin, user, std::move(exception)), current);
 }
 
-void registry_servant::createSessionFromSecureConnectionAsync(client_session response, failed exception,
+void registry_servant::createSessionFromSecureConnectionAsync(client_session response, exception_callback exception,
                                                               const Ice::Current& current) {
-  auto on_failed = host_->traced(session::session_kind::client, subject_of(current.con), std::move(exception));
+  auto on_failed =
+      host_->with_denial_trace(session::session_kind::client, subject_of(current.con), std::move(exception));
   if (!accepts_client_sessions(on_failed)) return;
   open_by_connection(session::session_kind::client, verifiers_.client_ssl, as<IceGrid::SessionPrx>(std::move(response)),
                      std::move(on_failed), current);
 }
 
-void registry_servant::createAdminSessionFromSecureConnectionAsync(admin_session response, failed exception,
+void registry_servant::createAdminSessionFromSecureConnectionAsync(admin_session response, exception_callback exception,
                                                                    const Ice::Current& current) {
   open_by_connection(
       session::session_kind::admin, verifiers_.admin_ssl, as<IceGrid::AdminSessionPrx>(std::move(response)),
-      host_->traced(session::session_kind::admin, subject_of(current.con), std::move(exception)), current);
+      host_->with_denial_trace(session::session_kind::admin, subject_of(current.con), std::move(exception)), current);
 }
 
 void registry_servant::open_by_password(session::session_kind kind,
                                         const std::shared_ptr<permissions_verifier>& verifier, const std::string& user,
-                                        const std::string& password, opened on_opened, failed on_failed,
+                                        const std::string& password, open_done on_opened, exception_callback on_failed,
                                         const Ice::Current& current) {
   if (!verifier) {
     on_failed(to_permission_denied(no_verifier(kind, false)));
@@ -86,8 +87,9 @@ void registry_servant::open_by_password(session::session_kind kind,
 }
 
 void registry_servant::open_by_connection(session::session_kind kind,
-                                          const std::shared_ptr<ssl_permissions_verifier>& verifier, opened on_opened,
-                                          failed on_failed, const Ice::Current& current) {
+                                          const std::shared_ptr<ssl_permissions_verifier>& verifier,
+                                          open_done on_opened, exception_callback on_failed,
+                                          const Ice::Current& current) {
   if (!verifier) {
     on_failed(to_permission_denied(no_verifier(kind, true)));
     return;
@@ -112,7 +114,7 @@ void registry_servant::open_by_connection(session::session_kind kind,
 }
 
 void registry_servant::handle_verdict(const result<verdict>& decision, session_host::open_request request,
-                                      opened on_opened, const failed& on_failed) {
+                                      open_done on_opened, const exception_callback& on_failed) {
   if (!decision) {
     host_->log().write(event{severity::warning, "permissions_verifier_failed"}
                            .with("user", request.user)
@@ -127,12 +129,13 @@ void registry_servant::handle_verdict(const result<verdict>& decision, session_h
   host_->open(std::move(request), std::move(on_opened), on_failed);
 }
 
-void registry_servant::getSessionTimeoutAsync(std::function<void(int)> response, failed, const Ice::Current&) const {
+void registry_servant::getSessionTimeoutAsync(std::function<void(int)> response, exception_callback,
+                                              const Ice::Current&) const {
   const auto& timeout = host_->settings().sessions.session_timeout;
   response(timeout ? static_cast<int>(timeout->count()) : 0);
 }
 
-void registry_servant::getACMTimeoutAsync(std::function<void(int)> response, failed,
+void registry_servant::getACMTimeoutAsync(std::function<void(int)> response, exception_callback,
                                           const Ice::Current& current) const {
   response(current.con ? current.con->getACM().timeout : 0);
 }

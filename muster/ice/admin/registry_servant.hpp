@@ -17,35 +17,35 @@ class registry_servant final : public IceGrid::Registry, public std::enable_shar
   registry_servant(std::shared_ptr<session_host> host, permissions_verifiers verifiers, Ice::ObjectAdapterPtr adapter)
       : host_{std::move(host)}, verifiers_{std::move(verifiers)}, adapter_{std::move(adapter)} {}
 
-  using failed = std::function<void(std::exception_ptr)>;
+  using exception_callback = std::function<void(std::exception_ptr)>;
   using client_session = std::function<void(const std::shared_ptr<IceGrid::SessionPrx>&)>;
   using admin_session = std::function<void(const std::shared_ptr<IceGrid::AdminSessionPrx>&)>;
 
-  void createSessionAsync(std::string user, std::string password, client_session response, failed exception,
+  void createSessionAsync(std::string user, std::string password, client_session response, exception_callback exception,
                           const Ice::Current& current) override;
-  void createAdminSessionAsync(std::string user, std::string password, admin_session response, failed exception,
-                               const Ice::Current& current) override;
-  void createSessionFromSecureConnectionAsync(client_session response, failed exception,
+  void createAdminSessionAsync(std::string user, std::string password, admin_session response,
+                               exception_callback exception, const Ice::Current& current) override;
+  void createSessionFromSecureConnectionAsync(client_session response, exception_callback exception,
                                               const Ice::Current& current) override;
-  void createAdminSessionFromSecureConnectionAsync(admin_session response, failed exception,
+  void createAdminSessionFromSecureConnectionAsync(admin_session response, exception_callback exception,
                                                    const Ice::Current& current) override;
-  void getSessionTimeoutAsync(std::function<void(int)> response, failed exception,
+  void getSessionTimeoutAsync(std::function<void(int)> response, exception_callback exception,
                               const Ice::Current& current) const override;
-  void getACMTimeoutAsync(std::function<void(int)> response, failed exception,
+  void getACMTimeoutAsync(std::function<void(int)> response, exception_callback exception,
                           const Ice::Current& current) const override;
 
  private:
-  using opened = session_host::opened;
+  using open_done = session_host::open_done;
 
   /// Whether this replica makes client sessions. Only the master does; a slave calls `exception` and returns false.
-  [[nodiscard]] bool accepts_client_sessions(const failed& exception) const;
+  [[nodiscard]] bool accepts_client_sessions(const exception_callback& exception) const;
   void open_by_password(session::session_kind kind, const std::shared_ptr<permissions_verifier>& verifier,
-                        const std::string& user, const std::string& password, opened on_opened, failed on_failed,
-                        const Ice::Current& current);
+                        const std::string& user, const std::string& password, open_done on_opened,
+                        exception_callback on_failed, const Ice::Current& current);
   void open_by_connection(session::session_kind kind, const std::shared_ptr<ssl_permissions_verifier>& verifier,
-                          opened on_opened, failed on_failed, const Ice::Current& current);
-  void handle_verdict(const result<verdict>& decision, session_host::open_request request, opened on_opened,
-                      const failed& on_failed);
+                          open_done on_opened, exception_callback on_failed, const Ice::Current& current);
+  void handle_verdict(const result<verdict>& decision, session_host::open_request request, open_done on_opened,
+                      const exception_callback& on_failed);
 
   const std::shared_ptr<session_host> host_;
   const permissions_verifiers verifiers_;

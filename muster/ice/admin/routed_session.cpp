@@ -44,10 +44,10 @@ routed_session::routed_session(ports used, session::session_id id, std::string u
 
 void routed_session::handle_request(const Ice::ConnectionPtr& connection) {
   // If the strand's queue is full, this request is not recorded. A later one will be.
-  (void)strand().try_post([self = shared_from_this(), connection] { self->follow(connection); });
+  (void)strand().try_post([self = shared_from_this(), connection] { self->record_request(connection); });
 }
 
-void routed_session::follow(const Ice::ConnectionPtr& connection) {
+void routed_session::record_request(const Ice::ConnectionPtr& connection) {
   if (has_ended_) return;
   ports_.service.sessions().renew({id_});
   has_missed_ping_ = false;
@@ -131,7 +131,7 @@ void routed_session::enable_filters(session::filter_entries permanent) {
   filter_updates::ports used{
       .strand = strand(),
       .control = control_,
-      .allocated = [&service = ports_.service, id = id_] { return service.allocated().reach_of(id); },
+      .allocated = [&service = ports_.service, id = id_] { return service.allocator().allowed_entries_of(id); },
       .on_failed =
           [weak = weak_from_this()](const error& cause) {
             if (const auto self = weak.lock()) {
@@ -142,7 +142,7 @@ void routed_session::enable_filters(session::filter_entries permanent) {
   filters_ = std::make_shared<filter_updates>(std::move(used), std::move(permanent));
 }
 
-void routed_session::update_filters(filter_updates::updated done) {
+void routed_session::update_filters(filter_updates::update_done done) {
   if (filters_) return filters_->update(std::move(done));
   if (done) done({});
 }

@@ -37,8 +37,8 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   routed_session(ports used, session::session_id id, std::string user, const session_router& router);
 
   /// Records a request from the router: renews the session, and watches the request's connection.
-  void follow(const Ice::ConnectionPtr& connection);
-  /// Like `follow`, but any thread may call it.
+  void record_request(const Ice::ConnectionPtr& connection);
+  /// Like `record_request`, but any thread may call it.
   void handle_request(const Ice::ConnectionPtr& connection);
   void handle_silence();
   void handle_ended();
@@ -47,7 +47,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   /// session has allocated.
   void enable_filters(session::filter_entries permanent);
   /// See `filter_updates::update`. Without filters it succeeds immediately. A failure ends the session.
-  void update_filters(filter_updates::updated done);
+  void update_filters(filter_updates::update_done done);
 
  private:
   void handle_closed(const Ice::ConnectionPtr& connection);

@@ -18,21 +18,21 @@ std::exception_ptr to_allocation_exception(const error& cause, const Ice::Identi
 
 }  // namespace
 
-void client_session_servant::allocateObjectByIdAsync(Ice::Identity id, object_reply response, failed exception,
-                                                     const Ice::Current&) {
-  host_->service().allocated().allocate(session_.id, id, allocation_timeout_,
+void client_session_servant::allocateObjectByIdAsync(Ice::Identity id, object_reply response,
+                                                     exception_callback exception, const Ice::Current&) {
+  host_->service().allocator().allocate(session_.id, id, allocation_timeout_,
                                         answer_allocation(id, std::move(response), std::move(exception)));
 }
 
-void client_session_servant::allocateObjectByTypeAsync(std::string type, object_reply response, failed exception,
-                                                       const Ice::Current&) {
-  host_->service().allocated().allocate(session_.id, std::move(type), allocation_timeout_,
+void client_session_servant::allocateObjectByTypeAsync(std::string type, object_reply response,
+                                                       exception_callback exception, const Ice::Current&) {
+  host_->service().allocator().allocate(session_.id, std::move(type), allocation_timeout_,
                                         answer_allocation({}, std::move(response), std::move(exception)));
 }
 
-void client_session_servant::releaseObjectAsync(Ice::Identity id, done response, failed exception,
+void client_session_servant::releaseObjectAsync(Ice::Identity id, done response, exception_callback exception,
                                                 const Ice::Current&) {
-  host_->service().allocated().release(
+  host_->service().allocator().release(
       session_.id, id,
       [self = shared_from_this(), id, response = std::move(response),
        exception = std::move(exception)](const result<void>& outcome) {
@@ -41,14 +41,15 @@ void client_session_servant::releaseObjectAsync(Ice::Identity id, done response,
       });
 }
 
-void client_session_servant::setAllocationTimeoutAsync(int timeout, done response, failed, const Ice::Current&) {
+void client_session_servant::setAllocationTimeoutAsync(int timeout, done response, exception_callback,
+                                                       const Ice::Current&) {
   allocation_timeout_ = std::chrono::milliseconds{timeout};
   response();
 }
 
 std::function<void(const result<bytes>&)> client_session_servant::answer_allocation(const Ice::Identity& id,
                                                                                     object_reply response,
-                                                                                    failed exception) {
+                                                                                    exception_callback exception) {
   return [self = shared_from_this(), id, response = std::move(response),
           exception = std::move(exception)](const result<bytes>& encoded) {
     if (!encoded) return exception(to_allocation_exception(encoded.error(), id));
@@ -60,7 +61,7 @@ std::function<void(const result<bytes>&)> client_session_servant::answer_allocat
 }
 
 void client_session_servant::confirm(event trace, const Ice::Identity& id, const done& response,
-                                     const failed& exception) const {
+                                     const exception_callback& exception) const {
   if (host_->settings().trace.object > 1) {
     host_->log().write(trace.with("object", catalog::to_text(catalog::view_of(id))).with("user", session_.user));
   }

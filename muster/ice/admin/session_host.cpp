@@ -85,7 +85,8 @@ void session_host::trace(std::string_view event_name, session::session_kind kind
   log_.write(event{severity::info, event_name}.with("kind", session::to_string(kind)).with("user", user));
 }
 
-session_host::failed session_host::traced(session::session_kind kind, const std::string& user, failed on_failed) {
+session_host::exception_callback session_host::with_denial_trace(session::session_kind kind, const std::string& user,
+                                                                 exception_callback on_failed) {
   if (settings_.trace.session < 1) return on_failed;
   return [self = shared_from_this(), kind, user, on_failed = std::move(on_failed)](const std::exception_ptr& why) {
     self->log_.write(event{severity::info, "session_denied"}
@@ -100,13 +101,13 @@ duration session_host::session_timeout() const {
   return settings_.sessions.session_timeout ? duration{*settings_.sessions.session_timeout} : duration{};
 }
 
-std::shared_ptr<Ice::Object> session_host::watched(std::shared_ptr<Ice::Object> servant) const {
+std::shared_ptr<Ice::Object> session_host::with_keep_alive(std::shared_ptr<Ice::Object> servant) const {
   return std::make_shared<owned_object>(
       session_owner{}, std::move(servant),
       [watch = watch_](const Ice::Current& current) { watch->handle_request(current); });
 }
 
-void session_host::open(open_request request, opened on_opened, failed on_failed) {
+void session_host::open(open_request request, open_done on_opened, exception_callback on_failed) {
   // A master that has stepped down would end a client's session immediately, and could not tell the client why. So
   // refuse the session here, with the reason.
   if (const auto at = service_.current(); request.kind == session::session_kind::client && at->master_name.empty()) {
@@ -121,10 +122,10 @@ void session_host::open(open_request request, opened on_opened, failed on_failed
   registry::session_registry::request wanted{.kind = state->request.kind,
                                              .user = state->request.user,
                                              .timeout = session_timeout() * 3 / 2,
-                                             .ended = [self, state] { self->end(*state); }};
+                                             .on_ended = [self, state] { self->end(*state); }};
   if (const auto& router = state->request.router) {
     wanted.timeout = router->check_interval;
-    wanted.silent = [state] { state->objects.routed->handle_silence(); };
+    wanted.on_timeout = [state] { state->objects.routed->handle_silence(); };
   }
   sessions().create(std::move(wanted), [self, state, on_opened = std::move(on_opened),
                                         on_failed = std::move(on_failed)](result<session::session_id> id) {
@@ -139,7 +140,7 @@ void session_host::open(open_request request, opened on_opened, failed on_failed
   });
 }
 
-void session_host::begin(session_state& state, const opened& on_opened, const failed& on_failed) {
+void session_host::begin(session_state& state, const open_done& on_opened, const exception_callback& on_failed) {
   const auto& request = state.request;
   const bool is_client = request.kind == session::session_kind::client;
   trace("session_created", request.kind, request.user);
@@ -148,10 +149,10 @@ void session_host::begin(session_state& state, const opened& on_opened, const fa
   if (request.router) {
     routed = std::make_shared<routed_session>(routed_session::ports{service_, log_, watch_}, state.id, request.user,
                                               *request.router);
-    routed->follow(request.router->connection);
+    routed->record_request(request.router->connection);
     on_allocation = [routed] { routed->update_filters({}); };
   }
-  if (is_client) service_.allocated().handle_created(state.id, request.user, std::move(on_allocation));
+  if (is_client) service_.allocator().handle_created(state.id, request.user, std::move(on_allocation));
   const auto proxy = add_objects({state.id, request.user, request.owner.address()}, request, state.objects);
   if (request.owner.connection) watch_->add_client(request.owner.connection, state.id);
   if (!routed) return on_opened(proxy);
@@ -168,7 +169,7 @@ void session_host::end(session_state& state) {
   if (request.owner.connection) watch_->remove(request.owner.connection, state.id);
   state.objects.remove_all();
   service_.observers().remove(state.id);
-  service_.allocated().handle_ended(state.id);
+  service_.allocator().handle_ended(state.id);
   if (state.objects.routed) state.objects.routed->handle_ended();
   trace("session_ended", request.kind, request.user);
 }

@@ -33,18 +33,19 @@ class session_host : public std::enable_shared_from_this<session_host> {
     session_owner owner;
     std::optional<session_router> router{};
   };
-  /// `opened` receives the session's proxy. `failed` receives the exception for the remote caller.
-  using opened = std::function<void(const std::shared_ptr<Ice::ObjectPrx>& session)>;
-  using failed = std::function<void(std::exception_ptr)>;
+  /// `open_done` receives the session's proxy. `exception_callback` receives the exception for the remote caller.
+  using open_done = std::function<void(const std::shared_ptr<Ice::ObjectPrx>& session)>;
+  using exception_callback = std::function<void(std::exception_ptr)>;
 
   /// Makes a session. Calls one of the two callbacks once, on the strand or within this call.
-  void open(open_request request, opened on_opened, failed on_failed);
+  void open(open_request request, open_done on_opened, exception_callback on_failed);
 
   /// A callback that calls `on_failed`. With `Trace.Session` it first logs that the user gets no session, and why.
-  [[nodiscard]] failed traced(session::session_kind kind, const std::string& user, failed on_failed);
+  [[nodiscard]] exception_callback with_denial_trace(session::session_kind kind, const std::string& user,
+                                                     exception_callback on_failed);
 
   /// Wraps `servant`, so that each request to it keeps alive the sessions of the connection on which the request came.
-  [[nodiscard]] std::shared_ptr<Ice::Object> watched(std::shared_ptr<Ice::Object> servant) const;
+  [[nodiscard]] std::shared_ptr<Ice::Object> with_keep_alive(std::shared_ptr<Ice::Object> servant) const;
 
   [[nodiscard]] const std::shared_ptr<connection_watch>& connections() const noexcept { return watch_; }
   [[nodiscard]] registry::service& service() const noexcept { return service_; }
@@ -65,7 +66,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   struct session_objects;
   struct session_state;
 
-  void begin(session_state& state, const opened& on_opened, const failed& on_failed);
+  void begin(session_state& state, const open_done& on_opened, const exception_callback& on_failed);
   void end(session_state& state);
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> add_objects(const registry::requester& session,
                                                             const open_request& request, session_objects& objects);

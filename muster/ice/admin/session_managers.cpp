@@ -49,7 +49,7 @@ void open(const std::shared_ptr<session_host>& host, session_host::open_request 
 // reachable. The registry later pings that object to check that the session is still in use.
 void create(const std::shared_ptr<session_host>& host, session_host::open_request request, session_router router,
             given_session response, refuse exception) {
-  exception = host->traced(request.kind, request.user, std::move(exception));
+  exception = host->with_denial_trace(request.kind, request.user, std::move(exception));
   router.check_interval = host->session_timeout() > duration::zero() ? host->session_timeout() : default_check_interval;
   if (!router.control) {
     request.router = std::move(router);
@@ -97,7 +97,7 @@ void ssl_session_manager::createAsync(Glacier2::SSLInfo info, std::shared_ptr<Gl
                                       given_session response, refuse exception, const Ice::Current& current) {
   auto user = subject_in(info);
   if (!user || (user->empty() && kind_ == session::session_kind::client)) {
-    const auto denied = host_->traced(kind_, "", std::move(exception));
+    const auto denied = host_->with_denial_trace(kind_, "", std::move(exception));
     denied(cannot_create(user ? "empty user DN" : user.error().message));
     return;
   }

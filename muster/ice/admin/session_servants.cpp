@@ -40,21 +40,22 @@ admin_session_servant::admin_session_servant(std::shared_ptr<session_host> host,
       admin_{Ice::uncheckedCast<IceGrid::AdminPrx>(admin)},
       access_{std::move(access)} {}
 
-void admin_session_servant::destroyAsync(done response, failed exception, const Ice::Current& current) {
+void admin_session_servant::destroyAsync(done response, exception_callback exception, const Ice::Current& current) {
   host_->sessions().destroy(session_.id, answering_session(std::move(response), std::move(exception), current));
 }
 
-void admin_session_servant::keepAliveAsync(done response, failed exception, const Ice::Current& current) {
+void admin_session_servant::keepAliveAsync(done response, exception_callback exception, const Ice::Current& current) {
   host_->sessions().keep_alive(session_.id, answering_session(std::move(response), std::move(exception), current));
 }
 
 void admin_session_servant::getAdminAsync(std::function<void(const std::shared_ptr<IceGrid::AdminPrx>&)> response,
-                                          failed, const Ice::Current&) const {
+                                          exception_callback, const Ice::Current&) const {
   response(admin_);
 }
 
 void admin_session_servant::getAdminCallbackTemplateAsync(
-    std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)> response, failed, const Ice::Current&) const {
+    std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)> response, exception_callback,
+    const Ice::Current&) const {
   response(access_->callback_template());
 }
 
@@ -63,7 +64,7 @@ void admin_session_servant::setObserversAsync(std::shared_ptr<IceGrid::RegistryO
                                               std::shared_ptr<IceGrid::ApplicationObserverPrx> applications,
                                               std::shared_ptr<IceGrid::AdapterObserverPrx> adapters,
                                               std::shared_ptr<IceGrid::ObjectObserverPrx> objects, done response,
-                                              failed exception, const Ice::Current& current) {
+                                              exception_callback exception, const Ice::Current& current) {
   auto links = link_observers(*host_, {std::move(registries), std::move(nodes), std::move(applications),
                                        std::move(adapters), std::move(objects)});
   host_->service().observers().set(session_, std::move(links),
@@ -72,8 +73,8 @@ void admin_session_servant::setObserversAsync(std::shared_ptr<IceGrid::RegistryO
 
 void admin_session_servant::setObserversByIdentityAsync(Ice::Identity registries, Ice::Identity nodes,
                                                         Ice::Identity applications, Ice::Identity adapters,
-                                                        Ice::Identity objects, done response, failed exception,
-                                                        const Ice::Current& current) {
+                                                        Ice::Identity objects, done response,
+                                                        exception_callback exception, const Ice::Current& current) {
   auto links = link_observers(
       *host_,
       {std::move(registries), std::move(nodes), std::move(applications), std::move(adapters), std::move(objects)},
@@ -82,26 +83,27 @@ void admin_session_servant::setObserversByIdentityAsync(Ice::Identity registries
                                    answering_session(std::move(response), std::move(exception), current));
 }
 
-void admin_session_servant::startUpdateAsync(std::function<void(int)> response, failed exception, const Ice::Current&) {
-  host_->administration().start_update(session_, answering(std::move(response), std::move(exception)));
+void admin_session_servant::startUpdateAsync(std::function<void(int)> response, exception_callback exception,
+                                             const Ice::Current&) {
+  host_->administration().start_update(session_, reply_callback(std::move(response), std::move(exception)));
 }
 
-void admin_session_servant::finishUpdateAsync(done response, failed exception, const Ice::Current&) {
-  host_->administration().finish_update(session_, answering(std::move(response), std::move(exception)));
+void admin_session_servant::finishUpdateAsync(done response, exception_callback exception, const Ice::Current&) {
+  host_->administration().finish_update(session_, reply_callback(std::move(response), std::move(exception)));
 }
 
-void admin_session_servant::getReplicaNameAsync(std::function<void(const std::string&)> response, failed,
+void admin_session_servant::getReplicaNameAsync(std::function<void(const std::string&)> response, exception_callback,
                                                 const Ice::Current&) const {
   response(host_->settings().replica_name);
 }
 
 // --- Session ---
 
-void client_session_servant::destroyAsync(done response, failed exception, const Ice::Current& current) {
+void client_session_servant::destroyAsync(done response, exception_callback exception, const Ice::Current& current) {
   host_->sessions().destroy(session_.id, answering_session(std::move(response), std::move(exception), current));
 }
 
-void client_session_servant::keepAliveAsync(done response, failed exception, const Ice::Current& current) {
+void client_session_servant::keepAliveAsync(done response, exception_callback exception, const Ice::Current& current) {
   host_->sessions().keep_alive(session_.id, answering_session(std::move(response), std::move(exception), current));
 }
 

@@ -20,41 +20,42 @@ class admin_session_servant final : public IceGrid::AdminSession {
                         const std::shared_ptr<Ice::ObjectPrx>& admin, std::shared_ptr<admin_access> access);
 
   using done = std::function<void()>;
-  using failed = std::function<void(std::exception_ptr)>;
+  using exception_callback = std::function<void(std::exception_ptr)>;
   using file_reply = std::function<void(const std::shared_ptr<IceGrid::FileIteratorPrx>&)>;
 
-  void destroyAsync(done response, failed exception, const Ice::Current& current) override;
-  void keepAliveAsync(done response, failed exception, const Ice::Current& current) override;
-  void getAdminAsync(std::function<void(const std::shared_ptr<IceGrid::AdminPrx>&)> response, failed exception,
-                     const Ice::Current& current) const override;
+  void destroyAsync(done response, exception_callback exception, const Ice::Current& current) override;
+  void keepAliveAsync(done response, exception_callback exception, const Ice::Current& current) override;
+  void getAdminAsync(std::function<void(const std::shared_ptr<IceGrid::AdminPrx>&)> response,
+                     exception_callback exception, const Ice::Current& current) const override;
   void getAdminCallbackTemplateAsync(std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)> response,
-                                     failed exception, const Ice::Current& current) const override;
+                                     exception_callback exception, const Ice::Current& current) const override;
   void setObserversAsync(std::shared_ptr<IceGrid::RegistryObserverPrx> registries,
                          std::shared_ptr<IceGrid::NodeObserverPrx> nodes,
                          std::shared_ptr<IceGrid::ApplicationObserverPrx> applications,
                          std::shared_ptr<IceGrid::AdapterObserverPrx> adapters,
-                         std::shared_ptr<IceGrid::ObjectObserverPrx> objects, done response, failed exception,
-                         const Ice::Current& current) override;
+                         std::shared_ptr<IceGrid::ObjectObserverPrx> objects, done response,
+                         exception_callback exception, const Ice::Current& current) override;
   void setObserversByIdentityAsync(Ice::Identity registries, Ice::Identity nodes, Ice::Identity applications,
-                                   Ice::Identity adapters, Ice::Identity objects, done response, failed exception,
-                                   const Ice::Current& current) override;
-  void startUpdateAsync(std::function<void(int)> response, failed exception, const Ice::Current& current) override;
-  void finishUpdateAsync(done response, failed exception, const Ice::Current& current) override;
-  void getReplicaNameAsync(std::function<void(const std::string&)> response, failed exception,
+                                   Ice::Identity adapters, Ice::Identity objects, done response,
+                                   exception_callback exception, const Ice::Current& current) override;
+  void startUpdateAsync(std::function<void(int)> response, exception_callback exception,
+                        const Ice::Current& current) override;
+  void finishUpdateAsync(done response, exception_callback exception, const Ice::Current& current) override;
+  void getReplicaNameAsync(std::function<void(const std::string&)> response, exception_callback exception,
                            const Ice::Current& current) const override;
-  void openServerLogAsync(std::string id, std::string path, int count, file_reply response, failed exception,
-                          const Ice::Current& current) override;
-  void openServerStdErrAsync(std::string id, int count, file_reply response, failed exception,
+  void openServerLogAsync(std::string id, std::string path, int count, file_reply response,
+                          exception_callback exception, const Ice::Current& current) override;
+  void openServerStdErrAsync(std::string id, int count, file_reply response, exception_callback exception,
                              const Ice::Current& current) override;
-  void openServerStdOutAsync(std::string id, int count, file_reply response, failed exception,
+  void openServerStdOutAsync(std::string id, int count, file_reply response, exception_callback exception,
                              const Ice::Current& current) override;
-  void openNodeStdErrAsync(std::string name, int count, file_reply response, failed exception,
+  void openNodeStdErrAsync(std::string name, int count, file_reply response, exception_callback exception,
                            const Ice::Current& current) override;
-  void openNodeStdOutAsync(std::string name, int count, file_reply response, failed exception,
+  void openNodeStdOutAsync(std::string name, int count, file_reply response, exception_callback exception,
                            const Ice::Current& current) override;
-  void openRegistryStdErrAsync(std::string name, int count, file_reply response, failed exception,
+  void openRegistryStdErrAsync(std::string name, int count, file_reply response, exception_callback exception,
                                const Ice::Current& current) override;
-  void openRegistryStdOutAsync(std::string name, int count, file_reply response, failed exception,
+  void openRegistryStdOutAsync(std::string name, int count, file_reply response, exception_callback exception,
                                const Ice::Current& current) override;
 
  private:
@@ -73,24 +74,27 @@ class client_session_servant final : public IceGrid::Session,
       : host_{std::move(host)}, session_{std::move(session)}, routed_{std::move(routed)} {}
 
   using done = std::function<void()>;
-  using failed = std::function<void(std::exception_ptr)>;
+  using exception_callback = std::function<void(std::exception_ptr)>;
   using object_reply = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
 
-  void destroyAsync(done response, failed exception, const Ice::Current& current) override;
-  void keepAliveAsync(done response, failed exception, const Ice::Current& current) override;
-  void allocateObjectByIdAsync(Ice::Identity id, object_reply response, failed exception,
+  void destroyAsync(done response, exception_callback exception, const Ice::Current& current) override;
+  void keepAliveAsync(done response, exception_callback exception, const Ice::Current& current) override;
+  void allocateObjectByIdAsync(Ice::Identity id, object_reply response, exception_callback exception,
                                const Ice::Current& current) override;
-  void allocateObjectByTypeAsync(std::string type, object_reply response, failed exception,
+  void allocateObjectByTypeAsync(std::string type, object_reply response, exception_callback exception,
                                  const Ice::Current& current) override;
-  void releaseObjectAsync(Ice::Identity id, done response, failed exception, const Ice::Current& current) override;
-  void setAllocationTimeoutAsync(int timeout, done response, failed exception, const Ice::Current& current) override;
+  void releaseObjectAsync(Ice::Identity id, done response, exception_callback exception,
+                          const Ice::Current& current) override;
+  void setAllocationTimeoutAsync(int timeout, done response, exception_callback exception,
+                                 const Ice::Current& current) override;
 
  private:
   [[nodiscard]] std::function<void(const result<bytes>&)> answer_allocation(const Ice::Identity& id,
-                                                                            object_reply response, failed exception);
+                                                                            object_reply response,
+                                                                            exception_callback exception);
   /// Answers a call that has allocated or released the object `id`. If the session has a router, it first waits until
   /// the router's filters are updated. Called on the strand.
-  void confirm(event trace, const Ice::Identity& id, const done& response, const failed& exception) const;
+  void confirm(event trace, const Ice::Identity& id, const done& response, const exception_callback& exception) const;
 
   const std::shared_ptr<session_host> host_;
   const registry::requester session_;

@@ -120,13 +120,13 @@ void registry_host::on_serving() {
   background_.post([this] { open(); });
 }
 
-void registry_host::on_must_end(std::string sentence) {
+void registry_host::on_exit_required(std::string sentence) {
   if (callbacks_.on_end) callbacks_.on_end(std::move(sentence));
 }
 
 void registry_host::open() {
   if (auto made = make_adapters(); !made) {
-    if (!is_closed()) on_must_end(made.error().message);
+    if (!is_closed()) on_exit_required(made.error().message);
     return;
   }
   try {
@@ -138,7 +138,7 @@ void registry_host::open() {
                                session_manager_, admin_session_manager_, locator,   background_, log_};
     for (const auto& add : callbacks_.add_servants) {
       if (const auto added = add(opened); !added) {
-        on_must_end(added.error().message);
+        on_exit_required(added.error().message);
         return;
       }
     }
@@ -159,7 +159,7 @@ void registry_host::end_unless_closed() {
     // `close` was called meanwhile.
   } catch (const Ice::CommunicatorDestroyedException&) {
   } catch (const Ice::Exception&) {
-    on_must_end(fmt::format("the replica cannot be opened to clients: {}", to_text(std::current_exception())));
+    on_exit_required(fmt::format("the replica cannot be opened to clients: {}", to_text(std::current_exception())));
   }
 }
 

@@ -102,7 +102,7 @@ class registry_host final : public registry::listener {
   [[nodiscard]] bool is_open() const noexcept { return open_; }
 
   void on_serving() override;
-  void on_must_end(std::string sentence) override;
+  void on_exit_required(std::string sentence) override;
 
  private:
   registry_host(Ice::CommunicatorPtr communicator, registry_host_options options, ports environment,

@@ -17,7 +17,7 @@ constexpr std::size_t sources_max = 256;
 }  // namespace
 
 replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name,
-                               event_log& log, found on_found)
+                               event_log& log, found_handler on_found)
     : instance_name_{std::move(instance_name)}, log_{log}, on_found_{std::move(on_found)} {
   const auto endpoints = locator->ice_getEndpoints();
   if (endpoints.empty()) {

@@ -19,10 +19,10 @@ namespace muster::ice {
 /// Any thread may call it. It must outlive the communicator.
 class replica_search {
  public:
-  using found = std::function<void(catalog::encoded_proxy internal)>;
+  using found_handler = std::function<void(catalog::encoded_proxy internal)>;
 
   replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name, event_log& log,
-                 found on_found);
+                 found_handler on_found);
 
   /// Also asks the endpoints of this locator from now on.
   void add(const std::shared_ptr<Ice::ObjectPrx>& locator);
@@ -42,7 +42,7 @@ class replica_search {
 
   const std::string instance_name_;
   event_log& log_;
-  const found on_found_;
+  const found_handler on_found_;
   bool requires_tls_{false};  ///< all configured endpoints use TLS, so reported ones must, too
 
   std::mutex mutex_;

@@ -16,7 +16,7 @@ constexpr std::size_t inspection_bytes_max = std::size_t{256} << 10U;
 // A replica answers calls to its facets and reads of its files quickly, so a short timeout is enough.
 constexpr int inspection_timeout_ms = 10'000;
 
-result<node_protocol::finding> decode_finding(byte_view encoded) {
+result<node_protocol::inspection_result> decode_finding(byte_view encoded) {
   auto message = node_protocol::decode_to_replica(encoded);
   auto* reply = message ? std::get_if<node_protocol::reply>(&*message) : nullptr;
   if (reply == nullptr) return fail(errc::outcome_unknown, "the replica's answer cannot be read");
@@ -50,8 +50,8 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
 
 void replica_servant::inspectAsync(array request, std::function<void(const array&)> response,
                                    std::function<void(std::exception_ptr)>, const Ice::Current& current) {
-  const auto done = [response = std::move(response)](const result<node_protocol::finding>& outcome) {
-    response(to_range(node_protocol::encode(node_protocol::reply_with(0, outcome))));
+  const auto done = [response = std::move(response)](const result<node_protocol::inspection_result>& outcome) {
+    response(to_range(node_protocol::encode(node_protocol::make_reply(0, outcome))));
   };
   const auto transport = transport_.lock();
   const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;

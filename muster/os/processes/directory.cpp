@@ -74,33 +74,33 @@ result<std::vector<std::string>> directory::names() const {
   return out;
 }
 
-result<directory> directory::child(const std::string& name) const {
-  if (auto opened = file(name, O_RDONLY | O_DIRECTORY)) return directory{std::move(opened), path_of(name)};
+result<directory> directory::open_child(const std::string& name) const {
+  if (auto opened = open_file(name, O_RDONLY | O_DIRECTORY)) return directory{std::move(opened), path_of(name)};
   if (errno == ENOENT) return fail(errc::not_found, "the directory '{}' does not exist", path_of(name));
   if (errno != ENOTDIR && errno != ELOOP) return failure("open", name);
   return fail(errc::conflict, "'{}' is a file or a symbolic link; it must be a directory", path_of(name));
 }
 
-result<void> directory::make(const std::string& name, const std::optional<account>& owner) const {
-  if (::mkdirat(fd(), name.c_str(), open_to_all) != 0) return errno == EEXIST ? result<void>{} : failure("make", name);
+result<void> directory::make_child(const std::string& name, const std::optional<account>& owner) const {
+  if (::mkdirat(fd(), name.c_str(), public_mode) != 0) return errno == EEXIST ? result<void>{} : failure("make", name);
   if (!owner) return {};
-  const file_descriptor made = file(name, O_RDONLY | O_DIRECTORY);
+  const file_descriptor made = open_file(name, O_RDONLY | O_DIRECTORY);
   if (!made || ::fchown(made.get(), owner->user, owner->group) != 0) return failure("change the owner of", name);
   return {};
 }
 
-result<directory> directory::made_child(const std::string& name, const std::optional<account>& owner) const {
-  if (auto made = make(name, owner); !made) return fail(made.error());
-  return child(name);
+result<directory> directory::open_or_make_child(const std::string& name, const std::optional<account>& owner) const {
+  if (auto made = make_child(name, owner); !made) return fail(made.error());
+  return open_child(name);
 }
 
-file_descriptor directory::file(const std::string& name, int flags) const {
+file_descriptor directory::open_file(const std::string& name, int flags) const {
   return file_descriptor{
       ::openat(fd(), name.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, file_mode)};
 }
 
 std::string directory::read(const std::string& name, std::size_t bytes_max) const {
-  const file_descriptor in = file(name, O_RDONLY);
+  const file_descriptor in = open_file(name, O_RDONLY);
   if (!in) return {};
   std::string out(bytes_max, '\0');
   const ssize_t got = ::read(in.get(), out.data(), out.size());
@@ -113,7 +113,7 @@ result<void> directory::write(const std::string& name, std::string_view content,
   if (!content.empty() && read(name, content.size() + 1) == content) return {};
   constexpr const char* temporary = ".new";
   ::unlinkat(fd(), temporary, 0);
-  const file_descriptor out = file(temporary, O_WRONLY | O_CREAT | O_EXCL);
+  const file_descriptor out = open_file(temporary, O_WRONLY | O_CREAT | O_EXCL);
   const bool is_complete =
       out && write_whole(out.get(), content) && (!owner || ::fchown(out.get(), owner->user, owner->group) == 0);
   if (is_complete && ::renameat(fd(), temporary, fd(), name.c_str()) == 0) return {};

@@ -21,11 +21,11 @@ class directory {
  public:
   /// A mode for directories that servers under other accounts must enter to reach their files. The node's umask
   /// must not restrict it.
-  static constexpr mode_t open_to_all = 0755;
-  static constexpr mode_t private_to_owner = 0700;
+  static constexpr mode_t public_mode = 0755;
+  static constexpr mode_t private_mode = 0700;
 
   /// Opens a path that the operator chose, which may contain links. Makes the directory if its parent exists.
-  [[nodiscard]] static result<directory> open(const std::filesystem::path& location, mode_t mode = open_to_all);
+  [[nodiscard]] static result<directory> open(const std::filesystem::path& location, mode_t mode = public_mode);
 
   [[nodiscard]] int fd() const { return fd_.get(); }
   /// The absolute path.
@@ -34,14 +34,15 @@ class directory {
 
   [[nodiscard]] result<std::vector<std::string>> names() const;
   /// Opens a subdirectory. Fails with `not_found` if no entry has this name.
-  [[nodiscard]] result<directory> child(const std::string& name) const;
+  [[nodiscard]] result<directory> open_child(const std::string& name) const;
   /// Makes a subdirectory, unless an entry with this name exists.
-  [[nodiscard]] result<void> make(const std::string& name, const std::optional<account>& owner) const;
+  [[nodiscard]] result<void> make_child(const std::string& name, const std::optional<account>& owner) const;
   /// Makes the subdirectory if necessary, and opens it.
-  [[nodiscard]] result<directory> made_child(const std::string& name, const std::optional<account>& owner) const;
+  [[nodiscard]] result<directory> open_or_make_child(const std::string& name,
+                                                     const std::optional<account>& owner) const;
 
   /// Opens a file with these flags of open(2), without waiting if it is a pipe. Sets `errno` if it fails.
-  [[nodiscard]] file_descriptor file(const std::string& name, int flags) const;
+  [[nodiscard]] file_descriptor open_file(const std::string& name, int flags) const;
   /// The first bytes of a file; empty if it cannot be read.
   [[nodiscard]] std::string read(const std::string& name, std::size_t bytes_max) const;
   /// Replaces a file atomically, unless it already has this content. Does not sync to disk. Only one thread at a time

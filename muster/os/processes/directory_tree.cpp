@@ -26,8 +26,8 @@ result<void> remove_entry(const directory& parent, const std::string& name, cons
   if (errno != ENOTEMPTY && errno != EEXIST) return parent.failure("delete", name);
 
   // The server may have made the directory read-only.
-  if (::geteuid() != 0) ::fchmodat(parent.fd(), name.c_str(), directory::private_to_owner, AT_SYMLINK_NOFOLLOW);
-  const auto here = parent.child(name);
+  if (::geteuid() != 0) ::fchmodat(parent.fd(), name.c_str(), directory::private_mode, AT_SYMLINK_NOFOLLOW);
+  const auto here = parent.open_child(name);
   if (!here) return fail(here.error());
   const auto entries = names_at_level(*here, level);
   if (!entries) return fail(entries.error());
@@ -44,14 +44,14 @@ result<void> hand_over_level(const directory& here, uid_t previous, const accoun
   const auto entries = names_at_level(here, level);
   if (!entries) return fail(entries.error());
   for (const std::string& name : *entries) {
-    const file_descriptor entry = here.file(name, O_PATH);
+    const file_descriptor entry = here.open_file(name, O_PATH);
     if (!entry && errno == ENOENT) continue;
     struct stat status {};
     if (!entry || ::fstat(entry.get(), &status) != 0) return here.failure("open", name);
     // A hard link may lead to another user's file outside the directory. Such a file keeps its owner.
     const bool is_foreign = status.st_nlink > 1 && status.st_uid != previous;
     if (S_ISDIR(status.st_mode)) {
-      const auto below = here.child(name);
+      const auto below = here.open_child(name);
       if (!below) return fail(below.error());
       if (auto changed = hand_over_level(*below, previous, owner, level + 1); !changed) return changed;
     } else if (!is_foreign && ::fchownat(entry.get(), "", owner.user, owner.group, AT_EMPTY_PATH) != 0) {
@@ -68,7 +68,7 @@ result<void> remove_tree(const directory& parent, const std::string& name, const
   return remove_entry(parent, name, is_cancelled, 0);
 }
 
-result<void> hand_over_tree(const directory& top, const account& owner) {
+result<void> chown_tree(const directory& top, const account& owner) {
   struct stat status {};
   if (::fstat(top.fd(), &status) != 0) return top.failure("open", "");
   if (status.st_uid == owner.user && status.st_gid == owner.group) return {};

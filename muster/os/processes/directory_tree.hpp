@@ -16,6 +16,6 @@ namespace muster::os {
 /// Changes the owner of a directory and its content to `owner`, unless the directory already has this owner. It does
 /// not follow symbolic links. The directory itself changes last, so the next call completes the work of an interrupted
 /// call.
-[[nodiscard]] result<void> hand_over_tree(const directory& top, const account& owner);
+[[nodiscard]] result<void> chown_tree(const directory& top, const account& owner);
 
 }  // namespace muster::os

@@ -41,7 +41,7 @@ environment environment::inherited() {
   return out;
 }
 
-environment environment::with(std::span<const std::string> changes) const {
+environment environment::with_changes(std::span<const std::string> changes) const {
   environment out = *this;
   for (const std::string& change : changes) {
     if (const std::size_t equals = change.find('='); equals != std::string::npos) {

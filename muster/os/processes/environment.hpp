@@ -17,7 +17,7 @@ class environment {
 
   /// A copy with changes: `NAME=value` sets a variable, and `NAME` alone removes it. `$NAME` and `${NAME}` in a value
   /// are expanded from the unchanged environment; a variable that is not set is empty.
-  [[nodiscard]] environment with(std::span<const std::string> changes) const;
+  [[nodiscard]] environment with_changes(std::span<const std::string> changes) const;
 
   /// `NAME=value` for each variable.
   [[nodiscard]] std::vector<std::string> entries() const;

@@ -2,7 +2,7 @@
 
 #include "muster/grid_node/configuration.hpp"
 #include "muster/os/processes/file_chunks.hpp"
-#include "muster/os/processes/file_rights.hpp"
+#include "muster/os/processes/file_user_guard.hpp"
 
 namespace muster::os {
 namespace {
@@ -43,8 +43,8 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
 
 }  // namespace
 
-void file_reader::read_own(const streams& own, const node_protocol::file_read& request,
-                           const node_protocol::inspection_done& done) {
+void file_reader::read_own_file(const streams& own, const node_protocol::file_read& request,
+                                const node_protocol::inspection_done& done) {
   if (request.kind == file_kind::log) return done(fail(errc::permission_denied, "only servers have log files"));
   const auto& name = request.kind == file_kind::standard_output ? own.output : own.errors;
   if (name.empty()) {
@@ -55,16 +55,17 @@ void file_reader::read_own(const streams& own, const node_protocol::file_read& r
   post(path, std::move(read), done);
 }
 
-void file_reader::read_of_server(const descriptor::server_plan& plan, bool allows_root,
-                                 const node_protocol::file_read& request, const node_protocol::inspection_done& done) {
+void file_reader::read_server_file(const descriptor::server_plan& plan, bool allows_root,
+                                   const node_protocol::file_read& request,
+                                   const node_protocol::inspection_done& done) {
   const auto found = file_of_server(plan, request);
   if (!found) return done(fail(found.error()));
   auto read = [path = *found, name = plan.user, allows_root, request]() -> result<node_protocol::file_chunk> {
     const auto user = account_for(name, allows_root);
     if (!user) return fail(user.error());
     if (!*user) return read_chunk(path, request);
-    const file_rights rights{**user};
-    if (rights.are_in_effect()) return read_chunk(path, request);
+    const file_user_guard rights{**user};
+    if (rights.is_active()) return read_chunk(path, request);
     return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
   };
   post(*found, std::move(read), done);
@@ -79,7 +80,7 @@ void file_reader::post(const std::filesystem::path& path, std::function<result<n
   jobs_.post(path, path.parent_path(), [this, read = std::move(read), done] {
     auto chunk = read();
     --waiting_;
-    chunk ? done(node_protocol::finding{*std::move(chunk)}) : done(fail(chunk.error()));
+    chunk ? done(node_protocol::inspection_result{*std::move(chunk)}) : done(fail(chunk.error()));
   });
 }
 

@@ -20,13 +20,13 @@ class file_reader {
     std::string errors;
   };
 
-  void read_own(const streams& own, const node_protocol::file_read& request,
-                const node_protocol::inspection_done& done);
+  void read_own_file(const streams& own, const node_protocol::file_read& request,
+                     const node_protocol::inspection_done& done);
   /// If this process runs as root, it reads the file as the server's user. So neither a server descriptor nor a
   /// symbolic link can expose a file that the server cannot read. `allows_root` is
   /// IceGrid.Node.AllowRunningServersAsRoot.
-  void read_of_server(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
-                      const node_protocol::inspection_done& done);
+  void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
+                        const node_protocol::inspection_done& done);
   /// Waits for the reads in progress. Reads that are requested later get no answer.
   void stop() { jobs_.stop(); }
 

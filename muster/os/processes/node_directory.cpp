@@ -13,7 +13,7 @@ namespace muster::os {
 namespace {
 
 result<file_descriptor> lock_for_node(const directory& own) {
-  file_descriptor lock = own.file("lock", O_WRONLY | O_CREAT);
+  file_descriptor lock = own.open_file("lock", O_WRONLY | O_CREAT);
   if (!lock) return own.failure("open", "lock");
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return own.failure("lock", "lock");
@@ -57,16 +57,16 @@ result<void> check_no_stock_node(const directory& servers) {
 result<node_directory> node_directory::open(const std::filesystem::path& location) {
   const auto top = directory::open(location);
   if (!top) return fail(top.error());
-  const auto own = directory::open(top->path_of("muster"), directory::private_to_owner);
+  const auto own = directory::open(top->path_of("muster"), directory::private_mode);
   if (!own) return fail(own.error());
   auto held = lock_for_node(*own);
   if (!held) return fail(held.error());
 
   auto of_servers = directory::open(top->path_of("servers"));
   auto of_distributions = directory::open(top->path_of("distrib"));  // ${application.distrib} points here
-  auto of_disabled = own->made_child("disabled", std::nullopt);
-  auto of_processes = own->made_child("processes", std::nullopt);
-  auto of_trash = own->made_child("trash", std::nullopt);
+  auto of_disabled = own->open_or_make_child("disabled", std::nullopt);
+  auto of_processes = own->open_or_make_child("processes", std::nullopt);
+  auto of_trash = own->open_or_make_child("trash", std::nullopt);
   for (const auto* opened : {&of_servers, &of_distributions, &of_disabled, &of_processes, &of_trash}) {
     if (!*opened) return fail(opened->error());
   }
@@ -81,7 +81,7 @@ result<void> node_directory::store_enabled(const std::string& server, bool is_en
     if (::unlinkat(disabled.fd(), server.c_str(), 0) == 0) return sync_directory(disabled.path());
     return errno == ENOENT ? result<void>{} : disabled.failure("delete", server);
   }
-  const file_descriptor mark = disabled.file(server, O_WRONLY | O_CREAT);
+  const file_descriptor mark = disabled.open_file(server, O_WRONLY | O_CREAT);
   if (!mark || ::fsync(mark.get()) != 0) return disabled.failure("write", server);
   // The directories above the file may be new, so sync them too.
   for (const char* above : {"muster/disabled", "muster", "."}) {

@@ -36,7 +36,7 @@ result<void> process::signal(int number) const {
   return fail(errc::permission_denied, "cannot send {} to the process {}: {}", signal_name(number), pid_, reason);
 }
 
-process_end process::reap() const {
+process_exit process::reap() const {
   siginfo_t info{};
   if (::waitid(P_PIDFD, static_cast<id_t>(fd()), &info, WEXITED) != 0) return {false, "an unknown exit status"};
   const int status = info.si_status;

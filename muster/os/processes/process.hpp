@@ -10,7 +10,7 @@
 
 namespace muster::os {
 
-struct process_end {
+struct process_exit {
   bool has_failed{};
   std::string cause;  ///< "exit code 3", "signal SIGSEGV"
 };
@@ -33,7 +33,7 @@ class process {
 
   /// Call it once, after the process has ended. The exit status is known only if the process is a child of the calling
   /// process.
-  [[nodiscard]] process_end reap() const;
+  [[nodiscard]] process_exit reap() const;
   /// Sends SIGTERM to one process that is left in the group, and returns that process. Call it after `reap`.
   [[nodiscard]] std::optional<process> terminate_next_in_group() const;
 

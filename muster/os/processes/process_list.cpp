@@ -15,7 +15,7 @@ std::vector<listed_process> list_processes() {
   for (const std::string& entry : proc->names().value_or(std::vector<std::string>{})) {
     listed_process listed;
     if (!(std::istringstream{entry} >> listed.pid)) continue;
-    const auto own = proc->child(entry);
+    const auto own = proc->open_child(entry);
     // "pid (name) state parent group ...", where the name may contain anything.
     const std::string status = own ? own->read("stat", status_bytes_needed) : "";
     const std::size_t name_begin = status.find('(') + 1;

@@ -79,13 +79,13 @@ result<void> process_table::signal(const std::string& server, int number) {
   return found->second.running.signal(number);
 }
 
-std::optional<process_end> process_table::reap(const std::string& server) {
+std::optional<process_exit> process_table::reap(const std::string& server) {
   std::unique_lock lock{mutex_};
   const auto removed = entries_.extract(server);
   lock.unlock();
   MUSTER_INVARIANT(!removed.empty(), "a process is reaped once");
   const entry& gone = removed.mapped();
-  process_end end = gone.running.reap();
+  process_exit end = gone.running.reap();
   if (end.has_failed) end.cause += gone.failure_hint;
   if (gone.first_end) end = *gone.first_end;
   auto next = gone.has_had_sigterm ? gone.running.terminate_next_in_group() : std::nullopt;

@@ -29,7 +29,7 @@ class process_table {
   void stop();
 
   /// The server must not be in the table yet. If the process fails, `reap` appends `failure_hint` to
-  /// `process_end::cause`.
+  /// `process_exit::cause`.
   [[nodiscard]] result<void> add(const std::string& server, process running, std::string failure_hint);
   /// Null if the server has no process. Valid until `reap`.
   [[nodiscard]] const process* find(const std::string& server) const;
@@ -39,7 +39,7 @@ class process_table {
   /// Removes a process whose end was reported. SIGTERM ends a wrapper script without reaching the program that it runs.
   /// So if the ended process had received SIGTERM and its process group has another process, that other process gets
   /// SIGTERM too and takes its place in the table. In that case the function returns nothing.
-  [[nodiscard]] std::optional<process_end> reap(const std::string& server);
+  [[nodiscard]] std::optional<process_exit> reap(const std::string& server);
 
  private:
   struct entry {
@@ -47,7 +47,7 @@ class process_table {
     std::string failure_hint;
     bool has_had_sigterm{false};
     /// Set if `running` has replaced the server's original process in `reap`: how that original process ended.
-    std::optional<process_end> first_end{};
+    std::optional<process_exit> first_end{};
   };
   using entry_map = std::map<std::string, entry>;
 

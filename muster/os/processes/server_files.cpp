@@ -34,14 +34,14 @@ result<void> make_data_directories(const directory& home, const descriptor::serv
     if (!communicator.service.empty()) names.push_back("data_" + communicator.service);
   }
   for (const std::string& name : names) {
-    if (auto made = home.make(name, owner); !made) return made;
+    if (auto made = home.make_child(name, owner); !made) return made;
   }
   return {};
 }
 
 result<void> write_configurations(const directory& home, const descriptor::server_plan& plan,
                                   const std::optional<account>& owner) {
-  const auto files = home.made_child("config", owner);
+  const auto files = home.open_or_make_child("config", owner);
   if (!files) return fail(files.error());
   auto former = files->names();
   if (!former) return fail(former.error());
@@ -59,10 +59,10 @@ result<void> write_configurations(const directory& home, const descriptor::serve
 
 result<void> install_database(const directory& home, const descriptor::database_plan& database,
                               const std::optional<account>& owner) {
-  const auto all = home.child("dbs");
+  const auto all = home.open_child("dbs");
   if (!all) return fail(all.error());
-  if (database.properties.empty()) return all->make(database.name, owner);
-  const auto own = all->made_child(database.name, owner);
+  if (database.properties.empty()) return all->make_child(database.name, owner);
+  const auto own = all->open_or_make_child(database.name, owner);
   if (!own) return fail(own.error());
   return own->write("DB_CONFIG", grid_node::configuration_text(database), owner);
 }
@@ -79,10 +79,10 @@ std::optional<account> inherited_owner(const directory& home) {
 
 result<void> server_files::install(const descriptor::server_plan& plan, const std::optional<account>& owner) const {
   if (auto usable = check_names_in(plan); !usable) return usable;
-  const auto home = servers_.made_child(plan.id, owner);
+  const auto home = servers_.open_or_make_child(plan.id, owner);
   if (!home) return fail(home.error());
   if (owner) {
-    if (auto owned = hand_over_tree(*home, *owner); !owned) return owned;
+    if (auto owned = chown_tree(*home, *owner); !owned) return owned;
   }
   const std::optional<account> of_new_files = owner ? owner : inherited_owner(*home);
   if (auto made = make_data_directories(*home, plan, of_new_files); !made) return made;
@@ -94,9 +94,9 @@ result<void> server_files::install(const descriptor::server_plan& plan, const st
 
 result<void> server_files::prepare_start(const descriptor::server_plan& plan,
                                          const std::optional<account>& owner) const {
-  const auto home = servers_.child(plan.id);
+  const auto home = servers_.open_child(plan.id);
   if (!home || ::faccessat(home->fd(), "config/config", F_OK, 0) != 0) return install(plan, owner);
-  return owner ? hand_over_tree(*home, *owner) : result<void>{};
+  return owner ? chown_tree(*home, *owner) : result<void>{};
 }
 
 std::string server_files::configuration_path(const std::string& server) const {
@@ -107,7 +107,7 @@ result<void> server_files::erase(const std::string& server, const std::string& s
   if (service.empty()) return discard(servers_, server);
   const std::string name = "data_" + service;
   if (auto usable = check_file_name(name); !usable) return usable;
-  const auto home = servers_.child(server);
+  const auto home = servers_.open_child(server);
   if (home) return discard(*home, name);
   return home.error().code == errc::not_found ? result<void>{} : fail(home.error());
 }

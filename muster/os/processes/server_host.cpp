@@ -83,7 +83,7 @@ class server_host::parts {
 
     std::map<std::string, grid_node::found_server> by_id;
     for (const std::string& id : *installed) {
-      if (node_.servers.child(id)) by_id.try_emplace(id);
+      if (node_.servers.open_child(id)) by_id.try_emplace(id);
     }
     for (const std::string& id : *disabled) by_id[id].is_enabled = false;
     for (surviving_process& survivor : *survivors) {
@@ -136,7 +136,7 @@ class server_host::parts {
     if (const process* running = processes_.find(server)) {
       return fail(errc::conflict, "the server's process {} is still running", running->pid());
     }
-    if (auto room = launcher_.check_room(processes_.size()); !room) return room;
+    if (auto room = launcher_.check_open_file_limit(processes_.size()); !room) return room;
     const auto user = account_for(plan.user, allows_root_);
     if (!user) return fail(user.error());
     if (auto prepared = files_.prepare_start(plan, *user); !prepared) return prepared;
@@ -174,7 +174,7 @@ class server_host::parts {
     // This queue name cannot collide with a server's id, because ids contain no slash.
     jobs_.post("/trash", "trash", [this] {
       const auto emptied = files_.empty_trash();
-      if (!emptied && report_.trash_remains) report_.trash_remains(emptied.error());
+      if (!emptied && report_.trash_failed) report_.trash_failed(emptied.error());
     });
   }
 

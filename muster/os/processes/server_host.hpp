@@ -28,7 +28,7 @@ class server_host {
     std::function<void(grid_node::process_ended)> ended;
     /// Some data of removed servers could not be deleted. The host tries again at the next removal, and so does the
     /// next host that opens the directory. Optional.
-    std::function<void(const error&)> trash_remains{};
+    std::function<void(const error&)> trash_failed{};
   };
 
   /// Locks the data directory and looks for servers in it. Fails with `locked` if another node uses the directory.

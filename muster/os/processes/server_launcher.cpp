@@ -21,7 +21,7 @@ server_launcher::server_launcher(std::string output_directory) : output_director
   ::signal(SIGCHLD, SIG_DFL);
 }
 
-result<void> server_launcher::check_room(std::size_t running) const {
+result<void> server_launcher::check_open_file_limit(std::size_t running) const {
   // The node holds one file descriptor for each running server. To stop the server it needs a second one, for the
   // connection to the server's `Ice::Process` object.
   constexpr std::size_t files_per_server = 2;
@@ -43,7 +43,7 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   // An operator may have moved the directory away since the last start.
   const auto logs = directory::open(output_directory_);
   if (!logs) return fail(logs.error());
-  file_descriptor out = logs->file(name, O_WRONLY | O_CREAT | O_APPEND);
+  file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
   // ELOOP means a symbolic link, and ENXIO means a pipe. The server opens those itself.
   if (!out && errno != ELOOP && errno != ENXIO) return logs->failure("open", name);
   struct stat status {};
@@ -69,7 +69,7 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
   std::vector<std::string> arguments{plan.executable};
   arguments.insert(arguments.end(), plan.options.begin(), plan.options.end());
   arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
-  const environment variables = environment_.with(plan.environment);
+  const environment variables = environment_.with_changes(plan.environment);
   return spawn({
       .paths = variables.paths_for(plan.executable),
       .arguments = std::move(arguments),

@@ -12,7 +12,7 @@
 #include <cstdint>
 
 #include "muster/os/base/thread_start.hpp"
-#include "muster/os/processes/core_dumps.hpp"
+#include "muster/os/processes/core_dump_guard.hpp"
 
 namespace muster::os {
 namespace {
@@ -171,7 +171,7 @@ result<spawned_process> spawn(const spawn_request& request) {
 
   const child_setup child{request, childs_end.get()};
   const scoped_signal_block no_handler_runs_in_the_child;
-  const core_dumps_restored after_exec;
+  const core_dump_guard after_exec;
   spawned_process out{.pid = child.start()};
   if (out.pid < 0) return no_process();
   childs_end = {};

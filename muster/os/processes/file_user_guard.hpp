@@ -3,24 +3,24 @@
 #include <vector>
 
 #include "muster/os/processes/account.hpp"
-#include "muster/os/processes/core_dumps.hpp"
+#include "muster/os/processes/core_dump_guard.hpp"
 
 namespace muster::os {
 
 /// While this object exists, the calling thread opens files with the rights of another account. The process must run as
 /// root.
-class file_rights {
+class file_user_guard {
  public:
-  explicit file_rights(const account& user);
-  file_rights(const file_rights&) = delete;
-  file_rights& operator=(const file_rights&) = delete;
-  ~file_rights();
+  explicit file_user_guard(const account& user);
+  file_user_guard(const file_user_guard&) = delete;
+  file_user_guard& operator=(const file_user_guard&) = delete;
+  ~file_user_guard();
 
   /// False if the system has refused the switch.
-  [[nodiscard]] bool are_in_effect() const noexcept { return are_in_effect_; }
+  [[nodiscard]] bool is_active() const noexcept { return are_in_effect_; }
 
  private:
-  core_dumps_restored core_dumps_;
+  core_dump_guard core_dumps_;
   std::vector<gid_t> own_groups_;
   bool are_in_effect_{false};
 };

@@ -1,4 +1,4 @@
-#include "muster/ice/admin/stock_data.hpp"
+#include "muster/ice/admin/data_transfer.hpp"
 
 #include <algorithm>
 #include <charconv>

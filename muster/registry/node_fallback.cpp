@@ -1,4 +1,4 @@
-#include "muster/registry/unplaced_registration.hpp"
+#include "muster/registry/node_fallback.hpp"
 
 #include <memory>
 #include <set>
@@ -51,8 +51,8 @@ registration_done or_search(node_protocol::command registration, const publisher
 
 }  // namespace
 
-registration_done or_ask_nodes(const adapter_registration& registration, const publisher& states, node_registry& nodes,
-                               registration_done done) {
+registration_done with_node_fallback(const adapter_registration& registration, const publisher& states,
+                                     node_registry& nodes, registration_done done) {
   // A null proxy unregisters the adapter. Such a request is not passed to the nodes: it may come from an earlier
   // process of the server, and must not remove the endpoints of the present process.
   if (registration.proxy.is_null()) return done;
@@ -60,8 +60,8 @@ registration_done or_ask_nodes(const adapter_registration& registration, const p
                    std::move(done));
 }
 
-registration_done or_ask_nodes(const process_registration& registration, const publisher& states, node_registry& nodes,
-                               registration_done done) {
+registration_done with_node_fallback(const process_registration& registration, const publisher& states,
+                                     node_registry& nodes, registration_done done) {
   if (registration.process.is_null()) return done;
   return or_search(node_protocol::register_process{registration.server_id, registration.process}, states, nodes,
                    std::move(done));

@@ -12,7 +12,7 @@
 namespace muster::sim::nodes {
 
 /// The shared state of one simulation run: the clock, the randomness, the trace, and the first violation found.
-struct site {
+struct run_context {
   const scenario& settings;
   sabotage defect;
   prng& random;
@@ -26,10 +26,10 @@ struct site {
   [[nodiscard]] bool fails_by_chance() { return !is_fault_free && random.chance(settings.failure_percent, 100); }
 
   template <typename... Args>
-  void note(std::string_view source, fmt::format_string<Args...> text, Args&&... args) {
+  void log_line(std::string_view source, fmt::format_string<Args...> text, Args&&... args) {
     log.line(clock.now(), source, text, std::forward<Args>(args)...);
   }
-  void note_events(std::string_view source, const std::vector<event>& events);
+  void log_events(std::string_view source, const std::vector<event>& events);
 
   template <typename... Args>
   void violate(fmt::format_string<Args...> sentence, Args&&... args) {

@@ -1,4 +1,4 @@
-#include "sim/nodes/site.hpp"
+#include "sim/nodes/run_context.hpp"
 
 #include <algorithm>
 
@@ -6,16 +6,16 @@
 
 namespace muster::sim::nodes {
 
-duration site::delay(duration longest) {
+duration run_context::delay(duration longest) {
   if (is_fault_free) longest = std::min<duration>(longest, std::chrono::milliseconds{2});
   return duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(longest.count())))};
 }
 
-void site::note_events(std::string_view source, const std::vector<event>& events) {
+void run_context::log_events(std::string_view source, const std::vector<event>& events) {
   for (const auto& line : events) {
     std::string values;
     for (const auto& field : line.fields) values.append(" ").append(field.value);
-    note(source, "!! {}{}", line.name, values);
+    log_line(source, "!! {}{}", line.name, values);
   }
 }
 

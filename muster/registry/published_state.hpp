@@ -26,14 +26,14 @@ struct replica_list {
 
 /// The state of this replica at one instant, for the threads that read it. It is immutable: each commit and each change
 /// of the role or of the replicas makes a new one. A reader holds its pointer for as long as it reads.
-struct published {
+struct published_state {
   locator::view view;
   deployment::grid_state nodes;
   std::shared_ptr<const replica_list> replicas;  ///< never null
   replication::role role{replication::role::slave};
   /// This replica has a copy of the data, and its start is complete. Until then it must not answer locate requests: its
   /// checks at start-up may still end the process, and `--initdb-from-replica` may still replace the data.
-  bool serves{false};
+  bool is_serving{false};
   /// This replica is a master and accepts changes.
   bool takes_changes{false};
   /// The master that this slave follows, or this master itself. Empty if there is none.

@@ -1,4 +1,4 @@
-#include "muster/os/processes/file_rights.hpp"
+#include "muster/os/processes/file_user_guard.hpp"
 
 #include <sys/fsuid.h>
 #include <sys/syscall.h>
@@ -22,11 +22,11 @@ bool set_file_rights(uid_t user, gid_t group, const std::vector<gid_t>& groups) 
 
 }  // namespace
 
-file_rights::file_rights(const account& user) : own_groups_(static_cast<std::size_t>(::getgroups(0, nullptr))) {
+file_user_guard::file_user_guard(const account& user) : own_groups_(static_cast<std::size_t>(::getgroups(0, nullptr))) {
   are_in_effect_ = ::getgroups(static_cast<int>(own_groups_.size()), own_groups_.data()) >= 0 &&
                    set_file_rights(user.user, user.group, groups_of(user));
 }
 
-file_rights::~file_rights() { set_file_rights(::geteuid(), ::getegid(), own_groups_); }
+file_user_guard::~file_user_guard() { set_file_rights(::geteuid(), ::getegid(), own_groups_); }
 
 }  // namespace muster::os

@@ -9,15 +9,15 @@ namespace muster::os {
 /// When a thread, or a child that shares the memory, switches its user, the kernel makes the process undumpable. Keep
 /// one of these objects alive during such a switch. When the last one is destroyed, it enables core dumps again if they
 /// were enabled before.
-class core_dumps_restored {
+class core_dump_guard {
  public:
-  core_dumps_restored() {
+  core_dump_guard() {
     const std::lock_guard lock{mutex};
     if (holders++ == 0) was_dumpable = ::prctl(PR_GET_DUMPABLE, 0, 0, 0, 0) == 1;
   }
-  core_dumps_restored(const core_dumps_restored&) = delete;
-  core_dumps_restored& operator=(const core_dumps_restored&) = delete;
-  ~core_dumps_restored() {
+  core_dump_guard(const core_dump_guard&) = delete;
+  core_dump_guard& operator=(const core_dump_guard&) = delete;
+  ~core_dump_guard() {
     const std::lock_guard lock{mutex};
     if (--holders == 0 && was_dumpable) ::prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
   }

@@ -10,9 +10,9 @@ namespace muster::registry {
 /// refuse the server's registration. So these functions wrap `done` in a callback. After a refusal, it offers the
 /// registration to each node that is starting a server, or that runs a server which the catalog does not assign to that
 /// node. `done` gets the refusal only if none of these nodes accepts. Any thread may call the returned callback.
-[[nodiscard]] registration_done or_ask_nodes(const adapter_registration& registration, const publisher& states,
-                                             node_registry& nodes, registration_done done);
-[[nodiscard]] registration_done or_ask_nodes(const process_registration& registration, const publisher& states,
-                                             node_registry& nodes, registration_done done);
+[[nodiscard]] registration_done with_node_fallback(const adapter_registration& registration, const publisher& states,
+                                                   node_registry& nodes, registration_done done);
+[[nodiscard]] registration_done with_node_fallback(const process_registration& registration, const publisher& states,
+                                                   node_registry& nodes, registration_done done);
 
 }  // namespace muster::registry
