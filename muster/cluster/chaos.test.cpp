@@ -115,7 +115,7 @@ class chaos {
       case 4: c_.network.heal_all(); return;
       case 5: {
         c_.network.link_faults = {.lost_percent = random(20),
-                                  .doubled_percent = random(20),
+                                  .duplicated_percent = random(20),
                                   .delay_max = milliseconds{static_cast<std::int64_t>(1 + random(30))},
                                   .in_order = random(2) == 0};
         return;

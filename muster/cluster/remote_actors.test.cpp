@@ -45,7 +45,8 @@ TEST(remote_tell, arrives_in_order_and_once_though_the_network_reorders_and_dupl
   c.start_all(2);
   const probe<test_message> receiver{c.system("B")};
   const auto there = c.remote_ref_to("A", receiver.ref());
-  c.network.link_faults = {.lost_percent = 0, .doubled_percent = 30, .delay_max = milliseconds{20}, .in_order = false};
+  c.network.link_faults = {
+      .lost_percent = 0, .duplicated_percent = 30, .delay_max = milliseconds{20}, .in_order = false};
   constexpr std::size_t count = 1000;
   for (std::size_t i = 0; i < count; ++i) {
     there.tell({std::to_string(i)});
@@ -102,7 +103,8 @@ TEST(remote_tell, keeps_its_order_when_frames_are_lost) {
   c.start_all(2);
   const probe<test_message> receiver{c.system("B")};
   const auto there = c.remote_ref_to("A", receiver.ref());
-  c.network.link_faults = {.lost_percent = 10, .doubled_percent = 10, .delay_max = milliseconds{5}, .in_order = false};
+  c.network.link_faults = {
+      .lost_percent = 10, .duplicated_percent = 10, .delay_max = milliseconds{5}, .in_order = false};
   for (std::size_t i = 0; i < 500; ++i) {
     there.tell({std::to_string(i)});
     c.run(milliseconds{1});
@@ -542,7 +544,7 @@ TEST(remote_watch, yields_exactly_one_terminated_despite_message_loss) {
     std::vector<probe<test_message>> targets;
     const watcher w{c.system("A")};
     c.network.link_faults = {
-        .lost_percent = 20, .doubled_percent = 20, .delay_max = milliseconds{30}, .in_order = false};
+        .lost_percent = 20, .duplicated_percent = 20, .delay_max = milliseconds{30}, .in_order = false};
     std::vector<any_ref> expected;
     for (int i = 0; i < 20; ++i) {
       targets.emplace_back(c.system("B"));

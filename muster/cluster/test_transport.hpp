@@ -26,7 +26,7 @@ class memory_network {
  public:
   struct faults {
     std::uint64_t lost_percent{0};
-    std::uint64_t doubled_percent{0};
+    std::uint64_t duplicated_percent{0};
     duration delay_min{std::chrono::microseconds{100}};
     duration delay_max{std::chrono::milliseconds{1}};
     bool in_order{true};  ///< per channel and pair of nodes; if false, frames may overtake each other
@@ -190,9 +190,9 @@ class memory_network {
       }
       return;
     }
-    const std::uint64_t copies = random_.chance(link_faults.lost_percent, 100)      ? 0
-                                 : random_.chance(link_faults.doubled_percent, 100) ? 2
-                                                                                    : 1;
+    const std::uint64_t copies = random_.chance(link_faults.lost_percent, 100)         ? 0
+                                 : random_.chance(link_faults.duplicated_percent, 100) ? 2
+                                                                                       : 1;
     for (std::uint64_t i = 0; i < copies; ++i) {
       instant due = std::max(executor_->now(), stalled_until_[to]) + some_delay();
       if (link_faults.in_order) {

@@ -141,10 +141,10 @@ TEST_F(assignment, delays_a_removal_but_sends_no_removal_notice_to_a_node_of_pro
 }
 
 TEST_F(assignment, deletes_nothing_on_a_slave_or_across_a_change_of_role_or_term) {
-  replica.takes_changes = false;
+  replica.accepts_changes = false;
   publish();
   await(deploy(application_with({{"b"}})));
-  replica.takes_changes = true;
+  replica.accepts_changes = true;
   await(deploy(application_with({{"c"}})));
   ++replica.status.log_position.term;
   await(deploy(application_with({})));

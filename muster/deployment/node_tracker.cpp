@@ -14,7 +14,7 @@ bool is_same_term(const node_protocol::position& left, const node_protocol::posi
 }
 
 bool stays_master_in_term(const replica_state& previous, const replica_state& present) {
-  return previous.takes_changes && present.takes_changes &&
+  return previous.accepts_changes && present.accepts_changes &&
          is_same_term(previous.status.log_position, present.status.log_position);
 }
 

@@ -21,7 +21,7 @@ struct replica_state {
   catalog::state contents{};
   node_protocol::replica_status status{};
   bool is_serving{false};
-  bool takes_changes{false};
+  bool accepts_changes{false};
 };
 
 /// The inputs that all parts of the `node_tracker` read, and the effects that they produce.

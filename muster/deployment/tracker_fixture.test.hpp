@@ -126,7 +126,7 @@ class tracker_fixture : public ::testing::Test {
 
   ticket next_ticket() { return ticket{++last_ticket}; }
 
-  replica_state replica{.status = {.is_master = true}, .is_serving = true, .takes_changes = true};
+  replica_state replica{.status = {.is_master = true}, .is_serving = true, .accepts_changes = true};
   std::unique_ptr<node_tracker> tracker;
   instant now{};
   grid_state last_grid_state;

@@ -35,7 +35,7 @@ class random_faults {
 
   void run_faults(int steps) {
     net_.link_faults = {.lost_percent = random_.below(40),
-                        .doubled_percent = random_.below(30),
+                        .duplicated_percent = random_.below(30),
                         .delay_max = milliseconds{1 + static_cast<int>(random_.below(300))},
                         .in_order = random_.chance(1, 2)};
     for (int i = 0; i < steps && failure_.empty(); ++i) {

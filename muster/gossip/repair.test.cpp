@@ -209,7 +209,7 @@ TEST_F(in_chunks, a_transfer_survives_loss_duplication_and_reordering) {
   net_.start("A");
   add_silently("A", 0, 3000);
   net_.start("B");
-  net_.link_faults = {.lost_percent = 20, .doubled_percent = 20, .delay_max = milliseconds{20}, .in_order = false};
+  net_.link_faults = {.lost_percent = 20, .duplicated_percent = 20, .delay_max = milliseconds{20}, .in_order = false};
   net_.join_all();
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal() && known("B") == 3000; }, seconds{60}));
 }

@@ -52,7 +52,7 @@ class network {
 
   struct faults {
     std::uint64_t lost_percent{0};
-    std::uint64_t doubled_percent{0};
+    std::uint64_t duplicated_percent{0};
     duration delay_max{std::chrono::milliseconds{1}};
     bool in_order{true};  ///< if false, messages may overtake each other
   };
@@ -233,9 +233,9 @@ class network {
 
   void post(const origin_id& from, const origin_id& to, const bytes& content) {
     if (cuts_.contains(std::minmax(std::string{from.node.view()}, std::string{to.node.view()}))) return;
-    const std::uint64_t copies = random_.chance(link_faults.lost_percent, 100)      ? 0
-                                 : random_.chance(link_faults.doubled_percent, 100) ? 2
-                                                                                    : 1;
+    const std::uint64_t copies = random_.chance(link_faults.lost_percent, 100)         ? 0
+                                 : random_.chance(link_faults.duplicated_percent, 100) ? 2
+                                                                                       : 1;
     for (std::uint64_t i = 0; i < copies; ++i) {
       instant due = now_ + duration{static_cast<duration::rep>(
                                1 + random_.below(static_cast<std::uint64_t>(link_faults.delay_max.count())))};

@@ -152,7 +152,7 @@ TEST_F(trust, nodes_with_different_trust_settings_converge) {
     net_.start(network::name_of(i));
   }
   net_.join_all();
-  net_.link_faults = {.lost_percent = 40, .doubled_percent = 20, .delay_max = milliseconds{80}, .in_order = false};
+  net_.link_faults = {.lost_percent = 40, .duplicated_percent = 20, .delay_max = milliseconds{80}, .in_order = false};
   for (int i = 0; i < 60; ++i) {
     const std::string name = network::name_of(static_cast<std::size_t>(i) % 8);
     net_.add(name, fmt::format("key-{}", i % 7), static_cast<std::uint64_t>(1 + i % 3));

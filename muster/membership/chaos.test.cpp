@@ -24,7 +24,7 @@ class chaos {
     for (int round = 0; round < 30 && !::testing::Test::HasFailure(); ++round) {
       prng& random = net_.random();
       net_.link_faults = {.lost_percent = random.chance(1, 2) ? random.below(40) : 0,
-                          .doubled_percent = random.below(10),
+                          .duplicated_percent = random.below(10),
                           .delay_min = std::chrono::microseconds{100},
                           .delay_max = milliseconds{random.chance(1, 4) ? 1 + random.below(500) : 1 + random.below(5)}};
       act();

@@ -426,7 +426,7 @@ TEST(pause, a_clock_that_jumps_back_is_ignored) {
 TEST(loss, of_a_fifth_of_all_messages_with_long_delays_does_not_let_members_flap) {
   formed_cluster net{5};
   net.link_faults = {
-      .lost_percent = 20, .doubled_percent = 5, .delay_min = milliseconds{25}, .delay_max = milliseconds{75}};
+      .lost_percent = 20, .duplicated_percent = 5, .delay_min = milliseconds{25}, .delay_max = milliseconds{75}};
   net.run(minutes{tests::sanitized ? 2 : 5});
   std::size_t flaps = 0;
   for (const auto& name : net.all) {

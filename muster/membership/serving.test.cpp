@@ -176,7 +176,7 @@ class random_faults {
     for (int round = 0; round < 12 && !::testing::Test::HasFailure(); ++round) {
       prng& random = net_.random();
       net_.link_faults = {.lost_percent = random.chance(1, 3) ? random.below(30) : 0,
-                          .doubled_percent = random.below(5),
+                          .duplicated_percent = random.below(5),
                           .delay_min = std::chrono::microseconds{100},
                           .delay_max = milliseconds{random.chance(1, 4) ? 1 + random.below(300) : 1 + random.below(5)}};
       act();

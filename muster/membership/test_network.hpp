@@ -63,7 +63,7 @@ class network {
 
   struct faults {
     std::uint64_t lost_percent{0};
-    std::uint64_t doubled_percent{0};
+    std::uint64_t duplicated_percent{0};
     duration delay_min{std::chrono::microseconds{100}};
     duration delay_max{milliseconds{1}};
   };
@@ -461,7 +461,7 @@ class network {
       return;
     }
     process& to = processes_.at(here->second);
-    const int copies = random_.below(100) < link_faults.doubled_percent ? 2 : 1;
+    const int copies = random_.below(100) < link_faults.duplicated_percent ? 2 : 1;
     for (int i = 0; i < copies; ++i) {
       if (is_cut(from.name, to.name) || random_.below(100) < link_faults.lost_percent) continue;
       later(some_delay(), to, [this, content = message.content, sender = from.settings.name](process& receiver) {

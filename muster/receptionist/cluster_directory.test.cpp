@@ -272,7 +272,7 @@ TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
     receptionists r{seed};
     r.start_all(3);
     r.c.network.link_faults = {
-        .lost_percent = 10, .doubled_percent = 10, .delay_max = milliseconds{30}, .in_order = false};
+        .lost_percent = 10, .duplicated_percent = 10, .delay_max = milliseconds{30}, .in_order = false};
     std::map<std::string, std::set<std::string>> present;
     std::map<std::string, std::set<std::string>> gone;
     const auto look = [&] {

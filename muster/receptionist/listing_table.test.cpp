@@ -70,12 +70,12 @@ TEST_F(a_listing_table, shows_a_registration_immediately_and_publishes_it_at_the
   EXPECT_EQ(paths_of(shown_->find(api_)), paths{"own/user/a"});
 }
 
-TEST_F(a_listing_table, gives_a_subscriber_the_current_roster_and_then_each_change) {
+TEST_F(a_listing_table, gives_a_subscriber_the_current_snapshot_and_then_each_change) {
   (void)table_->add_own(api_, entry_of("/a"));
   const auto first = table_->subscribe(api_, subscriber_id{1});
   EXPECT_EQ(first.status, listing_table::outcome::subscribed);
   EXPECT_EQ(paths_of(first.rows), paths{"own/a"});
-  EXPECT_TRUE(poll().empty()) << "the subscriber already has this roster";
+  EXPECT_TRUE(poll().empty()) << "the subscriber already has this snapshot";
   remote("api", "n2", "/b");
   EXPECT_EQ(poll(), (told{{{1}, {"n2/b", "own/a"}}}));
   EXPECT_TRUE(poll().empty());
@@ -158,7 +158,7 @@ TEST_F(a_listing_table, marks_new_rows_of_an_unreachable_node_as_unreachable) {
   EXPECT_EQ(paths_of(shown_->find(api_)), paths{"n2/a?"});
 }
 
-TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_rebuilds_their_rosters_later) {
+TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_rebuilds_their_snapshots_later) {
   constexpr int keys = 30'000;
   std::vector<any_key> all;
   for (int i = 0; i < keys; ++i) {
@@ -176,15 +176,15 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
     ASSERT_EQ(paths_of(rows), paths{"n2/a?"});
     put_already += rows == shown_->find(one) ? 1U : 0U;
   }
-  EXPECT_LT(put_already, 10'000U) << "most rosters are not rebuilt yet, so each lookup corrects a copy";
+  EXPECT_LT(put_already, 10'000U) << "most snapshots are not rebuilt yet, so each lookup corrects a copy";
   std::size_t turns = 0;
   for (; table_->has_changes(); ++turns) EXPECT_TRUE(poll().empty());
   EXPECT_GT(turns, 4U) << "no turn is long";
-  for (const auto& one : all) ASSERT_EQ(shown_->find(one), shown_->find(one)) << "the stored roster was rebuilt";
+  for (const auto& one : all) ASSERT_EQ(shown_->find(one), shown_->find(one)) << "the stored snapshot was rebuilt";
   EXPECT_EQ(paths_of(before), paths{"n2/a"}) << "an earlier snapshot does not change";
 }
 
-TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_rosters_are_rebuilt) {
+TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_snapshots_are_rebuilt) {
   for (int i = 0; i < 20'000; ++i) remote(std::to_string(i), "n2", "/a");
   (void)poll();
   reach("n2", reachability::state::unreachable);
@@ -331,7 +331,7 @@ TEST_F(a_listing_table, applies_a_batch_of_news_in_pieces) {
   EXPECT_FALSE(table_->current(api_)->is_reachable(table_->current(api_)->front()));
 }
 
-TEST_F(a_listing_table, counts_a_repeated_subscription_once_and_returns_the_roster_again) {
+TEST_F(a_listing_table, counts_a_repeated_subscription_once_and_returns_the_snapshot_again) {
   make({1, 1});
   EXPECT_EQ(table_->subscribe(api_, subscriber_id{1}).status, listing_table::outcome::subscribed);
   (void)table_->add_own(api_, entry_of("/a"));

@@ -40,7 +40,7 @@ administration::administration(const config::registry_settings& settings, ports 
 
 result<void> administration::may_change() const {
   const auto at = ports_.service.current();
-  if (at->takes_changes) return {};
+  if (at->accepts_changes) return {};
   const auto reason = at->role == replication::role::master
                           ? fmt::format("accepts no changes{}{}", at->trouble.empty() ? "" : ", ", at->trouble)
                           : fmt::format("is a slave, and {}", describe_master(*at));

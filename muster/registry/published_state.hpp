@@ -35,7 +35,7 @@ struct published_state {
   /// checks at start-up may still end the process, and `--initdb-from-replica` may still replace the data.
   bool is_serving{false};
   /// This replica is a master and accepts changes.
-  bool takes_changes{false};
+  bool accepts_changes{false};
   /// The master that this slave follows, or this master itself. Empty if there is none.
   std::string master_name;
   /// Equal to `master_name` if that is set. Otherwise the last known master, which is remembered across restarts.

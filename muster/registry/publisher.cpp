@@ -36,7 +36,7 @@ void publisher::republish() {
   now->replicas = replicas_;
   now->role = replica.own_role();
   now->is_serving = driver_.is_serving();
-  now->takes_changes = replica.takes_changes();
+  now->accepts_changes = replica.accepts_changes();
   if (now->role == replication::role::master) {
     // A read-only master counts as the master. A master that has stepped down does not.
     const auto phase = replica.current_phase();
@@ -61,7 +61,7 @@ void publisher::republish_if_trouble_changed() {
 
 void publisher::set_endpoints(replica_endpoints own) {
   own_ = std::move(own);
-  set_replicas(roster_);
+  set_replicas(replica_set_);
 }
 
 void publisher::set_nodes(const deployment::grid_state& nodes) {
@@ -70,11 +70,11 @@ void publisher::set_nodes(const deployment::grid_state& nodes) {
 }
 
 void publisher::set_replicas(std::shared_ptr<const replication::replica_set> replicas) {
-  roster_ = std::move(replicas);
+  replica_set_ = std::move(replicas);
   auto list = std::make_shared<replica_list>();
   std::vector<locator::active_replica> active;
-  for (std::size_t at = 0; roster_ && at < roster_->replicas.size(); ++at) {
-    const auto& info = roster_->replicas[at];
+  for (std::size_t at = 0; replica_set_ && at < replica_set_->replicas.size(); ++at) {
+    const auto& info = replica_set_->replicas[at];
     auto endpoints = decode_replica_endpoints(info.endpoints);
     if (!endpoints) {
       log_.write(event{severity::warning, "replica_card_unreadable"}
@@ -83,7 +83,7 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
       continue;
     }
     endpoints->objects.name = info.name;
-    endpoints->objects.is_master = at == 0 && roster_->master_first;
+    endpoints->objects.is_master = at == 0 && replica_set_->master_first;
     active.push_back(endpoints->objects);
     list->replicas.push_back(std::move(*endpoints));
   }

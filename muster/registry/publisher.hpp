@@ -53,7 +53,7 @@ class publisher {
   observer on_published_;
 
   std::shared_ptr<const replication::replica_set>
-      roster_;  ///< the latest from the replication core; null before the first
+      replica_set_;  ///< the latest from the replication core; null before the first
   std::shared_ptr<const locator::well_known> own_objects_;
   std::shared_ptr<const replica_list> replicas_;
   deployment::grid_state nodes_;

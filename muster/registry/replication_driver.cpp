@@ -106,7 +106,7 @@ replication::ticket replication_driver::enlist(waiting caller) {
 
 bool replication_driver::is_no_op(const catalog::change& change) const {
   // An earlier proposal may still be queued, so a no-op is skipped only when nothing is ahead of it.
-  const bool is_next = replica_->takes_changes() && !replica_->has_queued_proposals();
+  const bool is_next = replica_->accepts_changes() && !replica_->has_queued_proposals();
   return is_next && catalog::changes_nothing(machine_.published(), change);
 }
 
@@ -169,7 +169,7 @@ void replication_driver::perform(replication::ready& effects) {
     trace(message.content, message_direction::sent, message.to);
     peers_.send(std::move(message));
   }
-  if (effects.replicas) observers_.on_roster(std::move(effects.replicas));
+  if (effects.replicas) observers_.on_replica_set(std::move(effects.replicas));
   for (const auto& event : effects.events) report(event);
   answer(std::move(effects.completions));
   if (effects.ask) peers_.discover(std::move(*effects.ask));

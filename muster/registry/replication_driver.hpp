@@ -35,7 +35,7 @@ class replication_driver {
   /// The observers hear of a change before the caller that proposed it gets its answer.
   struct observers {
     catalog_machine::observer on_state;
-    std::function<void(std::shared_ptr<const replication::replica_set>)> on_roster;
+    std::function<void(std::shared_ptr<const replication::replica_set>)> on_replica_set;
     std::function<void(const replication::event&)> on_event;
   };
 

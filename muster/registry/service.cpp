@@ -61,7 +61,7 @@ result<std::unique_ptr<service>> service::make(service_options options, const po
 result<void> service::load(const replication::options& options) {
   replication_driver::observers observers{
       .on_state = [this](const catalog::state&) { publish_batch(); },
-      .on_roster = [this](auto replicas) { publisher_.set_replicas(std::move(replicas)); },
+      .on_replica_set = [this](auto replicas) { publisher_.set_replicas(std::move(replicas)); },
       .on_event = [this](const replication::event& reported) { handle_event(reported); },
   };
   if (auto loaded = driver_.load(options, std::move(observers)); !loaded) return loaded;

@@ -30,7 +30,7 @@ class chaos {
     const bool slow_store = random_.chance(1, 2);
     for (int round = 0; round < 60 && !::testing::Test::HasFailure(); ++round) {
       g_.faults = {.lost_percent = random_.chance(1, 2) ? random_.below(20) : 0,
-                   .doubled_percent = random_.below(10),
+                   .duplicated_percent = random_.below(10),
                    .delay_max = milliseconds{1 + static_cast<int>(random_.below(random_.chance(1, 4) ? 400 : 5))},
                    .store_max = slow_store ? milliseconds{1 + static_cast<int>(random_.below(30))} : milliseconds{0}};
       act();

@@ -10,7 +10,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/replication/discovery.hpp"
-#include "muster/replication/judgement.hpp"
+#include "muster/replication/history_checks.hpp"
 #include "muster/replication/messages.hpp"
 #include "muster/replication/shared_state.hpp"
 #include "muster/replication/snapshot_receiver.hpp"

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/replication/judgement.hpp"
+#include "muster/replication/history_checks.hpp"
 
 namespace muster::replication {
 

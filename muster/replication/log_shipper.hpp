@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "muster/base/instant.hpp"
-#include "muster/replication/judgement.hpp"
+#include "muster/replication/history_checks.hpp"
 #include "muster/replication/messages.hpp"
 #include "muster/replication/shared_state.hpp"
 #include "muster/replication/slave_session.hpp"

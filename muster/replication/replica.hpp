@@ -97,7 +97,7 @@ class replica {
   /// This replica has data to serve. A slave opens its client endpoints only then. A serving master always has data.
   [[nodiscard]] bool has_copy() const noexcept;
   /// This replica is a master and accepts changes.
-  [[nodiscard]] bool takes_changes() const noexcept;
+  [[nodiscard]] bool accepts_changes() const noexcept;
   /// Whether there are queued proposals, whose effects the published state does not show yet.
   [[nodiscard]] bool has_queued_proposals() const noexcept;
   /// The master that this slave has a session with; nothing on a master, or without a session.

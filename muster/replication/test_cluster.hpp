@@ -50,7 +50,7 @@ class cluster {
 
   struct fault_options {
     std::uint64_t lost_percent{0};
-    std::uint64_t doubled_percent{0};
+    std::uint64_t duplicated_percent{0};
     duration delay_max{std::chrono::milliseconds{1}};  ///< delays are random up to this, so messages may be reordered
     duration store_max{0};                             ///< maximum duration of a commit to disk; 0: immediate
   };
@@ -303,9 +303,9 @@ class cluster {
     if (on_send) on_send(from.name, to->second, message.content);
     if (cuts_.contains(std::minmax(from.name, to->second))) return;
     for (bytes& frame : to_frames(encode(message.content, message.version), ++last_message_, 4096)) {
-      const std::uint64_t copies = random_.chance(faults.lost_percent, 100)      ? 0
-                                   : random_.chance(faults.doubled_percent, 100) ? 2
-                                                                                 : 1;
+      const std::uint64_t copies = random_.chance(faults.lost_percent, 100)         ? 0
+                                   : random_.chance(faults.duplicated_percent, 100) ? 2
+                                                                                    : 1;
       for (std::uint64_t i = 0; i < copies; ++i) {
         const auto delay = duration{
             static_cast<duration::rep>(1 + random_.below(static_cast<std::uint64_t>(faults.delay_max.count())))};

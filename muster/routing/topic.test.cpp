@@ -64,7 +64,7 @@ TEST_F(publishing, delivers_in_order_and_once_although_the_network_reorders_and_
   const auto remote = subscriber_on("B");
   ASSERT_TRUE(news_on("B").subscribe(remote.ref()));
   ASSERT_TRUE(sees_nodes("A", 1));
-  c.network.link_faults = {.doubled_percent = 30, .in_order = false};
+  c.network.link_faults = {.duplicated_percent = 30, .in_order = false};
   const auto local = subscriber_on("A");
   words sent;
   while (sent.size() < 200) {

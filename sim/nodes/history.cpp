@@ -27,7 +27,7 @@ std::shared_ptr<IceGrid::ServerDescriptor> descriptor_of(const std::string& id, 
 
 }  // namespace
 
-history::history(run_context& context) : site_{context} {
+history::history(run_state& context) : site_{context} {
   commit();
   for (std::size_t i = 0; i < site_.settings.servers; ++i) commit_change();
 }

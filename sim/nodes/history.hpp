@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "muster/catalog/state.hpp"
-#include "sim/nodes/run_context.hpp"
+#include "sim/nodes/run_state.hpp"
 
 namespace muster::sim::nodes {
 
@@ -29,7 +29,7 @@ inline constexpr const char* setting_name = "Setting";
 /// of replicating them; sim/replicas simulates replication.
 class history {
  public:
-  explicit history(run_context& context);
+  explicit history(run_state& context);
 
   /// Adds, changes, moves or removes one random server.
   void commit_change();
@@ -49,7 +49,7 @@ class history {
  private:
   void commit();
 
-  run_context& site_;
+  run_state& site_;
   std::map<std::string, desired_server> desired_;
   std::set<std::uint64_t> removed_;
   std::vector<catalog::state> states_;

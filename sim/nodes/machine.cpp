@@ -10,7 +10,7 @@ std::string setting_of(const descriptor::server_plan& plan) {
   return std::ranges::find(properties, setting_name, &descriptor::property::name)->value;
 }
 
-machine::machine(run_context& context, const history& committed, replica_list& replicas, std::size_t number,
+machine::machine(run_state& context, const history& committed, replica_list& replicas, std::size_t number,
                  std::function<void(const grid_node::process_ended&)> on_ended)
     : site_{context},
       history_{committed},

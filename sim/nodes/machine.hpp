@@ -30,7 +30,7 @@ class machine {
     bool is_enabled{true};
   };
 
-  machine(run_context& context, const history& committed, replica_list& replicas, std::size_t number,
+  machine(run_state& context, const history& committed, replica_list& replicas, std::size_t number,
           std::function<void(const grid_node::process_ended&)> on_ended);
 
   [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);
@@ -52,7 +52,7 @@ class machine {
   void end(const std::string& server, bool has_failed);
   [[nodiscard]] bool is_running(const std::string& server, std::int32_t pid) const;
 
-  run_context& site_;
+  run_state& site_;
   const history& history_;
   replica_list& replicas_;
   std::string name_;

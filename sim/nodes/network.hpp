@@ -7,7 +7,7 @@
 
 #include "muster/node_protocol/messages.hpp"
 #include "sim/links.hpp"
-#include "sim/nodes/run_context.hpp"
+#include "sim/nodes/run_state.hpp"
 
 namespace muster::sim::nodes {
 
@@ -15,7 +15,7 @@ namespace muster::sim::nodes {
 template <typename Message>
 class stream {
  public:
-  stream(run_context& context, const links& cuts, node_index from, node_index to)
+  stream(run_state& context, const links& cuts, node_index from, node_index to)
       : site_{context}, cuts_{cuts}, from_{from}, to_{to} {}
 
   void send(Message message) { push(std::move(message)); }
@@ -56,7 +56,7 @@ class stream {
     });
   }
 
-  run_context& site_;
+  run_state& site_;
   const links& cuts_;
   node_index from_;
   node_index to_;
@@ -72,7 +72,7 @@ struct connection {
 /// All connections of a run. The machines are numbered: first the replicas, then the nodes.
 class network {
  public:
-  explicit network(run_context& context)
+  explicit network(run_state& context)
       : site_{context}, cuts_{context.settings.replicas + context.settings.nodes, context.random} {}
 
   [[nodiscard]] connection& connect(node_index node, node_index replica) {
@@ -90,7 +90,7 @@ class network {
   [[nodiscard]] links& cuts() noexcept { return cuts_; }
 
  private:
-  run_context& site_;
+  run_state& site_;
   links cuts_;
   std::deque<connection> connections_;
 };

@@ -5,7 +5,7 @@
 
 namespace muster::sim::nodes {
 
-node::node(run_context& context, const history& committed, replica_list& replicas, network& net, std::size_t number)
+node::node(run_state& context, const history& committed, replica_list& replicas, network& net, std::size_t number)
     : site_{context},
       replicas_{replicas},
       network_{net},

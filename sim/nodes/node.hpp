@@ -14,7 +14,7 @@ namespace muster::sim::nodes {
 /// It checks that the core answers no request twice.
 class node {
  public:
-  node(run_context& context, const history& committed, replica_list& replicas, network& net, std::size_t number);
+  node(run_state& context, const history& committed, replica_list& replicas, network& net, std::size_t number);
 
   void start();
   /// Stops the node cleanly. A simulated service manager starts the node again after every stop or kill.
@@ -48,7 +48,7 @@ class node {
   /// `queue` holds the time of that previous input, and is updated.
   void input_in_order(instant& queue, task input);
 
-  run_context& site_;
+  run_state& site_;
   replica_list& replicas_;
   network& network_;
   node_index index_;

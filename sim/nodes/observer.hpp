@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "muster/observation/feed.hpp"
-#include "sim/nodes/run_context.hpp"
+#include "sim/nodes/run_state.hpp"
 
 namespace muster::sim::nodes {
 
@@ -14,7 +14,7 @@ namespace muster::sim::nodes {
 /// repeated. When the queue overflows, it subscribes again.
 class observer {
  public:
-  explicit observer(run_context& context) : site_{context}, subscription_{feed_.subscribe(observation::topic::nodes)} {}
+  explicit observer(run_state& context) : site_{context}, subscription_{feed_.subscribe(observation::topic::nodes)} {}
 
   void handle_grid_state(const deployment::grid_state& nodes);
 
@@ -28,7 +28,7 @@ class observer {
   void receive(const observation::notification& call);
   void learn(const facts::key_type& subject, const std::string& value);
 
-  run_context& site_;
+  run_state& site_;
   observation::feed feed_{8};
   observation::subscription_id subscription_;
   deployment::grid_state present_;

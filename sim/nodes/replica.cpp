@@ -16,7 +16,7 @@ catalog::encoded_proxy proxy_of(const locator::locate_result& answer) {
 
 }  // namespace
 
-replica::replica(run_context& context, const history& committed, node_index index)
+replica::replica(run_state& context, const history& committed, node_index index)
     : site_{context},
       history_{committed},
       index_{index},
@@ -71,7 +71,7 @@ void replica::publish() {
   tracker_->handle_replica({.contents = view_.state,
                             .status = {is_master, stored_, {{name_, address_}}},
                             .is_serving = true,
-                            .takes_changes = is_master},
+                            .accepts_changes = is_master},
                            site_.clock.now());
   turn();
 }

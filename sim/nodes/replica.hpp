@@ -22,7 +22,7 @@ class replica {
   /// Gets the null proxy if the request failed.
   using locate_done = std::function<void(const catalog::encoded_proxy&)>;
 
-  replica(run_context& context, const history& committed, node_index index);
+  replica(run_state& context, const history& committed, node_index index);
 
   void start();
   void stop();
@@ -52,7 +52,7 @@ class replica {
   [[nodiscard]] deployment::ticket enlist(call_done done);
   void answer(deployment::ticket caller, bool has_succeeded);
 
-  run_context& site_;
+  run_state& site_;
   const history& history_;
   node_index index_;
   std::string name_;

@@ -28,7 +28,7 @@ void end_faults(grid& all) {
   if (const auto verdict = check_converged(all); !verdict) all.context.violate("{}", verdict.error().message);
 }
 
-void expect_located(run_context& context, replica& through, const machine& host, const std::string& server) {
+void expect_located(run_state& context, replica& through, const machine& host, const std::string& server) {
   through.locate(server, [&context, &through, &host, server](const catalog::encoded_proxy& proxy) {
     const auto process = host.processes().find(server);
     if (process == host.processes().end() || proxy != proxy_at(process->second.pid)) {
@@ -57,9 +57,9 @@ void locate_all(grid& all) {
 
 run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   prng random{seed};
-  const auto settings = scenario::of_seed(random, options.is_long);
+  const auto settings = scenario::from_seed(random, options.is_long);
   trace log{options.trace};
-  run_context context{settings, options.defect, random, log};
+  run_state context{settings, options.defect, random, log};
   run_outcome out;
   out.seed = seed;
   out.scenario = settings.describe();

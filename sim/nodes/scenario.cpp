@@ -21,7 +21,7 @@ std::string_view to_string(sabotage defect) noexcept {
   return "unknown";
 }
 
-scenario scenario::of_seed(prng& random, bool is_long) {
+scenario scenario::from_seed(prng& random, bool is_long) {
   using namespace std::chrono_literals;
   const auto one_of = [&](std::initializer_list<duration> choices) {
     return choices.begin()[random.below(choices.size())];

@@ -54,7 +54,7 @@ struct scenario {
   duration fault_phase{};
   std::vector<fault> faults;  ///< a random subset, so that common faults do not hide rare combinations
 
-  [[nodiscard]] static scenario of_seed(prng& random, bool is_long);
+  [[nodiscard]] static scenario from_seed(prng& random, bool is_long);
   [[nodiscard]] std::string describe() const;
 };
 

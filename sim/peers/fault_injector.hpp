@@ -2,14 +2,14 @@
 
 #include <string_view>
 
-#include "sim/peers/site.hpp"
+#include "sim/peers/run_state.hpp"
 
 namespace muster::sim::peers {
 
 /// Causes the faults of the scenario. Each fault schedules its own end.
 class fault_injector {
  public:
-  explicit fault_injector(site& simulated_site) : site_{simulated_site} {}
+  explicit fault_injector(run_state& simulated_site) : site_{simulated_site} {}
 
   void begin();
   /// Stops injecting new faults. The class `recovery` ends the faults that are still active.
@@ -38,7 +38,7 @@ class fault_injector {
   void touch(node_index first, node_index other);
   void note(std::string_view source, std::string_view text);
 
-  site& site_;
+  run_state& site_;
   bool active_{false};
 };
 

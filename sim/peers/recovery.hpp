@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "sim/peers/site.hpp"
+#include "sim/peers/run_state.hpp"
 #include "sim/peers/workload.hpp"
 
 namespace muster::sim::peers {
@@ -13,7 +13,7 @@ namespace muster::sim::peers {
 /// Finally one node leaves and returns, and no message to a listed actor may be lost.
 class recovery {
  public:
-  recovery(site& simulated_site, workload& callers) : site_{simulated_site}, callers_{callers} {}
+  recovery(run_state& simulated_site, workload& callers) : site_{simulated_site}, callers_{callers} {}
 
   /// Runs until the phase ends or the checker finds a violation.
   void run();
@@ -35,7 +35,7 @@ class recovery {
   /// Describes the state of each node, for a failure message.
   [[nodiscard]] std::string describe_all();
 
-  site& site_;
+  run_state& site_;
   workload& callers_;
 };
 

@@ -2,7 +2,7 @@
 
 #include "sim/peers/fault_injector.hpp"
 #include "sim/peers/recovery.hpp"
-#include "sim/peers/site.hpp"
+#include "sim/peers/run_state.hpp"
 #include "sim/peers/workload.hpp"
 
 namespace muster::sim::peers {
@@ -11,13 +11,13 @@ using std::chrono::milliseconds;
 
 run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   prng random{seed};
-  const scenario settings = scenario::of_seed(random, options.is_long);
+  const scenario settings = scenario::from_seed(random, options.is_long);
   trace log{options.trace};
   run_outcome out;
   out.seed = seed;
   out.scenario = settings.describe();
 
-  site simulation{settings, options.defect, random, log};
+  run_state simulation{settings, options.defect, random, log};
   log.line(simulation.clock().now(), "sim", "seed {}: {}", seed, out.scenario);
   fault_injector faults{simulation};
   workload callers{simulation};
@@ -26,7 +26,7 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   }
   callers.begin();
   faults.begin();
-  const instant faults_end = simulation.clock().now() + settings.safety_lasts;
+  const instant faults_end = simulation.clock().now() + settings.safety_duration;
   while (simulation.clock().now() < faults_end && simulation.step()) {
   }
   faults.end();

@@ -113,7 +113,7 @@ std::string_view to_string(sabotage defect) noexcept {
   return "?";
 }
 
-scenario scenario::of_seed(prng& random, bool is_long) {
+scenario scenario::from_seed(prng& random, bool is_long) {
   scenario out;
   out.nodes = draw_nodes(random);
   const bool is_big = out.nodes > 20;
@@ -150,7 +150,7 @@ scenario scenario::of_seed(prng& random, bool is_long) {
   out.calls.stop_watched = out.calls.watch == 0 ? 0 : static_cast<std::uint32_t>(random.below(3));
   out.calls.remove = 1 + static_cast<std::uint32_t>(random.below(5));
 
-  out.safety_lasts = seconds{10 + static_cast<std::int64_t>(random.below(is_big ? 10 : 40))} * (is_long ? 6 : 1);
+  out.safety_duration = seconds{10 + static_cast<std::int64_t>(random.below(is_big ? 10 : 40))} * (is_long ? 6 : 1);
   draw_node_options(random, out.nodes, out.node_options);
   if (random.chance(1, 4)) {
     out.subscribers = {.subscribers_per_key_max = 1 + random.below(3), .subscribers_total_max = 1 + random.below(12)};
@@ -192,7 +192,7 @@ std::string scenario::describe() const {
       gossip_options.relay_fan_out, gossip_options.transfer_window_chunks, gossip_options.transfers_max,
       gossip_options.registrations_per_origin_max, gossip_options.registrations_max, gossip_options.keys_max,
       gossip_options.taken_from == gossip::news_source::origin_only ? ", origin_only" : "",
-      subscribers.subscribers_per_key_max, subscribers.subscribers_total_max, ms(safety_lasts));
+      subscribers.subscribers_per_key_max, subscribers.subscribers_total_max, ms(safety_duration));
 }
 
 std::string key_of(std::size_t number) { return fmt::format("key-{}", number); }

@@ -109,12 +109,12 @@ struct scenario {
   call_weights calls;
   bool greets_newcomers{true};  ///< send a message to each node as soon as it is listed
 
-  duration safety_lasts{std::chrono::seconds{40}};
+  duration safety_duration{std::chrono::seconds{40}};
   /// The options of every node. Each process sets the name, the cluster and the seeds itself.
   cluster::options node_options;
   receptionist::listing_table::bounds subscribers;
 
-  [[nodiscard]] static scenario of_seed(prng& random, bool is_long);
+  [[nodiscard]] static scenario from_seed(prng& random, bool is_long);
   [[nodiscard]] std::string describe() const;
   /// Whether the limits on registrations or keys are so low that nodes may show different registrations.
   [[nodiscard]] bool has_tight_bounds() const noexcept {

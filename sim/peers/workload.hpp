@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <deque>
 
-#include "sim/peers/site.hpp"
+#include "sim/peers/run_state.hpp"
 
 namespace muster::sim::peers {
 
@@ -11,7 +11,7 @@ namespace muster::sim::peers {
 /// uses few keys and actors, so that calls collide.
 class workload {
  public:
-  explicit workload(site& on) : site_{on} {}
+  explicit workload(run_state& on) : site_{on} {}
 
   void begin();
   void end() noexcept { active_ = false; }
@@ -32,7 +32,7 @@ class workload {
   [[nodiscard]] any_key some_key();
   [[nodiscard]] gossip::entry entry_of(std::uint64_t actor);
 
-  site& site_;
+  run_state& site_;
   bool active_{false};
   std::deque<actor_address> known_;  ///< actors that were watched before; they may have ended since
 };

@@ -66,7 +66,7 @@ class fault_injector {
       default:
         site_.log.line(site_.clock.now(), "net", "loses, duplicates and reorders frames");
         fleet_.network().link_faults = {
-            .lost_percent = 10, .doubled_percent = 10, .delay_max = 20ms, .in_order = false};
+            .lost_percent = 10, .duplicated_percent = 10, .delay_max = 20ms, .in_order = false};
     }
     work_for(length / 2);
     if (site_.random.chance(1, 3)) fleet_.repair();

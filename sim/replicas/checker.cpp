@@ -312,7 +312,7 @@ void checker::on_turn(node_index at) {
   view& seen = views_[at];
   const auto* replica = nodes_[at]->replica();
   if (replica == nullptr || !violation_.empty()) return;
-  if (replica->takes_changes()) {
+  if (replica->accepts_changes()) {
     const auto term = replica->history().terms.current();
     require(ledger_.claim_term(term.id, at), at, "serves term {}, which another machine serves or served", term);
   }

@@ -98,7 +98,7 @@ void cluster::call_again() {
     std::vector<node_index> targets;
     const bool misdirected = random_.chance(settings_.misdirected_percent, 100);
     for (const auto& node : nodes_) {
-      if (node->is_running() && (misdirected || node->replica()->takes_changes())) targets.push_back(node->index());
+      if (node->is_running() && (misdirected || node->replica()->accepts_changes())) targets.push_back(node->index());
     }
     if (targets.empty()) return;
     const node_index target = targets[random_.below(targets.size())];

@@ -55,7 +55,7 @@ void recovery::heal() {
 node_index recovery::choose_master() {
   const auto standing = [this](node_index i) {
     const auto& held = cluster_.checks().durable_history(i);
-    const bool serves = cluster_.at(i).is_running() && cluster_.at(i).replica()->takes_changes();
+    const bool serves = cluster_.at(i).is_running() && cluster_.at(i).replica()->accepts_changes();
     return std::tuple{held.has_copy() && cluster_.checks().holds_all_answered(i), held.terms.current().number, serves,
                       held.acknowledged, held.last};
   };
@@ -104,7 +104,7 @@ bool recovery::knows_all(node_index index) {
 
 bool recovery::converged() {
   const auto* master = cluster_.at(master_).replica();
-  if (master == nullptr || !master->takes_changes()) return false;
+  if (master == nullptr || !master->accepts_changes()) return false;
   const auto& held = master->history();
   std::size_t active = 0;
   for (const auto& slave : master->status().slaves) active += slave.active ? 1U : 0U;

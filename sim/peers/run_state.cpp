@@ -1,4 +1,4 @@
-#include "sim/peers/site.hpp"
+#include "sim/peers/run_state.hpp"
 
 #include <utility>
 
@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint64_t events_max = 50'000'000;
 }  // namespace
 
-site::site(const scenario& settings, sabotage defect, prng& random, trace& log)
+run_state::run_state(const scenario& settings, sabotage defect, prng& random, trace& log)
     : settings_{settings},
       random_{random},
       log_{log},
@@ -43,16 +43,16 @@ site::site(const scenario& settings, sabotage defect, prng& random, trace& log)
   }
 }
 
-site::~site() = default;
+run_state::~run_state() = default;
 
-void site::move(node_index index, node_index to_host) {
+void run_state::move(node_index index, node_index to_host) {
   MUSTER_INVARIANT(!residents_[to_host], "at most one machine has each address");
   residents_[at(index).host()].reset();
   at(index).set_host(to_host);
   residents_[to_host] = index;
 }
 
-void site::swap(node_index first, node_index other) {
+void run_state::swap(node_index first, node_index other) {
   const node_index host = at(first).host();
   at(first).set_host(at(other).host());
   at(other).set_host(host);
@@ -60,13 +60,13 @@ void site::swap(node_index first, node_index other) {
   residents_[at(other).host()] = other;
 }
 
-void site::start_later(node_index index, duration delay) {
+void run_state::start_later(node_index index, duration delay) {
   clock_.after(delay, [this, index] {
     if (!nodes_[index]->is_running()) nodes_[index]->start();
   });
 }
 
-bool site::step() {
+bool run_state::step() {
   if (clock_.events_run() > events_max) {
     checker_.on_violation(
         0, fmt::format("the run has not ended after {} events, so the cluster is in a livelock", events_max));

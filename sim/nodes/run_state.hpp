@@ -12,7 +12,7 @@
 namespace muster::sim::nodes {
 
 /// The shared state of one simulation run: the clock, the randomness, the trace, and the first violation found.
-struct run_context {
+struct run_state {
   const scenario& settings;
   sabotage defect;
   prng& random;

@@ -18,12 +18,12 @@ namespace muster::sim::peers {
 
 /// The machines of one run, the network between them, and the checker. fault_injector.hpp causes the faults,
 /// workload.hpp makes the calls, and run.hpp controls the run.
-class site final : private network::receiver {
+class run_state final : private network::receiver {
  public:
-  site(const scenario& settings, sabotage defect, prng& random, trace& log);
-  site(const site&) = delete;
-  site& operator=(const site&) = delete;
-  ~site() override;
+  run_state(const scenario& settings, sabotage defect, prng& random, trace& log);
+  run_state(const run_state&) = delete;
+  run_state& operator=(const run_state&) = delete;
+  ~run_state() override;
 
   [[nodiscard]] const scenario& settings() const noexcept { return settings_; }
   [[nodiscard]] sabotage defect() const noexcept { return env_.defect; }

@@ -1,6 +1,6 @@
 // Whether a master may start while another master runs, if both have the name "Master". Each promotion to master begins
 // a *term* with a higher number, so a successor has a higher term than its predecessor.
-#include "muster/replication/judgement.hpp"
+#include "muster/replication/history_checks.hpp"
 
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@ self_description a_master() {
   return out;
 }
 
-TEST(judgement, of_a_start_beside_a_successor_of_the_same_name_names_the_higher_term) {
+TEST(history_checks, for_a_start_beside_a_successor_of_the_same_name_names_the_higher_term) {
   self_description self = a_master();
   self_description successor = self;
   successor.phase = phase::serving;
@@ -30,7 +30,7 @@ TEST(judgement, of_a_start_beside_a_successor_of_the_same_name_names_the_higher_
   EXPECT_NE(verdict.refused->find("--force"), std::string::npos) << *verdict.refused;
 }
 
-TEST(judgement, of_a_start_beside_a_predecessor_of_the_same_name_lets_the_successor_start) {
+TEST(history_checks, for_a_start_beside_a_predecessor_of_the_same_name_lets_the_successor_start) {
   self_description self = a_master();
   self_description predecessor = self;
   self.history.terms.begin({2, uuid{{3}}}, serial{1});
@@ -45,7 +45,7 @@ TEST(judgement, of_a_start_beside_a_predecessor_of_the_same_name_lets_the_succes
   }
 }
 
-TEST(judgement, of_a_forced_start_beside_a_master_of_the_same_name_allows_only_read_only_mode) {
+TEST(history_checks, for_a_forced_start_beside_a_master_of_the_same_name_allows_only_read_only_mode) {
   self_description self = a_master();
   self_description running = self;
   running.phase = phase::serving;

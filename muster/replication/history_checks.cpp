@@ -1,4 +1,4 @@
-#include "muster/replication/judgement.hpp"
+#include "muster/replication/history_checks.hpp"
 
 #include <algorithm>
 #include <string_view>

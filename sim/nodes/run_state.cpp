@@ -1,4 +1,4 @@
-#include "sim/nodes/run_context.hpp"
+#include "sim/nodes/run_state.hpp"
 
 #include <algorithm>
 
@@ -6,12 +6,12 @@
 
 namespace muster::sim::nodes {
 
-duration run_context::delay(duration longest) {
+duration run_state::delay(duration longest) {
   if (is_fault_free) longest = std::min<duration>(longest, std::chrono::milliseconds{2});
   return duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(longest.count())))};
 }
 
-void run_context::log_events(std::string_view source, const std::vector<event>& events) {
+void run_state::log_events(std::string_view source, const std::vector<event>& events) {
   for (const auto& line : events) {
     std::string values;
     for (const auto& field : line.fields) values.append(" ").append(field.value);
