@@ -40,8 +40,9 @@ int measure(const command_line& line, const std::string& command) {
   context env{line.run, folder, rows};
   suite all{.program = "muster-bench", .command = command, .json = line.json, .pairs = line.run.pairs};
   for (const auto& entry : all_measurements()) {
-    if (is_wanted(entry, line))
+    if (is_wanted(entry, line)) {
       all.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
+    }
   }
   return measure(all, rows);
 }

@@ -46,8 +46,9 @@ tell_outcome remote_target::send(const outbound_message& message, const message_
     if (sent) return tell_outcome::accepted;
     outcome = outcome_of(sent.error().code);
   }
-  if (otherwise == on_refusal::dead_letter)
+  if (otherwise == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome));
+  }
   return outcome;
 }
 

@@ -108,8 +108,9 @@ class typed_cell final : public cell {
 
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
     if (const auto found = select_acceptor<M, typed_cell>(type)) return found;
-    if (&type == &type_of<slot_token<M>>)
+    if (&type == &type_of<slot_token<M>>) {
       return reinterpret_cast<erased_acceptor>(&typed_cell::template accept_token<M>);
+    }
     if constexpr (is_variant<M>) return find_token_acceptor(type, static_cast<const M*>(nullptr));
     return nullptr;
   }

@@ -119,8 +119,9 @@ class tracker_fixture : public ::testing::Test {
     for (const auto& line : effects.events) log += fmt::format("{} {}\n", line.name, line.fields.back().value);
     for (const auto& [to, message] : effects.messages) {
       inboxes[to.value()].push_back(message);
-      if (std::holds_alternative<wire::ping>(message) && !paused.contains(to.value()))
+      if (std::holds_alternative<wire::ping>(message) && !paused.contains(to.value())) {
         send_from(to.value(), wire::pong{});
+      }
     }
   }
 

@@ -87,8 +87,9 @@ class server_expansion {
     if (mode == activation_mode::session) scope_.names().defer_session_id();
     out.iceVersion = scope_.text(given_.iceVersion, "ice-version");
     const auto number = parse_ice_version(out.iceVersion);
-    if (!number)
+    if (!number) {
       scope_.refuse_value("ice-version", quote_value(out.iceVersion) + " is not a version such as 3.6 or 3.7.8");
+    }
     ice_version_ = number.value_or(0);
     out.exe = scope_.required(given_.exe, "executable");
     out.pwd = scope_.text(given_.pwd, "pwd");
@@ -130,8 +131,9 @@ class server_expansion {
       if (!scope_.spend(sizeof instance + sizeof(IceGrid::ServiceDescriptor))) return;
       auto service = expand_service(instance);
       if (!service) continue;
-      if (!seen.insert(service->name).second)
+      if (!seen.insert(service->name).second) {
         scope_.refuse(fmt::format("duplicate service {}", quote_value(service->name)));
+      }
       if (!instance.descriptor) out_.services_from_templates.insert(service.get());
       box.services.emplace_back().descriptor = std::move(service);
     }

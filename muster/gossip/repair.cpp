@@ -64,8 +64,9 @@ void replicator::state::handle(const origin_id& from, const buckets& message, in
 void replicator::state::send_digests(const origin_id& to, place first, place last, instant now) {
   std::vector<std::pair<place, digest_line>> lines;
   for (const origin_record* record : table_.between(first, last)) {
-    if (record->current.version > version{0})
+    if (record->current.version > version{0}) {
       lines.push_back({record->place, {record->id, record->current.version, false}});
+    }
   }
   members_.for_each_forgotten(now - forgotten_listed_for, [&](const origin_id& origin) {
     const place at = place_of(origin.node);

@@ -323,8 +323,9 @@ std::optional<origin_status> replicator::status_of(const node_id& node) const {
 
 void replicator::for_each_origin(const std::function<void(const origin_status&)>& visit) const {
   for (const origin_record* const record : state_->table().between(place{0}, place{~std::uint64_t{0}})) {
-    if (record->current.version > version{0})
+    if (record->current.version > version{0}) {
       visit({record->id, record->current.version, record->stored.count, record->complete});
+    }
   }
 }
 

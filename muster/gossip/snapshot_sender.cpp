@@ -25,8 +25,9 @@ chunk snapshot_sender::first_chunk(const origin_table& table, const origin_recor
     return cut(*found, 0);
   }
   if (found == frozen_.end()) {
-    if (frozen_.size() >= options_.transfers_max)
+    if (frozen_.size() >= options_.transfers_max) {
       frozen_.erase(std::ranges::min_element(frozen_, {}, &stored_snapshot::last_used));
+    }
     frozen_.emplace_back();
     found = std::prev(frozen_.end());
   }

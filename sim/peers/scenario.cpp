@@ -129,8 +129,9 @@ scenario scenario::from_seed(prng& random, bool is_long) {
       out.quality.delay_min +
       one_of(random, std::array<duration, 4>{microseconds{100}, milliseconds{2}, milliseconds{20}, milliseconds{150}});
   if (random.chance(1, 2)) out.quality.lost_per_thousand = one_of(random, std::array<std::uint32_t, 4>{1, 10, 50, 200});
-  if (random.chance(1, 3))
+  if (random.chance(1, 3)) {
     out.quality.duplicated_per_thousand = one_of(random, std::array<std::uint32_t, 3>{5, 50, 200});
+  }
   out.keeps_order = random.chance(2, 5);
   out.ends_noticed_percent = one_of(random, std::array<std::uint32_t, 4>{100, 100, 50, 0});
 

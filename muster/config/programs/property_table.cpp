@@ -144,9 +144,7 @@ std::string number_range(const property_spec& row, std::string_view unit) {
   constexpr auto unbounded = std::int64_t{std::numeric_limits<std::int32_t>::max()};
   if (row.min <= -unbounded && row.max >= unbounded) return fmt::format("a whole number{}", unit);
   if (row.min <= -unbounded) return fmt::format("a whole number{} up to {}", unit, row.max);
-  if (row.max >= unbounded && row.max <= unbounded + 1) {
-    return fmt::format("a whole number{} from {}", unit, row.min);
-  }
+  if (row.max >= unbounded && row.max <= unbounded + 1) return fmt::format("a whole number{} from {}", unit, row.min);
   return fmt::format("a whole number{} from {} to {}", unit, row.min, row.max);
 }
 

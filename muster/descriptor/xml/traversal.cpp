@@ -63,8 +63,9 @@ void traversal::refuse(position at, std::string_view sentence) {
 }
 
 void traversal::warn(position at, std::string_view sentence) {
-  if (warnings_.size() < element_warnings_max)
+  if (warnings_.size() < element_warnings_max) {
     warnings_.push_back(with_position(open_files_.back().path, at, sentence));
+  }
 }
 
 void traversal::keep_error(std::string message) {
