@@ -42,8 +42,8 @@ namespace descriptors = descriptor::sample;
                        0,
                        0,
                        0};
-  const auto without = encoded_proxy::indirect(id, "");
-  const auto header = without.view().header;
+  const auto indirect_proxy = encoded_proxy::indirect(id, "");
+  const auto header = indirect_proxy.view().header;
   bytes content{header.begin(), header.end()};
   content.push_back(1);
   content.insert(content.end(), endpoint.begin(), endpoint.end());
@@ -65,28 +65,28 @@ namespace descriptors = descriptor::sample;
 
 /// One of two applications. Its groups, servers, adapters and objects get their names from `any_name`.
 [[nodiscard]] inline IceGrid::ApplicationDescriptor any_application() {
-  IceGrid::ApplicationDescriptor made;
-  made.name = *rc::gen::element<std::string>("app1", "app2");
+  IceGrid::ApplicationDescriptor application;
+  application.name = *rc::gen::element<std::string>("app1", "app2");
   const auto any_object = [] { return descriptors::object(*any_name(), *rc::gen::element<std::string>("::A", "::B")); };
   if (*rc::gen::arbitrary<bool>()) {
-    made.replicaGroups.push_back(descriptors::group(*any_name()));
-    if (*rc::gen::arbitrary<bool>()) made.replicaGroups[0].objects.push_back(any_object());
+    application.replicaGroups.push_back(descriptors::group(*any_name()));
+    if (*rc::gen::arbitrary<bool>()) application.replicaGroups[0].objects.push_back(any_object());
   }
-  const auto servers = *rc::gen::inRange(0, 3);
-  for (int i = 0; i != servers; ++i) {
+  const auto server_count = *rc::gen::inRange(0, 3);
+  for (int i = 0; i != server_count; ++i) {
     auto adapter = descriptors::adapter(*any_name(), *any_name_or_none());
     if (*rc::gen::arbitrary<bool>()) adapter.objects.push_back(any_object());
     if (*rc::gen::arbitrary<bool>()) adapter.allocatables.push_back(any_object());
     const auto server = descriptors::server(*any_name(), {adapter});
-    auto& node = made.nodes[*rc::gen::element<std::string>("node", "node", "other")];
+    auto& node = application.nodes[*rc::gen::element<std::string>("node", "node", "other")];
     if (*rc::gen::arbitrary<bool>()) {
       node.servers.push_back(server);
     } else {
-      made.serverTemplates[std::to_string(i)].descriptor = server;
+      application.serverTemplates[std::to_string(i)].descriptor = server;
       node.serverInstances.emplace_back()._cpp_template = std::to_string(i);
     }
   }
-  return made;
+  return application;
 }
 
 [[nodiscard]] inline std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> any_update() {
@@ -105,8 +105,8 @@ namespace descriptors = descriptor::sample;
 [[nodiscard]] inline edit_stamp any_edit() { return {*rc::gen::arbitrary<std::int64_t>(), *any_name()}; }
 
 [[nodiscard]] inline change any_change() {
-  const auto shared = [](IceGrid::ApplicationDescriptor described) {
-    return std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(described));
+  const auto share = [](IceGrid::ApplicationDescriptor application) {
+    return std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(application));
   };
   switch (*rc::gen::inRange(0, 14)) {
     case 0:
@@ -119,8 +119,8 @@ namespace descriptors = descriptor::sample;
     case 7: return unset_adapter{*any_name()};
     case 8: return remove_adapter{*any_name_or_none()};
     case 9:
-    case 10: return add_application{"uuid", any_edit(), shared(any_application())};
-    case 11: return sync_application{any_edit(), shared(any_application())};
+    case 10: return add_application{"uuid", any_edit(), share(any_application())};
+    case 11: return sync_application{any_edit(), share(any_application())};
     case 12: return update_application{any_edit(), any_update()};
     default: return remove_application{*rc::gen::element<std::string>("app1", "app2")};
   }

@@ -21,11 +21,11 @@ struct application final : counted<application> {
         expanded{std::move(in_contents)},
         contents{expanded},
         row_key{in_row_key} {}
-  application(const application& other, std::shared_ptr<const descriptor::contents> granted)
+  application(const application& other, std::shared_ptr<const descriptor::contents> granted_contents)
       : name{other.name},
         info{other.info},
         expanded{other.expanded},
-        contents{std::move(granted)},
+        contents{std::move(granted_contents)},
         row_key{other.row_key} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return name->text(); }

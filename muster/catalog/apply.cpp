@@ -60,7 +60,7 @@ class applier {
 
   [[nodiscard]] result<void> operator()(const set_adapter& proposed) {
     if (proposed.id.empty()) return fail(errc::invalid_argument, "the id of an adapter must not be empty");
-    if (auto free = check_adapter_is_dynamic(proposed.id); !free) return free;
+    if (auto checked = check_adapter_is_dynamic(proposed.id); !checked) return checked;
     if (const auto application = deploying_application(proposed.replica_group); !application.empty()) {
       return fail(
           errc::conflict,
@@ -75,7 +75,7 @@ class applier {
   }
 
   [[nodiscard]] result<void> operator()(const unset_adapter& proposed) {
-    if (auto free = check_adapter_is_dynamic(proposed.id); !free) return free;
+    if (auto checked = check_adapter_is_dynamic(proposed.id); !checked) return checked;
     if (const auto* existing = current_.find_adapter(proposed.id); existing != nullptr) erase(*existing);
     return {};
   }
@@ -98,13 +98,13 @@ class applier {
   }
 
   [[nodiscard]] result<void> operator()(const add_application& proposed) {
-    return take(add(current_, proposed, serial_));
+    return store(add(current_, proposed, serial_));
   }
-  [[nodiscard]] result<void> operator()(const sync_application& proposed) { return take(sync(current_, proposed)); }
+  [[nodiscard]] result<void> operator()(const sync_application& proposed) { return store(sync(current_, proposed)); }
   [[nodiscard]] result<void> operator()(const update_application& proposed) {
-    const auto whole = as_sync(current_, proposed, origin_);
-    if (!whole) return fail(whole.error());
-    return (*this)(*whole);
+    const auto sync_change = as_sync(current_, proposed, origin_);
+    if (!sync_change) return fail(sync_change.error());
+    return (*this)(*sync_change);
   }
 
   [[nodiscard]] result<void> operator()(const remove_application& proposed) {
@@ -143,7 +143,7 @@ class applier {
     rows_.push_back(erasure_row(table::adapters, record.row_key()));
     editor_.erase_adapter(record.id());
   }
-  [[nodiscard]] result<void> take(const result<ref<application>>& application) {
+  [[nodiscard]] result<void> store(const result<ref<application>>& application) {
     if (!application) return fail(application.error());
     if (auto stored = store_application(current_, *application, origin_); !stored) return stored;
     rows_.push_back(row_of(**application));
@@ -157,7 +157,7 @@ class applier {
   change_origin origin_;
 };
 
-struct no_effect_test {
+struct no_op_test {
   const state& current;
 
   bool operator()(const update_object& proposed) const noexcept {
@@ -192,16 +192,16 @@ struct dispute_test {
   }
   bool operator()(const remove_object& proposed) const { return disputed.contains(proposed.id.name); }
   bool operator()(const set_adapter& proposed) const {
-    return concerns(proposed.id) || disputed.contains(proposed.replica_group);
+    return affects_disputed_name(proposed.id) || disputed.contains(proposed.replica_group);
   }
-  bool operator()(const unset_adapter& proposed) const { return concerns(proposed.id); }
-  bool operator()(const remove_adapter& proposed) const { return concerns(proposed.id); }
+  bool operator()(const unset_adapter& proposed) const { return affects_disputed_name(proposed.id); }
+  bool operator()(const remove_adapter& proposed) const { return affects_disputed_name(proposed.id); }
   template <typename Other>
   bool operator()(const Other& /*proposed*/) const {
     return false;
   }
 
-  [[nodiscard]] bool concerns(std::string_view adapter_id) const {
+  [[nodiscard]] bool affects_disputed_name(std::string_view adapter_id) const {
     const auto* existing = current.find_adapter(adapter_id);
     return disputed.contains(adapter_id) || (existing != nullptr && disputed.contains(existing->replica_group()));
   }
@@ -234,14 +234,14 @@ result<void> replay(state& current, const change& logged, std::uint64_t serial, 
   // template of an application also uses. So take the applications out of the state, apply the change, and put them
   // back.
   state_editor editor{current};
-  auto withdrawn = editor.take_applications();
+  auto applications = editor.take_applications();
   applied = apply_from(change_origin::log, current, logged, serial, rows);
-  editor.put_applications(std::move(withdrawn));
+  editor.put_applications(std::move(applications));
   return applied;
 }
 
 bool changes_nothing(const state& current, const change& proposed) noexcept {
-  return std::visit(no_effect_test{current}, proposed);
+  return std::visit(no_op_test{current}, proposed);
 }
 
 }  // namespace muster::catalog

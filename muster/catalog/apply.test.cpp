@@ -12,7 +12,7 @@ namespace {
 using sample::direct;
 
 /// Holds a catalog state, the database rows that the latest change wrote or deleted, and that change's serial number.
-class applying : public ::testing::Test {
+class apply_fixture : public ::testing::Test {
  protected:
   [[nodiscard]] result<void> apply(const change& proposed) {
     rows_.clear();
@@ -34,7 +34,7 @@ class applying : public ::testing::Test {
   std::uint64_t serial_{100};
 };
 
-using objects = applying;
+using objects = apply_fixture;
 
 TEST_F(objects, are_found_by_identity_and_by_type) {
   const auto proxy = direct({"o", "c"}, 1);
@@ -91,7 +91,7 @@ TEST_F(objects, are_removed_with_their_row_and_from_the_index_of_types) {
   expect_refused(remove_object{{"o", ""}}, errc::not_found);
 }
 
-using adapters = applying;
+using adapters = apply_fixture;
 
 TEST_F(adapters, keep_their_row_when_they_are_registered_again) {
   ASSERT_TRUE(apply(set_adapter{"A", "", direct({"dummy", ""}, 1)}));

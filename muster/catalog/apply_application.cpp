@@ -15,12 +15,13 @@ namespace muster::catalog {
 
 namespace {
 
-[[nodiscard]] tl::unexpected<error> no_application(std::string_view name) {
+[[nodiscard]] tl::unexpected<error> unknown_application(std::string_view name) {
   return fail(errc::not_found, "application `{}' does not exist", name);
 }
 
-[[nodiscard]] ref<application> expanded_record(ref<interned> name, std::shared_ptr<const IceGrid::ApplicationInfo> info,
-                                               std::uint64_t row_key) {
+[[nodiscard]] ref<application> make_application(ref<interned> name,
+                                                std::shared_ptr<const IceGrid::ApplicationInfo> info,
+                                                std::uint64_t row_key) {
   auto contents = std::make_shared<const descriptor::contents>(descriptor::expand_application(info->descriptor));
   return ref<application>{new application{std::move(name), std::move(info), std::move(contents), row_key}};
 }
@@ -30,8 +31,8 @@ namespace {
 [[nodiscard]] result<void> check_application(const state& current, const application& record) {
   const auto& contents = *record.expanded;
   if (auto valid = descriptor::validate(contents); !valid) return valid;
-  if (auto free = check_names(current, contents, record.id()); !free) return free;
-  if (auto exist = check_groups_exist(current, contents, record.id()); !exist) return exist;
+  if (auto names_free = check_names(current, contents, record.id()); !names_free) return names_free;
+  if (auto groups_exist = check_groups_exist(current, contents, record.id()); !groups_exist) return groups_exist;
   const auto* before = current.find_application(record.id());
   if (before == nullptr) return {};
   return check_groups_unused(current, *before->contents, contents, record.id(), "update");
@@ -52,28 +53,28 @@ result<ref<application>> add(const state& current, const add_application& propos
   info->updateUser = proposed.edit.user;
   info->revision = 1;
   info->descriptor = *proposed.descriptor;
-  return expanded_record(interned::make(name), std::move(info), serial);
+  return make_application(interned::make(name), std::move(info), serial);
 }
 
 result<ref<application>> sync(const state& current, const sync_application& proposed) {
   const auto* before = current.find_application(proposed.descriptor->name);
-  if (before == nullptr) return no_application(proposed.descriptor->name);
-  const auto& old = *before->info;
-  auto info = std::make_shared<const IceGrid::ApplicationInfo>(
-      IceGrid::ApplicationInfo{.uuid = old.uuid,
-                               .createTime = old.createTime,
-                               .createUser = old.createUser,
-                               .updateTime = proposed.edit.time_ms,
-                               .updateUser = proposed.edit.user,
-                               // Unsigned arithmetic avoids undefined behaviour if the revision ever overflows.
-                               .revision = static_cast<std::int32_t>(static_cast<std::uint32_t>(old.revision) + 1U),
-                               .descriptor = *proposed.descriptor});
-  return expanded_record(before->name, std::move(info), before->row_key);
+  if (before == nullptr) return unknown_application(proposed.descriptor->name);
+  const auto& old_info = *before->info;
+  auto info = std::make_shared<const IceGrid::ApplicationInfo>(IceGrid::ApplicationInfo{
+      .uuid = old_info.uuid,
+      .createTime = old_info.createTime,
+      .createUser = old_info.createUser,
+      .updateTime = proposed.edit.time_ms,
+      .updateUser = proposed.edit.user,
+      // Unsigned arithmetic avoids undefined behaviour if the revision ever overflows.
+      .revision = static_cast<std::int32_t>(static_cast<std::uint32_t>(old_info.revision) + 1U),
+      .descriptor = *proposed.descriptor});
+  return make_application(before->name, std::move(info), before->row_key);
 }
 
 result<sync_application> as_sync(const state& current, const update_application& proposed, change_origin origin) {
   const auto* before = current.find_application(proposed.update->name);
-  if (before == nullptr) return no_application(proposed.update->name);
+  if (before == nullptr) return unknown_application(proposed.update->name);
   const auto merge = origin == change_origin::proposal ? descriptor::apply_update : descriptor::replay_update;
   auto after = merge(before->info->descriptor, *proposed.update);
   if (!after) return fail(after.error());
@@ -81,23 +82,23 @@ result<sync_application> as_sync(const state& current, const update_application&
 }
 
 result<void> store_application(state& current, const ref<application>& record, change_origin origin) {
-  auto verdict = check_application(current, *record);
-  if (!verdict && origin == change_origin::proposal) return verdict;
-  if (verdict && current.disputed() == nullptr) {
+  auto checked = check_application(current, *record);
+  if (!checked && origin == change_origin::proposal) return checked;
+  if (checked && current.disputed() == nullptr) {
     state_editor{current}.put_application(record);
     return {};
   }
   state next = current;
   state_editor editor{next};
   editor.erase_application(record->id());
-  auto all = editor.take_applications();
-  all.push_back(record);
-  editor.put_applications(std::move(all));
+  auto applications = editor.take_applications();
+  applications.push_back(record);
+  editor.put_applications(std::move(applications));
   if (origin == change_origin::proposal) {
     // If two stored entries (such as servers or adapters) have the same name, an entry that comes from a template loses
     // against one that does not; see `decide_ownership`. So a proposal that moves an entry into a template can make the
     // entry lose its name.
-    if (auto whole = descriptor::validate(*next.find_application(record->id())->contents); !whole) return whole;
+    if (auto valid = descriptor::validate(*next.find_application(record->id())->contents); !valid) return valid;
   }
   current = std::move(next);
   return {};
@@ -105,13 +106,13 @@ result<void> store_application(state& current, const ref<application>& record, c
 
 result<std::uint64_t> drop_application(state& current, std::string_view name, change_origin origin) {
   const auto* existing = current.find_application(name);
-  if (existing == nullptr) return no_application(name);
-  const auto verdict = check_groups_unused(current, *existing->contents, {}, name, "remove");
-  if (!verdict && origin == change_origin::proposal) return fail(verdict.error());
+  if (existing == nullptr) return unknown_application(name);
+  const auto checked = check_groups_unused(current, *existing->contents, {}, name, "remove");
+  if (!checked && origin == change_origin::proposal) return fail(checked.error());
   const auto row_key = existing->row_key;
   state_editor editor{current};
   editor.erase_application(name);
-  if (!verdict || current.disputed() != nullptr) editor.put_applications(editor.take_applications());
+  if (!checked || current.disputed() != nullptr) editor.put_applications(editor.take_applications());
   return row_key;
 }
 

@@ -15,34 +15,34 @@ namespace {
 using sample::direct;
 namespace descriptors = sample::descriptors;
 
-[[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> shared(IceGrid::ApplicationDescriptor described) {
-  return std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(described));
+[[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> share(IceGrid::ApplicationDescriptor definition) {
+  return std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(definition));
 }
 
-[[nodiscard]] add_application adding(IceGrid::ApplicationDescriptor described) {
-  return {"the uuid", {1'000, "creator"}, shared(std::move(described))};
+[[nodiscard]] add_application add_change(IceGrid::ApplicationDescriptor definition) {
+  return {"the uuid", {1'000, "creator"}, share(std::move(definition))};
 }
 
-[[nodiscard]] sync_application syncing(IceGrid::ApplicationDescriptor described) {
-  return {{2'000, "editor"}, shared(std::move(described))};
+[[nodiscard]] sync_application sync_change(IceGrid::ApplicationDescriptor definition) {
+  return {{2'000, "editor"}, share(std::move(definition))};
 }
 
 /// A state that holds `descriptors::application("app")`, at serial 1.
 class applications : public ::testing::Test {
  protected:
-  applications() { EXPECT_TRUE(apply(adding(descriptors::application("app")))); }
+  applications() { EXPECT_TRUE(apply(add_change(descriptors::application("app")))); }
 
   [[nodiscard]] result<void> apply(const change& proposed) {
     rows_.clear();
     return catalog::apply(state_, proposed, ++serial_, rows_);
   }
 
-  void expect_refused(const change& proposed, errc code, const std::string& sentence) {
+  void expect_refused(const change& proposed, errc code, const std::string& message) {
     const state before = state_;
     const auto refused = apply(proposed);
     ASSERT_FALSE(refused) << describe(proposed);
     EXPECT_EQ(refused.error().code, code);
-    EXPECT_EQ(refused.error().message, sentence);
+    EXPECT_EQ(refused.error().message, message);
     EXPECT_TRUE(rows_.empty());
     EXPECT_TRUE(state_ == before);
   }
@@ -82,57 +82,57 @@ TEST_F(applications, deploy_groups_servers_adapters_and_objects) {
 }
 
 TEST_F(applications, have_unique_names) {
-  expect_refused(adding(descriptors::application("app")), errc::already_exists, "application `app' already exists");
-  expect_refused(syncing(descriptors::application("other")), errc::not_found, "application `other' does not exist");
+  expect_refused(add_change(descriptors::application("app")), errc::already_exists, "application `app' already exists");
+  expect_refused(sync_change(descriptors::application("other")), errc::not_found, "application `other' does not exist");
   expect_refused(remove_application{"other"}, errc::not_found, "application `other' does not exist");
 }
 
 TEST_F(applications, are_validated_before_they_are_stored) {
-  expect_refused(adding({}), errc::invalid_argument, "invalid application: empty name");
+  expect_refused(add_change({}), errc::invalid_argument, "invalid application: empty name");
 }
 
 /// An application "other" of one server with one adapter.
-[[nodiscard]] IceGrid::ApplicationDescriptor other(const std::string& server, const std::string& adapter,
-                                                   const std::string& group = "",
-                                                   const IceGrid::ObjectDescriptorSeq& objects = {}) {
-  IceGrid::ApplicationDescriptor made;
-  made.name = "other";
-  made.nodes["node1"].servers = {descriptors::server(server, {descriptors::adapter(adapter, group, objects)})};
-  return made;
+[[nodiscard]] IceGrid::ApplicationDescriptor other_application(const std::string& server, const std::string& adapter,
+                                                               const std::string& group = "",
+                                                               const IceGrid::ObjectDescriptorSeq& objects = {}) {
+  IceGrid::ApplicationDescriptor definition;
+  definition.name = "other";
+  definition.nodes["node1"].servers = {descriptors::server(server, {descriptors::adapter(adapter, group, objects)})};
+  return definition;
 }
 
-const std::string in_server = "application `other': node `node1': server `S': ";
+const std::string server_prefix = "application `other': node `node1': server `S': ";
 
 TEST_F(applications, cannot_use_the_names_of_another_application) {
-  expect_refused(adding(other("app-server1", "A")), errc::already_exists,
+  expect_refused(add_change(other_application("app-server1", "A")), errc::already_exists,
                  "application `other': node `node1': server `app-server1' is already registered by application `app'");
-  expect_refused(adding(other("S", "app-adapter1")), errc::already_exists,
-                 in_server + "adapter `app-adapter1' is already registered by application `app'");
-  expect_refused(adding(other("S", "app-group")), errc::already_exists,
-                 in_server + "adapter `app-group' is already registered by application `app'");
-  expect_refused(adding(other("S", "A", "", {descriptors::object("app-single")})), errc::already_exists,
-                 in_server + "adapter `A': object `app-single' is already registered by application `app'");
-  auto groups = other("S", "A");
-  groups.replicaGroups = {descriptors::group("app-group")};
-  expect_refused(adding(groups), errc::already_exists,
+  expect_refused(add_change(other_application("S", "app-adapter1")), errc::already_exists,
+                 server_prefix + "adapter `app-adapter1' is already registered by application `app'");
+  expect_refused(add_change(other_application("S", "app-group")), errc::already_exists,
+                 server_prefix + "adapter `app-group' is already registered by application `app'");
+  expect_refused(add_change(other_application("S", "A", "", {descriptors::object("app-single")})), errc::already_exists,
+                 server_prefix + "adapter `A': object `app-single' is already registered by application `app'");
+  auto with_group = other_application("S", "A");
+  with_group.replicaGroups = {descriptors::group("app-group")};
+  expect_refused(add_change(with_group), errc::already_exists,
                  "application `other': replica group `app-group' is already registered by application `app'");
 }
 
 TEST_F(applications, cannot_use_dynamically_registered_names) {
   ASSERT_TRUE(apply(set_adapter{"A", "G", direct({"dummy", ""}, 1)}));
   ASSERT_TRUE(apply(add_object{"::T", direct({"o", ""}, 1)}));
-  expect_refused(adding(other("S", "A")), errc::already_exists,
-                 in_server + "adapter `A' is already registered dynamically");
-  expect_refused(adding(other("S", "G")), errc::already_exists,
-                 in_server + "adapter `G' is already registered dynamically");
-  expect_refused(adding(other("S", "B", "", {descriptors::object("o")})), errc::already_exists,
-                 in_server + "adapter `B': object `o' is already registered dynamically");
+  expect_refused(add_change(other_application("S", "A")), errc::already_exists,
+                 server_prefix + "adapter `A' is already registered dynamically");
+  expect_refused(add_change(other_application("S", "G")), errc::already_exists,
+                 server_prefix + "adapter `G' is already registered dynamically");
+  expect_refused(add_change(other_application("S", "B", "", {descriptors::object("o")})), errc::already_exists,
+                 server_prefix + "adapter `B': object `o' is already registered dynamically");
 }
 
 TEST_F(applications, reserve_the_identities_of_allocatable_objects_without_publishing_them) {
-  auto first = other("S", "A");
-  first.nodes["node1"].servers[0]->adapters[0].allocatables = {descriptors::object("seat")};
-  ASSERT_TRUE(apply(adding(first)));
+  auto with_allocatable = other_application("S", "A");
+  with_allocatable.nodes["node1"].servers[0]->adapters[0].allocatables = {descriptors::object("seat")};
+  ASSERT_TRUE(apply(add_change(with_allocatable)));
   EXPECT_EQ(state_.find_object({"seat", ""}), nullptr);
   EXPECT_NE(state_.find_allocatable({"seat", ""}), nullptr);
   expect_refused(add_object{"::T", direct({"seat", ""}, 1)}, errc::already_exists,
@@ -142,7 +142,7 @@ TEST_F(applications, reserve_the_identities_of_allocatable_objects_without_publi
 }
 
 TEST_F(applications, may_add_adapters_to_a_replica_group_of_another_application) {
-  ASSERT_TRUE(apply(adding(other("S", "A", "app-group"))));
+  ASSERT_TRUE(apply(add_change(other_application("S", "A", "app-group"))));
   EXPECT_EQ(state_.find_replica_group("app-group")->deployed_members.size(), 3U);
   expect_refused(remove_application{"app"}, errc::conflict,
                  "couldn't remove application `app' because the replica group `app-group' is used by adapter `A' of "
@@ -150,10 +150,10 @@ TEST_F(applications, may_add_adapters_to_a_replica_group_of_another_application)
   auto without_group = descriptors::application("app");
   without_group.replicaGroups.clear();
   without_group.nodes.clear();
-  expect_refused(syncing(without_group), errc::conflict,
+  expect_refused(sync_change(without_group), errc::conflict,
                  "couldn't update application `app' because the replica group `app-group' is used by adapter `A' of "
                  "application `other'");
-  ASSERT_TRUE(apply(syncing(descriptors::application("app"))));
+  ASSERT_TRUE(apply(sync_change(descriptors::application("app"))));
   EXPECT_EQ(state_.find_replica_group("app-group")->deployed_members.size(), 3U) << "the member from `other' stays";
   ASSERT_TRUE(apply(remove_application{"other"}));
   EXPECT_EQ(state_.find_replica_group("app-group")->deployed_members.size(), 2U);
@@ -161,11 +161,11 @@ TEST_F(applications, may_add_adapters_to_a_replica_group_of_another_application)
 }
 
 TEST_F(applications, need_the_groups_that_their_adapters_name) {
-  expect_refused(adding(other("S", "A", "nowhere")), errc::invalid_argument,
-                 in_server + "adapter `A': couldn't find replica group `nowhere'");
+  expect_refused(add_change(other_application("S", "A", "nowhere")), errc::invalid_argument,
+                 server_prefix + "adapter `A': couldn't find replica group `nowhere'");
   ASSERT_TRUE(apply(set_adapter{"D", "dynamic", {}}));
-  expect_refused(adding(other("S", "A", "dynamic")), errc::invalid_argument,
-                 in_server + "adapter `A': couldn't find replica group `dynamic'");
+  expect_refused(add_change(other_application("S", "A", "dynamic")), errc::invalid_argument,
+                 server_prefix + "adapter `A': couldn't find replica group `dynamic'");
 }
 
 TEST_F(applications, are_removed_with_all_their_entries) {
@@ -178,7 +178,7 @@ TEST_F(applications, are_synced_to_a_whole_new_description) {
   auto after = descriptors::application("app");
   after.replicaGroups[0].objects = {descriptors::object("fresh")};
   after.nodes["node1"].servers.pop_back();
-  ASSERT_TRUE(apply(syncing(after)));
+  ASSERT_TRUE(apply(sync_change(after)));
   const auto& info = *state_.find_application("app")->info;
   EXPECT_EQ(info.revision, 2);
   EXPECT_EQ(info.uuid, "the uuid");
@@ -215,20 +215,20 @@ TEST_F(applications, apply_each_update_to_the_result_of_the_previous_one) {
 }
 
 TEST_F(applications, protect_their_objects_and_adapters_from_direct_changes) {
-  const std::string by = " is not allowed: the object was added with the application descriptor `app'";
+  const std::string suffix = " is not allowed: the object was added with the application descriptor `app'";
   expect_refused(add_object{"::T", direct({"app-single", ""}, 1)}, errc::already_exists,
                  "object `app-single' is already registered");
-  expect_refused(update_object{direct({"app-single", ""}, 1)}, errc::conflict, "updating object `app-single'" + by);
-  expect_refused(remove_object{{"app-single", ""}}, errc::conflict, "removing object `app-single'" + by);
+  expect_refused(update_object{direct({"app-single", ""}, 1)}, errc::conflict, "updating object `app-single'" + suffix);
+  expect_refused(remove_object{{"app-single", ""}}, errc::conflict, "removing object `app-single'" + suffix);
   for (const auto* id : {"app-adapter1", "app-group"}) {
     expect_refused(remove_adapter{id}, errc::conflict,
                    "removing adapter `" + std::string{id} +
                        "' is not allowed: the adapter was added with the application descriptor `app'");
-    const auto sentence =
+    const auto message =
         "registering adapter `" + std::string{id} +
         "' is not allowed: an adapter or replica group with this id was added with the application descriptor `app'";
-    expect_refused(set_adapter{id, "", {}}, errc::already_exists, sentence);
-    expect_refused(unset_adapter{id}, errc::already_exists, sentence);
+    expect_refused(set_adapter{id, "", {}}, errc::already_exists, message);
+    expect_refused(unset_adapter{id}, errc::already_exists, message);
   }
 }
 

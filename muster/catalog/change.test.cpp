@@ -50,9 +50,9 @@ TEST(change, keeps_its_format) {
   update->name = "app";
   update->description = std::make_shared<IceGrid::BoxedString>("d");
   bytes expected{1, 9, 2, 0, 0, 0, 0, 0, 0, 0, 1, 'u'};
-  const bytes descriptor{1, 3, 'a', 'p', 'p', 10, 1, 'd', 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0};
-  expected.push_back(static_cast<std::uint8_t>(descriptor.size()));
-  expected.insert(expected.end(), descriptor.begin(), descriptor.end());
+  const bytes encoded_update{1, 3, 'a', 'p', 'p', 10, 1, 'd', 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0};
+  expected.push_back(static_cast<std::uint8_t>(encoded_update.size()));
+  expected.insert(expected.end(), encoded_update.begin(), encoded_update.end());
   EXPECT_EQ(encode(update_application{{2, "u"}, update}), expected);
 }
 

@@ -163,12 +163,12 @@ result<change> decode(byte_view input) {
   }
   const auto kind_number = in.octet();
   if (input.size() < 2) return fail(errc::corrupt, "a change ends before its kind");
-  auto proposed = read_change(static_cast<kind>(kind_number), in);
-  if (!proposed) {
+  auto decoded = read_change(static_cast<kind>(kind_number), in);
+  if (!decoded) {
     return fail(errc::incompatible, "a change is of kind {}, which this program does not know", kind_number);
   }
   if (auto finished = in.finish(); !finished) return fail(finished.error());
-  return std::move(*proposed);
+  return std::move(*decoded);
 }
 
 }  // namespace muster::catalog

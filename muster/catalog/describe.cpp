@@ -6,7 +6,7 @@ namespace muster::catalog {
 
 namespace {
 
-[[nodiscard]] std::string brief(const encoded_proxy& proxy) {
+[[nodiscard]] std::string proxy_summary(const encoded_proxy& proxy) {
   const auto view = proxy.view();
   if (view.is_null()) return "null";
   if (view.has_endpoints()) return fmt::format("`{}' at {}", to_text(view.identity), endpoints_text(view));
@@ -16,20 +16,20 @@ namespace {
 
 struct describer {
   std::string operator()(const add_object& proposed) const {
-    return fmt::format("add object {} of type `{}'", brief(proposed.proxy), proposed.type);
+    return fmt::format("add object {} of type `{}'", proxy_summary(proposed.proxy), proposed.type);
   }
   std::string operator()(const update_object& proposed) const {
-    return fmt::format("update object {}", brief(proposed.proxy));
+    return fmt::format("update object {}", proxy_summary(proposed.proxy));
   }
   std::string operator()(const remove_object& proposed) const {
     return fmt::format("remove object `{}'", to_text(view_of(proposed.id)));
   }
   std::string operator()(const set_adapter& proposed) const {
     if (proposed.replica_group.empty()) {
-      return fmt::format("register adapter `{}' as {}", proposed.id, brief(proposed.proxy));
+      return fmt::format("register adapter `{}' as {}", proposed.id, proxy_summary(proposed.proxy));
     }
     return fmt::format("register adapter `{}' of replica group `{}' as {}", proposed.id, proposed.replica_group,
-                       brief(proposed.proxy));
+                       proxy_summary(proposed.proxy));
   }
   std::string operator()(const unset_adapter& proposed) const {
     return fmt::format("deregister adapter `{}'", proposed.id);

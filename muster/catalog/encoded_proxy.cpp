@@ -25,14 +25,14 @@ class ice_reader {
   explicit ice_reader(byte_view input) noexcept : input_{input} {}
 
   [[nodiscard]] std::uint8_t octet() noexcept {
-    const auto taken = take(1);
-    return taken.empty() ? std::uint8_t{0} : taken.front();
+    const auto content = take(1);
+    return content.empty() ? std::uint8_t{0} : content.front();
   }
   [[nodiscard]] std::size_t int32() noexcept {
     std::uint32_t value = 0;
     unsigned shift = 0;
-    for (const auto part : take(4)) {
-      value |= static_cast<std::uint32_t>(part) << shift;
+    for (const auto byte : take(4)) {
+      value |= static_cast<std::uint32_t>(byte) << shift;
       shift += 8;
     }
     if (value > 0x7fffffffU) failed_ = true;
@@ -46,17 +46,17 @@ class ice_reader {
     return failed_ ? 0 : value;
   }
   [[nodiscard]] std::string_view string() noexcept {
-    const auto taken = take(size());
-    return {reinterpret_cast<const char*>(taken.data()), taken.size()};
+    const auto content = take(size());
+    return {reinterpret_cast<const char*>(content.data()), content.size()};
   }
-  byte_view take(std::size_t wanted) noexcept {
-    if (failed_ || wanted > input_.size() - position_) {
+  byte_view take(std::size_t byte_count) noexcept {
+    if (failed_ || byte_count > input_.size() - position_) {
       failed_ = true;
       return {};
     }
-    const auto taken = input_.subspan(position_, wanted);
-    position_ += wanted;
-    return taken;
+    const auto content = input_.subspan(position_, byte_count);
+    position_ += byte_count;
+    return content;
   }
   /// The whole endpoint, including its type.
   byte_view endpoint() noexcept {
@@ -96,30 +96,30 @@ void append_string(bytes& out, std::string_view text) {
 }
 
 [[nodiscard]] std::size_t identity_bytes(identity_view id) noexcept {
-  const auto with_size = [](std::string_view text) { return text.size() + (text.size() < 255 ? 1U : 5U); };
-  return with_size(id.name) + with_size(id.category);
+  const auto encoded_size = [](std::string_view text) { return text.size() + (text.size() < 255 ? 1U : 5U); };
+  return encoded_size(id.name) + encoded_size(id.category);
 }
 
 /// The endpoints of all proxies, each once, in order.
-[[nodiscard]] std::vector<byte_view> distinct_endpoints(std::span<const proxy_view> several) {
-  constexpr std::size_t few = 16;  // up to this many endpoints, a linear search is cheaper than hashing
+[[nodiscard]] std::vector<byte_view> distinct_endpoints(std::span<const proxy_view> proxies) {
+  constexpr std::size_t linear_search_max = 16;  // up to this many endpoints, a linear search is cheaper than hashing
   std::vector<byte_view> distinct;
   std::unordered_set<std::string_view> seen;
   const auto text_of = [](byte_view endpoint) {
     return std::string_view{reinterpret_cast<const char*>(endpoint.data()), endpoint.size()};
   };
-  for (const auto& proxy : several) {
+  for (const auto& proxy : proxies) {
     ice_reader reader{proxy.endpoints};
     for (std::size_t i = 0; i != proxy.endpoint_count; ++i) {
       const auto endpoint = reader.endpoint();
-      if (distinct.size() < few) {
-        if (std::ranges::none_of(distinct, [&](byte_view known) { return std::ranges::equal(known, endpoint); })) {
+      if (distinct.size() < linear_search_max) {
+        if (std::ranges::none_of(distinct, [&](byte_view earlier) { return std::ranges::equal(earlier, endpoint); })) {
           distinct.push_back(endpoint);
         }
         continue;
       }
       if (seen.empty()) {
-        for (const auto known : distinct) seen.insert(text_of(known));
+        for (const auto earlier : distinct) seen.insert(text_of(earlier));
       }
       if (seen.insert(text_of(endpoint)).second) distinct.push_back(endpoint);
     }
@@ -136,9 +136,9 @@ result<proxy_view> parse_front(byte_view& input) {
   view.identity.category = reader.string();
   if (!view.is_null()) {
     // For historical reasons Ice writes the facet as a sequence of strings. More than one string is invalid.
-    const auto facets = reader.size();
-    if (facets > 1) reader.set_failed();
-    if (facets == 1) {
+    const auto facet_count = reader.size();
+    if (facet_count > 1) reader.set_failed();
+    if (facet_count == 1) {
       view.facet = reader.string();
       if (view.facet.empty()) reader.set_failed();
     }
@@ -189,9 +189,9 @@ encoded_proxy encoded_proxy::indirect(identity_view identity, std::string_view a
   if (!options.facet.empty()) append_string(out, options.facet);
   out.push_back(static_cast<std::uint8_t>(options.mode));
   out.push_back(options.secure ? 1 : 0);
-  for (const auto part :
+  for (const auto byte :
        {options.protocol.major, options.protocol.minor, options.encoding.major, options.encoding.minor}) {
-    out.push_back(part);
+    out.push_back(byte);
   }
   append_size(out, 0);
   append_string(out, adapter_id);
@@ -201,9 +201,9 @@ encoded_proxy encoded_proxy::indirect(identity_view identity, std::string_view a
 std::string endpoints_text(const proxy_view& proxy) {
   constexpr std::array<std::string_view, 5> transports{"tcp", "ssl", "udp", "ws", "wss"};  // Ice numbers them from 1
   std::string out;
-  ice_reader all{proxy.endpoints};
+  ice_reader reader{proxy.endpoints};
   for (std::size_t i = 0; i != proxy.endpoint_count; ++i) {
-    ice_reader endpoint{all.endpoint()};
+    ice_reader endpoint{reader.endpoint()};
     const std::size_t low_byte = endpoint.octet();
     const std::size_t type = low_byte + std::size_t{256} * endpoint.octet();
     endpoint.take(encapsulation_bytes_min);
@@ -218,9 +218,9 @@ std::string endpoints_text(const proxy_view& proxy) {
   return out;
 }
 
-encoded_proxy encoded_proxy::merge_endpoints(const proxy_view& first, std::span<const proxy_view> several) {
+encoded_proxy encoded_proxy::merge_endpoints(const proxy_view& first, std::span<const proxy_view> proxies) {
   bytes out;
-  append_merged(out, first, several);
+  append_merged(out, first, proxies);
   return encoded_proxy{std::move(out)};
 }
 
@@ -237,12 +237,12 @@ encoded_proxy encoded_proxy::with_identity(identity_view identity) const {
 
 proxy_view encoded_proxy::view() const noexcept { return trusted_view(content_); }
 
-void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_view> several) {
+void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_view> proxies) {
   std::size_t bytes_max = first.encoded.size() + 5;
-  for (const auto& proxy : several) bytes_max += proxy.endpoints.size();
+  for (const auto& proxy : proxies) bytes_max += proxy.endpoints.size();
   out.reserve(out.size() + bytes_max);
 
-  const auto endpoints = first.is_null() ? std::vector<byte_view>{} : distinct_endpoints(several);
+  const auto endpoints = first.is_null() ? std::vector<byte_view>{} : distinct_endpoints(proxies);
   if (endpoints.empty()) {
     append(out, first.encoded);
     return;

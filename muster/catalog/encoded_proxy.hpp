@@ -63,9 +63,9 @@ class encoded_proxy {
   [[nodiscard]] static encoded_proxy indirect(identity_view identity, std::string_view adapter_id,
                                               const proxy_options& options = {});
 
-  /// `first` with the endpoints of all proxies in `several`, each endpoint once and in order. `several` may contain
+  /// `first` with the endpoints of all `proxies`, each endpoint once and in order. `proxies` may contain
   /// `first`. If no proxy has endpoints, the result equals `first`.
-  [[nodiscard]] static encoded_proxy merge_endpoints(const proxy_view& first, std::span<const proxy_view> several);
+  [[nodiscard]] static encoded_proxy merge_endpoints(const proxy_view& first, std::span<const proxy_view> proxies);
 
   /// The same proxy under another identity.
   [[nodiscard]] encoded_proxy with_identity(identity_view identity) const;
@@ -85,7 +85,7 @@ class encoded_proxy {
 };
 
 /// Appends the result of `merge_endpoints` directly to `out`, without a temporary value.
-void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_view> several);
+void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_view> proxies);
 
 /// Views bytes that come from an `encoded_proxy` and are therefore well formed. Aborts if they are not.
 [[nodiscard]] proxy_view trusted_view(byte_view content) noexcept;

@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view tcp_hex =
     "0568656c6c6f0000000001000101010100190000000101093132372e302e302e311027000060ea000000";
 // cat/hello -f facet -o -s -e 1.0:tcp -h 10.0.0.1 -p 1 -t 5000 -z
-constexpr std::string_view everything_hex =
+constexpr std::string_view all_options_hex =
     "0568656c6c6f03636174010566616365740101010001000101001800000001010831302e302e302e31010000008813000001";
 // a@Ad
 constexpr std::string_view indirect_hex = "0161000000000100010100024164";
@@ -54,7 +54,7 @@ TEST(encoded_proxy, reads_a_direct_proxy_as_ice_writes_it) {
 }
 
 TEST(encoded_proxy, reads_every_option) {
-  const auto content = from_hex(everything_hex);
+  const auto content = from_hex(all_options_hex);
   const auto view = parse(content).value();
   EXPECT_EQ(view.identity, (identity_view{"hello", "cat"}));
   EXPECT_EQ(view.facet, "facet");
@@ -93,7 +93,7 @@ TEST(encoded_proxy, writes_indirect_proxies_as_ice_does) {
 }
 
 TEST(encoded_proxy, refuses_truncated_input_and_trailing_bytes) {
-  for (const auto hex : {tcp_hex, everything_hex, indirect_hex, well_known_hex, two_endpoints_hex}) {
+  for (const auto hex : {tcp_hex, all_options_hex, indirect_hex, well_known_hex, two_endpoints_hex}) {
     const auto content = from_hex(hex);
     for (std::size_t size = 0; size != content.size(); ++size) {
       EXPECT_FALSE(parse(byte_view{content}.first(size))) << hex << " cut to " << size;
@@ -130,15 +130,15 @@ TEST(encoded_proxy, reads_the_first_of_several_and_leaves_the_rest) {
 TEST(encoded_proxy, merges_endpoints_once_each_in_their_order) {
   const auto tcp = proxy_of(tcp_hex);
   const auto two_endpoints = proxy_of(two_endpoints_hex);
-  const auto everything = proxy_of(everything_hex);
-  const std::array several{everything.view(), tcp.view(), two_endpoints.view(), tcp.view()};
-  const auto merged = encoded_proxy::merge_endpoints(tcp.view(), several);
+  const auto all_options = proxy_of(all_options_hex);
+  const std::array views{all_options.view(), tcp.view(), two_endpoints.view(), tcp.view()};
+  const auto merged = encoded_proxy::merge_endpoints(tcp.view(), views);
   EXPECT_EQ(merged.view().identity, tcp.view().identity);
   EXPECT_EQ(merged.view().encoding, tcp.view().encoding);
   EXPECT_EQ(merged.view().endpoint_count, 4U);
   bytes expected;
-  for (const auto& part : {everything.view(), tcp.view(), two_endpoints.view()}) {
-    expected.insert(expected.end(), part.endpoints.begin(), part.endpoints.end());
+  for (const auto& view : {all_options.view(), tcp.view(), two_endpoints.view()}) {
+    expected.insert(expected.end(), view.endpoints.begin(), view.endpoints.end());
   }
   const auto endpoints = merged.view().endpoints;
   EXPECT_EQ(bytes(endpoints.begin(), endpoints.end()), expected);
@@ -146,8 +146,8 @@ TEST(encoded_proxy, merges_endpoints_once_each_in_their_order) {
 
 TEST(encoded_proxy, is_unchanged_by_merging_proxies_without_endpoints) {
   const auto indirect = proxy_of(indirect_hex);
-  const std::array several{indirect.view(), encoded_proxy{}.view()};
-  EXPECT_EQ(encoded_proxy::merge_endpoints(indirect.view(), several), indirect);
+  const std::array views{indirect.view(), encoded_proxy{}.view()};
+  EXPECT_EQ(encoded_proxy::merge_endpoints(indirect.view(), views), indirect);
 }
 
 /// `count` proxies of one endpoint each, all different.
@@ -163,20 +163,20 @@ TEST(encoded_proxy, is_unchanged_by_merging_proxies_without_endpoints) {
 
 TEST(encoded_proxy, merges_large_groups_with_duplicates) {
   const auto proxies = numbered_proxies(200);
-  std::vector<proxy_view> several;
-  for (int times = 0; times != 2; ++times) {
-    for (const auto& proxy : proxies) several.push_back(proxy.view());
+  std::vector<proxy_view> views;
+  for (int round = 0; round != 2; ++round) {
+    for (const auto& proxy : proxies) views.push_back(proxy.view());
   }
-  const auto merged = encoded_proxy::merge_endpoints(several.front(), several);
+  const auto merged = encoded_proxy::merge_endpoints(views.front(), views);
   EXPECT_EQ(merged.view().endpoint_count, 200U);
 }
 
 TEST(encoded_proxy, can_be_copied_with_another_identity) {
-  const auto renamed = proxy_of(everything_hex).with_identity({"dummy", ""});
+  const auto renamed = proxy_of(all_options_hex).with_identity({"dummy", ""});
   EXPECT_EQ(renamed.view().identity, (identity_view{"dummy", ""}));
   EXPECT_EQ(renamed.view().facet, "facet");
   EXPECT_EQ(renamed.view().endpoint_count, 1U);
-  EXPECT_EQ(renamed.with_identity({"hello", "cat"}), proxy_of(everything_hex));
+  EXPECT_EQ(renamed.with_identity({"hello", "cat"}), proxy_of(all_options_hex));
   EXPECT_TRUE(encoded_proxy{}.with_identity({"dummy", ""}).is_null());
 }
 
@@ -201,11 +201,11 @@ RC_GTEST_PROP(encoded_proxy, reads_any_bytes_without_harm, (const bytes& content
 }
 
 RC_GTEST_PROP(encoded_proxy, reads_damaged_proxies_without_harm, ()) {
-  auto content = from_hex(*rc::gen::element(tcp_hex, everything_hex, indirect_hex, two_endpoints_hex));
-  const auto place = *rc::gen::inRange<std::size_t>(0, content.size());
-  content[place] = *rc::gen::arbitrary<std::uint8_t>();
-  const auto read = encoded_proxy::read(content);
-  if (read) RC_ASSERT(read->with_identity(read->view().identity) == *read);
+  auto content = from_hex(*rc::gen::element(tcp_hex, all_options_hex, indirect_hex, two_endpoints_hex));
+  const auto offset = *rc::gen::inRange<std::size_t>(0, content.size());
+  content[offset] = *rc::gen::arbitrary<std::uint8_t>();
+  const auto parsed = encoded_proxy::read(content);
+  if (parsed) RC_ASSERT(parsed->with_identity(parsed->view().identity) == *parsed);
 }
 
 }  // namespace

@@ -19,15 +19,15 @@ namespace muster::catalog {
   };
 
   std::uint64_t hash = seed ^ (odd_a + text.size() * odd_b);
-  const char* at = text.data();
-  std::size_t left = text.size();
-  for (; left >= 8; at += 8, left -= 8) {
+  const char* cursor = text.data();
+  std::size_t remaining = text.size();
+  for (; remaining >= 8; cursor += 8, remaining -= 8) {
     std::uint64_t word = 0;
-    std::memcpy(&word, at, 8);
+    std::memcpy(&word, cursor, 8);
     hash = fold(hash ^ word, odd_a) ^ odd_b;
   }
   std::uint64_t tail = 0;
-  if (left != 0) std::memcpy(&tail, at, left);
+  if (remaining != 0) std::memcpy(&tail, cursor, remaining);
   hash = fold(hash ^ tail, odd_b);
   return fold(hash ^ odd_a, odd_a);
 }

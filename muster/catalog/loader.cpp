@@ -14,20 +14,21 @@ namespace muster::catalog {
 
 namespace {
 
-[[nodiscard]] result<void> add_object_row(state& built, std::uint64_t key, byte_view value) {
-  const auto read = read_object_row(value);
-  if (!read) return fail(read.error());
-  state_editor editor{built};
-  const auto before = editor.put_object(object::make(editor.intern_type(read->type), read->proxy, key));
+[[nodiscard]] result<void> add_object_row(state& loaded, std::uint64_t key, byte_view value) {
+  const auto parsed = read_object_row(value);
+  if (!parsed) return fail(parsed.error());
+  state_editor editor{loaded};
+  const auto before = editor.put_object(object::make(editor.intern_type(parsed->type), parsed->proxy, key));
   if (before != nullptr) return fail(errc::corrupt, "object `{}' already exists", to_text(before->identity()));
   return {};
 }
 
-[[nodiscard]] result<void> add_adapter_row(state& built, std::uint64_t key, byte_view value) {
-  const auto read = read_adapter_row(value);
-  if (!read) return fail(read.error());
-  const auto before = state_editor{built}.put_adapter(adapter::make(read->id, read->replica_group, read->proxy, key));
-  if (before != nullptr) return fail(errc::corrupt, "adapter `{}' already exists", read->id);
+[[nodiscard]] result<void> add_adapter_row(state& loaded, std::uint64_t key, byte_view value) {
+  const auto parsed = read_adapter_row(value);
+  if (!parsed) return fail(parsed.error());
+  const auto before =
+      state_editor{loaded}.put_adapter(adapter::make(parsed->id, parsed->replica_group, parsed->proxy, key));
+  if (before != nullptr) return fail(errc::corrupt, "adapter `{}' already exists", parsed->id);
   return {};
 }
 
@@ -36,8 +37,8 @@ namespace {
 result<void> loader::add(std::uint8_t table_number, std::uint64_t key, byte_view value) {
   result<void> added;
   switch (static_cast<table>(table_number)) {
-    case table::objects: added = add_object_row(built_, key, value); break;
-    case table::adapters: added = add_adapter_row(built_, key, value); break;
+    case table::objects: added = add_object_row(state_, key, value); break;
+    case table::adapters: added = add_adapter_row(state_, key, value); break;
     case table::applications: {
       auto info = read_application_row(value);
       if (info) {
@@ -67,9 +68,9 @@ result<state> loader::finish() {
     auto contents = std::make_shared<const descriptor::contents>(descriptor::expand_application(info->descriptor));
     expanded.emplace_back(new application{interned::make(name), info, std::move(contents), key});
   }
-  state_editor{built_}.put_applications(std::move(expanded));
+  state_editor{state_}.put_applications(std::move(expanded));
   applications_.clear();
-  return std::exchange(built_, state{});
+  return std::exchange(state_, state{});
 }
 
 }  // namespace muster::catalog

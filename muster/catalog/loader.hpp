@@ -24,7 +24,7 @@ class loader {
   [[nodiscard]] result<state> finish();
 
  private:
-  state built_;
+  state state_;
   std::vector<std::pair<std::uint64_t, std::shared_ptr<const IceGrid::ApplicationInfo>>> applications_;
 };
 

@@ -18,28 +18,28 @@ namespace muster::catalog {
 namespace {
 
 /// The content of a store.
-using stored = std::map<std::pair<std::uint8_t, std::uint64_t>, bytes>;
+using row_store = std::map<std::pair<std::uint8_t, std::uint64_t>, bytes>;
 
-void write(stored& store, const std::vector<row>& rows) {
-  for (const auto& written : rows) {
-    if (written.value) {
-      store[{written.table, written.key}] = *written.value;
+void write(row_store& store, const std::vector<row>& rows) {
+  for (const auto& entry : rows) {
+    if (entry.value) {
+      store[{entry.table, entry.key}] = *entry.value;
     } else {
-      RC_ASSERT(store.erase({written.table, written.key}) == 1U);
+      RC_ASSERT(store.erase({entry.table, entry.key}) == 1U);
     }
   }
 }
 
-[[nodiscard]] state load(const stored& store) {
-  loader loading;
-  for (const auto& [place, value] : store) RC_ASSERT(loading.add(place.first, place.second, value).has_value());
-  auto loaded = loading.finish();
+[[nodiscard]] state load(const row_store& store) {
+  loader row_loader;
+  for (const auto& [row_id, value] : store) RC_ASSERT(row_loader.add(row_id.first, row_id.second, value).has_value());
+  auto loaded = row_loader.finish();
   if (!loaded) RC_FAIL(loaded.error().message);
   return *loaded;
 }
 
-[[nodiscard]] stored rows_of(const state& current) {
-  stored rows;
+[[nodiscard]] row_store rows_of(const state& current) {
+  row_store rows;
   row_cursor cursor{current};
   while (auto next_row = cursor.next()) {
     RC_ASSERT(rows.emplace(std::pair{next_row->table, next_row->key}, next_row->value.value()).second);
@@ -48,15 +48,15 @@ void write(stored& store, const std::vector<row>& rows) {
 }
 
 /// Checks the rules in the class comment of `state`.
-void expect_coherent(const state& current) {
-  std::size_t typed = 0;
+void expect_consistent(const state& current) {
+  std::size_t indexed_objects = 0;
   for (const auto& type : current.types()) {
     RC_ASSERT(!type.objects.empty());
     for (const auto& record : type.objects)
       RC_ASSERT((record.type() == type.id() && current.find_object(record.identity()) == &record));
-    typed += type.objects.size();
+    indexed_objects += type.objects.size();
   }
-  RC_ASSERT(typed == current.objects().size());
+  RC_ASSERT(indexed_objects == current.objects().size());
   std::size_t members = 0;
   std::size_t deployed_members = 0;
   for (const auto& group : current.replica_groups()) {
@@ -67,77 +67,77 @@ void expect_coherent(const state& current) {
     members += group.members.size();
     deployed_members += group.deployed_members.size();
   }
-  std::size_t grouped = 0;
+  std::size_t adapters_in_groups = 0;
   for (const auto& record : current.adapters()) {
-    if (!record.replica_group().empty()) ++grouped;
+    if (!record.replica_group().empty()) ++adapters_in_groups;
     RC_ASSERT(current.find_deployed_adapter(record.id()) == nullptr);
   }
-  RC_ASSERT(members == grouped);
-  std::size_t deployed_grouped = 0;
+  RC_ASSERT(members == adapters_in_groups);
+  std::size_t deployed_in_groups = 0;
   for (const auto& record : current.deployed_adapters()) {
     RC_ASSERT(current.find_replica_group(record.id()) == nullptr);
     RC_ASSERT(current.find_server(record.entry.server)->application->text() == record.application->text());
-    if (!record.entry.replica_group.empty()) ++deployed_grouped;
+    if (!record.entry.replica_group.empty()) ++deployed_in_groups;
   }
-  RC_ASSERT(deployed_members == deployed_grouped);
+  RC_ASSERT(deployed_members == deployed_in_groups);
 }
 
 RC_GTEST_PROP(catalog, has_the_same_state_and_rows_wherever_its_history_is_applied, ()) {
   state master;
   state slave;
-  std::vector<state> kept;
-  stored store;
+  std::vector<state> copies;
+  row_store store;
   const auto steps = *rc::gen::inRange(0, 150);
-  std::size_t taken = 0;
+  std::size_t applied_count = 0;
   for (std::uint64_t serial = 1; serial <= static_cast<std::uint64_t>(steps); ++serial) {
-    const auto next = sample::any_change();
-    const bool idle = changes_nothing(master, next);
+    const auto proposed = sample::any_change();
+    const bool is_no_op = changes_nothing(master, proposed);
     const state before = master;
     std::vector<row> rows;
     std::vector<row> slave_rows;
-    const auto applied = apply(master, next, serial, rows);
-    const auto slave_applied = apply(slave, decode(encode(next)).value(), serial, slave_rows);
+    const auto applied = apply(master, proposed, serial, rows);
+    const auto slave_applied = apply(slave, decode(encode(proposed)).value(), serial, slave_rows);
     RC_ASSERT(applied.has_value() == slave_applied.has_value());
     if (!applied) RC_ASSERT(applied.error() == slave_applied.error());
     RC_ASSERT(rows == slave_rows);
-    if (!applied || idle) RC_ASSERT(master == before);
+    if (!applied || is_no_op) RC_ASSERT(master == before);
     if (!applied) RC_ASSERT(rows.empty());
-    if (applied) ++taken;
+    if (applied) ++applied_count;
     write(store, rows);
-    expect_coherent(master);
+    expect_consistent(master);
     // A state changes its data in place unless a copy shares that data. Keep some copies to test both cases.
-    if (serial % 5 == 0) kept.push_back(master);
+    if (serial % 5 == 0) copies.push_back(master);
   }
   RC_ASSERT(master == slave);
   RC_ASSERT(rows_of(master) == store);
   const auto loaded = load(store);
   RC_ASSERT(loaded == master);
-  expect_coherent(loaded);
-  RC_CLASSIFY(taken > 20, "long histories");
+  expect_consistent(loaded);
+  RC_CLASSIFY(applied_count > 20, "long histories");
 }
 
 RC_GTEST_PROP(catalog, loads_the_same_state_from_its_rows_even_if_replayed_names_clash, ()) {
   state current;
-  stored store;
+  row_store store;
   for (std::uint64_t serial = 1; serial <= 30; ++serial) {
-    const auto next = sample::any_change();
+    const auto proposed = sample::any_change();
     const bool is_validated = *rc::gen::inRange(0, 3) == 0;
     state slave = current;
     std::vector<row> rows;
-    const auto applied = (is_validated ? catalog::apply : replay)(current, next, serial, rows);
+    const auto applied = (is_validated ? catalog::apply : replay)(current, proposed, serial, rows);
     std::vector<row> slave_rows;
-    if (applied) RC_ASSERT(replay(slave, next, serial, slave_rows).has_value());
+    if (applied) RC_ASSERT(replay(slave, proposed, serial, slave_rows).has_value());
     RC_ASSERT((slave == current && slave_rows == rows));
     write(store, rows);
-    expect_coherent(current);
+    expect_consistent(current);
     RC_ASSERT(load(store) == current);
   }
   RC_CLASSIFY(current.disputed() != nullptr, "ends with a clash");
 }
 
 TEST(loader, returns_an_empty_state_without_rows) {
-  loader loading;
-  EXPECT_TRUE(loading.finish().value() == state{});
+  loader row_loader;
+  EXPECT_TRUE(row_loader.finish().value() == state{});
 }
 
 TEST(row, keeps_its_format) {
@@ -153,8 +153,8 @@ TEST(row, keeps_its_format) {
 }
 
 TEST(loader, refuses_a_row_that_is_damaged_and_names_it) {
-  loader loading;
-  const auto refused = loading.add(1, 77, bytes{1, 200});
+  loader row_loader;
+  const auto refused = row_loader.add(1, 77, bytes{1, 200});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::corrupt);
   EXPECT_EQ(refused.error().message.find("table 1, key 77: "), 0U) << refused.error().message;
@@ -166,34 +166,34 @@ TEST(loader, refuses_tables_and_versions_that_it_does_not_know) {
 }
 
 TEST(loader, refuses_the_same_record_twice) {
-  loader loading;
+  loader row_loader;
   const auto object = row_of(*object::make(interned::make("::T"), sample::direct({"o", ""}, 1).content(), 1));
-  ASSERT_TRUE(loading.add(object.table, 1, *object.value));
-  EXPECT_EQ(loading.add(object.table, 2, *object.value).error().code, errc::corrupt);
+  ASSERT_TRUE(row_loader.add(object.table, 1, *object.value));
+  EXPECT_EQ(row_loader.add(object.table, 2, *object.value).error().code, errc::corrupt);
   const auto adapter = row_of(*adapter::make("A", "", sample::direct({"o", ""}, 1).content(), 1));
-  ASSERT_TRUE(loading.add(adapter.table, 1, *adapter.value));
-  EXPECT_EQ(loading.add(adapter.table, 2, *adapter.value).error().code, errc::corrupt);
+  ASSERT_TRUE(row_loader.add(adapter.table, 1, *adapter.value));
+  EXPECT_EQ(row_loader.add(adapter.table, 2, *adapter.value).error().code, errc::corrupt);
 }
 
 TEST(loader, refuses_two_applications_with_one_name) {
-  state first;
+  state current;
   std::vector<row> rows;
   const auto descriptor =
       std::make_shared<const IceGrid::ApplicationDescriptor>(sample::descriptors::application("app"));
-  ASSERT_TRUE(apply(first, add_application{"u", {}, descriptor}, 1, rows));
-  loader loading;
-  ASSERT_TRUE(loading.add(rows[0].table, 1, *rows[0].value));
-  ASSERT_TRUE(loading.add(rows[0].table, 2, *rows[0].value));
-  EXPECT_EQ(loading.finish().error().code, errc::corrupt);
+  ASSERT_TRUE(apply(current, add_application{"u", {}, descriptor}, 1, rows));
+  loader row_loader;
+  ASSERT_TRUE(row_loader.add(rows[0].table, 1, *rows[0].value));
+  ASSERT_TRUE(row_loader.add(rows[0].table, 2, *rows[0].value));
+  EXPECT_EQ(row_loader.finish().error().code, errc::corrupt);
 }
 
 RC_GTEST_PROP(loader, reads_damaged_rows_without_harm, ()) {
   auto damaged = row_of(*adapter::make("A", "G", sample::direct({"o", ""}, 1).content(), 1)).value.value();
   damaged[*rc::gen::inRange<std::size_t>(0, damaged.size())] = *rc::gen::arbitrary<std::uint8_t>();
-  loader loading;
-  const auto added = loading.add(*rc::gen::inRange<std::uint8_t>(0, 5), 1, damaged);
-  const auto finished = loading.finish();
-  if (finished) expect_coherent(*finished);
+  loader row_loader;
+  const auto added = row_loader.add(*rc::gen::inRange<std::uint8_t>(0, 5), 1, damaged);
+  const auto finished = row_loader.finish();
+  if (finished) expect_consistent(*finished);
   RC_ASSERT((added.has_value() || !added.error().message.empty()));
 }
 
@@ -222,9 +222,9 @@ TEST(state, is_read_by_other_threads_while_it_changes) {
   for (int round = 0; round != rounds; ++round) {
     // As in the registry, each reader has its own copy of the state, and may release it at any time.
     std::thread reader{[copy = current]() mutable {
-      std::size_t found = 0;
-      for (int i = 0; i != 200; ++i) found += copy.find_adapter(std::to_string(i)) != nullptr ? 1U : 0U;
-      EXPECT_EQ(found, 200U);
+      std::size_t found_count = 0;
+      for (int i = 0; i != 200; ++i) found_count += copy.find_adapter(std::to_string(i)) != nullptr ? 1U : 0U;
+      EXPECT_EQ(found_count, 200U);
       EXPECT_EQ(copy.find_replica_group("G")->members.size(), 200U);
       copy = {};
     }};

@@ -9,7 +9,7 @@ namespace muster::catalog {
 
 namespace {
 
-void* block_for(byte_view proxy) {
+void* allocate_object(byte_view proxy) {
   MUSTER_INVARIANT(proxy.size() < 0x80000000U, "proxies come from messages, which are far smaller than 2 GiB");
   return ::operator new(sizeof(object) + proxy.size());
 }
@@ -17,14 +17,14 @@ void* block_for(byte_view proxy) {
 }  // namespace
 
 ref<object> object::make(ref<interned> type, byte_view proxy, std::uint64_t row_key) {
-  void* memory = block_for(proxy);
+  void* memory = allocate_object(proxy);
   auto* record = new (memory) object{std::move(type), static_cast<std::uint32_t>(proxy.size()), row_key};
   std::memcpy(static_cast<void*>(record + 1), proxy.data(), proxy.size());
   return ref<object>{record};
 }
 
 ref<object> object::make_deployed(ref<interned> type, byte_view proxy, ref<interned> application) {
-  void* memory = block_for(proxy);
+  void* memory = allocate_object(proxy);
   auto* record = new (memory) object{std::move(type), static_cast<std::uint32_t>(proxy.size()), application.detach()};
   std::memcpy(static_cast<void*>(record + 1), proxy.data(), proxy.size());
   return ref<object>{record};

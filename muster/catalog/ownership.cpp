@@ -16,7 +16,7 @@ namespace {
 
 /// An application, and the entries (servers, adapters, replica groups and objects) that it has been granted so far.
 struct claimant {
-  ref<application> stored;
+  ref<application> record;
   descriptor::contents granted{};
   std::map<std::string_view, std::size_t> server_positions{};  // in `granted`
   bool has_lost{false};
@@ -29,44 +29,45 @@ class name_grants {
   name_grants(const state& dynamic, disputed_names& disputed) : dynamic_{dynamic}, disputed_{disputed} {}
 
   void claim_groups(claimant& app) {
-    for (const auto& group : app.stored->expanded->replica_groups) {
-      const site at{app, location_text(app.stored->id(), group)};
-      if (!claim_adapter_id(at, "replica group", group.id)) continue;
+    for (const auto& group : app.record->expanded->replica_groups) {
+      const claim_context context{app, location_text(app.record->id(), group)};
+      if (!claim_adapter_id(context, "replica group", group.id)) continue;
       groups_.insert(group.id);
       auto& granted = app.granted.replica_groups.emplace_back(group);
       std::vector<descriptor::object_entry> no_allocatables;
-      claim_objects(at, granted.objects, no_allocatables);
+      claim_objects(context, granted.objects, no_allocatables);
     }
   }
 
   /// Claims either the servers and adapters that come from templates, or the others.
   void claim_servers(claimant& app, bool from_templates) {
-    for (const auto& server : app.stored->expanded->servers) {
+    for (const auto& server : app.record->expanded->servers) {
       if (server.is_from_template == from_templates) claim_server(app, server);
     }
-    for (const auto& adapter : app.stored->expanded->adapters) {
+    for (const auto& adapter : app.record->expanded->adapters) {
       if (adapter.is_from_template == from_templates) claim_adapter(app, adapter);
     }
   }
 
  private:
-  struct site {
+  struct claim_context {
     claimant& app;
-    std::string place;
+    std::string location;
     descriptor::server_entry* server{nullptr};
   };
 
-  void lose(const site& at, const std::string& name, const error& reason) {
+  void record_loss(const claim_context& context, const std::string& name, const error& reason) {
     disputed_.insert(name);
-    at.app.has_lost = true;
-    if (at.app.granted.problems.size() < descriptor::diagnostics_max) at.app.granted.problems.push_back(reason.message);
-    if (at.server != nullptr && at.server->problem.empty()) at.server->problem = reason.message;
+    context.app.has_lost = true;
+    if (context.app.granted.problems.size() < descriptor::diagnostics_max)
+      context.app.granted.problems.push_back(reason.message);
+    if (context.server != nullptr && context.server->problem.empty()) context.server->problem = reason.message;
   }
 
   void claim_server(claimant& app, const descriptor::server_entry& server) {
-    if (const auto [first, is_new] = servers_.emplace(server.id, app.stored->id()); !is_new) {
-      const site at{app, location_text(app.stored->id(), server)};
-      lose(at, server.id, name_taken(at.place, "server", server.id, first->second));
+    if (const auto [owner, is_new] = servers_.emplace(server.id, app.record->id()); !is_new) {
+      const claim_context context{app, location_text(app.record->id(), server)};
+      record_loss(context, server.id, name_taken(context.location, "server", server.id, owner->second));
       return;
     }
     app.server_positions.emplace(server.id, app.granted.servers.size());
@@ -76,37 +77,38 @@ class name_grants {
   void claim_adapter(claimant& app, const descriptor::adapter_entry& adapter) {
     const auto position = app.server_positions.find(adapter.server);
     if (position == app.server_positions.end()) return;  // the adapter's server has lost its id to another server
-    const site at{app, location_text(app.stored->id(), adapter), &app.granted.servers[position->second]};
-    if (at.server->node != adapter.node || !claim_adapter_id(at, "adapter", adapter.id)) return;
+    const claim_context context{app, location_text(app.record->id(), adapter), &app.granted.servers[position->second]};
+    if (context.server->node != adapter.node || !claim_adapter_id(context, "adapter", adapter.id)) return;
     auto& granted = app.granted.adapters.emplace_back(adapter);
     if (!adapter.replica_group.empty() && !groups_.contains(adapter.replica_group)) {
-      lose(at, adapter.replica_group, group_missing(at.place, adapter.replica_group));
+      record_loss(context, adapter.replica_group, group_missing(context.location, adapter.replica_group));
       granted.replica_group.clear();
     }
-    claim_objects(at, granted.objects, granted.allocatables);
+    claim_objects(context, granted.objects, granted.allocatables);
   }
 
-  [[nodiscard]] bool claim_adapter_id(const site& at, std::string_view kind, const std::string& id) {
+  [[nodiscard]] bool claim_adapter_id(const claim_context& context, std::string_view kind, const std::string& id) {
     if (dynamic_.find_adapter(id) != nullptr || dynamic_.find_replica_group(id) != nullptr) adapters_.emplace(id, "");
-    const auto [first, is_new] = adapters_.emplace(id, at.app.stored->id());
-    if (!is_new) lose(at, id, name_taken(at.place, kind, id, first->second));
+    const auto [owner, is_new] = adapters_.emplace(id, context.app.record->id());
+    if (!is_new) record_loss(context, id, name_taken(context.location, kind, id, owner->second));
     return is_new;
   }
 
   /// Removes the objects that have an owner already. An object may be in both lists.
-  void claim_objects(const site& at, std::vector<descriptor::object_entry>& objects,
+  void claim_objects(const claim_context& context, std::vector<descriptor::object_entry>& objects,
                      std::vector<descriptor::object_entry>& allocatables) {
     const auto is_lost = [&](const descriptor::object_entry& entry) {
       if (dynamic_.find_object(view_of(entry.id)) != nullptr) objects_.emplace(entry.id, "");
-      const auto first = objects_.find(entry.id);
-      if (first == objects_.end()) return false;
-      lose(at, entry.id.name, name_taken(at.place, "object", to_text(view_of(entry.id)), first->second));
+      const auto owner = objects_.find(entry.id);
+      if (owner == objects_.end()) return false;
+      record_loss(context, entry.id.name,
+                  name_taken(context.location, "object", to_text(view_of(entry.id)), owner->second));
       return true;
     };
     std::erase_if(objects, is_lost);
     std::erase_if(allocatables, is_lost);
     for (const auto* list : {&objects, &allocatables}) {
-      for (const auto& entry : *list) objects_.emplace(entry.id, at.app.stored->id());
+      for (const auto& entry : *list) objects_.emplace(entry.id, context.app.record->id());
     }
   }
 
@@ -124,25 +126,25 @@ ownership decide_ownership(const state& dynamic, std::vector<ref<application>> a
   std::ranges::sort(applications, {}, [](const auto& record) { return std::pair{record->row_key, record->id()}; });
   std::vector<claimant> claimants;
   claimants.reserve(applications.size());
-  for (const auto& stored : applications) {
-    claimants.push_back({.stored = stored});
+  for (const auto& record : applications) {
+    claimants.push_back({.record = record});
     auto& granted = claimants.back().granted;
-    granted.nodes = stored->expanded->nodes;
-    granted.warnings = stored->expanded->warnings;
-    granted.problems = stored->expanded->problems;
+    granted.nodes = record->expanded->nodes;
+    granted.warnings = record->expanded->warnings;
+    granted.problems = record->expanded->problems;
   }
-  ownership decided;
-  name_grants grants{dynamic, decided.disputed};
+  ownership decision;
+  name_grants grants{dynamic, decision.disputed};
   for (auto& app : claimants) grants.claim_groups(app);
   for (const bool from_templates : {false, true}) {
     for (auto& app : claimants) grants.claim_servers(app, from_templates);
   }
   for (auto& app : claimants) {
     auto granted =
-        app.has_lost ? std::make_shared<const descriptor::contents>(std::move(app.granted)) : app.stored->expanded;
-    decided.applications.emplace_back(new application{*app.stored, std::move(granted)});
+        app.has_lost ? std::make_shared<const descriptor::contents>(std::move(app.granted)) : app.record->expanded;
+    decision.applications.emplace_back(new application{*app.record, std::move(granted)});
   }
-  return decided;
+  return decision;
 }
 
 }  // namespace muster::catalog

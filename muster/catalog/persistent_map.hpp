@@ -76,10 +76,10 @@ class persistent_map {
   }
 
   /// Removes the record and returns it; null if there is none.
-  ref<record> erase(const key& unwanted) noexcept {
-    if (find(unwanted) == nullptr) return {};  // a miss must not copy the path
-    const record* taken = nullptr;
-    const slot rest = remove(root_, 0, Index::hash(unwanted), unwanted, taken);
+  ref<record> erase(const key& search_key) noexcept {
+    if (find(search_key) == nullptr) return {};  // a miss must not copy the path
+    const record* removed = nullptr;
+    const slot rest = remove(root_, 0, Index::hash(search_key), search_key, removed);
     if (rest.is_node()) {
       root_ = rest.child();
     } else if (rest.leaf() == nullptr) {
@@ -88,24 +88,24 @@ class persistent_map {
       root_ = node::make(bit_at(Index::hash(Index::key_of(*rest.leaf())), 0), 1, 1);
       root_->at(0) = rest;
     }
-    return ref<record>{taken, false};
+    return ref<record>{removed, false};
   }
 
   /// The k-th record of the iteration, k < size(), in O(32 log32 n). With a random k this is a uniform choice.
   [[nodiscard]] const record& nth(std::size_t k) const noexcept {
     MUSTER_INVARIANT(k < size(), "k is less than the size");
-    const node* at = root_;
+    const node* current = root_;
     for (std::size_t i = 0;;) {
-      const slot& here = at->at(i);
-      const std::size_t records = here.records();
+      const slot& entry = current->at(i);
+      const std::size_t records = entry.records();
       if (k >= records) {
         k -= records;
         ++i;
-      } else if (here.is_node()) {
-        at = here.child();
+      } else if (entry.is_node()) {
+        current = entry.child();
         i = 0;
       } else {
-        return *here.leaf();
+        return *entry.leaf();
       }
     }
   }
@@ -131,116 +131,118 @@ class persistent_map {
   }
 
   template <bool OnlyUnshared>
-  [[nodiscard]] static const record* lookup(const node* at, const key& search_key) noexcept {
-    if (at == nullptr) return nullptr;
+  [[nodiscard]] static const record* lookup(const node* current, const key& search_key) noexcept {
+    if (current == nullptr) return nullptr;
     const auto hash = Index::hash(search_key);
     for (unsigned shift = 0;; shift += bits_per_level) {
-      if (OnlyUnshared && !at->is_unshared()) return nullptr;
-      if (shift >= hash_bits) return lookup_colliding<OnlyUnshared>(*at, search_key);
+      if (OnlyUnshared && !current->is_unshared()) return nullptr;
+      if (shift >= hash_bits) return lookup_colliding<OnlyUnshared>(*current, search_key);
       const auto bit = bit_at(hash, shift);
-      if ((at->bitmap() & bit) == 0) return nullptr;
-      const slot here = at->at(at->position_of(bit));
-      if (!here.is_node()) return matching<OnlyUnshared>(*here.leaf(), search_key);
-      at = here.child();
+      if ((current->bitmap() & bit) == 0) return nullptr;
+      const slot entry = current->at(current->position_of(bit));
+      if (!entry.is_node()) return match_leaf<OnlyUnshared>(*entry.leaf(), search_key);
+      current = entry.child();
     }
   }
 
   template <bool OnlyUnshared>
-  [[nodiscard]] static const record* matching(const record& leaf, const key& search_key) noexcept {
+  [[nodiscard]] static const record* match_leaf(const record& leaf, const key& search_key) noexcept {
     if (!(Index::key_of(leaf) == search_key)) return nullptr;
     return OnlyUnshared && !leaf.is_unshared() ? nullptr : &leaf;
   }
 
   template <bool OnlyUnshared>
-  [[nodiscard]] static const record* lookup_colliding(const node& at, const key& search_key) noexcept {
-    for (std::size_t i = 0, end = at.slots(); i != end; ++i) {
-      const record& leaf = *at.at(i).leaf();
-      if (Index::key_of(leaf) == search_key) return matching<OnlyUnshared>(leaf, search_key);
+  [[nodiscard]] static const record* lookup_colliding(const node& current, const key& search_key) noexcept {
+    for (std::size_t i = 0, end = current.slots(); i != end; ++i) {
+      const record& leaf = *current.at(i).leaf();
+      if (Index::key_of(leaf) == search_key) return match_leaf<OnlyUnshared>(leaf, search_key);
     }
     return nullptr;
   }
 
-  /// Takes over the references to `at` and `leaf`. Sets `leaf` to the replaced record, or to null.
-  [[nodiscard]] static node* insert(node* at, unsigned shift, std::uint64_t hash, const record*& leaf) noexcept {
-    if (shift >= hash_bits) return insert_colliding(at, leaf);
+  /// Takes over the references to `current` and `leaf`. Sets `leaf` to the replaced record, or to null.
+  [[nodiscard]] static node* insert(node* current, unsigned shift, std::uint64_t hash, const record*& leaf) noexcept {
+    if (shift >= hash_bits) return insert_colliding(current, leaf);
     const auto bit = bit_at(hash, shift);
-    const auto position = at->position_of(bit);
-    if ((at->bitmap() & bit) == 0) return at->insert_at(position, bit, slot{std::exchange(leaf, nullptr)});
+    const auto position = current->position_of(bit);
+    if ((current->bitmap() & bit) == 0) return current->insert_at(position, bit, slot{std::exchange(leaf, nullptr)});
 
-    at = at->unshare();
-    const slot here = at->at(position);
-    const auto before = here.records();
-    if (here.is_node()) {
-      at->replace(position, slot{insert(here.child(), shift + bits_per_level, hash, leaf)}, before);
-    } else if (Index::key_of(*here.leaf()) == Index::key_of(*leaf)) {
-      at->at(position) = slot{std::exchange(leaf, here.leaf())};
+    current = current->unshare();
+    const slot entry = current->at(position);
+    const auto records_before = entry.records();
+    if (entry.is_node()) {
+      current->replace(position, slot{insert(entry.child(), shift + bits_per_level, hash, leaf)}, records_before);
+    } else if (Index::key_of(*entry.leaf()) == Index::key_of(*leaf)) {
+      current->at(position) = slot{std::exchange(leaf, entry.leaf())};
     } else {
-      const auto other = Index::hash(Index::key_of(*here.leaf()));
-      node* both = pair(shift + bits_per_level, here.leaf(), other, std::exchange(leaf, nullptr), hash);
-      at->replace(position, slot{both}, before);
+      const auto other_hash = Index::hash(Index::key_of(*entry.leaf()));
+      node* pair_node =
+          make_pair_node(shift + bits_per_level, entry.leaf(), other_hash, std::exchange(leaf, nullptr), hash);
+      current->replace(position, slot{pair_node}, records_before);
     }
-    return at;
+    return current;
   }
 
-  [[nodiscard]] static node* insert_colliding(node* at, const record*& leaf) noexcept {
-    const key added = Index::key_of(*leaf);
+  [[nodiscard]] static node* insert_colliding(node* current, const record*& leaf) noexcept {
+    const key new_key = Index::key_of(*leaf);
     std::size_t position = 0;
-    while (position != at->slots() && Index::key_of(*at->at(position).leaf()) < added) ++position;
-    if (position != at->slots() && Index::key_of(*at->at(position).leaf()) == added) {
-      at = at->unshare();
-      const record* replaced = at->at(position).leaf();
-      at->at(position) = slot{std::exchange(leaf, replaced)};
-      return at;
+    while (position != current->slots() && Index::key_of(*current->at(position).leaf()) < new_key) ++position;
+    if (position != current->slots() && Index::key_of(*current->at(position).leaf()) == new_key) {
+      current = current->unshare();
+      const record* replaced = current->at(position).leaf();
+      current->at(position) = slot{std::exchange(leaf, replaced)};
+      return current;
     }
-    return at->insert_at(position, 0, slot{std::exchange(leaf, nullptr)});
+    return current->insert_at(position, 0, slot{std::exchange(leaf, nullptr)});
   }
 
   /// Creates a node for two records whose hashes are equal in the bits below `shift`.
-  [[nodiscard]] static node* pair(unsigned shift, const record* left, std::uint64_t left_hash, const record* right,
-                                  std::uint64_t right_hash) noexcept {
+  [[nodiscard]] static node* make_pair_node(unsigned shift, const record* left, std::uint64_t left_hash,
+                                            const record* right, std::uint64_t right_hash) noexcept {
     if (shift >= hash_bits) {
-      node* both = node::make(0, 2, 2);
+      node* pair_node = node::make(0, 2, 2);
       if (Index::key_of(*right) < Index::key_of(*left)) std::swap(left, right);
-      both->at(0) = slot{left};
-      both->at(1) = slot{right};
-      return both;
+      pair_node->at(0) = slot{left};
+      pair_node->at(1) = slot{right};
+      return pair_node;
     }
     const auto left_bit = bit_at(left_hash, shift);
     const auto right_bit = bit_at(right_hash, shift);
     if (left_bit == right_bit) {
       node* inner = node::make(left_bit, 1, 2);
-      inner->at(0) = slot{pair(shift + bits_per_level, left, left_hash, right, right_hash)};
+      inner->at(0) = slot{make_pair_node(shift + bits_per_level, left, left_hash, right, right_hash)};
       return inner;
     }
-    node* both = node::make(left_bit | right_bit, 2, 2);
-    both->at(left_bit < right_bit ? 0 : 1) = slot{left};
-    both->at(left_bit < right_bit ? 1 : 0) = slot{right};
-    return both;
+    node* pair_node = node::make(left_bit | right_bit, 2, 2);
+    pair_node->at(left_bit < right_bit ? 0 : 1) = slot{left};
+    pair_node->at(left_bit < right_bit ? 1 : 0) = slot{right};
+    return pair_node;
   }
 
-  /// Removes `unwanted` from `at`, which must contain it, and takes over the reference to `at`. Returns the remainder
-  /// of `at`: a node, a single record, or an empty slot. A single record is returned without its node, to keep the
-  /// canonical form.
-  [[nodiscard]] static slot remove(node* at, unsigned shift, std::uint64_t hash, const key& unwanted,
-                                   const record*& taken) noexcept {
+  /// Removes `search_key` from `current`, which must contain it, and takes over the reference to `current`. Returns the
+  /// remainder of `current`: a node, a single record, or an empty slot. A single record is returned without its node,
+  /// to keep the canonical form.
+  [[nodiscard]] static slot remove(node* current, unsigned shift, std::uint64_t hash, const key& search_key,
+                                   const record*& removed) noexcept {
     const std::uint32_t bit = shift < hash_bits ? bit_at(hash, shift) : 0;
     std::size_t position = 0;
     if (bit != 0) {
-      position = at->position_of(bit);
+      position = current->position_of(bit);
     } else {
-      while (!(Index::key_of(*at->at(position).leaf()) == unwanted)) ++position;
+      while (!(Index::key_of(*current->at(position).leaf()) == search_key)) ++position;
     }
-    if (at->at(position).is_node()) {
-      at = at->unshare();
-      const slot here = at->at(position);
-      const auto before = here.records();
-      at->replace(position, remove(here.child(), shift + bits_per_level, hash, unwanted, taken), before);
+    if (current->at(position).is_node()) {
+      current = current->unshare();
+      const slot entry = current->at(position);
+      const auto records_before = entry.records();
+      current->replace(position, remove(entry.child(), shift + bits_per_level, hash, search_key, removed),
+                       records_before);
     } else {
-      at = at->remove_at(position, bit, taken);
+      current = current->remove_at(position, bit, removed);
     }
-    if (at->records() > 1) return slot{at};
-    const slot rest = at->records() == 1 ? at->at(0) : slot{};
-    at->deallocate();
+    if (current->records() > 1) return slot{current};
+    const slot rest = current->records() == 1 ? current->at(0) : slot{};
+    current->deallocate();
     return rest;
   }
 
@@ -261,39 +263,39 @@ class persistent_map<Index>::iterator {
   iterator() noexcept = default;
 
   [[nodiscard]] reference operator*() const noexcept {
-    return *path_[depth_ - 1].at->at(path_[depth_ - 1].position).leaf();
+    return *path_[depth_ - 1].parent->at(path_[depth_ - 1].position).leaf();
   }
   [[nodiscard]] pointer operator->() const noexcept { return &**this; }
   iterator& operator++() noexcept {
     ++path_[depth_ - 1].position;
-    settle();
+    advance_to_record();
     return *this;
   }
   void operator++(int) noexcept { ++*this; }
-  [[nodiscard]] friend bool operator==(const iterator& at, std::default_sentinel_t) noexcept { return at.depth_ == 0; }
+  [[nodiscard]] friend bool operator==(const iterator& it, std::default_sentinel_t) noexcept { return it.depth_ == 0; }
 
  private:
   friend class persistent_map;
 
   struct step {
-    const node* at;
+    const node* parent;
     std::size_t position;
   };
 
   explicit iterator(const node* root) noexcept {
     if (root == nullptr) return;
     path_[depth_++] = {root, 0};
-    settle();
+    advance_to_record();
   }
 
   /// Advances to the next record, unless the current slot already holds a record.
-  void settle() noexcept {
+  void advance_to_record() noexcept {
     while (depth_ != 0) {
-      const step here = path_[depth_ - 1];
-      if (here.position == here.at->slots()) {
+      const step top = path_[depth_ - 1];
+      if (top.position == top.parent->slots()) {
         if (--depth_ != 0) ++path_[depth_ - 1].position;
-      } else if (here.at->at(here.position).is_node()) {
-        path_[depth_++] = {here.at->at(here.position).child(), 0};
+      } else if (top.parent->at(top.position).is_node()) {
+        path_[depth_++] = {top.parent->at(top.position).child(), 0};
       } else {
         return;
       }

@@ -23,10 +23,10 @@ template <unsigned Bits>
 struct by_key {
   using record = entry;
   using key = int;
-  static key key_of(const entry& stored) { return stored.key; }
-  static std::uint64_t hash(key of) {
-    const auto whole = hash_bytes({reinterpret_cast<const char*>(&of), sizeof of});
-    return Bits == 64 ? whole : whole & ((std::uint64_t{1} << (Bits % 64)) - 1);
+  static key key_of(const entry& item) { return item.key; }
+  static std::uint64_t hash(key value) {
+    const auto full_hash = hash_bytes({reinterpret_cast<const char*>(&value), sizeof value});
+    return Bits == 64 ? full_hash : full_hash & ((std::uint64_t{1} << (Bits % 64)) - 1);
   }
 };
 
@@ -35,8 +35,8 @@ using model = std::map<int, int>;
 template <typename Map>
 [[nodiscard]] model contents_of(const Map& map) {
   model contents;
-  for (const auto& stored : map) {
-    EXPECT_TRUE(contents.emplace(stored.key, stored.value).second) << "the key " << stored.key << " came twice";
+  for (const auto& item : map) {
+    EXPECT_TRUE(contents.emplace(item.key, item.value).second) << "the key " << item.key << " came twice";
   }
   return contents;
 }
@@ -44,7 +44,7 @@ template <typename Map>
 template <typename Map>
 [[nodiscard]] std::vector<int> order_of(const Map& map) {
   std::vector<int> keys;
-  for (const auto& stored : map) keys.push_back(stored.key);
+  for (const auto& item : map) keys.push_back(item.key);
   return keys;
 }
 
@@ -59,7 +59,7 @@ template <unsigned Bits>
 void behaves_like_a_map(const std::vector<int>& steps) {
   persistent_map<by_key<Bits>> map;
   model expected;
-  std::vector<std::pair<persistent_map<by_key<Bits>>, model>> kept;
+  std::vector<std::pair<persistent_map<by_key<Bits>>, model>> copies;
   int value = 0;
   for (const int step : steps) {
     const int key = std::abs(step);
@@ -73,11 +73,11 @@ void behaves_like_a_map(const std::vector<int>& steps) {
       RC_ASSERT((before != nullptr) == (expected.erase(key) != 0));
     }
     RC_ASSERT(map.size() == expected.size());
-    if (key % 8 == 0) kept.emplace_back(map, expected);
+    if (key % 8 == 0) copies.emplace_back(map, expected);
   }
-  kept.emplace_back(map, expected);
+  copies.emplace_back(map, expected);
 
-  for (const auto& [copy, content] : kept) {
+  for (const auto& [copy, content] : copies) {
     RC_ASSERT(contents_of(copy) == content);
     for (int key = 0; key != 64; ++key) {
       const auto* found = copy.find(key);
@@ -89,7 +89,7 @@ void behaves_like_a_map(const std::vector<int>& steps) {
 
     // Maps with equal content have the same order, even if they were built by different changes.
     persistent_map<by_key<Bits>> fresh;
-    for (auto at = content.rbegin(); at != content.rend(); ++at) put(fresh, at->first, at->second);
+    for (auto it = content.rbegin(); it != content.rend(); ++it) put(fresh, it->first, it->second);
     RC_ASSERT(order_of(fresh) == order);
   }
 }

@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::uint8_t row_version = 1;
 
-[[nodiscard]] row make_row(table to, std::uint64_t key, byte_writer&& value) {
-  return {static_cast<std::uint8_t>(to), key, std::move(value).take()};
+[[nodiscard]] row make_row(table target_table, std::uint64_t key, byte_writer&& value) {
+  return {static_cast<std::uint8_t>(target_table), key, std::move(value).take()};
 }
 
 [[nodiscard]] result<void> check_version(byte_reader& reader, std::string_view subject) {
@@ -49,34 +49,36 @@ row row_of(const application& record) {
   return make_row(table::applications, record.row_key, std::move(value));
 }
 
-row erasure_row(table from, std::uint64_t key) { return {static_cast<std::uint8_t>(from), key, std::nullopt}; }
+row erasure_row(table target_table, std::uint64_t key) {
+  return {static_cast<std::uint8_t>(target_table), key, std::nullopt};
+}
 
 result<object_row> read_object_row(byte_view value) {
   constexpr std::string_view subject = "the row of an object";
   byte_reader reader{value};
   if (auto checked = check_version(reader, subject); !checked) return fail(checked.error());
-  object_row read;
-  read.type = reader.string();
-  read.proxy = reader.blob();
+  object_row decoded;
+  decoded.type = reader.string();
+  decoded.proxy = reader.blob();
   if (auto finished = reader.finish(subject); !finished) return fail(finished.error());
-  const auto proxy = parse(read.proxy);
+  const auto proxy = parse(decoded.proxy);
   if (!proxy) return fail(proxy.error());
   if (proxy->is_null()) return fail(errc::corrupt, "{} has no proxy", subject);
-  return read;
+  return decoded;
 }
 
 result<adapter_row> read_adapter_row(byte_view value) {
   constexpr std::string_view subject = "the row of an adapter";
   byte_reader reader{value};
   if (auto checked = check_version(reader, subject); !checked) return fail(checked.error());
-  adapter_row read;
-  read.id = reader.string();
-  read.replica_group = reader.string();
-  read.proxy = reader.blob();
+  adapter_row decoded;
+  decoded.id = reader.string();
+  decoded.replica_group = reader.string();
+  decoded.proxy = reader.blob();
   if (auto finished = reader.finish(subject); !finished) return fail(finished.error());
-  if (const auto proxy = parse(read.proxy); !proxy) return fail(proxy.error());
-  if (read.id.empty()) return fail(errc::corrupt, "{} has no id", subject);
-  return read;
+  if (const auto proxy = parse(decoded.proxy); !proxy) return fail(proxy.error());
+  if (decoded.id.empty()) return fail(errc::corrupt, "{} has no id", subject);
+  return decoded;
 }
 
 result<std::shared_ptr<const IceGrid::ApplicationInfo>> read_application_row(byte_view value) {

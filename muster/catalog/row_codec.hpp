@@ -25,7 +25,7 @@ namespace muster::catalog {
 [[nodiscard]] row row_of(const application& record);
 
 /// The row that erases a record.
-[[nodiscard]] row erasure_row(table from, std::uint64_t key);
+[[nodiscard]] row erasure_row(table target_table, std::uint64_t key);
 
 /// The content of a row's value; the members point into it. The functions below fail with `corrupt` for malformed
 /// bytes, and with `incompatible` for another version.

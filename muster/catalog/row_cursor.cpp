@@ -7,11 +7,11 @@
 
 namespace muster::catalog {
 
-row_cursor::row_cursor(state from)
-    : from_{std::move(from)},
-      object_{from_.objects().begin()},
-      adapter_{from_.adapters().begin()},
-      application_{from_.applications().begin()} {}
+row_cursor::row_cursor(state snapshot)
+    : state_{std::move(snapshot)},
+      object_{state_.objects().begin()},
+      adapter_{state_.adapters().begin()},
+      application_{state_.applications().begin()} {}
 
 std::optional<row> row_cursor::next() {
   for (; object_ != std::default_sentinel; ++object_) {

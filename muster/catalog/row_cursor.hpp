@@ -11,7 +11,7 @@ namespace muster::catalog {
 /// catalog may change meanwhile. The rows are ordered by table, then by the hash of their identity, id or name.
 class row_cursor {
  public:
-  explicit row_cursor(state from);
+  explicit row_cursor(state snapshot);
   // A move is safe, because the iterators point to the tree nodes of the state's maps, which are on the heap.
   row_cursor(const row_cursor&) = delete;
   row_cursor& operator=(const row_cursor&) = delete;
@@ -23,7 +23,7 @@ class row_cursor {
   [[nodiscard]] std::optional<row> next();
 
  private:
-  state from_;
+  state state_;
   object_map::iterator object_;
   adapter_map::iterator adapter_;
   application_map::iterator application_;

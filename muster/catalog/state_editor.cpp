@@ -13,7 +13,7 @@ namespace {
 /// its own copy of the record. The record must exist.
 template <typename Index>
 [[nodiscard]] typename Index::record& editable(persistent_map<Index>& map, const typename Index::key& key) {
-  if (auto* own = map.find_unshared(key)) return *own;
+  if (auto* unshared = map.find_unshared(key)) return *unshared;
   auto* copy = new typename Index::record{*map.find(key)};
   map.set(ref<typename Index::record>{copy});
   return *copy;
@@ -27,7 +27,7 @@ template <typename Index>
 }
 
 [[nodiscard]] replica_group& editable_group(group_map& groups, std::string_view id) {
-  if (auto* own = groups.find_unshared(id)) return *own;
+  if (auto* unshared = groups.find_unshared(id)) return *unshared;
   if (groups.find(id) == nullptr) groups.set(ref<replica_group>{new replica_group{id}});
   return editable(groups, id);
 }
@@ -42,97 +42,97 @@ void drop_if_unused(group_map& groups, std::string_view id) {
 }  // namespace
 
 ref<interned> state_editor::intern_type(std::string_view type) const {
-  const auto* known = edited_.types_.find(type);
-  return known != nullptr ? known->type : interned::make(type);
+  const auto* existing = state_.types_.find(type);
+  return existing != nullptr ? existing->type : interned::make(type);
 }
 
 ref<object> state_editor::put_object(const ref<object>& record) {
-  auto before = edited_.objects_.set(record);
+  auto before = state_.objects_.set(record);
   if (before != nullptr && before->type() != record->type()) drop_from_type(*before);
-  if (auto* type = edited_.types_.find_unshared(record->type())) {
+  if (auto* type = state_.types_.find_unshared(record->type())) {
     type->objects.set(record);
     return before;
   }
-  if (edited_.types_.find(record->type()) == nullptr) {
-    edited_.types_.set(ref<objects_of_type>{new objects_of_type{record->type_ref()}});
+  if (state_.types_.find(record->type()) == nullptr) {
+    state_.types_.set(ref<objects_of_type>{new objects_of_type{record->type_ref()}});
   }
-  editable(edited_.types_, record->type()).objects.set(record);
+  editable(state_.types_, record->type()).objects.set(record);
   return before;
 }
 
 void state_editor::erase_object(identity_view id) {
-  if (const auto erased = edited_.objects_.erase(id)) drop_from_type(*erased);
+  if (const auto erased = state_.objects_.erase(id)) drop_from_type(*erased);
 }
 
 void state_editor::drop_from_type(const object& record) {
-  auto& type = editable(edited_.types_, record.type());
+  auto& type = editable(state_.types_, record.type());
   type.objects.erase(record.identity());
-  if (type.objects.empty()) edited_.types_.erase(record.type());
+  if (type.objects.empty()) state_.types_.erase(record.type());
 }
 
 ref<adapter> state_editor::put_adapter(const ref<adapter>& record) {
-  auto before = edited_.adapters_.set(record);
+  auto before = state_.adapters_.set(record);
   if (before != nullptr && before->replica_group() != record->replica_group()) drop_from_group(*before);
-  if (!record->replica_group().empty()) editable_group(edited_.groups_, record->replica_group()).members.set(record);
+  if (!record->replica_group().empty()) editable_group(state_.groups_, record->replica_group()).members.set(record);
   return before;
 }
 
 void state_editor::erase_adapter(std::string_view id) {
-  if (const auto erased = edited_.adapters_.erase(id)) drop_from_group(*erased);
+  if (const auto erased = state_.adapters_.erase(id)) drop_from_group(*erased);
 }
 
 void state_editor::drop_from_group(const adapter& record) {
   if (record.replica_group().empty()) return;
-  editable(edited_.groups_, record.replica_group()).members.erase(record.id());
-  drop_if_unused(edited_.groups_, record.replica_group());
+  editable(state_.groups_, record.replica_group()).members.erase(record.id());
+  drop_if_unused(state_.groups_, record.replica_group());
 }
 
 void state_editor::put_application(const ref<application>& application) {
-  if (const auto before = edited_.applications_.set(application)) undeploy(*before);
+  if (const auto before = state_.applications_.set(application)) undeploy(*before);
   deploy(*application);
 }
 
 void state_editor::erase_application(std::string_view name) {
-  if (const auto erased = edited_.applications_.erase(name)) undeploy(*erased);
+  if (const auto erased = state_.applications_.erase(name)) undeploy(*erased);
 }
 
 std::vector<ref<application>> state_editor::take_applications() {
-  const auto all = edited_.applications_;  // a copy, because the loop changes the map
-  std::vector<ref<application>> withdrawn;
-  for (const auto& record : all) {
+  const auto applications = state_.applications_;  // a copy, because the loop changes the map
+  std::vector<ref<application>> removed;
+  for (const auto& record : applications) {
     undeploy(record);
-    withdrawn.push_back(edited_.applications_.erase(record.id()));
+    removed.push_back(state_.applications_.erase(record.id()));
   }
-  edited_.disputed_ = nullptr;
-  return withdrawn;
+  state_.disputed_ = nullptr;
+  return removed;
 }
 
 void state_editor::put_applications(std::vector<ref<application>> applications) {
-  auto decided = decide_ownership(edited_, std::move(applications));
-  for (const auto& record : decided.applications) put_application(record);
-  if (!decided.disputed.empty()) {
-    edited_.disputed_ = std::make_shared<const disputed_names>(std::move(decided.disputed));
+  auto decision = decide_ownership(state_, std::move(applications));
+  for (const auto& record : decision.applications) put_application(record);
+  if (!decision.disputed.empty()) {
+    state_.disputed_ = std::make_shared<const disputed_names>(std::move(decision.disputed));
   }
 }
 
 void state_editor::deploy(const application& application) {
   for (const auto& group : application.contents->replica_groups) {
-    editable_group(edited_.groups_, group.id).deployment =
+    editable_group(state_.groups_, group.id).deployment =
         std::make_shared<const group_deployment>(group_deployment{group, application.name});
     deploy_objects(group.objects, group.id, application.name);
   }
   for (const auto& server : application.contents->servers) {
-    edited_.servers_.set(ref<deployed_server>{new deployed_server{server, application.name}});
+    state_.servers_.set(ref<deployed_server>{new deployed_server{server, application.name}});
   }
   for (const auto& entry : application.contents->adapters) {
     ref<deployed_adapter> adapter{new deployed_adapter{entry, application.name}};
     if (!entry.replica_group.empty()) {
-      editable_group(edited_.groups_, entry.replica_group).deployed_members.set(adapter);
+      editable_group(state_.groups_, entry.replica_group).deployed_members.set(adapter);
     }
-    edited_.deployed_adapters_.set(std::move(adapter));
+    state_.deployed_adapters_.set(std::move(adapter));
     deploy_objects(entry.objects, entry.id, application.name);
     for (const auto& allocatable : entry.allocatables) {
-      edited_.allocatables_.set(make_deployed(allocatable, entry.id, intern_type(allocatable.type), application.name));
+      state_.allocatables_.set(make_deployed(allocatable, entry.id, intern_type(allocatable.type), application.name));
     }
   }
 }
@@ -150,19 +150,19 @@ void state_editor::undeploy(const application& application) {
   };
   for (const auto& entry : application.contents->adapters) {
     erase_objects(entry.objects);
-    for (const auto& allocatable : entry.allocatables) edited_.allocatables_.erase(view_of(allocatable.id));
-    if (!entry.replica_group.empty() && edited_.groups_.find(entry.replica_group) != nullptr) {
-      editable(edited_.groups_, entry.replica_group).deployed_members.erase(entry.id);
-      drop_if_unused(edited_.groups_, entry.replica_group);
+    for (const auto& allocatable : entry.allocatables) state_.allocatables_.erase(view_of(allocatable.id));
+    if (!entry.replica_group.empty() && state_.groups_.find(entry.replica_group) != nullptr) {
+      editable(state_.groups_, entry.replica_group).deployed_members.erase(entry.id);
+      drop_if_unused(state_.groups_, entry.replica_group);
     }
-    edited_.deployed_adapters_.erase(entry.id);
+    state_.deployed_adapters_.erase(entry.id);
   }
-  for (const auto& server : application.contents->servers) edited_.servers_.erase(server.id);
+  for (const auto& server : application.contents->servers) state_.servers_.erase(server.id);
   for (const auto& group : application.contents->replica_groups) {
     erase_objects(group.objects);
-    if (edited_.groups_.find(group.id) == nullptr) continue;
-    editable(edited_.groups_, group.id).deployment = nullptr;
-    drop_if_unused(edited_.groups_, group.id);
+    if (state_.groups_.find(group.id) == nullptr) continue;
+    editable(state_.groups_, group.id).deployment = nullptr;
+    drop_if_unused(state_.groups_, group.id);
   }
 }
 

@@ -12,7 +12,7 @@ namespace muster::catalog {
 /// and `loader` check first.
 class state_editor {
  public:
-  explicit state_editor(state& edited) noexcept : edited_{edited} {}
+  explicit state_editor(state& target) noexcept : state_{target} {}
 
   /// The name of a type, shared with existing objects of this type.
   [[nodiscard]] ref<interned> intern_type(std::string_view type) const;
@@ -43,7 +43,7 @@ class state_editor {
   void deploy_objects(const std::vector<descriptor::object_entry>& objects, std::string_view adapter_id,
                       const ref<interned>& application_name);
 
-  state& edited_;
+  state& state_;
 };
 
 }  // namespace muster::catalog

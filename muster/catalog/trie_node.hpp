@@ -96,16 +96,16 @@ class trie_node {
   }
 
   [[nodiscard]] trie_node* unshare() noexcept {
-    return is_unshared() ? this : moved_to(make(bitmap_, slots(), records_));
+    return is_unshared() ? this : move_to(make(bitmap_, slots(), records_));
   }
 
   /// Inserts `added` at `position`, and takes over its reference. `bit` is 0 in a node of equal hashes.
   [[nodiscard]] trie_node* insert_at(std::size_t position, std::uint32_t bit, slot added) noexcept {
-    const std::size_t before = slots();
+    const std::size_t slots_before = slots();
     trie_node* result = this;
-    if (!is_unshared() || before == capacity_) result = moved_to(make(bitmap_, before + 1, records_));
+    if (!is_unshared() || slots_before == capacity_) result = move_to(make(bitmap_, slots_before + 1, records_));
     std::memmove(static_cast<void*>(result->begin() + position + 1), result->begin() + position,
-                 (before - position) * sizeof(slot));
+                 (slots_before - position) * sizeof(slot));
     result->at(position) = added;
     result->bitmap_ |= bit;
     result->records_ += static_cast<std::uint32_t>(added.records());
@@ -113,12 +113,12 @@ class trie_node {
   }
 
   /// Removes the record at `position`. Its reference passes to the caller.
-  [[nodiscard]] trie_node* remove_at(std::size_t position, std::uint32_t bit, const Record*& taken) noexcept {
+  [[nodiscard]] trie_node* remove_at(std::size_t position, std::uint32_t bit, const Record*& removed) noexcept {
     trie_node* result = unshare();
-    const std::size_t before = result->slots();
-    taken = result->at(position).leaf();
+    const std::size_t slots_before = result->slots();
+    removed = result->at(position).leaf();
     std::memmove(static_cast<void*>(result->begin() + position), result->begin() + position + 1,
-                 (before - position - 1) * sizeof(slot));
+                 (slots_before - position - 1) * sizeof(slot));
     result->bitmap_ &= ~bit;
     result->records_ -= 1;
     return result;
@@ -148,7 +148,7 @@ class trie_node {
   ~trie_node() = default;
 
   /// Copies this node's slots to `target`, which must have room, and releases the caller's reference to this node.
-  trie_node* moved_to(trie_node* target) noexcept {
+  trie_node* move_to(trie_node* target) noexcept {
     const std::size_t count = slots();
     std::memcpy(static_cast<void*>(target->begin()), begin(), count * sizeof(slot));
     if (is_unshared()) {
