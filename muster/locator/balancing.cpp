@@ -46,16 +46,16 @@ usable_members usable_members_of(const catalog::replica_group& group, const acti
 }
 
 // Adapters may name a group that no application deploys yet. Such a group returns all its members.
-const descriptor::replica_group_entry& rules_of(const catalog::replica_group& group) {
-  static const auto undeployed = [] {
-    descriptor::replica_group_entry rules;
-    rules.n_replicas = 0;
-    return rules;
+const descriptor::replica_group_entry& settings_of(const catalog::replica_group& group) {
+  static const auto undeployed_settings = [] {
+    descriptor::replica_group_entry settings;
+    settings.n_replicas = 0;
+    return settings;
   }();
-  return group.is_deployed() ? group.deployment->entry : undeployed;
+  return group.is_deployed() ? group.deployment->entry : undeployed_settings;
 }
 
-std::size_t sample_of(std::string_view minutes) noexcept {
+std::size_t load_index_of(std::string_view minutes) noexcept {
   if (minutes == "15") return 2;
   return minutes == "5" ? 1 : 0;
 }
@@ -69,16 +69,17 @@ bool has_precedence(const candidate& left, const candidate& right) {
   return left.adapter->priority < right.adapter->priority;
 }
 
-void order(candidates& list, const descriptor::replica_group_entry& rules, const activity& running, std::uint64_t turn,
-           prng& random) {
+void order_by_policy(candidates& list, const descriptor::replica_group_entry& settings, const activity& running,
+                     std::uint64_t turn, prng& random) {
   if (list.size() < 2) return;
-  switch (rules.policy) {
+  switch (settings.policy) {
     case load_balancing::random:
-      for (std::size_t left = list.size(); left > 1; --left) std::swap(list[left - 1], list[random.below(left)]);
+      for (std::size_t remaining = list.size(); remaining > 1; --remaining)
+        std::swap(list[remaining - 1], list[random.below(remaining)]);
       return;
     case load_balancing::adaptive:
       for (auto& member : list) {
-        member.load = running.load_of(*member.adapter, sample_of(rules.load_sample));
+        member.load = running.load_of(*member.adapter, load_index_of(settings.load_sample));
         member.tie_breaker = random();
       }
       std::sort(list.begin(), list.end(), [](const candidate& left, const candidate& right) {
@@ -98,33 +99,33 @@ void order(candidates& list, const descriptor::replica_group_entry& rules, const
 }  // namespace
 
 selection select_members(const catalog::replica_group& group, const activity& running, encoding requested,
-                         round_robin_counters* turns, prng& random) {
-  const auto& rules = rules_of(group);
-  const auto wanted =
-      rules.n_replicas == 0 ? group.deployed_members.size() : static_cast<std::size_t>(std::max(rules.n_replicas, 1));
+                         round_robin_counters* counters, prng& random) {
+  const auto& settings = settings_of(group);
+  const auto replica_count = settings.n_replicas == 0 ? group.deployed_members.size()
+                                                      : static_cast<std::size_t>(std::max(settings.n_replicas, 1));
   auto members = usable_members_of(group, running, requested);
   selection selected;
   if (members.preferred.empty() && members.last_resort.empty()) return selected;
-  const bool takes_turn = rules.policy == load_balancing::round_robin && turns != nullptr;
-  const std::uint64_t turn = takes_turn ? turns->next(group.id()) : random();
+  const bool uses_counter = settings.policy == load_balancing::round_robin && counters != nullptr;
+  const std::uint64_t turn = uses_counter ? counters->next(group.id()) : random();
 
   for (auto* list : {&members.preferred, &members.last_resort}) {
     if (!selected.proxies.empty()) break;
-    order(*list, rules, running, turn, random);
+    order_by_policy(*list, settings, running, turn, random);
     for (const auto& member : *list) {
-      if (!member.proxy.is_null() && selected.proxies.size() < wanted) selected.proxies.push_back(member.proxy);
+      if (!member.proxy.is_null() && selected.proxies.size() < replica_count) selected.proxies.push_back(member.proxy);
     }
   }
 
   auto& missing = selected.missing;
-  missing.concurrency = wanted;
+  missing.concurrency = replica_count;
   if (selected.proxies.empty()) {
     for (const auto& member : members.preferred) missing.adapters.push_back(member.adapter->id);
     for (const auto& member : members.last_resort) missing.adapters.push_back(member.adapter->id);
     return selected;
   }
-  for (std::size_t at = 0; at < std::min(wanted, members.preferred.size()); ++at) {
-    if (members.preferred[at].is_startable) missing.adapters.push_back(members.preferred[at].adapter->id);
+  for (std::size_t i = 0; i < std::min(replica_count, members.preferred.size()); ++i) {
+    if (members.preferred[i].is_startable) missing.adapters.push_back(members.preferred[i].adapter->id);
   }
   return selected;
 }

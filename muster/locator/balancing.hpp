@@ -25,9 +25,9 @@ struct selection {
 };
 
 /// Orders the active and startable members by the group's policy, and selects the first active ones. Members whose node
-/// has missed several pings, or whose server has just failed, are a last resort. If `turns` is null, round robin begins
-/// at a random member.
+/// has missed several pings, or whose server has just failed, are a last resort. If `counters` is null, round robin
+/// begins at a random member.
 [[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& running, encoding requested,
-                                       round_robin_counters* turns, prng& random);
+                                       round_robin_counters* counters, prng& random);
 
 }  // namespace muster::locator

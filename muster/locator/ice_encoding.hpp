@@ -27,46 +27,46 @@ class ice_reader {
   explicit ice_reader(byte_view input) noexcept : rest_{input} {}
 
   [[nodiscard]] std::uint8_t u8() noexcept {
-    const byte_view at = take(1);
-    return at.empty() ? std::uint8_t{0} : at[0];
+    const byte_view content = take(1);
+    return content.empty() ? std::uint8_t{0} : content[0];
   }
   [[nodiscard]] std::uint16_t u16() noexcept {
-    const byte_view at = take(2);
-    return at.empty() ? std::uint16_t{0} : static_cast<std::uint16_t>(at[0] | at[1] << 8U);
+    const byte_view content = take(2);
+    return content.empty() ? std::uint16_t{0} : static_cast<std::uint16_t>(content[0] | content[1] << 8U);
   }
   [[nodiscard]] std::int32_t i32() noexcept {
-    const byte_view at = take(4);
-    if (at.empty()) return 0;
-    return std::bit_cast<std::int32_t>(std::uint32_t{at[0]} | std::uint32_t{at[1]} << 8U | std::uint32_t{at[2]} << 16U |
-                                       std::uint32_t{at[3]} << 24U);
+    const byte_view content = take(4);
+    if (content.empty()) return 0;
+    return std::bit_cast<std::int32_t>(std::uint32_t{content[0]} | std::uint32_t{content[1]} << 8U |
+                                       std::uint32_t{content[2]} << 16U | std::uint32_t{content[3]} << 24U);
   }
   /// A size: one byte, or 255 and a signed 32-bit integer. A negative size makes the reader fail.
   [[nodiscard]] std::size_t size() noexcept {
     const std::uint8_t first = u8();
     if (first != 255) return first;
-    const std::int32_t wide = i32();
-    if (wide < 0) set_failed();
-    return wide < 0 ? 0 : static_cast<std::size_t>(wide);
+    const std::int32_t long_size = i32();
+    if (long_size < 0) set_failed();
+    return long_size < 0 ? 0 : static_cast<std::size_t>(long_size);
   }
   /// The number of items in a sequence. Fails if the remaining bytes cannot hold that many items of `item_bytes_min`.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min) noexcept {
-    const std::size_t items = size();
-    if (items > rest_.size() / item_bytes_min) set_failed();
-    return failed_ ? 0 : items;
+    const std::size_t item_count = size();
+    if (item_count > rest_.size() / item_bytes_min) set_failed();
+    return failed_ ? 0 : item_count;
   }
   /// The following functions return views into the input.
   [[nodiscard]] std::string_view string() noexcept {
-    const byte_view at = take(size());
-    return {reinterpret_cast<const char*>(at.data()), at.size()};
+    const byte_view content = take(size());
+    return {reinterpret_cast<const char*>(content.data()), content.size()};
   }
   [[nodiscard]] byte_view take(std::size_t byte_count) noexcept {
     if (byte_count > rest_.size()) {
       set_failed();
       return {};
     }
-    const byte_view at = rest_.first(byte_count);
+    const byte_view content = rest_.first(byte_count);
     rest_ = rest_.subspan(byte_count);
-    return at;
+    return content;
   }
 
   [[nodiscard]] byte_view rest() const noexcept { return rest_; }
@@ -108,15 +108,15 @@ inline void append_string(bytes& out, std::string_view text) {
 
 /// Begins an encapsulation. Pass the returned position to `end_encapsulation`, which fills in the size.
 [[nodiscard]] inline std::size_t begin_encapsulation(bytes& out, encoding version) {
-  const std::size_t at = out.size();
+  const std::size_t start = out.size();
   const std::uint8_t header[]{0, 0, 0, 0, 1, static_cast<std::uint8_t>(version)};
   append(out, header);
-  return at;
+  return start;
 }
 
-inline void end_encapsulation(bytes& out, std::size_t at) {
-  const auto size = static_cast<std::uint32_t>(out.size() - at);
-  for (unsigned i = 0; i < 4; ++i) out[at + i] = static_cast<std::uint8_t>(size >> (8U * i));
+inline void end_encapsulation(bytes& out, std::size_t start) {
+  const auto size = static_cast<std::uint32_t>(out.size() - start);
+  for (unsigned i = 0; i < 4; ++i) out[start + i] = static_cast<std::uint8_t>(size >> (8U * i));
 }
 
 }  // namespace muster::locator

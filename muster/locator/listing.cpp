@@ -14,14 +14,14 @@ namespace muster::locator {
 namespace {
 
 // An entry with its sort key, which is read from the proxy only once.
-struct keyed {
+struct keyed_object {
   catalog::identity_view id;
   object_entry entry;
 };
 
 // The order of Ice 3.7: first the objects of applications, by category and name; then the others, ordered by
 // `key_less`.
-bool comes_before(const keyed& left, const keyed& right) {
+bool comes_before(const keyed_object& left, const keyed_object& right) {
   const bool left_is_deployed = !left.entry.application.empty();
   const bool right_is_deployed = !right.entry.application.empty();
   if (left_is_deployed != right_is_deployed) return left_is_deployed;
@@ -29,11 +29,11 @@ bool comes_before(const keyed& left, const keyed& right) {
   return std::tie(left.id.category, left.id.name) < std::tie(right.id.category, right.id.name);
 }
 
-std::vector<object_entry> sorted(std::vector<keyed> all) {
-  std::sort(all.begin(), all.end(), comes_before);
+std::vector<object_entry> sorted_entries(std::vector<keyed_object> objects) {
+  std::sort(objects.begin(), objects.end(), comes_before);
   std::vector<object_entry> entries;
-  entries.reserve(all.size());
-  for (const auto& object : all) entries.push_back(object.entry);
+  entries.reserve(objects.size());
+  for (const auto& object : objects) entries.push_back(object.entry);
   return entries;
 }
 
@@ -57,15 +57,16 @@ object_entry entry_of(const catalog::object& object) { return {object.proxy(), o
 // Visits all listed objects: first the registry's own, then the catalog's. A catalog object is skipped if the registry
 // has its own object with the same identity.
 template <typename Stored, typename Visit>
-void for_each_listed(const view& from, const Stored& stored, Visit&& visit) {
-  for (const auto& own : from.builtins->objects()) {
-    if (own.is_listed) {
-      visit(keyed{catalog::trusted_identity(own.proxy.content()), {own.proxy.content(), own.type, {}}});
+void for_each_listed(const view& current, const Stored& stored, Visit&& visit) {
+  for (const auto& builtin : current.builtins->objects()) {
+    if (builtin.is_listed) {
+      visit(keyed_object{catalog::trusted_identity(builtin.proxy.content()),
+                         {builtin.proxy.content(), builtin.type, {}}});
     }
   }
   for (const auto& object : stored) {
     const auto id = object.identity();
-    if (from.builtins->find(id) == nullptr) visit(keyed{id, entry_of(object)});
+    if (current.builtins->find(id) == nullptr) visit(keyed_object{id, entry_of(object)});
   }
 }
 
@@ -73,65 +74,65 @@ adapter_entry entry_of(const catalog::adapter& adapter) {
   return {adapter.id(), adapter.proxy(), adapter.replica_group()};
 }
 
-adapter_entry entry_of(const view& from, const catalog::deployed_adapter& adapter) {
-  const auto* active = from.running.adapters.find(adapter.id());
+adapter_entry entry_of(const view& current, const catalog::deployed_adapter& adapter) {
+  const auto* active = current.running.adapters.find(adapter.id());
   return {adapter.id(), active == nullptr ? byte_view{null_proxy} : active->proxy(), adapter.entry.replica_group};
 }
 
 }  // namespace
 
-result<object_entry> find_object_entry(const view& from, catalog::identity_view id) {
-  if (const builtin_object* own = from.builtins->find(id); own != nullptr) {
-    return object_entry{own->proxy.content(), own->type, {}};
+result<object_entry> find_object_entry(const view& current, catalog::identity_view id) {
+  if (const builtin_object* builtin = current.builtins->find(id); builtin != nullptr) {
+    return object_entry{builtin->proxy.content(), builtin->type, {}};
   }
-  if (const auto* object = from.state.find_object(id); object != nullptr) return entry_of(*object);
+  if (const auto* object = current.state.find_object(id); object != nullptr) return entry_of(*object);
   return fail(errc::not_found, "no object '{}' is registered", catalog::to_text(id));
 }
 
-std::vector<object_entry> list_objects_of_type(const view& from, std::string_view type) {
-  std::vector<keyed> all;
-  static const catalog::object_map none;
-  const auto* stored = from.state.find_objects_of_type(type);
-  for_each_listed(from, stored == nullptr ? none : *stored, [&](const keyed& object) {
-    if (object.entry.type == type) all.push_back(object);
+std::vector<object_entry> list_objects_of_type(const view& current, std::string_view type) {
+  std::vector<keyed_object> objects;
+  static const catalog::object_map no_objects;
+  const auto* stored = current.state.find_objects_of_type(type);
+  for_each_listed(current, stored == nullptr ? no_objects : *stored, [&](const keyed_object& object) {
+    if (object.entry.type == type) objects.push_back(object);
   });
-  return sorted(std::move(all));
+  return sorted_entries(std::move(objects));
 }
 
-std::vector<object_entry> list_objects(const view& from, const pattern& id_pattern) {
-  std::vector<keyed> all;
+std::vector<object_entry> list_objects(const view& current, const pattern& id_pattern) {
+  std::vector<keyed_object> objects;
   std::string buffer;
-  for_each_listed(from, from.state.objects(), [&](const keyed& object) {
-    if (id_pattern.matches_everything() || id_pattern.matches(text_of(object.id, buffer))) all.push_back(object);
+  for_each_listed(current, current.state.objects(), [&](const keyed_object& object) {
+    if (id_pattern.matches_everything() || id_pattern.matches(text_of(object.id, buffer))) objects.push_back(object);
   });
-  return sorted(std::move(all));
+  return sorted_entries(std::move(objects));
 }
 
-result<std::vector<adapter_entry>> find_adapter_entries(const view& from, std::string_view id) {
-  if (const auto* adapter = from.state.find_adapter(id); adapter != nullptr) return std::vector{entry_of(*adapter)};
-  if (const auto* adapter = from.state.find_deployed_adapter(id); adapter != nullptr) {
-    return std::vector{entry_of(from, *adapter)};
+result<std::vector<adapter_entry>> find_adapter_entries(const view& current, std::string_view id) {
+  if (const auto* adapter = current.state.find_adapter(id); adapter != nullptr) return std::vector{entry_of(*adapter)};
+  if (const auto* adapter = current.state.find_deployed_adapter(id); adapter != nullptr) {
+    return std::vector{entry_of(current, *adapter)};
   }
-  const auto* group = from.state.find_replica_group(id);
+  const auto* group = current.state.find_replica_group(id);
   if (group == nullptr) return fail(errc::not_found, "no adapter or replica group '{}' is registered", id);
   std::vector<adapter_entry> entries;
   for (const auto& member : group->members) entries.push_back(entry_of(member));
-  for (const auto& member : group->deployed_members) entries.push_back(entry_of(from, member));
+  for (const auto& member : group->deployed_members) entries.push_back(entry_of(current, member));
   std::sort(entries.begin(), entries.end(),
             [](const auto& left, const auto& right) { return key_less(left.id, right.id); });
   return entries;
 }
 
-std::vector<std::string_view> list_adapter_ids(const view& from) {
+std::vector<std::string_view> list_adapter_ids(const view& current) {
   std::vector<std::string_view> deployed;
   std::vector<std::string_view> adapters;
   std::vector<std::string_view> groups;
-  for (const auto& adapter : from.state.deployed_adapters()) deployed.push_back(adapter.id());
-  for (const auto& group : from.state.replica_groups()) {
+  for (const auto& adapter : current.state.deployed_adapters()) deployed.push_back(adapter.id());
+  for (const auto& group : current.state.replica_groups()) {
     const bool is_deployed = group.is_deployed() || !group.deployed_members.empty();
     (is_deployed ? deployed : groups).push_back(group.id());
   }
-  for (const auto& adapter : from.state.adapters()) adapters.push_back(adapter.id());
+  for (const auto& adapter : current.state.adapters()) adapters.push_back(adapter.id());
 
   std::sort(deployed.begin(), deployed.end());
   std::sort(adapters.begin(), adapters.end(),

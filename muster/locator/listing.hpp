@@ -22,14 +22,14 @@ struct object_entry {
 };
 
 /// `Admin::getObjectInfo`. Fails with `not_found` for an unknown identity.
-[[nodiscard]] result<object_entry> find_object_entry(const view& from, catalog::identity_view id);
+[[nodiscard]] result<object_entry> find_object_entry(const view& current, catalog::identity_view id);
 
 /// `Admin::getObjectInfosByType`. Objects of applications come first, ordered by category and name. The others follow
 /// in the order of `key_less` (key_order.hpp), which puts shorter names first.
-[[nodiscard]] std::vector<object_entry> list_objects_of_type(const view& from, std::string_view type);
+[[nodiscard]] std::vector<object_entry> list_objects_of_type(const view& current, std::string_view type);
 
 /// `Admin::getAllObjectInfos`, in the same order: all objects whose identity, written as text, matches the pattern.
-[[nodiscard]] std::vector<object_entry> list_objects(const view& from, const pattern& id_pattern);
+[[nodiscard]] std::vector<object_entry> list_objects(const view& current, const pattern& id_pattern);
 
 struct adapter_entry {
   std::string_view id;
@@ -40,10 +40,10 @@ struct adapter_entry {
 
 /// `Admin::getAdapterInfo`: the adapter, or all members of the replica group, which may have none. `not_found` if `id`
 /// is neither an adapter nor a group.
-[[nodiscard]] result<std::vector<adapter_entry>> find_adapter_entries(const view& from, std::string_view id);
+[[nodiscard]] result<std::vector<adapter_entry>> find_adapter_entries(const view& current, std::string_view id);
 
 /// `Admin::getAllAdapterIds`: first the adapters and replica groups of applications, then dynamic adapters in the order
 /// of `key_less`, then dynamic groups.
-[[nodiscard]] std::vector<std::string_view> list_adapter_ids(const view& from);
+[[nodiscard]] std::vector<std::string_view> list_adapter_ids(const view& current);
 
 }  // namespace muster::locator

@@ -10,21 +10,23 @@ namespace muster::locator {
 class pattern {
  public:
   explicit constexpr pattern(std::string_view text) noexcept
-      : any_{text.empty() || text.find('*') != std::string_view::npos},
-        before_{text.substr(0, text.find('*'))},
-        after_{text.find('*') == std::string_view::npos ? std::string_view{} : text.substr(text.find('*') + 1)} {}
+      : has_wildcard_{text.empty() || text.find('*') != std::string_view::npos},
+        prefix_{text.substr(0, text.find('*'))},
+        suffix_{text.find('*') == std::string_view::npos ? std::string_view{} : text.substr(text.find('*') + 1)} {}
 
-  [[nodiscard]] constexpr bool matches_everything() const noexcept { return any_ && before_.empty() && after_.empty(); }
+  [[nodiscard]] constexpr bool matches_everything() const noexcept {
+    return has_wildcard_ && prefix_.empty() && suffix_.empty();
+  }
 
   [[nodiscard]] constexpr bool matches(std::string_view text) const noexcept {
-    if (!any_) return text == before_;
-    return text.size() >= before_.size() + after_.size() && text.starts_with(before_) && text.ends_with(after_);
+    if (!has_wildcard_) return text == prefix_;
+    return text.size() >= prefix_.size() + suffix_.size() && text.starts_with(prefix_) && text.ends_with(suffix_);
   }
 
  private:
-  bool any_;  // any text may stand between `before_` and `after_`
-  std::string_view before_;
-  std::string_view after_;
+  bool has_wildcard_;  // also true for the empty pattern
+  std::string_view prefix_;
+  std::string_view suffix_;
 };
 
 }  // namespace muster::locator

@@ -34,7 +34,7 @@ endpoint read_endpoint(ice_reader& in) {
   return parsed;
 }
 
-bool is_known(std::uint16_t type) { return type >= type_tcp && type <= type_wss; }
+bool is_known_type(std::uint16_t type) { return type >= type_tcp && type <= type_wss; }
 
 // Appends the content of a udp endpoint, converted between the encodings. False if the content is malformed.
 bool append_udp(byte_view content, encoding from, encoding to, bytes& out) {
@@ -62,22 +62,23 @@ bool is_stream_content(std::uint16_t type, byte_view content) {
 void append_endpoint(const endpoint& source, encoding to, bytes& out) {
   out.push_back(static_cast<std::uint8_t>(source.type));
   out.push_back(static_cast<std::uint8_t>(source.type >> 8U));
-  const bool version_known = source.major == 1 && source.minor <= 1;
-  const std::size_t at = begin_encapsulation(out, to);
-  if (version_known && is_known(source.type)) {
+  const bool is_known_version = source.major == 1 && source.minor <= 1;
+  const std::size_t start = begin_encapsulation(out, to);
+  if (is_known_version && is_known_type(source.type)) {
     if (source.type == type_udp) {
-      if (append_udp(source.content, static_cast<encoding>(source.minor), to, out)) return end_encapsulation(out, at);
+      if (append_udp(source.content, static_cast<encoding>(source.minor), to, out))
+        return end_encapsulation(out, start);
     } else if (is_stream_content(source.type, source.content)) {
       append(out, source.content);
-      return end_encapsulation(out, at);
+      return end_encapsulation(out, start);
     }
   }
   // This endpoint cannot be rewritten, so it keeps its own version along with its content.
-  out.resize(at + encapsulation_header_bytes);
-  out[at + 4] = source.major;
-  out[at + 5] = source.minor;
+  out.resize(start + encapsulation_header_bytes);
+  out[start + 4] = source.major;
+  out[start + 5] = source.minor;
   append(out, source.content);
-  end_encapsulation(out, at);
+  end_encapsulation(out, start);
 }
 
 void append_proxy(ice_reader& in, encoding from, encoding to, bytes& out) {
@@ -91,20 +92,20 @@ void append_proxy(ice_reader& in, encoding from, encoding to, bytes& out) {
   append_string(out, name);
   append_string(out, category);
 
-  const std::size_t facets = in.count(1);
-  if (facets > 1) in.set_failed();
-  append_size(out, facets);
-  if (facets == 1) append_string(out, in.string());
+  const std::size_t facet_count = in.count(1);
+  if (facet_count > 1) in.set_failed();
+  append_size(out, facet_count);
+  if (facet_count == 1) append_string(out, in.string());
 
   append(out, in.take(2));  // mode, secure
   constexpr std::uint8_t versions_1_0[]{1, 0, 1, 0};
   const byte_view versions = from == encoding::v1_1 ? in.take(4) : byte_view{versions_1_0};
   if (to == encoding::v1_1) append(out, versions);
 
-  const std::size_t endpoints = in.count(endpoint_bytes_min);
-  append_size(out, endpoints);
-  if (endpoints == 0) append_string(out, in.string());  // adapter id
-  for (std::size_t i = 0; i < endpoints && !in.failed(); ++i) {
+  const std::size_t endpoint_count = in.count(endpoint_bytes_min);
+  append_size(out, endpoint_count);
+  if (endpoint_count == 0) append_string(out, in.string());  // adapter id
+  for (std::size_t i = 0; i < endpoint_count && !in.failed(); ++i) {
     const endpoint source = read_endpoint(in);
     if (!in.failed()) append_endpoint(source, to, out);
   }
@@ -113,10 +114,10 @@ void append_proxy(ice_reader& in, encoding from, encoding to, bytes& out) {
 }  // namespace
 
 result<void> transcode_proxy(ice_reader& in, encoding from, encoding to, bytes& out) {
-  const std::size_t before = out.size();
+  const std::size_t original_size = out.size();
   append_proxy(in, from, to, out);
   if (in.failed()) {
-    out.resize(before);
+    out.resize(original_size);
     return fail(errc::corrupt, "the bytes are not a proxy in encoding 1.{}", static_cast<int>(from));
   }
   return {};

@@ -22,7 +22,7 @@ bytes from_hex(std::string_view hex) {
 result<bytes> transcode(byte_view proxy, encoding from, encoding to) {
   ice_reader in{proxy};
   bytes out;
-  if (auto done = transcode_proxy(in, from, to, out); !done) return fail(std::move(done.error()));
+  if (auto transcoded = transcode_proxy(in, from, to, out); !transcoded) return fail(std::move(transcoded.error()));
   EXPECT_TRUE(in.at_end());
   return out;
 }
@@ -88,9 +88,9 @@ TEST(proxy_transcoding, reads_1_0_and_sets_the_missing_versions_to_1_0) {
   for (const auto& sample : samples) {
     const auto out = transcode(from_hex(sample.in_1_0), encoding::v1_0, encoding::v1_1);
     ASSERT_TRUE(out) << sample.text;
-    const auto again = transcode(*out, encoding::v1_1, encoding::v1_0);
-    ASSERT_TRUE(again) << sample.text;
-    EXPECT_EQ(*again, from_hex(sample.in_1_0)) << sample.text;
+    const auto round_trip = transcode(*out, encoding::v1_1, encoding::v1_0);
+    ASSERT_TRUE(round_trip) << sample.text;
+    EXPECT_EQ(*round_trip, from_hex(sample.in_1_0)) << sample.text;
   }
   const auto hello = transcode(from_hex(samples[0].in_1_0), encoding::v1_0, encoding::v1_1);
   EXPECT_EQ(*hello, from_hex("0568656c6c6f00000000010001000000")) << "protocol 1.0, encoding 1.0";
@@ -114,7 +114,7 @@ TEST(proxy_transcoding, treats_an_identity_without_a_name_as_the_null_proxy_as_i
 
 TEST(proxy_transcoding, copies_an_endpoint_whose_content_does_not_fit_its_type) {
   // A tcp endpoint with one byte too many, and an endpoint in an unknown later encoding.
-  const auto odd = from_hex(
+  const auto unusual = from_hex(
       "0178000000000100010102"
       "01000d0000000101016801000000"
       "ff"
@@ -122,7 +122,7 @@ TEST(proxy_transcoding, copies_an_endpoint_whose_content_does_not_fit_its_type) 
       "08000000"
       "0205"
       "abcd");
-  const auto out = transcode(odd, encoding::v1_1, encoding::v1_0);
+  const auto out = transcode(unusual, encoding::v1_1, encoding::v1_0);
   ASSERT_TRUE(out);
   EXPECT_EQ(*out, from_hex("0178000000"
                            "0002"
@@ -136,13 +136,13 @@ TEST(proxy_transcoding, copies_an_endpoint_whose_content_does_not_fit_its_type) 
 
 TEST(proxy_transcoding, refuses_a_truncated_proxy_and_writes_nothing) {
   for (const auto& sample : samples) {
-    const bytes whole = from_hex(sample.in_1_1);
-    for (std::size_t size = 0; size < whole.size(); ++size) {
+    const bytes encoded = from_hex(sample.in_1_1);
+    for (std::size_t size = 0; size < encoded.size(); ++size) {
       bytes out{1, 2, 3};
-      ice_reader in{byte_view{whole}.first(size)};
-      const auto done = transcode_proxy(in, encoding::v1_1, encoding::v1_0, out);
-      ASSERT_FALSE(done) << sample.text << " cut after " << size;
-      EXPECT_EQ(done.error().code, errc::corrupt);
+      ice_reader in{byte_view{encoded}.first(size)};
+      const auto transcoded = transcode_proxy(in, encoding::v1_1, encoding::v1_0, out);
+      ASSERT_FALSE(transcoded) << sample.text << " cut after " << size;
+      EXPECT_EQ(transcoded.error().code, errc::corrupt);
       EXPECT_EQ(out, (bytes{1, 2, 3}));
     }
   }
@@ -155,11 +155,11 @@ RC_GTEST_PROP(proxy_transcoding, survives_any_bytes, (const bytes& input)) {
       bytes out;
       if (!transcode_proxy(in, from, to, out)) continue;
       // The output can be read again, and a second conversion does not change it.
-      ice_reader second{out};
-      bytes again;
-      RC_ASSERT(transcode_proxy(second, to, to, again).has_value());
-      RC_ASSERT(second.at_end());
-      RC_ASSERT(again == out);
+      ice_reader second_in{out};
+      bytes second_out;
+      RC_ASSERT(transcode_proxy(second_in, to, to, second_out).has_value());
+      RC_ASSERT(second_in.at_end());
+      RC_ASSERT(second_out == out);
     }
   }
 }

@@ -13,116 +13,118 @@ namespace {
 
 // Visits the registry's own objects of a type. There are only a few, so a search through all of them is cheap.
 template <typename Visit>
-void for_each_own(const view& from, std::string_view type, Visit&& visit) {
-  for (const auto& own : from.builtins->objects()) {
-    if (own.is_listed && own.type == type) visit(own.proxy.content());
+void for_each_builtin(const view& current, std::string_view type, Visit&& visit) {
+  for (const auto& builtin : current.builtins->objects()) {
+    if (builtin.is_listed && builtin.type == type) visit(builtin.proxy.content());
   }
 }
 
 constexpr float unreachable_load = std::numeric_limits<float>::infinity();
 
 // Whether the object's server is disabled. `proxy` must belong to an object that an application defines.
-bool has_disabled_server(const view& from, byte_view proxy) {
-  if (from.running.disabled_servers == 0) return false;
-  const auto* adapter = from.state.find_deployed_adapter(catalog::trusted_view(proxy).adapter_id);
-  const auto* server = adapter != nullptr ? from.running.servers.find(adapter->entry.server) : nullptr;
+bool has_disabled_server(const view& current, byte_view proxy) {
+  if (current.running.disabled_servers == 0) return false;
+  const auto* adapter = current.state.find_deployed_adapter(catalog::trusted_view(proxy).adapter_id);
+  const auto* server = adapter != nullptr ? current.running.servers.find(adapter->entry.server) : nullptr;
   return server != nullptr && !server->is_enabled;
 }
 
-bool is_offered(const view& from, const catalog::object& object) {
-  return !object.is_deployed() || !has_disabled_server(from, object.proxy());
+bool is_enabled_object(const view& current, const catalog::object& object) {
+  return !object.is_deployed() || !has_disabled_server(current, object.proxy());
 }
 
 template <typename Visit>
-void for_each_offered(const view& from, std::string_view type, Visit&& visit) {
-  if (const auto* stored = from.state.find_objects_of_type(type); stored != nullptr) {
+void for_each_enabled(const view& current, std::string_view type, Visit&& visit) {
+  if (const auto* stored = current.state.find_objects_of_type(type); stored != nullptr) {
     for (const auto& object : *stored) {
-      if (is_offered(from, object)) visit(object.proxy());
+      if (is_enabled_object(current, object)) visit(object.proxy());
     }
   }
-  for_each_own(from, type, visit);
+  for_each_builtin(current, type, visit);
 }
 
-float load_of(const view& from, byte_view proxy, load_sample sample) {
+float load_of(const view& current, byte_view proxy, load_sample sample) {
   const auto index = static_cast<std::size_t>(sample);
   const std::string_view id = catalog::trusted_view(proxy).adapter_id;
   if (id.empty()) return assumed_load;
-  if (const auto* adapter = from.state.find_deployed_adapter(id)) return from.running.load_of(adapter->entry, index);
-  const auto* group = from.state.find_replica_group(id);
+  if (const auto* adapter = current.state.find_deployed_adapter(id))
+    return current.running.load_of(adapter->entry, index);
+  const auto* group = current.state.find_replica_group(id);
   if (group == nullptr || (!group->is_deployed() && group->deployed_members.empty())) return assumed_load;
-  float least = unreachable_load;
-  for (const auto& member : group->deployed_members) least = std::min(least, from.running.load_of(member.entry, index));
-  return least;
+  float lowest_load = unreachable_load;
+  for (const auto& member : group->deployed_members)
+    lowest_load = std::min(lowest_load, current.running.load_of(member.entry, index));
+  return lowest_load;
 }
 
 // Picks at random one of the objects of the type that have the lowest rank. It skips the objects of disabled servers.
 template <typename Rank>
-byte_view pick_lowest(const view& from, std::string_view type, prng& random, const Rank& rank_of) {
+byte_view pick_lowest(const view& current, std::string_view type, prng& random, const Rank& rank_of) {
   byte_view picked = null_proxy;
   float lowest = unreachable_load;
-  std::size_t seen = 0;
-  for_each_offered(from, type, [&](byte_view proxy) {
+  std::size_t tie_count = 0;
+  for_each_enabled(current, type, [&](byte_view proxy) {
     const float rank = rank_of(proxy);
     if (rank > lowest) return;
-    if (rank < lowest) seen = 0;
+    if (rank < lowest) tie_count = 0;
     lowest = rank;
     // Reservoir sampling: the k-th object replaces the pick with probability 1/k, which makes it uniform.
-    if (random.below(++seen) == 0) picked = proxy;
+    if (random.below(++tie_count) == 0) picked = proxy;
   });
   return picked;
 }
 
 }  // namespace
 
-byte_view find_object_of_type(const view& from, std::string_view type, prng& random) {
-  const auto* stored = from.state.find_objects_of_type(type);
-  std::vector<byte_view> own;
-  for_each_own(from, type, [&](byte_view proxy) { own.push_back(proxy); });
+byte_view find_object_of_type(const view& current, std::string_view type, prng& random) {
+  const auto* stored = current.state.find_objects_of_type(type);
+  std::vector<byte_view> builtin_proxies;
+  for_each_builtin(current, type, [&](byte_view proxy) { builtin_proxies.push_back(proxy); });
   const std::size_t stored_count = stored == nullptr ? 0 : stored->size();
-  if (stored_count + own.size() == 0) return null_proxy;
-  const std::size_t pick = random.below(stored_count + own.size());
-  if (pick >= stored_count) return own[pick - stored_count];
-  if (const auto& object = stored->nth(pick); is_offered(from, object)) return object.proxy();
-  return pick_lowest(from, type, random, [](byte_view) { return 0.0F; });
+  if (stored_count + builtin_proxies.size() == 0) return null_proxy;
+  const std::size_t index = random.below(stored_count + builtin_proxies.size());
+  if (index >= stored_count) return builtin_proxies[index - stored_count];
+  if (const auto& object = stored->nth(index); is_enabled_object(current, object)) return object.proxy();
+  return pick_lowest(current, type, random, [](byte_view) { return 0.0F; });
 }
 
-byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& criteria, prng& random) {
+byte_view find_object_of_type_on_least_loaded_node(const view& current, const type_and_sample& criteria, prng& random) {
   // Without deployed applications no object depends on a node, so there is no need to check each object.
-  if (from.state.deployed_adapters().empty() && from.state.applications().empty()) {
-    return find_object_of_type(from, criteria.type, random);
+  if (current.state.deployed_adapters().empty() && current.state.applications().empty()) {
+    return find_object_of_type(current, criteria.type, random);
   }
-  return pick_lowest(from, criteria.type, random,
-                     [&](byte_view proxy) { return load_of(from, proxy, criteria.sample); });
+  return pick_lowest(current, criteria.type, random,
+                     [&](byte_view proxy) { return load_of(current, proxy, criteria.sample); });
 }
 
-std::vector<byte_view> find_all_objects_of_type(const view& from, std::string_view type) {
-  std::vector<byte_view> all;
-  const auto* stored = from.state.find_objects_of_type(type);
+std::vector<byte_view> find_all_objects_of_type(const view& current, std::string_view type) {
+  std::vector<byte_view> proxies;
+  const auto* stored = current.state.find_objects_of_type(type);
   if (stored != nullptr && stored->size() > ordered_objects_max) {
-    all.reserve(stored->size());
-    for_each_offered(from, type, [&](byte_view proxy) { all.push_back(proxy); });
-    return all;
+    proxies.reserve(stored->size());
+    for_each_enabled(current, type, [&](byte_view proxy) { proxies.push_back(proxy); });
+    return proxies;
   }
-  const auto entries = list_objects_of_type(from, type);
-  all.reserve(entries.size());
+  const auto entries = list_objects_of_type(current, type);
+  proxies.reserve(entries.size());
   for (const auto& entry : entries) {
-    if (entry.application.empty() || !has_disabled_server(from, entry.proxy)) all.push_back(entry.proxy);
+    if (entry.application.empty() || !has_disabled_server(current, entry.proxy)) proxies.push_back(entry.proxy);
   }
-  return all;
+  return proxies;
 }
 
-std::vector<bytes> find_all_replicas(const view& from, const catalog::proxy_view& proxy) {
+std::vector<bytes> find_all_replicas(const view& current, const catalog::proxy_view& proxy) {
   if (proxy.is_null()) return {};
   catalog::proxy_view replicated = proxy;
   if (replicated.adapter_id.empty()) {
     // This may be the proxy of a well-known object. The registered proxy then decides whether it is replicated.
-    if (const builtin_object* own = from.builtins->find(proxy.identity); own != nullptr) {
-      replicated = own->proxy.view();
-    } else if (const auto* object = from.state.find_object(proxy.identity); object != nullptr) {
+    if (const builtin_object* builtin = current.builtins->find(proxy.identity); builtin != nullptr) {
+      replicated = builtin->proxy.view();
+    } else if (const auto* object = current.state.find_object(proxy.identity); object != nullptr) {
       replicated = catalog::trusted_view(object->proxy());
     }
   }
-  const auto* group = from.state.find_replica_group(replicated.adapter_id);
+  const auto* group = current.state.find_replica_group(replicated.adapter_id);
   if (replicated.adapter_id.empty() || group == nullptr) return {};
 
   std::vector<std::string_view> ids;

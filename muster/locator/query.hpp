@@ -17,22 +17,22 @@ namespace muster::locator {
 /// leave out the objects of disabled servers.
 
 /// A random object of the type, each with the same probability; the null proxy if there is none.
-[[nodiscard]] byte_view find_object_of_type(const view& from, std::string_view type, prng& random);
+[[nodiscard]] byte_view find_object_of_type(const view& current, std::string_view type, prng& random);
 
 /// A random object of the type on the least loaded node. An object of a replica group has the load of the group's least
 /// loaded member, and an object that belongs to no node has `assumed_load`. An object on an unreachable node is chosen
 /// only if there is no other.
-[[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& criteria,
+[[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& current, const type_and_sample& criteria,
                                                                  prng& random);
 
 /// A list with more objects than this is not sorted, because sorting would block the dispatch thread for too long.
 inline constexpr std::size_t ordered_objects_max = 10'000;
 
 /// All objects of a type, in the order of `list_objects_of_type` if there are at most `ordered_objects_max`.
-[[nodiscard]] std::vector<byte_view> find_all_objects_of_type(const view& from, std::string_view type);
+[[nodiscard]] std::vector<byte_view> find_all_objects_of_type(const view& current, std::string_view type);
 
 /// For the proxy of a replicated object: one indirect proxy for each member of its replica group, with the member's
 /// adapter id. Empty for a proxy that is null, unknown or not replicated.
-[[nodiscard]] std::vector<bytes> find_all_replicas(const view& from, const catalog::proxy_view& proxy);
+[[nodiscard]] std::vector<bytes> find_all_replicas(const view& current, const catalog::proxy_view& proxy);
 
 }  // namespace muster::locator

@@ -22,7 +22,7 @@ using testing::view_builder;
 
 bytes copy(byte_view content) { return {content.begin(), content.end()}; }
 
-std::shared_ptr<const well_known> own_objects() {
+std::shared_ptr<const well_known> master_builtins() {
   active_replica master;
   master.name = "Master";
   master.is_master = true;
@@ -31,7 +31,7 @@ std::shared_ptr<const well_known> own_objects() {
   return well_known::make("T", "Master", std::vector{master});
 }
 
-IceGrid::ObjectDescriptor described(std::string name, std::string category, std::string type) {
+IceGrid::ObjectDescriptor object_descriptor(std::string name, std::string category, std::string type) {
   IceGrid::ObjectDescriptor object;
   object.id = {std::move(name), std::move(category)};
   object.type = std::move(type);
@@ -51,71 +51,71 @@ std::vector<std::string> identities(const std::vector<object_entry>& entries) {
 }
 
 TEST(query, by_type_gives_null_or_nothing_for_a_type_without_objects) {
-  view_builder from;
+  view_builder registry;
   prng random{1};
-  EXPECT_EQ(copy(find_object_of_type(from, "::No", random)), (bytes{0, 0}));
-  EXPECT_EQ(copy(find_object_of_type_on_least_loaded_node(from, {"::No", {}}, random)), (bytes{0, 0}));
-  EXPECT_TRUE(find_all_objects_of_type(from, "::No").empty());
-  EXPECT_TRUE(find_all_objects_of_type(from, "").empty());
+  EXPECT_EQ(copy(find_object_of_type(registry, "::No", random)), (bytes{0, 0}));
+  EXPECT_EQ(copy(find_object_of_type_on_least_loaded_node(registry, {"::No", {}}, random)), (bytes{0, 0}));
+  EXPECT_TRUE(find_all_objects_of_type(registry, "::No").empty());
+  EXPECT_TRUE(find_all_objects_of_type(registry, "").empty());
 }
 
 TEST(query, by_type_picks_each_object_with_the_same_probability) {
-  view_builder from;
-  for (int i = 0; i < 10; ++i) from.object(direct({"o" + std::to_string(i), ""}, {i}), "::T");
-  from.object(direct({"other", ""}, {1}), "::Other");
+  view_builder registry;
+  for (int i = 0; i < 10; ++i) registry.object(direct({"o" + std::to_string(i), ""}, {i}), "::T");
+  registry.object(direct({"other", ""}, {1}), "::Other");
   prng random{1};
-  std::map<std::string, int> count;
-  for (int i = 0; i < 10'000; ++i) ++count[identity_of(find_object_of_type(from, "::T", random))];
-  EXPECT_EQ(count.size(), 10U);
-  for (const auto& [id, times] : count) EXPECT_NEAR(times, 1000, 200) << id;
+  std::map<std::string, int> counts;
+  for (int i = 0; i < 10'000; ++i) ++counts[identity_of(find_object_of_type(registry, "::T", random))];
+  EXPECT_EQ(counts.size(), 10U);
+  for (const auto& [id, count] : counts) EXPECT_NEAR(count, 1000, 200) << id;
 }
 
 TEST(query, by_type_includes_the_registrys_own_listed_objects) {
-  view_builder from;
-  from.builtins(own_objects());
+  view_builder registry;
+  registry.builtins(master_builtins());
   prng random{1};
-  EXPECT_EQ(identity_of(find_object_of_type(from, "::IceGrid::Registry", random)), "T/Registry");
-  EXPECT_EQ(identities(find_all_objects_of_type(from, "::Ice::Locator")), std::vector<std::string>{"T/Locator"});
-  from.object(direct({"mine", ""}, {1}), "::Ice::Locator");
-  EXPECT_EQ(find_all_objects_of_type(from, "::Ice::Locator").size(), 2U);
-  std::map<std::string, int> count;
-  for (int i = 0; i < 1000; ++i) ++count[identity_of(find_object_of_type(from, "::Ice::Locator", random))];
-  EXPECT_EQ(count.size(), 2U);
+  EXPECT_EQ(identity_of(find_object_of_type(registry, "::IceGrid::Registry", random)), "T/Registry");
+  EXPECT_EQ(identities(find_all_objects_of_type(registry, "::Ice::Locator")), std::vector<std::string>{"T/Locator"});
+  registry.object(direct({"mine", ""}, {1}), "::Ice::Locator");
+  EXPECT_EQ(find_all_objects_of_type(registry, "::Ice::Locator").size(), 2U);
+  std::map<std::string, int> counts;
+  for (int i = 0; i < 1000; ++i) ++counts[identity_of(find_object_of_type(registry, "::Ice::Locator", random))];
+  EXPECT_EQ(counts.size(), 2U);
 }
 
 TEST(query, on_the_least_loaded_node_prefers_objects_that_need_no_node_while_all_nodes_are_down) {
-  view_builder from;
-  from.application(
-      application("app", "", nullptr, {{.adapter = "Deployed", .objects = {described("deployed", "", "::T")}}}));
+  view_builder registry;
+  registry.application(application("app", "", nullptr,
+                                   {{.adapter = "Deployed", .objects = {object_descriptor("deployed", "", "::T")}}}));
   prng random{1};
-  EXPECT_EQ(identity_of(find_object_of_type_on_least_loaded_node(from, {"::T", {}}, random)), "deployed")
+  EXPECT_EQ(identity_of(find_object_of_type_on_least_loaded_node(registry, {"::T", {}}, random)), "deployed")
       << "an object that needs a node is better than none";
-  from.object(direct({"a", ""}, {1}), "::T").object(catalog::encoded_proxy::indirect({"b", ""}, "Dynamic"), "::T");
-  std::map<std::string, int> count;
+  registry.object(direct({"a", ""}, {1}), "::T").object(catalog::encoded_proxy::indirect({"b", ""}, "Dynamic"), "::T");
+  std::map<std::string, int> counts;
   for (int i = 0; i < 1000; ++i) {
-    ++count[identity_of(find_object_of_type_on_least_loaded_node(from, {"::T", {}}, random))];
+    ++counts[identity_of(find_object_of_type_on_least_loaded_node(registry, {"::T", {}}, random))];
   }
-  EXPECT_EQ(count.size(), 2U);
-  EXPECT_EQ(count.count("deployed"), 0U);
-  EXPECT_NEAR(count["a"], 500, 100);
+  EXPECT_EQ(counts.size(), 2U);
+  EXPECT_EQ(counts.count("deployed"), 0U);
+  EXPECT_NEAR(counts["a"], 500, 100);
 }
 
 /// The objects "a" and "b" of type "::T", on the nodes "n" and "m".
 view_builder objects_on_two_nodes() {
-  view_builder from;
-  from.application(application("app", "", nullptr,
-                               {{.adapter = "A", .objects = {described("a", "", "::T")}},
-                                {.adapter = "B", .objects = {described("b", "", "::T")}, .node = "m"}}));
-  from.node("n", node_presence::responsive, {1, 0, 3}).reported("A", startability::startable);
-  from.node("m", node_presence::responsive, {2, 0, 2}).reported("B", startability::startable);
-  return from;
+  view_builder registry;
+  registry.application(application("app", "", nullptr,
+                                   {{.adapter = "A", .objects = {object_descriptor("a", "", "::T")}},
+                                    {.adapter = "B", .objects = {object_descriptor("b", "", "::T")}, .node = "m"}}));
+  registry.node("n", node_presence::responsive, {1, 0, 3}).reported("A", startability::startable);
+  registry.node("m", node_presence::responsive, {2, 0, 2}).reported("B", startability::startable);
+  return registry;
 }
 
 TEST(query, on_the_least_loaded_node_compares_the_load_average_of_the_requested_period) {
-  const auto from = objects_on_two_nodes();
+  const auto registry = objects_on_two_nodes();
   prng random{1};
   const auto pick = [&](load_sample sample) {
-    return identity_of(find_object_of_type_on_least_loaded_node(from, {"::T", sample}, random));
+    return identity_of(find_object_of_type_on_least_loaded_node(registry, {"::T", sample}, random));
   };
   for (int i = 0; i < 10; ++i) {
     EXPECT_EQ(pick(load_sample::one_minute), "a");
@@ -124,151 +124,152 @@ TEST(query, on_the_least_loaded_node_compares_the_load_average_of_the_requested_
 }
 
 TEST(query, by_type_leaves_out_the_objects_of_disabled_servers) {
-  auto from = objects_on_two_nodes();
-  from.disabled("A");
+  auto registry = objects_on_two_nodes();
+  registry.disabled("A");
   prng random{1};
-  for (int i = 0; i < 10; ++i) EXPECT_EQ(identity_of(find_object_of_type(from, "::T", random)), "b");
-  EXPECT_EQ(identity_of(find_object_of_type_on_least_loaded_node(from, {"::T", {}}, random)), "b");
-  EXPECT_EQ(identities(find_all_objects_of_type(from, "::T")), std::vector<std::string>{"b"});
-  from.disabled("B");
-  EXPECT_EQ(copy(find_object_of_type(from, "::T", random)), (bytes{0, 0}));
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(identity_of(find_object_of_type(registry, "::T", random)), "b");
+  EXPECT_EQ(identity_of(find_object_of_type_on_least_loaded_node(registry, {"::T", {}}, random)), "b");
+  EXPECT_EQ(identities(find_all_objects_of_type(registry, "::T")), std::vector<std::string>{"b"});
+  registry.disabled("B");
+  EXPECT_EQ(copy(find_object_of_type(registry, "::T", random)), (bytes{0, 0}));
 }
 
 TEST(query, all_of_a_type_come_in_the_order_of_ice_3_7) {
-  view_builder from;
-  from.application(application(
-      "app", "", nullptr,
-      {{.adapter = "A",
-        .objects = {described("zz", "", "::T"), described("y", "cat", "::T"), described("long name", "", "::T")}}}));
+  view_builder registry;
+  registry.application(
+      application("app", "", nullptr,
+                  {{.adapter = "A",
+                    .objects = {object_descriptor("zz", "", "::T"), object_descriptor("y", "cat", "::T"),
+                                object_descriptor("long name", "", "::T")}}}));
   for (const auto& id :
        std::vector<catalog::identity_view>{{"b", ""}, {"a", "cat"}, {"a", ""}, {"B", ""}, {"aaa", ""}, {"ab", ""}}) {
-    from.object(direct(id, {1}), "::T");
+    registry.object(direct(id, {1}), "::T");
   }
-  EXPECT_EQ(identities(find_all_objects_of_type(from, "::T")),
+  EXPECT_EQ(identities(find_all_objects_of_type(registry, "::T")),
             (std::vector<std::string>{"long name", "zz", "cat/y", "B", "a", "cat/a", "b", "ab", "aaa"}));
 }
 
 TEST(query, for_all_objects_of_a_type_returns_all_even_if_they_are_too_many_to_sort) {
-  view_builder from;
-  from.builtins(own_objects());
+  view_builder registry;
+  registry.builtins(master_builtins());
   for (std::size_t i = 0; i <= ordered_objects_max; ++i)
-    from.object(direct({std::to_string(i), ""}, {1}), "::IceGrid::Query");
-  auto all = identities(find_all_objects_of_type(from, "::IceGrid::Query"));
-  EXPECT_EQ(all.size(), ordered_objects_max + 2) << "the list includes the registry's own Query object";
-  std::sort(all.begin(), all.end());
-  EXPECT_EQ(std::adjacent_find(all.begin(), all.end()), all.end());
+    registry.object(direct({std::to_string(i), ""}, {1}), "::IceGrid::Query");
+  auto ids = identities(find_all_objects_of_type(registry, "::IceGrid::Query"));
+  EXPECT_EQ(ids.size(), ordered_objects_max + 2) << "the list includes the registry's own Query object";
+  std::sort(ids.begin(), ids.end());
+  EXPECT_EQ(std::adjacent_find(ids.begin(), ids.end()), ids.end());
 }
 
 TEST(query, all_replicas_differ_from_the_given_proxy_only_in_the_adapter_id) {
-  view_builder from;
-  from.adapter("dy10", "G", dummy({1})).adapter("dy2", "G", dummy({})).adapter("alone", "", dummy({3}));
+  view_builder registry;
+  registry.adapter("dy10", "G", dummy({1})).adapter("dy2", "G", dummy({})).adapter("alone", "", dummy({3}));
   descriptor::proxy_options options;
   options.facet = "f";
   options.mode = catalog::proxy_mode::oneway;
-  const auto given = catalog::encoded_proxy::indirect({"obj", "c"}, "G", options);
-  const auto replicas = find_all_replicas(from, given.view());
+  const auto proxy = catalog::encoded_proxy::indirect({"obj", "c"}, "G", options);
+  const auto replicas = find_all_replicas(registry, proxy.view());
   ASSERT_EQ(replicas.size(), 2U);
   EXPECT_EQ(replicas[0], copy(catalog::encoded_proxy::indirect({"obj", "c"}, "dy2", options).content()));
   EXPECT_EQ(replicas[1], copy(catalog::encoded_proxy::indirect({"obj", "c"}, "dy10", options).content()));
 }
 
 TEST(query, all_replicas_of_a_well_known_object_come_from_its_registered_proxy) {
-  view_builder from;
-  from.adapter("dy", "G", dummy({1}))
+  view_builder registry;
+  registry.adapter("dy", "G", dummy({1}))
       .object(catalog::encoded_proxy::indirect({"obj", ""}, "G"), "::T")
       .object(direct({"direct", ""}, {1}), "::T");
-  EXPECT_EQ(find_all_replicas(from, direct({"obj", ""}, {5}).view()),
+  EXPECT_EQ(find_all_replicas(registry, direct({"obj", ""}, {5}).view()),
             std::vector<bytes>{copy(catalog::encoded_proxy::indirect({"obj", ""}, "dy").content())})
       << "the endpoints of the given proxy do not count";
-  EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy::indirect({"direct", ""}, "").view()).empty());
+  EXPECT_TRUE(find_all_replicas(registry, catalog::encoded_proxy::indirect({"direct", ""}, "").view()).empty());
 }
 
 TEST(query, all_replicas_include_members_that_are_not_available) {
-  view_builder from;
-  from.application(application("app", "G", policy<IceGrid::RandomLoadBalancingPolicy>("1"),
-                               {{.adapter = "m2", .group = "G"}, {.adapter = "m1", .group = "G"}}));
-  EXPECT_EQ(find_all_replicas(from, catalog::encoded_proxy::indirect({"obj", ""}, "G").view()),
+  view_builder registry;
+  registry.application(application("app", "G", policy<IceGrid::RandomLoadBalancingPolicy>("1"),
+                                   {{.adapter = "m2", .group = "G"}, {.adapter = "m1", .group = "G"}}));
+  EXPECT_EQ(find_all_replicas(registry, catalog::encoded_proxy::indirect({"obj", ""}, "G").view()),
             (std::vector<bytes>{copy(catalog::encoded_proxy::indirect({"obj", ""}, "m1").content()),
                                 copy(catalog::encoded_proxy::indirect({"obj", ""}, "m2").content())}));
 }
 
 TEST(query, all_replicas_are_empty_for_a_proxy_that_is_not_replicated) {
-  view_builder from;
-  from.adapter("alone", "", dummy({3})).builtins(own_objects());
-  EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy{}.view()).empty());
-  EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy::indirect({"obj", ""}, "alone").view()).empty());
-  EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy::indirect({"obj", ""}, "unknown").view()).empty());
-  EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy::indirect({"obj", ""}, "").view()).empty());
-  EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy::indirect({"Query", "T"}, "").view()).empty());
+  view_builder registry;
+  registry.adapter("alone", "", dummy({3})).builtins(master_builtins());
+  EXPECT_TRUE(find_all_replicas(registry, catalog::encoded_proxy{}.view()).empty());
+  EXPECT_TRUE(find_all_replicas(registry, catalog::encoded_proxy::indirect({"obj", ""}, "alone").view()).empty());
+  EXPECT_TRUE(find_all_replicas(registry, catalog::encoded_proxy::indirect({"obj", ""}, "unknown").view()).empty());
+  EXPECT_TRUE(find_all_replicas(registry, catalog::encoded_proxy::indirect({"obj", ""}, "").view()).empty());
+  EXPECT_TRUE(find_all_replicas(registry, catalog::encoded_proxy::indirect({"Query", "T"}, "").view()).empty());
 }
 
 TEST(listing, of_an_object_has_its_proxy_type_and_application) {
-  view_builder from;
-  from.builtins(own_objects())
+  view_builder registry;
+  registry.builtins(master_builtins())
       .object(direct({"a", ""}, {1}), "::T")
-      .application(application("app", "", nullptr, {{.adapter = "A", .objects = {described("d", "", "::D")}}}));
-  const auto own = find_object_entry(from, {"Query", "T"});
-  ASSERT_TRUE(own);
-  EXPECT_EQ(own->type, "::IceGrid::Query");
-  const auto deployed = find_object_entry(from, {"d", ""});
+      .application(application("app", "", nullptr, {{.adapter = "A", .objects = {object_descriptor("d", "", "::D")}}}));
+  const auto builtin = find_object_entry(registry, {"Query", "T"});
+  ASSERT_TRUE(builtin);
+  EXPECT_EQ(builtin->type, "::IceGrid::Query");
+  const auto deployed = find_object_entry(registry, {"d", ""});
   ASSERT_TRUE(deployed);
   EXPECT_EQ(deployed->application, "app");
   EXPECT_EQ(copy(deployed->proxy), copy(catalog::encoded_proxy::indirect({"d", ""}, "A").content()));
-  const auto unknown = find_object_entry(from, {"x", "c"});
+  const auto unknown = find_object_entry(registry, {"x", "c"});
   ASSERT_FALSE(unknown);
   EXPECT_EQ(unknown.error(), (error{errc::not_found, "no object 'c/x' is registered"}));
 }
 
 TEST(listing, of_objects_has_those_that_match_the_pattern) {
-  view_builder from;
-  from.builtins(own_objects()).object(direct({"a", "cat"}, {1}), "::T").object(direct({"b", ""}, {1}), "::T");
-  EXPECT_EQ(identities(list_objects(from, pattern{"cat/*"})), std::vector<std::string>{"cat/a"});
-  EXPECT_EQ(identities(list_objects(from, pattern{"b"})), std::vector<std::string>{"b"});
-  const std::vector<std::string> all{"cat/a", "b", "T/Query", "T/Locator", "T/Registry", "T/LocatorRegistry"};
-  auto listed = identities(list_objects(from, pattern{"*"}));
-  EXPECT_EQ(listed, identities(list_objects(from, pattern{""})));
-  EXPECT_EQ(listed, all);
-  EXPECT_EQ(identities(list_objects_of_type(from, "::Ice::LocatorRegistry")),
+  view_builder registry;
+  registry.builtins(master_builtins()).object(direct({"a", "cat"}, {1}), "::T").object(direct({"b", ""}, {1}), "::T");
+  EXPECT_EQ(identities(list_objects(registry, pattern{"cat/*"})), std::vector<std::string>{"cat/a"});
+  EXPECT_EQ(identities(list_objects(registry, pattern{"b"})), std::vector<std::string>{"b"});
+  const std::vector<std::string> expected{"cat/a", "b", "T/Query", "T/Locator", "T/Registry", "T/LocatorRegistry"};
+  auto listed = identities(list_objects(registry, pattern{"*"}));
+  EXPECT_EQ(listed, identities(list_objects(registry, pattern{""})));
+  EXPECT_EQ(listed, expected);
+  EXPECT_EQ(identities(list_objects_of_type(registry, "::Ice::LocatorRegistry")),
             std::vector<std::string>{"T/LocatorRegistry"});
 }
 
 TEST(listing, of_objects_matches_the_pattern_with_the_identity_as_ice_writes_it) {
   const std::vector<catalog::identity_view> ids{{"a/b", "c"}, {"a b", "c d"},    {"\"q\"", ""}, {"it's", "x"},
                                                 {"\\", ""},   {"\xc3\xa4", "u"}, {"tab\t", ""}, {"n", "a/b"}};
-  view_builder from;
-  for (const auto& id : ids) from.object(direct(id, {1}), "::T");
+  view_builder registry;
+  for (const auto& id : ids) registry.object(direct(id, {1}), "::T");
   for (const auto& id : ids) {
     const std::string text = catalog::to_text(id);
-    EXPECT_EQ(identities(list_objects(from, pattern{text})), std::vector<std::string>{text});
+    EXPECT_EQ(identities(list_objects(registry, pattern{text})), std::vector<std::string>{text});
   }
 }
 
 TEST(listing, of_adapters_has_the_members_of_groups_and_null_for_inactive_adapters) {
-  view_builder from;
-  from.adapter("dyn", "DG", dummy({1}))
+  view_builder registry;
+  registry.adapter("dyn", "DG", dummy({1}))
       .application(application("app", "G", policy<IceGrid::RandomLoadBalancingPolicy>("1"),
                                {{.adapter = "m1", .group = "G"}, {.adapter = "m2", .group = "G"}}))
       .active("m2", dummy({2}));
-  const auto group = find_adapter_entries(from, "G");
+  const auto group = find_adapter_entries(registry, "G");
   ASSERT_TRUE(group);
   ASSERT_EQ(group->size(), 2U);
   EXPECT_EQ((*group)[0].id, "m1");
   EXPECT_EQ(copy((*group)[0].proxy), (bytes{0, 0}));
   EXPECT_EQ((*group)[0].replica_group, "G");
   EXPECT_EQ(copy((*group)[1].proxy), copy(dummy({2}).content()));
-  EXPECT_EQ(find_adapter_entries(from, "DG")->at(0).id, "dyn");
-  EXPECT_EQ(find_adapter_entries(from, "dyn")->at(0).replica_group, "DG");
-  EXPECT_EQ(find_adapter_entries(from, "m1")->size(), 1U);
-  EXPECT_EQ(find_adapter_entries(from, "none").error(),
+  EXPECT_EQ(find_adapter_entries(registry, "DG")->at(0).id, "dyn");
+  EXPECT_EQ(find_adapter_entries(registry, "dyn")->at(0).replica_group, "DG");
+  EXPECT_EQ(find_adapter_entries(registry, "m1")->size(), 1U);
+  EXPECT_EQ(find_adapter_entries(registry, "none").error(),
             (error{errc::not_found, "no adapter or replica group 'none' is registered"}));
-  EXPECT_EQ(find_adapter_entries(from, "").error().code, errc::not_found);
-  EXPECT_EQ(list_adapter_ids(from), (std::vector<std::string_view>{"G", "m1", "m2", "dyn", "DG"}));
+  EXPECT_EQ(find_adapter_entries(registry, "").error().code, errc::not_found);
+  EXPECT_EQ(list_adapter_ids(registry), (std::vector<std::string_view>{"G", "m1", "m2", "dyn", "DG"}));
 }
 
 TEST(listing, of_a_deployed_group_without_members_is_empty_and_not_an_error) {
-  view_builder from;
-  from.application(application("app", "G", policy<IceGrid::RandomLoadBalancingPolicy>("1"), {}));
-  const auto group = find_adapter_entries(from, "G");
+  view_builder registry;
+  registry.application(application("app", "G", policy<IceGrid::RandomLoadBalancingPolicy>("1"), {}));
+  const auto group = find_adapter_entries(registry, "G");
   ASSERT_TRUE(group);
   EXPECT_TRUE(group->empty());
 }

@@ -10,14 +10,14 @@ namespace muster::locator {
 
 namespace {
 
-void append_stored(encoding version, byte_view proxy, bytes& out) {
+void append_stored_proxy(encoding version, byte_view proxy, bytes& out) {
   if (version == encoding::v1_1) {
     append(out, proxy);
     return;
   }
   ice_reader in{proxy};
-  const bool written = transcode_proxy(in, encoding::v1_1, version, out).has_value();
-  MUSTER_INVARIANT(written && in.at_end(), "a proxy is checked before it is stored");
+  const bool is_transcoded = transcode_proxy(in, encoding::v1_1, version, out).has_value();
+  MUSTER_INVARIANT(is_transcoded && in.at_end(), "a proxy is checked before it is stored");
 }
 
 constexpr std::array<std::string_view, 5> exception_types{
@@ -29,29 +29,29 @@ constexpr std::array<std::string_view, 5> exception_types{
 // field.
 bytes make_exception(encoding version, std::string_view type) {
   bytes out;
-  const std::size_t at = begin_encapsulation(out, version);
+  const std::size_t start = begin_encapsulation(out, version);
   out.push_back(0);
   append_string(out, type);
   if (version == encoding::v1_0) append_i32(out, 4);
-  end_encapsulation(out, at);
+  end_encapsulation(out, start);
   return out;
 }
 
 }  // namespace
 
 void append_proxy_reply(encoding version, byte_view proxy, bytes& out) {
-  const std::size_t at = begin_encapsulation(out, version);
-  append_stored(version, proxy, out);
-  end_encapsulation(out, at);
+  const std::size_t start = begin_encapsulation(out, version);
+  append_stored_proxy(version, proxy, out);
+  end_encapsulation(out, start);
 }
 
 void append_null_reply(encoding version, bytes& out) { append_proxy_reply(version, null_proxy, out); }
 
 void append_proxies_reply(encoding version, std::span<const byte_view> proxies, bytes& out) {
-  const std::size_t at = begin_encapsulation(out, version);
+  const std::size_t start = begin_encapsulation(out, version);
   append_size(out, proxies.size());
-  for (const byte_view proxy : proxies) append_stored(version, proxy, out);
-  end_encapsulation(out, at);
+  for (const byte_view proxy : proxies) append_stored_proxy(version, proxy, out);
+  end_encapsulation(out, start);
 }
 
 byte_view void_reply(encoding version) noexcept {
@@ -62,13 +62,13 @@ byte_view void_reply(encoding version) noexcept {
 byte_view exception_reply(encoding version, locator_exception exception) noexcept {
   using replies_in_one_encoding = std::array<bytes, exception_types.size()>;
   static const std::array<replies_in_one_encoding, 2> replies = [] {
-    std::array<replies_in_one_encoding, 2> made;
-    for (const encoding each : {encoding::v1_0, encoding::v1_1}) {
+    std::array<replies_in_one_encoding, 2> table;
+    for (const encoding reply_version : {encoding::v1_0, encoding::v1_1}) {
       for (std::size_t i = 0; i < exception_types.size(); ++i) {
-        made[static_cast<std::size_t>(each)][i] = make_exception(each, exception_types[i]);
+        table[static_cast<std::size_t>(reply_version)][i] = make_exception(reply_version, exception_types[i]);
       }
     }
-    return made;
+    return table;
   }();
   return replies[static_cast<std::size_t>(version)][static_cast<std::size_t>(exception)];
 }

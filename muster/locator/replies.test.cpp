@@ -9,11 +9,11 @@
 namespace muster::locator {
 namespace {
 
-bytes text(std::initializer_list<int> head, std::string_view tail, std::initializer_list<int> end = {}) {
+bytes concat(std::initializer_list<int> head, std::string_view text, std::initializer_list<int> tail = {}) {
   bytes out;
   for (const int byte : head) out.push_back(static_cast<std::uint8_t>(byte));
-  out.insert(out.end(), tail.begin(), tail.end());
-  for (const int byte : end) out.push_back(static_cast<std::uint8_t>(byte));
+  out.insert(out.end(), text.begin(), text.end());
+  for (const int byte : tail) out.push_back(static_cast<std::uint8_t>(byte));
   return out;
 }
 
@@ -23,10 +23,10 @@ TEST(replies, carry_one_proxy_in_the_encoding_of_the_request) {
   const auto hello = catalog::encoded_proxy::indirect({"hello", ""}, "");
   bytes out;
   append_proxy_reply(encoding::v1_1, hello.content(), out);
-  EXPECT_EQ(out, text({0x16, 0, 0, 0, 1, 1, 5}, "hello", {0, 0, 0, 0, 1, 0, 1, 1, 0, 0}));
+  EXPECT_EQ(out, concat({0x16, 0, 0, 0, 1, 1, 5}, "hello", {0, 0, 0, 0, 1, 0, 1, 1, 0, 0}));
   out.clear();
   append_proxy_reply(encoding::v1_0, hello.content(), out);
-  EXPECT_EQ(out, text({0x12, 0, 0, 0, 1, 0, 5}, "hello", {0, 0, 0, 0, 0, 0}));
+  EXPECT_EQ(out, concat({0x12, 0, 0, 0, 1, 0, 5}, "hello", {0, 0, 0, 0, 0, 0}));
 }
 
 TEST(replies, carry_the_null_proxy_as_two_zero_bytes) {
@@ -49,7 +49,7 @@ TEST(replies, carry_short_and_long_sequences_of_proxies) {
   std::vector<byte_view> proxies{proxy.content(), proxy.content()};
   bytes out;
   append_proxies_reply(encoding::v1_0, proxies, out);
-  const bytes in_1_0 = text({1}, "a", {0, 0, 0, 0, 0, 0});
+  const bytes in_1_0 = concat({1}, "a", {0, 0, 0, 0, 0, 0});
   bytes expected{6 + 1 + 16, 0, 0, 0, 1, 0, 2};
   append(expected, in_1_0);
   append(expected, in_1_0);
@@ -69,11 +69,11 @@ TEST(replies, carry_short_and_long_sequences_of_proxies) {
 // The bytes are those of a servant of libIce 3.7.8 that throws the exception.
 TEST(replies, carry_an_exception_as_the_ice_runtime_writes_it) {
   EXPECT_EQ(copy(exception_reply(encoding::v1_1, locator_exception::object_not_found)),
-            text({0x26, 0, 0, 0, 1, 1, 0, 0x1e}, "::Ice::ObjectNotFoundException"));
+            concat({0x26, 0, 0, 0, 1, 1, 0, 0x1e}, "::Ice::ObjectNotFoundException"));
   EXPECT_EQ(copy(exception_reply(encoding::v1_0, locator_exception::object_not_found)),
-            text({0x2a, 0, 0, 0, 1, 0, 0, 0x1e}, "::Ice::ObjectNotFoundException", {4, 0, 0, 0}));
+            concat({0x2a, 0, 0, 0, 1, 0, 0, 0x1e}, "::Ice::ObjectNotFoundException", {4, 0, 0, 0}));
   EXPECT_EQ(copy(exception_reply(encoding::v1_1, locator_exception::adapter_not_found)),
-            text({0x27, 0, 0, 0, 1, 1, 0, 0x1f}, "::Ice::AdapterNotFoundException"));
+            concat({0x27, 0, 0, 0, 1, 1, 0, 0x1f}, "::Ice::AdapterNotFoundException"));
 }
 
 TEST(replies, of_an_operation_that_returns_nothing_are_an_empty_encapsulation) {

@@ -13,9 +13,9 @@ namespace {
 template <typename Write>
 bytes params(encoding version, Write&& write) {
   bytes out;
-  const std::size_t at = begin_encapsulation(out, version);
+  const std::size_t start = begin_encapsulation(out, version);
   write(out);
-  end_encapsulation(out, at);
+  end_encapsulation(out, start);
   return out;
 }
 
@@ -32,11 +32,11 @@ TEST(requests, read_an_identity_in_both_encodings) {
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
     for (const std::string& name : {std::string{"hello"}, std::string{}, std::string{"a/b @ \"c\""}, long_name}) {
       const bytes input = identity_params(version, name, "cat");
-      const auto read = read_identity(input);
-      ASSERT_TRUE(read);
-      EXPECT_EQ(read->version, version);
-      EXPECT_EQ(read->params.name, name);
-      EXPECT_EQ(read->params.category, "cat");
+      const auto parsed = read_identity(input);
+      ASSERT_TRUE(parsed);
+      EXPECT_EQ(parsed->version, version);
+      EXPECT_EQ(parsed->params.name, name);
+      EXPECT_EQ(parsed->params.category, "cat");
     }
   }
 }
@@ -58,10 +58,10 @@ TEST(requests, read_a_load_sample_and_refuse_one_that_does_not_exist) {
     });
   };
   const bytes good = with_sample(2);
-  const auto read = read_type_and_sample(good);
-  ASSERT_TRUE(read);
-  EXPECT_EQ(read->params.type, "::Demo::Hello");
-  EXPECT_EQ(read->params.sample, load_sample::fifteen_minutes);
+  const auto parsed = read_type_and_sample(good);
+  ASSERT_TRUE(parsed);
+  EXPECT_EQ(parsed->params.type, "::Demo::Hello");
+  EXPECT_EQ(parsed->params.sample, load_sample::fifteen_minutes);
   EXPECT_EQ(read_type_and_sample(with_sample(3)).error().message, "3 is not a load sample; use 0, 1 or 2");
 }
 
@@ -74,21 +74,21 @@ TEST(requests, read_a_registration_and_store_its_proxy_in_encoding_1_1) {
     append_string(out, "group");
     append(out, proxy_1_0);
   });
-  const auto read = read_replicated_adapter_registration(input);
-  ASSERT_TRUE(read) << read.error().message;
-  EXPECT_EQ(read->params.adapter_id, "adapter");
-  EXPECT_EQ(read->params.replica_group_id, "group");
-  EXPECT_EQ(read->params.proxy.view().encoding, (descriptor::version{1, 0}));
-  EXPECT_EQ(read->params.proxy.view().endpoint_count, 1U);
+  const auto parsed = read_replicated_adapter_registration(input);
+  ASSERT_TRUE(parsed) << parsed.error().message;
+  EXPECT_EQ(parsed->params.adapter_id, "adapter");
+  EXPECT_EQ(parsed->params.replica_group_id, "group");
+  EXPECT_EQ(parsed->params.proxy.view().encoding, (descriptor::version{1, 0}));
+  EXPECT_EQ(parsed->params.proxy.view().endpoint_count, 1U);
 
   const bytes unregistration = params(encoding::v1_1, [&](bytes& out) {
     append_string(out, "adapter");
     out.insert(out.end(), 2, 0);
   });
-  const auto null = read_adapter_registration(unregistration);
-  ASSERT_TRUE(null);
-  EXPECT_TRUE(null->params.proxy.is_null());
-  EXPECT_EQ(null->params.replica_group_id, "");
+  const auto parsed_null = read_adapter_registration(unregistration);
+  ASSERT_TRUE(parsed_null);
+  EXPECT_TRUE(parsed_null->params.proxy.is_null());
+  EXPECT_EQ(parsed_null->params.replica_group_id, "");
 }
 
 TEST(requests, refuse_an_unknown_encoding) {
@@ -96,22 +96,22 @@ TEST(requests, refuse_an_unknown_encoding) {
     bytes input = identity_params(encoding::v1_1, "hello", "");
     input[4] = static_cast<std::uint8_t>(major);
     input[5] = static_cast<std::uint8_t>(minor);
-    const auto read = read_identity(input);
-    ASSERT_FALSE(read);
-    EXPECT_EQ(read.error().code, errc::incompatible);
+    const auto parsed = read_identity(input);
+    ASSERT_FALSE(parsed);
+    EXPECT_EQ(parsed.error().code, errc::incompatible);
   }
 }
 
 TEST(requests, refuse_parameters_that_are_truncated_or_too_long) {
-  const bytes whole = identity_params(encoding::v1_1, "hello", "cat");
-  for (std::size_t size = 0; size < whole.size(); ++size) {
-    EXPECT_EQ(read_identity(byte_view{whole}.first(size)).error().code, errc::corrupt) << size;
-    bytes shorter{whole.begin(), whole.begin() + static_cast<std::ptrdiff_t>(size)};
+  const bytes input = identity_params(encoding::v1_1, "hello", "cat");
+  for (std::size_t size = 0; size < input.size(); ++size) {
+    EXPECT_EQ(read_identity(byte_view{input}.first(size)).error().code, errc::corrupt) << size;
+    bytes shorter{input.begin(), input.begin() + static_cast<std::ptrdiff_t>(size)};
     if (size < encapsulation_header_bytes) continue;
     end_encapsulation(shorter, 0);  // the size matches the truncated bytes
     EXPECT_EQ(read_identity(shorter).error().code, errc::corrupt) << size;
   }
-  bytes longer = whole;
+  bytes longer = input;
   longer.push_back(0);
   EXPECT_FALSE(read_identity(longer)) << "the size does not count the last byte";
   end_encapsulation(longer, 0);
@@ -140,7 +140,7 @@ RC_GTEST_PROP(requests, survive_any_bytes_after_a_valid_header, (bytes content))
     (void)read_type_and_sample(input);
     (void)read_adapter_registration(input);
     (void)read_replicated_adapter_registration(input);
-    if (const auto read = read_proxy(input)) (void)read->params.view();
+    if (const auto parsed = read_proxy(input)) (void)parsed->params.view();
   }
 }
 

@@ -26,26 +26,26 @@ constexpr std::uint8_t dummy_header[]{5, 'd', 'u', 'm', 'm', 'y', 0, 0, 0, 0, 1,
 constexpr std::size_t dummy_identity_bytes = 7;
 
 // Combines the endpoints of several proxies in one proxy.
-class merger {
+class endpoint_merger {
  public:
-  explicit merger(bytes& out) noexcept : out_{out} {}
+  explicit endpoint_merger(bytes& out) noexcept : out_{out} {}
 
-  void add(const proxy_view& proxy) { several_.push_back(proxy); }
+  void add(const proxy_view& proxy) { proxies_.push_back(proxy); }
 
   [[nodiscard]] locate_result finish() {
-    std::size_t endpoints = 0;
-    for (const auto& proxy : several_) endpoints += proxy.endpoint_count;
-    if (endpoints == 0) return unavailable();
+    std::size_t endpoint_count = 0;
+    for (const auto& proxy : proxies_) endpoint_count += proxy.endpoint_count;
+    if (endpoint_count == 0) return unavailable();
     out_.clear();
     append(out_, dummy_header);
-    append_size(out_, endpoints);
-    for (const auto& proxy : several_) append(out_, proxy.endpoints);
+    append_size(out_, endpoint_count);
+    for (const auto& proxy : proxies_) append(out_, proxy.endpoints);
     return found(out_);
   }
 
  private:
   bytes& out_;
-  boost::container::small_vector<proxy_view, 8> several_;
+  boost::container::small_vector<proxy_view, 8> proxies_;
 };
 
 // Copies `proxy` with all its options, but with the identity "dummy". This is the answer for an adapter of an
@@ -60,82 +60,83 @@ locate_result found_as_dummy(const proxy_view& proxy, bytes& out) {
   return found(out);
 }
 
-locate_result merge_dynamic(const catalog::replica_group& group, encoding requested, bytes& merged) {
+locate_result merge_dynamic(const catalog::replica_group& group, encoding requested, bytes& buffer) {
   // Only a group with more than 32 members costs an allocation.
-  boost::container::small_vector<const catalog::adapter*, 32> list;
-  for (const auto& member : group.members) list.push_back(&member);
-  std::sort(list.begin(), list.end(),
+  boost::container::small_vector<const catalog::adapter*, 32> members;
+  for (const auto& member : group.members) members.push_back(&member);
+  std::sort(members.begin(), members.end(),
             [](const auto* left, const auto* right) { return key_less(left->id(), right->id()); });
-  merger all{merged};
-  for (const auto* member : list) {
+  endpoint_merger merger{buffer};
+  for (const auto* member : members) {
     const proxy_view proxy = catalog::trusted_view(member->proxy());
-    if (supports_encoding(proxy, requested)) all.add(proxy);
+    if (supports_encoding(proxy, requested)) merger.add(proxy);
   }
-  return all.finish();
+  return merger.finish();
 }
 
 // Members may publish the same endpoint, such as that of a load balancer. The answer has it once.
-locate_result merge_deployed(std::span<const proxy_view> members, bytes& merged) {
-  if (members.size() == 1) return found_as_dummy(members.front(), merged);
+locate_result merge_deployed(std::span<const proxy_view> members, bytes& buffer) {
+  if (members.size() == 1) return found_as_dummy(members.front(), buffer);
   if (std::ranges::none_of(members, &proxy_view::has_endpoints)) return unavailable();
   static const auto dummy = catalog::encoded_proxy::indirect({"dummy", ""}, "");
   static const auto dummy_view = dummy.view();
-  merged.clear();
-  catalog::append_merged(merged, dummy_view, members);
-  return found(merged);
+  buffer.clear();
+  catalog::append_merged(buffer, dummy_view, members);
+  return found(buffer);
 }
 
-locate_result find_group(const view& from, const catalog::replica_group& group, encoding requested,
-                         round_robin_counters* turns, prng& random, bytes& merged) {
-  if (!group.is_deployed() && group.deployed_members.empty()) return merge_dynamic(group, requested, merged);
-  auto selected = select_members(group, from.running, requested, turns, random);
-  auto answer = merge_deployed({selected.proxies.data(), selected.proxies.size()}, merged);
+locate_result find_group(const view& current, const catalog::replica_group& group, encoding requested,
+                         round_robin_counters* counters, prng& random, bytes& buffer) {
+  if (!group.is_deployed() && group.deployed_members.empty()) return merge_dynamic(group, requested, buffer);
+  auto selected = select_members(group, current.running, requested, counters, random);
+  auto answer = merge_deployed({selected.proxies.data(), selected.proxies.size()}, buffer);
   answer.missing = std::move(selected.missing);
   return answer;
 }
 
-locate_result find_deployed(const view& from, const descriptor::adapter_entry& adapter, encoding requested,
-                            bytes& merged) {
-  if (const auto* active = from.running.adapters.find(adapter.id)) {
+locate_result find_deployed(const view& current, const descriptor::adapter_entry& adapter, encoding requested,
+                            bytes& buffer) {
+  if (const auto* active = current.running.adapters.find(adapter.id)) {
     const proxy_view proxy = catalog::trusted_view(active->proxy());
-    return !proxy.is_null() && supports_encoding(proxy, requested) ? found_as_dummy(proxy, merged) : unavailable();
+    return !proxy.is_null() && supports_encoding(proxy, requested) ? found_as_dummy(proxy, buffer) : unavailable();
   }
   auto answer = unavailable();
-  if (from.running.startability_of(adapter) != startability::none) answer.missing.adapters.push_back(adapter.id);
+  if (current.running.startability_of(adapter) != startability::none) answer.missing.adapters.push_back(adapter.id);
   return answer;
 }
 
-locate_result find_adapter_or_group(const view& from, std::string_view id, encoding requested,
-                                    round_robin_counters* turns, prng& random, bytes& merged) {
+locate_result find_adapter_or_group(const view& current, std::string_view id, encoding requested,
+                                    round_robin_counters* counters, prng& random, bytes& buffer) {
   // A dynamic adapter's proxy is returned unchecked, exactly as its server registered it.
-  if (const auto* adapter = from.state.find_adapter(id); adapter != nullptr) return found(adapter->proxy());
+  if (const auto* adapter = current.state.find_adapter(id); adapter != nullptr) return found(adapter->proxy());
 
-  if (const auto* group = from.state.find_replica_group(id); group != nullptr) {
-    locate_result answer = find_group(from, *group, requested, turns, random, merged);
+  if (const auto* group = current.state.find_replica_group(id); group != nullptr) {
+    locate_result answer = find_group(current, *group, requested, counters, random, buffer);
     answer.is_group = true;
     return answer;
   }
 
-  const auto* deployed = from.state.find_deployed_adapter(id);
-  return deployed != nullptr ? find_deployed(from, deployed->entry, requested, merged) : unknown();
+  const auto* deployed = current.state.find_deployed_adapter(id);
+  return deployed != nullptr ? find_deployed(current, deployed->entry, requested, buffer) : unknown();
 }
 
 }  // namespace
 
-locate_result resolver::find_object(const view& from, catalog::identity_view id) noexcept {
-  if (const builtin_object* own = from.builtins->find(id); own != nullptr) return found(own->proxy.content());
-  if (const catalog::object* object = from.state.find_object(id); object != nullptr) return found(object->proxy());
+locate_result resolver::find_object(const view& current, catalog::identity_view id) noexcept {
+  if (const builtin_object* builtin = current.builtins->find(id); builtin != nullptr)
+    return found(builtin->proxy.content());
+  if (const catalog::object* object = current.state.find_object(id); object != nullptr) return found(object->proxy());
   return unknown();
 }
 
-locate_result resolver::find_adapter(const view& from, std::string_view id, encoding requested, prng& random,
-                                     bytes& merged) {
-  return find_adapter_or_group(from, id, requested, &turns_, random, merged);
+locate_result resolver::find_adapter(const view& current, std::string_view id, encoding requested, prng& random,
+                                     bytes& buffer) {
+  return find_adapter_or_group(current, id, requested, &counters_, random, buffer);
 }
 
-locate_result resolver::find_adapter_again(const view& from, std::string_view id, encoding requested, prng& random,
-                                           bytes& merged) {
-  return find_adapter_or_group(from, id, requested, nullptr, random, merged);
+locate_result resolver::find_adapter_again(const view& current, std::string_view id, encoding requested, prng& random,
+                                           bytes& buffer) {
+  return find_adapter_or_group(current, id, requested, nullptr, random, buffer);
 }
 
 }  // namespace muster::locator

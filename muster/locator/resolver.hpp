@@ -39,7 +39,7 @@ struct locate_result {
 class resolver {
  public:
   /// `Locator::findObjectById`: the proxy exactly as registered. If it is indirect, the client resolves it further.
-  [[nodiscard]] static locate_result find_object(const view& from, catalog::identity_view id) noexcept;
+  [[nodiscard]] static locate_result find_object(const view& current, catalog::identity_view id) noexcept;
 
   /// `Locator::findAdapterById`, for adapters and replica groups.
   ///
@@ -49,17 +49,17 @@ class resolver {
   ///   selects them in random order, round-robin, by ascending priority, or by load (balancing.hpp).
   ///
   /// A member is left out if its server does not support the encoding of the request (a 1.0 server and a 1.1 request).
-  /// `merged` is a buffer for answers that combine endpoints; its content is overwritten.
-  [[nodiscard]] locate_result find_adapter(const view& from, std::string_view id, encoding requested, prng& random,
-                                           bytes& merged);
+  /// `buffer` holds answers that combine endpoints; its content is overwritten.
+  [[nodiscard]] locate_result find_adapter(const view& current, std::string_view id, encoding requested, prng& random,
+                                           bytes& buffer);
 
   /// Like `find_adapter`, for a request that has waited for adapters to become active. The first attempt has already
   /// advanced the group's round-robin counter, so this function does not advance it again.
-  [[nodiscard]] static locate_result find_adapter_again(const view& from, std::string_view id, encoding requested,
-                                                        prng& random, bytes& merged);
+  [[nodiscard]] static locate_result find_adapter_again(const view& current, std::string_view id, encoding requested,
+                                                        prng& random, bytes& buffer);
 
  private:
-  round_robin_counters turns_;
+  round_robin_counters counters_;
 };
 
 }  // namespace muster::locator

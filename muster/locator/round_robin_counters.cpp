@@ -4,21 +4,21 @@
 
 namespace muster::locator {
 
-round_robin_counters::round_robin_counters() : places_{std::make_unique<std::array<place, capacity>>()} {}
+round_robin_counters::round_robin_counters() : slots_{std::make_unique<std::array<slot, capacity>>()} {}
 
 std::uint32_t round_robin_counters::next(std::string_view group) noexcept {
-  const std::uint64_t hash = catalog::hash_bytes(group) | 1U;  // never 0, which marks a free place
+  const std::uint64_t hash = catalog::hash_bytes(group) | 1U;  // never 0, which marks a free slot
   // The lowest bit is always 1, so the index does not use it.
   const std::size_t home = static_cast<std::size_t>(hash >> 1U) % capacity;
   for (std::size_t probe = 0; probe < probes_max; ++probe) {
-    place& here = (*places_)[(home + probe) % capacity];
-    std::uint64_t owner = here.group.load(std::memory_order_relaxed);
-    // If another thread has taken the place first, the exchange fails and sets `owner` to the hash of that thread's
+    slot& entry = (*slots_)[(home + probe) % capacity];
+    std::uint64_t owner = entry.group.load(std::memory_order_relaxed);
+    // If another thread has taken the slot first, the exchange fails and sets `owner` to the hash of that thread's
     // group, which may equal `hash`.
-    if (owner == 0 && here.group.compare_exchange_strong(owner, hash, std::memory_order_relaxed)) owner = hash;
-    if (owner == hash) return here.turns.fetch_add(1, std::memory_order_relaxed);
+    if (owner == 0 && entry.group.compare_exchange_strong(owner, hash, std::memory_order_relaxed)) owner = hash;
+    if (owner == hash) return entry.turns.fetch_add(1, std::memory_order_relaxed);
   }
-  return (*places_)[home].turns.fetch_add(1, std::memory_order_relaxed);
+  return (*slots_)[home].turns.fetch_add(1, std::memory_order_relaxed);
 }
 
 }  // namespace muster::locator

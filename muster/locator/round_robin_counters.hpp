@@ -27,12 +27,12 @@ class round_robin_counters {
  private:
   static constexpr std::size_t probes_max = 16;
 
-  struct place {
+  struct slot {
     std::atomic<std::uint64_t> group{0};  // the hash of the group's name; 0 = free
     std::atomic<std::uint32_t> turns{0};
   };
 
-  std::unique_ptr<std::array<place, capacity>> places_;
+  std::unique_ptr<std::array<slot, capacity>> slots_;
 };
 
 }  // namespace muster::locator

@@ -12,31 +12,31 @@
 /// For tests: proxies with tcp endpoints on host "h" that differ only in their ports.
 namespace muster::locator::testing {
 
-/// `category/name:tcp -h h -p <port> ...`, of a server that supports encoding `spoken` and older ones.
+/// `category/name:tcp -h h -p <port> ...`, of a server that supports encoding `version` and older ones.
 inline catalog::encoded_proxy direct(catalog::identity_view id, std::initializer_list<int> ports,
-                                     encoding spoken = encoding::v1_1) {
+                                     encoding version = encoding::v1_1) {
   descriptor::proxy_options options;
-  options.encoding = {1, static_cast<std::uint8_t>(spoken)};
-  const auto plain = catalog::encoded_proxy::indirect(id, "", options);
-  bytes out{plain.view().header.begin(), plain.view().header.end()};
+  options.encoding = {1, static_cast<std::uint8_t>(version)};
+  const auto indirect_proxy = catalog::encoded_proxy::indirect(id, "", options);
+  bytes out{indirect_proxy.view().header.begin(), indirect_proxy.view().header.end()};
   append_size(out, ports.size());
   for (const int port : ports) {
     out.push_back(1);
     out.push_back(0);
-    const std::size_t at = begin_encapsulation(out, encoding::v1_1);
+    const std::size_t start = begin_encapsulation(out, encoding::v1_1);
     append_string(out, "h");
     append_i32(out, port);
     append_i32(out, 60'000);
     out.push_back(0);
-    end_encapsulation(out, at);
+    end_encapsulation(out, start);
   }
   if (ports.size() == 0) append_string(out, "");
   return catalog::encoded_proxy::read(out).value();
 }
 
 /// The proxy that a server registers for an adapter.
-inline catalog::encoded_proxy dummy(std::initializer_list<int> ports, encoding spoken = encoding::v1_1) {
-  return direct({"dummy", ""}, ports, spoken);
+inline catalog::encoded_proxy dummy(std::initializer_list<int> ports, encoding version = encoding::v1_1) {
+  return direct({"dummy", ""}, ports, version);
 }
 
 /// The ports of a proxy's endpoints, in their order.

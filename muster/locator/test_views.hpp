@@ -33,43 +33,43 @@ class view_builder {
 
   /// A node reports that the adapter of a deployed server is active.
   view_builder& active(const std::string& id, const catalog::encoded_proxy& proxy) {
-    made_.running.adapters.set(catalog::adapter::make(id, "", proxy.content(), 0));
+    view_.running.adapters.set(catalog::adapter::make(id, "", proxy.content(), 0));
     return *this;
   }
 
   view_builder& node(const std::string& name, node_presence presence, const std::array<float, 3>& load = {}) {
-    made_.running.nodes.set(new node_activity{name, presence, load});
+    view_.running.nodes.set(new node_activity{name, presence, load});
     return *this;
   }
 
   /// A node reports that the server of this adapter is enabled.
   view_builder& reported(const std::string& adapter, startability start, float load_factor = 1) {
-    made_.running.servers.set(new server_activity{"server of " + adapter, true, start, load_factor});
+    view_.running.servers.set(new server_activity{"server of " + adapter, true, start, load_factor});
     return *this;
   }
 
   view_builder& disabled(const std::string& adapter) {
-    made_.running.servers.set(new server_activity{"server of " + adapter, false, startability::none, 1});
-    ++made_.running.disabled_servers;
+    view_.running.servers.set(new server_activity{"server of " + adapter, false, startability::none, 1});
+    ++view_.running.disabled_servers;
     return *this;
   }
 
   view_builder& builtins(std::shared_ptr<const well_known> objects) {
-    made_.builtins = std::move(objects);
+    view_.builtins = std::move(objects);
     return *this;
   }
 
   view_builder& apply(const catalog::change& change) {
     std::vector<catalog::row> rows;
-    const auto done = catalog::apply(made_.state, change, ++serial_, rows);
-    if (!done) ADD_FAILURE() << done.error().message;
+    const auto applied = catalog::apply(view_.state, change, ++serial_, rows);
+    if (!applied) ADD_FAILURE() << applied.error().message;
     return *this;
   }
 
-  operator const view&() const { return made_; }  // NOLINT(google-explicit-constructor): tests pass a builder as a view
+  operator const view&() const { return view_; }  // NOLINT(google-explicit-constructor): tests pass a builder as a view
 
  private:
-  view made_;
+  view view_;
   std::uint64_t serial_{0};
 };
 
@@ -86,13 +86,13 @@ struct server {
 inline IceGrid::ApplicationDescriptor application(std::string name, std::string group,
                                                   std::shared_ptr<IceGrid::LoadBalancingPolicy> policy,
                                                   const std::vector<server>& servers) {
-  IceGrid::ApplicationDescriptor made;
-  made.name = std::move(name);
+  IceGrid::ApplicationDescriptor definition;
+  definition.name = std::move(name);
   if (!group.empty()) {
-    IceGrid::ReplicaGroupDescriptor described;
-    described.id = std::move(group);
-    described.loadBalancing = std::move(policy);
-    made.replicaGroups.push_back(described);
+    IceGrid::ReplicaGroupDescriptor group_descriptor;
+    group_descriptor.id = std::move(group);
+    group_descriptor.loadBalancing = std::move(policy);
+    definition.replicaGroups.push_back(group_descriptor);
   }
   for (const auto& server : servers) {
     IceGrid::AdapterDescriptor adapter;
@@ -103,24 +103,24 @@ inline IceGrid::ApplicationDescriptor application(std::string name, std::string 
     adapter.registerProcess = false;
     adapter.serverLifetime = true;
     adapter.objects.assign(server.objects.begin(), server.objects.end());
-    auto described = std::make_shared<IceGrid::ServerDescriptor>();
-    described->id = "server of " + server.adapter;
-    described->exe = "server";
-    described->activation = "on-demand";
-    described->applicationDistrib = false;
-    described->allocatable = false;
-    described->adapters.push_back(adapter);
-    described->propertySet.properties = {{"adapter.Endpoints", "tcp"}};
-    made.nodes[server.node].servers.push_back(described);
+    auto server_descriptor = std::make_shared<IceGrid::ServerDescriptor>();
+    server_descriptor->id = "server of " + server.adapter;
+    server_descriptor->exe = "server";
+    server_descriptor->activation = "on-demand";
+    server_descriptor->applicationDistrib = false;
+    server_descriptor->allocatable = false;
+    server_descriptor->adapters.push_back(adapter);
+    server_descriptor->propertySet.properties = {{"adapter.Endpoints", "tcp"}};
+    definition.nodes[server.node].servers.push_back(server_descriptor);
   }
-  return made;
+  return definition;
 }
 
 template <typename Policy>
 std::shared_ptr<IceGrid::LoadBalancingPolicy> policy(const std::string& n_replicas) {
-  auto made = std::make_shared<Policy>();
-  made->nReplicas = n_replicas;
-  return made;
+  auto balancing = std::make_shared<Policy>();
+  balancing->nReplicas = n_replicas;
+  return balancing;
 }
 
 }  // namespace muster::locator::testing

@@ -12,7 +12,7 @@ namespace {
 using catalog::encoded_proxy;
 using catalog::identity_view;
 
-using endpoint_of = encoded_proxy active_replica::*;
+using proxy_member = encoded_proxy active_replica::*;
 
 constexpr std::string_view locator_type = "::Ice::Locator";
 constexpr std::string_view locator_registry_type = "::Ice::LocatorRegistry";
@@ -24,11 +24,11 @@ constexpr std::string_view session_manager_type = "::Glacier2::SessionManager";
 constexpr std::string_view ssl_session_manager_type = "::Glacier2::SSLSessionManager";
 
 // Builds the registry's own well-known objects, such as `<instance>/Locator`, for one IceGrid.InstanceName.
-class builder {
+class builtins_builder {
  public:
-  builder(std::string_view instance, std::span<const active_replica> replicas) : instance_{instance} {
-    for (const auto& replica : replicas) in_order_.push_back(&replica);
-    std::sort(in_order_.begin(), in_order_.end(), [](const active_replica* left, const active_replica* right) {
+  builtins_builder(std::string_view instance, std::span<const active_replica> replicas) : instance_{instance} {
+    for (const auto& replica : replicas) replicas_.push_back(&replica);
+    std::sort(replicas_.begin(), replicas_.end(), [](const active_replica* left, const active_replica* right) {
       return std::pair{!left->is_master, std::string_view{left->name}} <
              std::pair{!right->is_master, std::string_view{right->name}};
     });
@@ -36,16 +36,17 @@ class builder {
 
   // A twoway proxy with the endpoints of all replicas. `member` selects the adapter, such as `client`. If `first` is
   // set, the endpoints of that replica come first.
-  [[nodiscard]] encoded_proxy of_all(std::string_view name, endpoint_of member, const active_replica* first) const {
-    std::vector<catalog::proxy_view> several;
-    if (first != nullptr) several.push_back((first->*member).view());
-    for (const auto* replica : in_order_) several.push_back((replica->*member).view());
-    const encoded_proxy plain = encoded_proxy::indirect({name, instance_}, {});
-    return encoded_proxy::merge_endpoints(plain.view(), several);
+  [[nodiscard]] encoded_proxy combined_proxy(std::string_view name, proxy_member member,
+                                             const active_replica* first) const {
+    std::vector<catalog::proxy_view> proxies;
+    if (first != nullptr) proxies.push_back((first->*member).view());
+    for (const auto* replica : replicas_) proxies.push_back((replica->*member).view());
+    const encoded_proxy indirect_proxy = encoded_proxy::indirect({name, instance_}, {});
+    return encoded_proxy::merge_endpoints(indirect_proxy.view(), proxies);
   }
 
   // A proxy with the endpoints of one replica, and with the options of the adapter that they belong to.
-  [[nodiscard]] encoded_proxy of_one(std::string_view name, const encoded_proxy& endpoints) const {
+  [[nodiscard]] encoded_proxy single_proxy(std::string_view name, const encoded_proxy& endpoints) const {
     return endpoints.is_null() ? encoded_proxy{} : endpoints.with_identity({name, instance_});
   }
 
@@ -54,31 +55,31 @@ class builder {
   }
 
   void add_replicated() {
-    if (in_order_.empty()) return;
-    add(of_all("Locator", &active_replica::client, nullptr), locator_type);
-    add(of_all("Query", &active_replica::client, nullptr), query_type);
-    add(of_all("LocatorRegistry", &active_replica::server, nullptr), locator_registry_type);
+    if (replicas_.empty()) return;
+    add(combined_proxy("Locator", &active_replica::client, nullptr), locator_type);
+    add(combined_proxy("Query", &active_replica::client, nullptr), query_type);
+    add(combined_proxy("LocatorRegistry", &active_replica::server, nullptr), locator_registry_type);
   }
 
   void add_last_master(const active_replica& replica) {
-    if (in_order_.empty() || !in_order_.front()->is_master) {
-      add(of_one("Registry", replica.client), registry_type, false);
+    if (replicas_.empty() || !replicas_.front()->is_master) {
+      add(single_proxy("Registry", replica.client), registry_type, false);
     }
   }
 
-  void add_of(const active_replica& replica) {
-    add(of_one(registry_name(replica), replica.client), registry_type);
-    add(of_one("Locator-" + replica.name, replica.client), locator_type, false);
-    add(of_one("InternalRegistry-" + replica.name, replica.internal), internal_registry_type);
+  void add_replica(const active_replica& replica) {
+    add(single_proxy(registry_name(replica), replica.client), registry_type);
+    add(single_proxy("Locator-" + replica.name, replica.client), locator_type, false);
+    add(single_proxy("InternalRegistry-" + replica.name, replica.internal), internal_registry_type);
     if (replica.is_master) {
-      add(of_one("SessionManager", replica.session_manager), session_manager_type);
-      add(of_one("SSLSessionManager", replica.session_manager), ssl_session_manager_type);
+      add(single_proxy("SessionManager", replica.session_manager), session_manager_type);
+      add(single_proxy("SSLSessionManager", replica.session_manager), ssl_session_manager_type);
     }
-    add(of_one(with_suffix("AdminSessionManager", replica), replica.admin_session_manager), session_manager_type);
-    add(of_one(with_suffix("AdminSSLSessionManager", replica), replica.admin_session_manager),
+    add(single_proxy(with_suffix("AdminSessionManager", replica), replica.admin_session_manager), session_manager_type);
+    add(single_proxy(with_suffix("AdminSSLSessionManager", replica), replica.admin_session_manager),
         ssl_session_manager_type);
     if (replica.has_user_account_mapper) {
-      add(of_one(with_suffix("RegistryUserAccountMapper", replica), replica.internal), user_account_mapper_type);
+      add(single_proxy(with_suffix("RegistryUserAccountMapper", replica), replica.internal), user_account_mapper_type);
     }
   }
 
@@ -99,7 +100,7 @@ class builder {
   }
 
   std::string_view instance_;
-  std::vector<const active_replica*> in_order_;
+  std::vector<const active_replica*> replicas_;
   std::vector<builtin_object> objects_;
 };
 
@@ -108,27 +109,27 @@ class builder {
 std::shared_ptr<const well_known> well_known::make(std::string instance_name, std::string_view self,
                                                    std::span<const active_replica> replicas,
                                                    const active_replica* last_master) {
-  auto made = std::make_shared<well_known>();
-  made->instance_name_ = std::move(instance_name);
+  auto builtins = std::make_shared<well_known>();
+  builtins->instance_name_ = std::move(instance_name);
 
-  builder objects{made->instance_name_, replicas};
-  const auto own =
+  builtins_builder builder{builtins->instance_name_, replicas};
+  const auto self_replica =
       std::find_if(replicas.begin(), replicas.end(), [&](const auto& replica) { return replica.name == self; });
-  const active_replica* first = own == replicas.end() ? nullptr : &*own;
+  const active_replica* first = self_replica == replicas.end() ? nullptr : &*self_replica;
   if (!replicas.empty()) {
-    made->locator_ = objects.of_all("Locator", &active_replica::client, first);
-    made->locator_registry_ = objects.of_all("LocatorRegistry", &active_replica::server, first);
+    builtins->locator_ = builder.combined_proxy("Locator", &active_replica::client, first);
+    builtins->locator_registry_ = builder.combined_proxy("LocatorRegistry", &active_replica::server, first);
   }
   if (first != nullptr) {
-    made->local_registry_ = objects.of_one(builder::registry_name(*first), first->client);
-    made->local_query_ = objects.of_one("Query", first->client);
+    builtins->local_registry_ = builder.single_proxy(builtins_builder::registry_name(*first), first->client);
+    builtins->local_query_ = builder.single_proxy("Query", first->client);
   }
 
-  objects.add_replicated();
-  for (const auto& replica : replicas) objects.add_of(replica);
-  if (last_master != nullptr) objects.add_last_master(*last_master);
-  made->objects_ = std::move(objects).take();
-  return made;
+  builder.add_replicated();
+  for (const auto& replica : replicas) builder.add_replica(replica);
+  if (last_master != nullptr) builder.add_last_master(*last_master);
+  builtins->objects_ = std::move(builder).take();
+  return builtins;
 }
 
 bool well_known::is_reserved(identity_view id) const noexcept {
@@ -137,11 +138,11 @@ bool well_known::is_reserved(identity_view id) const noexcept {
 
 const builtin_object* well_known::find(identity_view id) const noexcept {
   if (id.category != instance_name_) return nullptr;
-  const auto at = std::lower_bound(
+  const auto found = std::lower_bound(
       objects_.begin(), objects_.end(), id.name,
       [](const builtin_object& object, std::string_view name) { return object.proxy.view().identity.name < name; });
-  if (at == objects_.end() || at->proxy.view().identity.name != id.name) return nullptr;
-  return &*at;
+  if (found == objects_.end() || found->proxy.view().identity.name != id.name) return nullptr;
+  return &*found;
 }
 
 }  // namespace muster::locator

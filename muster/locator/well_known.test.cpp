@@ -29,7 +29,7 @@ active_replica slave(std::string name, int first_port) {
 
 using listing = std::map<std::string, std::pair<std::string, std::vector<int>>>;
 
-listing listed(const well_known& objects) {
+listing listing_of(const well_known& objects) {
   listing out;
   for (const auto& object : objects.objects()) {
     if (!object.is_listed) continue;
@@ -41,41 +41,41 @@ listing listed(const well_known& objects) {
 
 TEST(well_known, objects_of_a_fresh_master_are_those_of_ice_3_7) {
   const auto objects = well_known::make("T", "Master", std::vector{master()});
-  EXPECT_EQ(listed(*objects), (listing{{"T/Query", {"::IceGrid::Query", {1}}},
-                                       {"T/Locator", {"::Ice::Locator", {1}}},
-                                       {"T/Registry", {"::IceGrid::Registry", {1}}},
-                                       {"T/LocatorRegistry", {"::Ice::LocatorRegistry", {2}}},
-                                       {"T/InternalRegistry-Master", {"::IceGrid::InternalRegistry", {3}}}}));
+  EXPECT_EQ(listing_of(*objects), (listing{{"T/Query", {"::IceGrid::Query", {1}}},
+                                           {"T/Locator", {"::Ice::Locator", {1}}},
+                                           {"T/Registry", {"::IceGrid::Registry", {1}}},
+                                           {"T/LocatorRegistry", {"::Ice::LocatorRegistry", {2}}},
+                                           {"T/InternalRegistry-Master", {"::IceGrid::InternalRegistry", {3}}}}));
 }
 
 TEST(well_known, objects_that_all_replicas_serve_have_the_endpoints_of_all_beginning_with_the_master) {
   const std::vector replicas{slave("S2", 20), slave("S1", 10), master()};
   for (const char* self : {"Master", "S1", "S2"}) {
     const auto objects = well_known::make("T", self, replicas);
-    EXPECT_EQ(listed(*objects), (listing{{"T/Query", {"::IceGrid::Query", {1, 10, 20}}},
-                                         {"T/Locator", {"::Ice::Locator", {1, 10, 20}}},
-                                         {"T/LocatorRegistry", {"::Ice::LocatorRegistry", {2, 11, 21}}},
-                                         {"T/Registry", {"::IceGrid::Registry", {1}}},
-                                         {"T/Registry-S1", {"::IceGrid::Registry", {10}}},
-                                         {"T/Registry-S2", {"::IceGrid::Registry", {20}}},
-                                         {"T/InternalRegistry-Master", {"::IceGrid::InternalRegistry", {3}}},
-                                         {"T/InternalRegistry-S1", {"::IceGrid::InternalRegistry", {12}}},
-                                         {"T/InternalRegistry-S2", {"::IceGrid::InternalRegistry", {22}}}}))
+    EXPECT_EQ(listing_of(*objects), (listing{{"T/Query", {"::IceGrid::Query", {1, 10, 20}}},
+                                             {"T/Locator", {"::Ice::Locator", {1, 10, 20}}},
+                                             {"T/LocatorRegistry", {"::Ice::LocatorRegistry", {2, 11, 21}}},
+                                             {"T/Registry", {"::IceGrid::Registry", {1}}},
+                                             {"T/Registry-S1", {"::IceGrid::Registry", {10}}},
+                                             {"T/Registry-S2", {"::IceGrid::Registry", {20}}},
+                                             {"T/InternalRegistry-Master", {"::IceGrid::InternalRegistry", {3}}},
+                                             {"T/InternalRegistry-S1", {"::IceGrid::InternalRegistry", {12}}},
+                                             {"T/InternalRegistry-S2", {"::IceGrid::InternalRegistry", {22}}}}))
         << "seen by " << self;
   }
 }
 
 TEST(well_known, registry_has_the_last_masters_endpoints_while_no_master_is_active) {
-  const auto gone = master();
-  const auto without = well_known::make("T", "S1", std::vector{slave("S1", 10)}, &gone);
-  const builtin_object* registry = without->find({"Registry", "T"});
+  const auto last_master = master();
+  const auto without_master = well_known::make("T", "S1", std::vector{slave("S1", 10)}, &last_master);
+  const builtin_object* registry = without_master->find({"Registry", "T"});
   ASSERT_NE(registry, nullptr);
   EXPECT_FALSE(registry->is_listed);
   EXPECT_EQ(ports_of(registry->proxy.content()), std::vector{1});
 
   const auto successor = active_replica{.name = "Master", .is_master = true, .client = dummy({7})};
-  const auto with = well_known::make("T", "S1", std::vector{slave("S1", 10), successor}, &gone);
-  EXPECT_EQ(ports_of(with->find({"Registry", "T"})->proxy.content()), std::vector{7});
+  const auto with_successor = well_known::make("T", "S1", std::vector{slave("S1", 10), successor}, &last_master);
+  EXPECT_EQ(ports_of(with_successor->find({"Registry", "T"})->proxy.content()), std::vector{7});
 }
 
 TEST(well_known, locator_and_locator_registry_proxies_list_the_answering_replicas_endpoints_first) {
@@ -108,22 +108,23 @@ TEST(well_known, only_the_master_has_session_managers_but_any_replica_may_have_a
     return replica;
   };
   const std::vector replicas{with_managers(master(), 5), with_managers(slave("S1", 10), 15), slave("S2", 20)};
-  const auto all = listed(*well_known::make("T", "Master", replicas));
-  const auto at = [&](const char* id) {
-    const auto found = all.find(id);
-    return found == all.end() ? std::pair{std::string{"none"}, std::vector<int>{}} : found->second;
+  const auto entries = listing_of(*well_known::make("T", "Master", replicas));
+  const auto entry_of = [&](const char* id) {
+    const auto found = entries.find(id);
+    return found == entries.end() ? std::pair{std::string{"none"}, std::vector<int>{}} : found->second;
   };
-  EXPECT_EQ(at("T/SessionManager"), (std::pair{std::string{"::Glacier2::SessionManager"}, std::vector{5}}));
-  EXPECT_EQ(at("T/SSLSessionManager"), (std::pair{std::string{"::Glacier2::SSLSessionManager"}, std::vector{5}}));
-  EXPECT_FALSE(all.contains("T/SessionManager-S1"));
-  EXPECT_EQ(at("T/AdminSessionManager"), (std::pair{std::string{"::Glacier2::SessionManager"}, std::vector{6}}));
-  EXPECT_EQ(at("T/AdminSessionManager-S1"), (std::pair{std::string{"::Glacier2::SessionManager"}, std::vector{16}}));
-  EXPECT_EQ(at("T/AdminSSLSessionManager-S1"),
+  EXPECT_EQ(entry_of("T/SessionManager"), (std::pair{std::string{"::Glacier2::SessionManager"}, std::vector{5}}));
+  EXPECT_EQ(entry_of("T/SSLSessionManager"), (std::pair{std::string{"::Glacier2::SSLSessionManager"}, std::vector{5}}));
+  EXPECT_FALSE(entries.contains("T/SessionManager-S1"));
+  EXPECT_EQ(entry_of("T/AdminSessionManager"), (std::pair{std::string{"::Glacier2::SessionManager"}, std::vector{6}}));
+  EXPECT_EQ(entry_of("T/AdminSessionManager-S1"),
+            (std::pair{std::string{"::Glacier2::SessionManager"}, std::vector{16}}));
+  EXPECT_EQ(entry_of("T/AdminSSLSessionManager-S1"),
             (std::pair{std::string{"::Glacier2::SSLSessionManager"}, std::vector{16}}));
-  EXPECT_FALSE(all.contains("T/AdminSessionManager-S2"));
-  EXPECT_EQ(at("T/RegistryUserAccountMapper"),
+  EXPECT_FALSE(entries.contains("T/AdminSessionManager-S2"));
+  EXPECT_EQ(entry_of("T/RegistryUserAccountMapper"),
             (std::pair{std::string{"::IceGrid::UserAccountMapper"}, std::vector{3}}));
-  EXPECT_EQ(at("T/RegistryUserAccountMapper-S1"),
+  EXPECT_EQ(entry_of("T/RegistryUserAccountMapper-S1"),
             (std::pair{std::string{"::IceGrid::UserAccountMapper"}, std::vector{12}}));
 }
 
@@ -156,9 +157,9 @@ TEST(well_known, category_of_the_instance_is_reserved) {
 
 TEST(well_known, objects_without_a_master_are_those_of_the_slaves) {
   const auto objects = well_known::make("T", "S2", std::vector{slave("S2", 20), slave("S1", 10)});
-  const auto all = listed(*objects);
-  EXPECT_EQ(all.at("T/Locator").second, (std::vector{10, 20}));
-  EXPECT_FALSE(all.contains("T/Registry"));
+  const auto entries = listing_of(*objects);
+  EXPECT_EQ(entries.at("T/Locator").second, (std::vector{10, 20}));
+  EXPECT_FALSE(entries.contains("T/Registry"));
 }
 
 TEST(well_known, without_any_replica_there_are_no_objects) {
