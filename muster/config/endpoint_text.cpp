@@ -18,7 +18,7 @@ namespace {
 /// quoted.
 struct word {
   std::string text;
-  bool quoted{};
+  bool is_quoted{};
 };
 
 /// Splits a text at blanks. Blanks and colons within '…' and "…" do not split, and a backslash there escapes the
@@ -27,52 +27,52 @@ class word_reader {
  public:
   explicit word_reader(std::string_view input) : input_{input} {}
 
-  [[nodiscard]] result<std::vector<word>> until(std::string_view stops) {
+  [[nodiscard]] result<std::vector<word>> read_until(std::string_view stops) {
     std::vector<word> words;
     for (;;) {
       skip_blanks();
-      if (at_end() || stops.find(input_[at_]) != std::string_view::npos) return words;
+      if (at_end() || stops.find(input_[offset_]) != std::string_view::npos) return words;
       auto next = read_word(stops);
       if (!next) return fail(next.error());
       words.push_back(std::move(*next));
     }
   }
 
-  [[nodiscard]] bool at_end() const { return at_ >= input_.size(); }
-  [[nodiscard]] char take() { return input_[at_++]; }
-  [[nodiscard]] std::string_view rest() const { return input_.substr(at_); }
+  [[nodiscard]] bool at_end() const { return offset_ >= input_.size(); }
+  [[nodiscard]] char take() { return input_[offset_++]; }
+  [[nodiscard]] std::string_view rest() const { return input_.substr(offset_); }
 
  private:
   static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
   void skip_blanks() {
-    while (!at_end() && is_blank(input_[at_])) ++at_;
+    while (!at_end() && is_blank(input_[offset_])) ++offset_;
   }
 
   result<word> read_word(std::string_view stops) {
     word out;
-    if (const char quote = input_[at_]; quote == '"' || quote == '\'') {
-      out.quoted = true;
-      for (++at_; !at_end() && input_[at_] != quote; ++at_) {
-        if (input_[at_] == '\\' && at_ + 1 < input_.size() && input_[at_ + 1] == quote) ++at_;
-        out.text += input_[at_];
+    if (const char quote = input_[offset_]; quote == '"' || quote == '\'') {
+      out.is_quoted = true;
+      for (++offset_; !at_end() && input_[offset_] != quote; ++offset_) {
+        if (input_[offset_] == '\\' && offset_ + 1 < input_.size() && input_[offset_ + 1] == quote) ++offset_;
+        out.text += input_[offset_];
       }
       if (at_end()) return fail(errc::invalid_argument, "the quote {} is not closed", quote);
-      ++at_;
+      ++offset_;
       return out;
     }
-    while (!at_end() && !is_blank(input_[at_]) && stops.find(input_[at_]) == std::string_view::npos) {
-      out.text += input_[at_++];
+    while (!at_end() && !is_blank(input_[offset_]) && stops.find(input_[offset_]) == std::string_view::npos) {
+      out.text += input_[offset_++];
     }
     return out;
   }
 
   std::string_view input_;
-  std::size_t at_{0};
+  std::size_t offset_{0};
 };
 
 /// Joins two or more words as in a sentence: `tcp, ssl or ws`.
-std::string enumerated(std::span<const std::string_view> words) {
+std::string join_with_or(std::span<const std::string_view> words) {
   return fmt::format("{} or {}", fmt::join(words.first(words.size() - 1), ", "), words.back());
 }
 
@@ -80,7 +80,7 @@ result<void> check_transport(std::string_view name, std::span<const std::string_
   if (std::ranges::find(allowed, name) != allowed.end()) return {};
   const bool is_transport = std::ranges::find(all_transports, name) != all_transports.end();
   return fail(errc::invalid_argument, "{} {}; use {}", name.empty() ? "''" : name,
-              is_transport ? "cannot be used here" : "is not a transport", enumerated(allowed));
+              is_transport ? "cannot be used here" : "is not a transport", join_with_or(allowed));
 }
 
 result<void> check_timeout(std::string_view value) {
@@ -94,9 +94,10 @@ result<void> check_timeout(std::string_view value) {
 }
 
 /// Applies one option of an endpoint. `value` is null if the next word is an option, or if there is none.
-result<void> take_option(endpoint_text& out, std::string_view option, const std::string* value) {
-  static constexpr std::string_view all = "-h -p -t -z -r -v -e -c -a -u --interface --ttl --sourceAddress --name";
-  const auto needs_value = [&]() -> result<void> {
+result<void> apply_option(endpoint_text& out, std::string_view option, const std::string* value) {
+  static constexpr std::string_view known_options =
+      "-h -p -t -z -r -v -e -c -a -u --interface --ttl --sourceAddress --name";
+  const auto require_value = [&]() -> result<void> {
     if (value == nullptr) return fail(errc::invalid_argument, "{} needs a value after it", option);
     return {};
   };
@@ -104,10 +105,10 @@ result<void> take_option(endpoint_text& out, std::string_view option, const std:
     if (value != nullptr) return fail(errc::invalid_argument, "{} takes no value, but {} follows it", option, *value);
     return {};
   }
-  if ((" " + std::string{all} + " ").find(" " + std::string{option} + " ") == std::string::npos) {
-    return fail(errc::invalid_argument, "{} is not an endpoint option; the options are {}", option, all);
+  if ((" " + std::string{known_options} + " ").find(" " + std::string{option} + " ") == std::string::npos) {
+    return fail(errc::invalid_argument, "{} is not an endpoint option; the options are {}", option, known_options);
   }
-  if (auto given = needs_value(); !given) return given;
+  if (auto status = require_value(); !status) return status;
   if (option == "-h") {
     out.host = *value;
   } else if (option == "-p") {
@@ -133,16 +134,16 @@ result<endpoint_text> make_endpoint(std::span<const word> words, std::span<const
                 "an endpoint is empty; separate endpoints with a single ':', and put IPv6 addresses in quotes");
   }
   endpoint_text out{words.front().text, std::nullopt, {}};
-  if (auto allowed = check_transport(out.transport, transports); !allowed) return fail(std::move(allowed).error());
+  if (auto status = check_transport(out.transport, transports); !status) return fail(std::move(status).error());
   for (std::size_t i = 1; i < words.size(); ++i) {
     const word& option = words[i];
-    if (option.quoted || option.text.empty() || option.text.front() != '-') {
+    if (option.is_quoted || option.text.empty() || option.text.front() != '-') {
       return fail(errc::invalid_argument, "expected an option such as -h or -p, but found '{}'", option.text);
     }
-    const bool value_follows = i + 1 < words.size() && (words[i + 1].quoted || words[i + 1].text.front() != '-' ||
+    const bool value_follows = i + 1 < words.size() && (words[i + 1].is_quoted || words[i + 1].text.front() != '-' ||
                                                         parse_integer(words[i + 1].text).has_value());
-    if (auto taken = take_option(out, option.text, value_follows ? &words[i + 1].text : nullptr); !taken) {
-      return fail(taken.error());
+    if (auto status = apply_option(out, option.text, value_follows ? &words[i + 1].text : nullptr); !status) {
+      return fail(status.error());
     }
     if (value_follows) ++i;
   }
@@ -152,7 +153,7 @@ result<endpoint_text> make_endpoint(std::span<const word> words, std::span<const
 /// Refuses an IPv6 address without quotes. Its first colon was read as the end of the endpoint, and `rest` begins with
 /// that colon.
 result<void> check_ipv6_is_quoted(std::span<const word> words, std::string_view rest) {
-  if (words.size() < 2 || words.back().quoted) return {};
+  if (words.size() < 2 || words.back().is_quoted) return {};
   const bool has_start = !words.back().text.starts_with('-');
   const std::string& option = words[words.size() - (has_start ? 2 : 1)].text;
   if (option != "-h" && option != "--sourceAddress" && option != "--interface") return {};
@@ -169,9 +170,9 @@ result<void> check_ipv6_is_quoted(std::span<const word> words, std::string_view 
 result<std::vector<endpoint_text>> read_endpoints(word_reader& in, std::span<const std::string_view> transports) {
   std::vector<endpoint_text> out;
   for (;;) {
-    auto words = in.until(":");
+    auto words = in.read_until(":");
     if (!words) return fail(words.error());
-    if (auto whole = check_ipv6_is_quoted(*words, in.rest()); !whole) return fail(whole.error());
+    if (auto status = check_ipv6_is_quoted(*words, in.rest()); !status) return fail(status.error());
     auto endpoint = make_endpoint(*words, transports);
     if (!endpoint) return fail(endpoint.error());
     out.push_back(std::move(*endpoint));
@@ -205,19 +206,19 @@ result<void> split_identity(std::string_view text, proxy_text& out) {
 }
 
 result<void> check_proxy_options(std::span<const word> words) {
-  static constexpr std::string_view with_value = "-f -e -p";
-  static constexpr std::string_view without_value = "-t -o -O -d -D -s";
+  static constexpr std::string_view value_options = "-f -e -p";
+  static constexpr std::string_view flag_options = "-t -o -O -d -D -s";
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string& option = words[i].text;
-    const bool is_option = !words[i].quoted && option.size() == 2 && option.front() == '-';
-    if (is_option && without_value.find(option) != std::string_view::npos) continue;
-    if (is_option && with_value.find(option) != std::string_view::npos) {
+    const bool is_option = !words[i].is_quoted && option.size() == 2 && option.front() == '-';
+    if (is_option && flag_options.find(option) != std::string_view::npos) continue;
+    if (is_option && value_options.find(option) != std::string_view::npos) {
       if (i + 1 == words.size()) return fail(errc::invalid_argument, "{} needs a value after it", option);
       ++i;
       continue;
     }
-    return fail(errc::invalid_argument, "'{}' is not a proxy option; the options are {} {}", option, with_value,
-                without_value);
+    return fail(errc::invalid_argument, "'{}' is not a proxy option; the options are {} {}", option, value_options,
+                flag_options);
   }
   return {};
 }
@@ -244,12 +245,12 @@ result<std::vector<endpoint_text>> parse_endpoints(std::string_view text,
 
 result<proxy_text> parse_proxy(std::string_view text) {
   word_reader in{text};
-  auto words = in.until(":@");
+  auto words = in.read_until(":@");
   if (!words) return fail(words.error());
   proxy_text out;
   if (words->empty()) return fail(errc::invalid_argument, "the proxy has no identity; write name or category/name");
-  if (auto split = split_identity(words->front().text, out); !split) return fail(split.error());
-  if (auto options = check_proxy_options(std::span{*words}.subspan(1)); !options) return fail(options.error());
+  if (auto status = split_identity(words->front().text, out); !status) return fail(status.error());
+  if (auto status = check_proxy_options(std::span{*words}.subspan(1)); !status) return fail(status.error());
   if (in.at_end()) return out;
   if (in.take() == ':') {
     auto endpoints = read_endpoints(in, all_transports);
@@ -257,7 +258,7 @@ result<proxy_text> parse_proxy(std::string_view text) {
     out.endpoints = std::move(*endpoints);
     return out;
   }
-  auto adapter = in.until("");
+  auto adapter = in.read_until("");
   if (!adapter) return fail(adapter.error());
   if (adapter->size() != 1 || adapter->front().text.empty()) {
     return fail(errc::invalid_argument, "write one adapter id after '@', in quotes if it contains spaces");

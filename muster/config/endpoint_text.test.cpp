@@ -10,8 +10,8 @@ namespace {
 using ::testing::HasSubstr;
 
 std::string refusal_of(std::string_view text) {
-  const auto read = parse_endpoints(text);
-  return read ? "not refused" : read.error().message;
+  const auto parsed = parse_endpoints(text);
+  return parsed ? "not refused" : parsed.error().message;
 }
 
 TEST(endpoint_text, is_split_at_colons_outside_of_quotes) {
@@ -51,8 +51,8 @@ TEST(endpoint_text, errors_name_the_invalid_part) {
 TEST(endpoint_text, an_error_lists_the_allowed_transports) {
   EXPECT_EQ(refusal_of("tpc -p 1"), "tpc is not a transport; use tcp, ssl, ws, wss, udp, bt, bts or default");
   const auto refusal_in_a_cluster = [](std::string_view text) {
-    const auto read = parse_endpoints(text, cluster_transports);
-    return read ? "not refused" : read.error().message;
+    const auto parsed = parse_endpoints(text, cluster_transports);
+    return parsed ? "not refused" : parsed.error().message;
   };
   EXPECT_EQ(refusal_in_a_cluster("tpc -p 1"), "tpc is not a transport; use tcp, ssl, ws or wss");
   EXPECT_EQ(refusal_in_a_cluster("tcp -p 1:udp -p 1"), "udp cannot be used here; use tcp, ssl, ws or wss");
@@ -87,8 +87,8 @@ TEST(proxy_text, is_split_into_its_parts) {
 
 TEST(proxy_text, errors_name_the_invalid_part) {
   const auto refusal = [](std::string_view text) {
-    const auto read = parse_proxy(text);
-    return read ? "not refused" : read.error().message;
+    const auto parsed = parse_proxy(text);
+    return parsed ? "not refused" : parsed.error().message;
   };
   EXPECT_THAT(refusal(""), HasSubstr("no identity"));
   EXPECT_THAT(refusal("IceGrid/"), HasSubstr("no name"));

@@ -25,85 +25,85 @@ bool is_number(std::string_view word) noexcept {
          word.find_first_not_of("0123456789.") == std::string_view::npos;
 }
 
-/// Reads the text in one pass. Functions that return a bool return false after an error, which `refusal` describes.
+/// Reads the text in one pass. Functions that return a bool return false after an error; see `error_message`.
 /// Values are stored under their full, dotted names. Objects are not stored: an object's name is only a prefix of its
 /// members' names.
 class hocon_reader {
  public:
-  hocon_reader(std::string_view text, const hocon_bounds& bounds) : at_{text}, bounds_{bounds} {}
+  hocon_reader(std::string_view text, const hocon_bounds& bounds) : cursor_{text}, bounds_{bounds} {}
 
   bool read() {
-    if (at_.next_is(byte_order_mark)) at_.skip(byte_order_mark.size());
+    if (cursor_.next_is(byte_order_mark)) cursor_.skip(byte_order_mark.size());
     skip_blank_lines();
-    if (at_.peek() == '[') {
-      return refuse(at_.position(), "the configuration is a list; it must be an object, with or without braces");
+    if (cursor_.peek() == '[') {
+      return refuse(cursor_.position(), "the configuration is a list; it must be an object, with or without braces");
     }
-    if (at_.peek() != '{') return read_members({}, 0, std::nullopt);
-    const text_position opened = at_.position();
-    at_.skip();
-    if (!read_members({}, 0, opened)) return false;
+    if (cursor_.peek() != '{') return read_members({}, 0, std::nullopt);
+    const text_position open_brace = cursor_.position();
+    cursor_.skip();
+    if (!read_members({}, 0, open_brace)) return false;
     skip_blank_lines();
-    return at_.at_end() || refuse(at_.position(), "there is text after the last '}'; remove it");
+    return cursor_.at_end() || refuse(cursor_.position(), "there is text after the last '}'; remove it");
   }
 
-  [[nodiscard]] property_map take() { return std::move(values_); }
-  [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
-  [[nodiscard]] text_position refused_at() const noexcept { return refused_at_; }
+  [[nodiscard]] property_map take_values() { return std::move(values_); }
+  [[nodiscard]] const std::string& error_message() const noexcept { return error_message_; }
+  [[nodiscard]] text_position error_position() const noexcept { return error_position_; }
 
  private:
-  bool refuse(text_position where, std::string sentence) {
-    refused_at_ = where;
-    refusal_ = std::move(sentence);
+  bool refuse(text_position position, std::string message) {
+    error_position_ = position;
+    error_message_ = std::move(message);
     return false;
   }
 
   // --- separators ---
 
   void skip_comment() {
-    while (!at_.at_end() && at_.peek() != '\n') at_.skip();
+    while (!cursor_.at_end() && cursor_.peek() != '\n') cursor_.skip();
   }
   /// Skips blanks and a comment, up to the end of the line.
   void skip_blanks() {
-    while (at_.peek() == ' ' || at_.peek() == '\t' || at_.peek() == '\r') at_.skip();
-    if (at_.peek() == '#' || at_.next_is("//")) skip_comment();
+    while (cursor_.peek() == ' ' || cursor_.peek() == '\t' || cursor_.peek() == '\r') cursor_.skip();
+    if (cursor_.peek() == '#' || cursor_.next_is("//")) skip_comment();
   }
   /// Skips any number of blank lines and comments. Returns true if it skipped a line feed.
   bool skip_blank_lines() {
-    bool has_ended = false;
-    for (skip_blanks(); at_.peek() == '\n'; skip_blanks()) {
-      at_.skip();
-      has_ended = true;
+    bool has_line_feed = false;
+    for (skip_blanks(); cursor_.peek() == '\n'; skip_blanks()) {
+      cursor_.skip();
+      has_line_feed = true;
     }
-    return has_ended;
+    return has_line_feed;
   }
 
   /// Reads the separator after a member or element: a comma, the end of the line, or the closing bracket.
   bool read_separator(char closing) {
-    if (skip_blank_lines() || at_.at_end() || at_.peek() == closing) {
-      if (at_.peek() == ',') at_.skip();
+    if (skip_blank_lines() || cursor_.at_end() || cursor_.peek() == closing) {
+      if (cursor_.peek() == ',') cursor_.skip();
       return true;
     }
-    if (at_.peek() == ',') {
-      at_.skip();
+    if (cursor_.peek() == ',') {
+      cursor_.skip();
       return true;
     }
-    if (at_.peek() == '$') return refuse_substitution();
-    if (at_.peek() == '}' || at_.peek() == ']') return refuse_character();
-    return refuse(at_.position(),
+    if (cursor_.peek() == '$') return refuse_substitution();
+    if (cursor_.peek() == '}' || cursor_.peek() == ']') return refuse_character();
+    return refuse(cursor_.position(),
                   fmt::format("a value is followed by {} on the same line; values are not joined: write "
                               "one string in quotes, or separate two values with a comma or a new line",
-                              shown_next()));
+                              describe_next()));
   }
 
   // --- objects ---
 
-  bool read_members(const std::string& prefix, std::size_t depth, std::optional<text_position> opened) {
+  bool read_members(const std::string& prefix, std::size_t depth, std::optional<text_position> open_brace) {
     while (true) {
       skip_blank_lines();
-      if (at_.at_end()) return !opened || refuse(*opened, "this '{' is not closed; add a '}'");
-      if (at_.peek() == '}') {
-        if (!opened) return refuse(at_.position(), "this '}' has no matching '{'");
-        at_.skip();
+      if (cursor_.at_end()) return !open_brace || refuse(*open_brace, "this '{' is not closed; add a '}'");
+      if (cursor_.peek() == '}') {
+        if (!open_brace) return refuse(cursor_.position(), "this '}' has no matching '{'");
+        cursor_.skip();
         return true;
       }
       if (!read_member(prefix, depth) || !read_separator('}')) return false;
@@ -112,27 +112,28 @@ class hocon_reader {
 
   bool read_member(const std::string& prefix, std::size_t depth) {
     if (is_include()) {
-      return refuse(at_.position(),
+      return refuse(cursor_.position(),
                     "'include' is not supported; write everything into one file, or give the other values on the "
                     "command line");
     }
     std::string name = prefix;
     if (!read_name(name, depth)) return false;
     skip_blank_lines();
-    if (at_.next_is("+=")) return refuse(at_.position(), "'+=' is not supported; write the whole list after '='");
-    if (at_.peek() == '{') return read_value(name, depth);
-    if (at_.peek() != '=' && at_.peek() != ':') {
-      return refuse(at_.position(),
-                    fmt::format("{} follows the name '{}'; expected '=', ':' or '{{'", shown_next(), name));
+    if (cursor_.next_is("+="))
+      return refuse(cursor_.position(), "'+=' is not supported; write the whole list after '='");
+    if (cursor_.peek() == '{') return read_value(name, depth);
+    if (cursor_.peek() != '=' && cursor_.peek() != ':') {
+      return refuse(cursor_.position(),
+                    fmt::format("{} follows the name '{}'; expected '=', ':' or '{{'", describe_next(), name));
     }
-    at_.skip();
+    cursor_.skip();
     skip_blank_lines();
     return read_value(name, depth);
   }
 
   [[nodiscard]] bool is_include() const {
-    if (!at_.next_is("include") || is_name_byte(at_.peek(7))) return false;
-    std::string_view after = at_.rest().substr(7);
+    if (!cursor_.next_is("include") || is_name_byte(cursor_.peek(7))) return false;
+    std::string_view after = cursor_.rest().substr(7);
     while (after.starts_with(' ') || after.starts_with('\t')) after.remove_prefix(1);
     return after.starts_with('"') || after.starts_with("url(") || after.starts_with("file(") ||
            after.starts_with("classpath(") || after.starts_with("required(");
@@ -143,29 +144,30 @@ class hocon_reader {
     while (true) {
       if (++depth > bounds_.depth_max) {
         return refuse(
-            at_.position(),
+            cursor_.position(),
             fmt::format("more than {} objects or parts of a name are nested, which is the limit", bounds_.depth_max));
       }
-      const text_position began = at_.position();
+      const text_position start = cursor_.position();
       std::string part;
-      if (at_.peek() == '"') {
+      if (cursor_.peek() == '"') {
         if (!read_string(part)) return false;
-        if (part.empty()) return refuse(began, "a name is empty; at least one character is needed");
+        if (part.empty()) return refuse(start, "a name is empty; at least one character is needed");
       } else {
-        while (is_name_byte(at_.peek())) {
-          part.push_back(at_.peek());
-          at_.skip();
+        while (is_name_byte(cursor_.peek())) {
+          part.push_back(cursor_.peek());
+          cursor_.skip();
         }
         if (part.empty()) return refuse_name();
       }
       if (!name.empty()) name.push_back('.');
       name += part;
-      if (at_.peek() != '.') break;
-      at_.skip();
+      if (cursor_.peek() != '.') break;
+      cursor_.skip();
     }
     skip_blanks();
-    if (at_.peek() == '"' || is_name_byte(at_.peek()) || at_.peek() == '.') {
-      return refuse(at_.position(), "a name contains a space; put it in quotes, or write '=' or ':' after the name");
+    if (cursor_.peek() == '"' || is_name_byte(cursor_.peek()) || cursor_.peek() == '.') {
+      return refuse(cursor_.position(),
+                    "a name contains a space; put it in quotes, or write '=' or ':' after the name");
     }
     return true;
   }
@@ -173,12 +175,12 @@ class hocon_reader {
   // --- values ---
 
   bool read_value(const std::string& name, std::size_t depth) {
-    switch (at_.peek()) {
+    switch (cursor_.peek()) {
       case '{': {
-        make_room_for(name, /*is_object=*/true);
-        const text_position opened = at_.position();
-        at_.skip();
-        return read_members(name, depth, opened);
+        erase_conflicts(name, /*is_object=*/true);
+        const text_position open_brace = cursor_.position();
+        cursor_.skip();
+        return read_members(name, depth, open_brace);
       }
       case '[': {
         std::string list;
@@ -191,8 +193,9 @@ class hocon_reader {
       case ',':
       case '}':
       case '\0':
-        if (at_.peek() != '\0' || at_.at_end()) {
-          return refuse(at_.position(), fmt::format("the value of '{}' is missing; \"\" or null means no value", name));
+        if (cursor_.peek() != '\0' || cursor_.at_end()) {
+          return refuse(cursor_.position(),
+                        fmt::format("the value of '{}' is missing; \"\" or null means no value", name));
         }
         break;
       default: break;
@@ -203,23 +206,23 @@ class hocon_reader {
   }
 
   bool read_list(std::string& list) {
-    const text_position opened = at_.position();
-    at_.skip();
+    const text_position open_bracket = cursor_.position();
+    cursor_.skip();
     while (true) {
       skip_blank_lines();
-      if (at_.at_end()) return refuse(opened, "this '[' is not closed; add a ']'");
-      if (at_.peek() == ']') {
-        at_.skip();
+      if (cursor_.at_end()) return refuse(open_bracket, "this '[' is not closed; add a ']'");
+      if (cursor_.peek() == ']') {
+        cursor_.skip();
         return true;
       }
-      const text_position began = at_.position();
-      if (at_.peek() == '{' || at_.peek() == '[') {
-        return refuse(began, "a list may hold only strings, numbers and booleans, not objects or lists");
+      const text_position start = cursor_.position();
+      if (cursor_.peek() == '{' || cursor_.peek() == '[') {
+        return refuse(start, "a list may hold only strings, numbers and booleans, not objects or lists");
       }
       std::string element;
-      if (!(at_.peek() == '"' ? read_string(element) : read_word(element))) return false;
+      if (!(cursor_.peek() == '"' ? read_string(element) : read_word(element))) return false;
       if (element.empty() || element.find(',') != std::string::npos) {
-        return refuse(began, "a list element must not be empty or contain a comma");
+        return refuse(start, "a list element must not be empty or contain a comma");
       }
       if (!list.empty()) list += ", ";
       list += element;
@@ -227,41 +230,41 @@ class hocon_reader {
     }
   }
 
-  bool read_string(std::string& into) {
-    auto read = read_hocon_string(at_, into);
-    return read ? true : refuse(read.error().position, std::move(read.error().message));
+  bool read_string(std::string& out) {
+    auto status = read_hocon_string(cursor_, out);
+    return status ? true : refuse(status.error().position, std::move(status.error().message));
   }
 
   /// Reads one word without quotes, or a duration of two words, such as `10 seconds`.
-  bool read_word(std::string& into) {
-    if (at_.peek() == '$') return refuse_substitution();
-    into = next_word();
-    if (into.empty()) return refuse_character();
+  bool read_word(std::string& out) {
+    if (cursor_.peek() == '$') return refuse_substitution();
+    out = next_word();
+    if (out.empty()) return refuse_character();
     // A word may contain a '+' only as the sign of an exponent.
-    if (at_.peek() == '+' && (into.ends_with('e') || into.ends_with('E')) &&
-        is_number(std::string_view{into}.substr(0, into.size() - 1))) {
-      at_.skip();
-      into += '+' + next_word();
+    if (cursor_.peek() == '+' && (out.ends_with('e') || out.ends_with('E')) &&
+        is_number(std::string_view{out}.substr(0, out.size() - 1))) {
+      cursor_.skip();
+      out += '+' + next_word();
     }
-    if (!is_number(into) || (at_.peek() != ' ' && at_.peek() != '\t')) return true;
+    if (!is_number(out) || (cursor_.peek() != ' ' && cursor_.peek() != '\t')) return true;
     skip_blanks();
-    const text_position began = at_.position();
+    const text_position start = cursor_.position();
     const std::string unit = next_word();
     if (unit.empty()) return true;
     if (!is_duration_unit(unit)) {
-      return refuse(began, fmt::format("'{}' follows a number and is not a unit of time; use ns, us, ms, s, m, h, d or "
+      return refuse(start, fmt::format("'{}' follows a number and is not a unit of time; use ns, us, ms, s, m, h, d or "
                                        "their long names; if you mean a string, put it in quotes",
                                        unit));
     }
-    into += ' ' + unit;
+    out += ' ' + unit;
     return true;
   }
 
   std::string next_word() {
     std::string word;
-    while (is_word_byte(at_.peek()) && !at_.next_is("//")) {
-      word.push_back(at_.peek());
-      at_.skip();
+    while (is_word_byte(cursor_.peek()) && !cursor_.next_is("//")) {
+      word.push_back(cursor_.peek());
+      cursor_.skip();
     }
     return word;
   }
@@ -270,7 +273,7 @@ class hocon_reader {
 
   /// A value replaces an earlier object with the same name, and an object replaces an earlier value. If both are
   /// objects, they are merged.
-  void make_room_for(const std::string& name, bool is_object) {
+  void erase_conflicts(const std::string& name, bool is_object) {
     for (std::size_t dot = name.find('.'); dot != std::string::npos; dot = name.find('.', dot + 1)) {
       values_.erase(name.substr(0, dot));
     }
@@ -278,61 +281,63 @@ class hocon_reader {
       values_.erase(name);
       return;
     }
-    const std::string below = name + '.';
-    auto member = values_.lower_bound(below);
-    while (member != values_.end() && member->first.starts_with(below)) member = values_.erase(member);
+    const std::string prefix = name + '.';
+    auto member = values_.lower_bound(prefix);
+    while (member != values_.end() && member->first.starts_with(prefix)) member = values_.erase(member);
   }
 
   bool set(const std::string& name, std::string value) {
-    make_room_for(name, /*is_object=*/false);
+    erase_conflicts(name, /*is_object=*/false);
     values_.insert_or_assign(name, std::move(value));
     if (values_.size() <= bounds_.values_max) return true;
-    return refuse(at_.position(), fmt::format("there are more than {} values, which is the limit", bounds_.values_max));
+    return refuse(cursor_.position(),
+                  fmt::format("there are more than {} values, which is the limit", bounds_.values_max));
   }
 
   // --- errors ---
 
-  [[nodiscard]] std::string shown_next() const {
-    if (at_.at_end()) return "the end";
-    if (at_.peek() == '\n') return "the end of the line";
-    const std::size_t size = utf8_length(at_.rest());
-    const auto first = static_cast<unsigned char>(at_.peek());
-    if (size == 1 && (first < 0x20 || first == 0x7f)) return fmt::format("the character U+{:04X}", first);
-    return fmt::format("'{}'", at_.rest().substr(0, size));
+  [[nodiscard]] std::string describe_next() const {
+    if (cursor_.at_end()) return "the end";
+    if (cursor_.peek() == '\n') return "the end of the line";
+    const std::size_t size = utf8_length(cursor_.rest());
+    const auto first_byte = static_cast<unsigned char>(cursor_.peek());
+    if (size == 1 && (first_byte < 0x20 || first_byte == 0x7f))
+      return fmt::format("the character U+{:04X}", first_byte);
+    return fmt::format("'{}'", cursor_.rest().substr(0, size));
   }
 
   bool refuse_substitution() {
-    return refuse(at_.position(),
+    return refuse(cursor_.position(),
                   "substitutions (${...}) are not supported; write the value itself, or put a string that contains '$' "
                   "in quotes");
   }
   bool refuse_character() {
-    return refuse(at_.position(),
+    return refuse(cursor_.position(),
                   fmt::format("{} is not allowed here; a value without quotes is one word of letters, "
                               "digits and the characters '-_./', and any other value needs double quotes",
-                              shown_next()));
+                              describe_next()));
   }
   bool refuse_name() {
-    if (at_.peek() == '$') return refuse_substitution();
-    if (at_.peek() == ',') {
-      return refuse(at_.position(), "a comma has no value before it; write only one comma between two values");
+    if (cursor_.peek() == '$') return refuse_substitution();
+    if (cursor_.peek() == ',') {
+      return refuse(cursor_.position(), "a comma has no value before it; write only one comma between two values");
     }
     return refuse(
-        at_.position(),
+        cursor_.position(),
         fmt::format("{} is not allowed here; a name has letters, digits, - and _, with dots between its parts, or is "
                     "in double quotes",
-                    shown_next()));
+                    describe_next()));
   }
 
-  text_cursor at_;
+  text_cursor cursor_;
   const hocon_bounds& bounds_;
   property_map values_;
-  std::string refusal_;
-  text_position refused_at_;
+  std::string error_message_;
+  text_position error_position_;
 };
 
-tl::unexpected<error> refused(std::string_view source, text_position where, std::string_view sentence) {
-  return fail(errc::invalid_argument, "{}, line {}, column {}: {}", source, where.line, where.column, sentence);
+tl::unexpected<error> fail_at(std::string_view source, text_position position, std::string_view message) {
+  return fail(errc::invalid_argument, "{}, line {}, column {}: {}", source, position.line, position.column, message);
 }
 
 }  // namespace
@@ -342,14 +347,14 @@ result<property_map> read_hocon(std::string_view text, std::string_view source, 
     return fail(errc::invalid_argument, "{} has {} bytes; a configuration may have at most {}", source, text.size(),
                 bounds.text_bytes_max);
   }
-  if (const std::size_t good = utf8_prefix(text); good < text.size()) {
-    text_cursor at{text};
-    at.skip(good);
-    return refused(source, at.position(), "this is not UTF-8; save the configuration as UTF-8");
+  if (const std::size_t valid_bytes = utf8_prefix(text); valid_bytes < text.size()) {
+    text_cursor cursor{text};
+    cursor.skip(valid_bytes);
+    return fail_at(source, cursor.position(), "this is not UTF-8; save the configuration as UTF-8");
   }
   hocon_reader reader{text, bounds};
-  if (!reader.read()) return refused(source, reader.refused_at(), reader.refusal());
-  return reader.take();
+  if (!reader.read()) return fail_at(source, reader.error_position(), reader.error_message());
+  return reader.take_values();
 }
 
 }  // namespace muster::config

@@ -14,15 +14,15 @@ using ::testing::Pair;
 using ::testing::StartsWith;
 
 property_map read(std::string_view text) {
-  auto got = read_hocon(text, "shop.conf");
-  EXPECT_TRUE(got) << got.error().message;
-  return got ? *std::move(got) : property_map{};
+  auto parsed = read_hocon(text, "shop.conf");
+  EXPECT_TRUE(parsed) << parsed.error().message;
+  return parsed ? *std::move(parsed) : property_map{};
 }
 
 std::string refusal_of(std::string_view text, const hocon_bounds& bounds = {}) {
-  const auto got = read_hocon(text, "shop.conf", bounds);
-  EXPECT_TRUE(got || got.error().code == errc::invalid_argument);
-  return got ? "not refused" : got.error().message;
+  const auto parsed = read_hocon(text, "shop.conf", bounds);
+  EXPECT_TRUE(parsed || parsed.error().code == errc::invalid_argument);
+  return parsed ? "not refused" : parsed.error().message;
 }
 
 TEST(hocon, nested_and_dotted_names_give_the_same_full_names) {
@@ -34,7 +34,7 @@ TEST(hocon, nested_and_dotted_names_give_the_same_full_names) {
 }
 
 TEST(hocon, accepts_json) {
-  const auto got = read(R"({
+  const auto values = read(R"({
   "cluster" : {
     "name": "sh\u00f6p \ud83d\ude00 \"\\\/\b\f\n\r\t",
     "seeds" : [ "tcp -h a -p 4070" , "tcp -h b -p 4070" ],
@@ -42,15 +42,15 @@ TEST(hocon, accepts_json) {
   },
   "cluster.receptionist.max-subscribers-total":1000, "number": -1.5e+3, "none": null, "list": [], "object": {}
 })");
-  EXPECT_THAT(got, ElementsAre(Pair("cluster.keep-majority", "true"),
-                               Pair("cluster.name", "sh\xc3\xb6p \xf0\x9f\x98\x80 \"\\/\b\f\n\r\t"),
-                               Pair("cluster.receptionist.max-subscribers-total", "1000"),
-                               Pair("cluster.seeds", "tcp -h a -p 4070, tcp -h b -p 4070"), Pair("list", ""),
-                               Pair("none", ""), Pair("number", "-1.5e+3")));
+  EXPECT_THAT(values, ElementsAre(Pair("cluster.keep-majority", "true"),
+                                  Pair("cluster.name", "sh\xc3\xb6p \xf0\x9f\x98\x80 \"\\/\b\f\n\r\t"),
+                                  Pair("cluster.receptionist.max-subscribers-total", "1000"),
+                                  Pair("cluster.seeds", "tcp -h a -p 4070, tcp -h b -p 4070"), Pair("list", ""),
+                                  Pair("none", ""), Pair("number", "-1.5e+3")));
 }
 
 TEST(hocon, reads_the_example_of_its_documentation) {
-  const auto got = read(R"(# A node of the shop's cluster.
+  const auto values = read(R"(# A node of the shop's cluster.
 cluster {
   name = shop
   seeds = [
@@ -62,10 +62,10 @@ cluster {
 }
 "IceSSL.DefaultDir" = "/etc/muster/tls"
 )");
-  EXPECT_THAT(got, ElementsAre(Pair("IceSSL.DefaultDir", "/etc/muster/tls"), Pair("cluster.name", "shop"),
-                               Pair("cluster.receptionist.max-subscribers-per-key", "500"),
-                               Pair("cluster.removal-timeout", "30 seconds"),
-                               Pair("cluster.seeds", "tcp -h 10.0.0.1 -p 4070, tcp -h 10.0.0.2 -p 4070")));
+  EXPECT_THAT(values, ElementsAre(Pair("IceSSL.DefaultDir", "/etc/muster/tls"), Pair("cluster.name", "shop"),
+                                  Pair("cluster.receptionist.max-subscribers-per-key", "500"),
+                                  Pair("cluster.removal-timeout", "30 seconds"),
+                                  Pair("cluster.seeds", "tcp -h 10.0.0.1 -p 4070, tcp -h 10.0.0.2 -p 4070")));
 }
 
 TEST(hocon, skips_comments_blank_lines_and_a_byte_order_mark) {
@@ -101,14 +101,14 @@ TEST(hocon, a_dot_separates_names_inside_quotes_too) {
   EXPECT_THAT(read(R"("a.b" = 1, "c d".e = 2)"), ElementsAre(Pair("a.b", "1"), Pair("c d.e", "2")));
 }
 
-struct refusal {
+struct error_case {
   const char* text;
-  const char* place;
-  const char* sentence;
+  const char* position;
+  const char* advice;
 };
 
 TEST(hocon, unsupported_syntax_is_refused_with_line_column_and_advice) {
-  const refusal all[] = {
+  const error_case cases[] = {
       {"include \"other.conf\"", "line 1, column 1", "'include' is not supported; write everything into one file"},
       {"a = 1\n  include required(file(\"x\"))", "line 2, column 3", "'include' is not supported"},
       {"a = ${b}", "line 1, column 5", "substitutions (${...}) are not supported"},
@@ -157,10 +157,10 @@ TEST(hocon, unsupported_syntax_is_refused_with_line_column_and_advice) {
       {"a = \x01", "line 1, column 5", "the character U+0001"},
       {"b = 1\na = \"\xff\"", "line 2, column 6", "not UTF-8"},
   };
-  for (const auto& [text, place, sentence] : all) {
-    const std::string got = refusal_of(text);
-    EXPECT_THAT(got, StartsWith(std::string{"shop.conf, "} + place + ": ")) << text;
-    EXPECT_THAT(got, HasSubstr(sentence)) << text;
+  for (const auto& [text, position, advice] : cases) {
+    const std::string message = refusal_of(text);
+    EXPECT_THAT(message, StartsWith(std::string{"shop.conf, "} + position + ": ")) << text;
+    EXPECT_THAT(message, HasSubstr(advice)) << text;
   }
 }
 
@@ -174,9 +174,9 @@ TEST(hocon, bounds_the_text_the_depth_and_the_number_of_values) {
   EXPECT_THAT(refusal_of("a.b { c = 1 }", {.depth_max = 2}), HasSubstr("line 1, column 7: more than 2 objects"));
   EXPECT_THAT(refusal_of("a = 1, b = 2", {.values_max = 1}), HasSubstr("more than 1 values"));
   EXPECT_THAT(refusal_of(std::string(1'000'000, '{')), HasSubstr("is not allowed here"));
-  std::string deep;
-  for (int count = 0; count < 100'000; ++count) deep += "a{";
-  EXPECT_THAT(refusal_of(deep), HasSubstr("more than 32 objects"));
+  std::string deep_text;
+  for (int count = 0; count < 100'000; ++count) deep_text += "a{";
+  EXPECT_THAT(refusal_of(deep_text), HasSubstr("more than 32 objects"));
 }
 
 /// Writes names and values, and chooses among the allowed forms at random.
@@ -203,12 +203,13 @@ class random_writer {
   }
   static std::string member(const std::string& name, const std::string& value) {
     const auto dot = name.find('.');
-    const bool nests = dot != std::string::npos && *rc::gen::arbitrary<bool>();
-    if (nests) return blank() + name.substr(0, dot) + blank() + "{" + member(name.substr(dot + 1), value) + "}" + end();
-    const std::string written = *rc::gen::arbitrary<bool>() ? quoted(name) : name;
-    return blank() + written + blank() + *rc::gen::element<std::string>(":", "=") + blank() + value + end();
+    const bool is_nested = dot != std::string::npos && *rc::gen::arbitrary<bool>();
+    if (is_nested)
+      return blank() + name.substr(0, dot) + blank() + "{" + member(name.substr(dot + 1), value) + "}" + separator();
+    const std::string name_text = *rc::gen::arbitrary<bool>() ? quoted(name) : name;
+    return blank() + name_text + blank() + *rc::gen::element<std::string>(":", "=") + blank() + value + separator();
   }
-  static std::string end() { return *rc::gen::element<std::string>(",", "\n", " \n", " # end\n", "\n,"); }
+  static std::string separator() { return *rc::gen::element<std::string>(",", "\n", " \n", " # end\n", "\n,"); }
 };
 
 RC_GTEST_PROP(hocon, reads_the_same_values_in_whatever_way_they_are_written, ()) {
@@ -218,17 +219,17 @@ RC_GTEST_PROP(hocon, reads_the_same_values_in_whatever_way_they_are_written, ())
   property_map values;
   for (const auto& name : *rc::gen::container<std::vector<std::vector<std::string>>>(
            rc::gen::nonEmpty(rc::gen::container<std::vector<std::string>>(part)))) {
-    std::string joined;
-    for (const auto& segment : name) joined += (joined.empty() ? "" : ".") + segment;
+    std::string full_name;
+    for (const auto& segment : name) full_name += (full_name.empty() ? "" : ".") + segment;
     // No name is a prefix of another one, so no value replaces another.
-    values.insert_or_assign(joined + ".end", *value);
+    values.insert_or_assign(full_name + ".end", *value);
   }
   std::erase_if(values, [](const auto& entry) { return std::count(entry.first.begin(), entry.first.end(), '.') > 20; });
   const std::string text = random_writer{}.write(values);
-  const auto got = read_hocon(text, "x");
+  const auto parsed = read_hocon(text, "x");
   RC_LOG() << text;
-  RC_ASSERT(got.has_value());
-  RC_ASSERT(*got == values);
+  RC_ASSERT(parsed.has_value());
+  RC_ASSERT(*parsed == values);
 }
 
 RC_GTEST_PROP(hocon, any_text_is_parsed_or_refused_with_a_position, ()) {
@@ -237,8 +238,8 @@ RC_GTEST_PROP(hocon, any_text_is_parsed_or_refused_with_a_position, ()) {
                                     "+=", "1", "s", "include", "null", "\xc3\xa4", "\xff");
   std::string text;
   for (const auto& fragment : *rc::gen::container<std::vector<std::string>>(piece)) text += fragment;
-  const auto got = read_hocon(text, "x");
-  RC_ASSERT((got || got.error().message.starts_with("x, line ")));
+  const auto parsed = read_hocon(text, "x");
+  RC_ASSERT((parsed || parsed.error().message.starts_with("x, line ")));
 }
 
 }  // namespace

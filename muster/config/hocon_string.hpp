@@ -8,14 +8,14 @@
 
 namespace muster::config {
 
-/// The place and description of an error.
+/// The position and description of an error.
 struct syntax_error {
   text_position position;
   std::string message;
 };
 
-/// Reads a text in double quotes, with the escapes of JSON, and appends it to `into`. The cursor must be at the opening
+/// Reads a text in double quotes, with the escapes of JSON, and appends it to `out`. The cursor must be at the opening
 /// quote. On success it ends up after the closing quote.
-[[nodiscard]] tl::expected<void, syntax_error> read_hocon_string(text_cursor& at, std::string& into);
+[[nodiscard]] tl::expected<void, syntax_error> read_hocon_string(text_cursor& cursor, std::string& out);
 
 }  // namespace muster::config

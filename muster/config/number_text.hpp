@@ -11,8 +11,8 @@ namespace muster::config {
 [[nodiscard]] inline std::optional<std::int64_t> parse_integer(std::string_view text) {
   if (text.size() > 1 && text.front() == '+' && text[1] != '-') text.remove_prefix(1);
   std::int64_t value = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || failure != std::errc{} || end != text.data() + text.size()) return std::nullopt;
+  const auto [end, error_code] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (text.empty() || error_code != std::errc{} || end != text.data() + text.size()) return std::nullopt;
   return value;
 }
 

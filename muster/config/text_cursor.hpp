@@ -16,33 +16,33 @@ class text_cursor {
  public:
   explicit text_cursor(std::string_view text) noexcept : text_{text} {}
 
-  [[nodiscard]] bool at_end() const noexcept { return at_ == text_.size(); }
+  [[nodiscard]] bool at_end() const noexcept { return offset_ == text_.size(); }
   /// The next byte, or the one `ahead` bytes after it; 0 beyond the end.
   [[nodiscard]] char peek(std::size_t ahead = 0) const noexcept {
-    return at_ + ahead < text_.size() ? text_[at_ + ahead] : '\0';
+    return offset_ + ahead < text_.size() ? text_[offset_ + ahead] : '\0';
   }
   /// Whether the remaining text begins with `text`.
   [[nodiscard]] bool next_is(std::string_view text) const noexcept { return rest().starts_with(text); }
-  [[nodiscard]] std::string_view rest() const noexcept { return text_.substr(at_); }
-  [[nodiscard]] text_position position() const noexcept { return place_; }
+  [[nodiscard]] std::string_view rest() const noexcept { return text_.substr(offset_); }
+  [[nodiscard]] text_position position() const noexcept { return position_; }
 
   /// Skips `bytes` bytes, which must exist.
   void skip(std::size_t bytes = 1) noexcept {
     for (; bytes > 0; --bytes) {
-      const char skipped = text_[at_++];
-      if (skipped == '\n') {
-        ++place_.line;
-        place_.column = 1;
+      const char byte = text_[offset_++];
+      if (byte == '\n') {
+        ++position_.line;
+        position_.column = 1;
       } else if ((static_cast<unsigned char>(peek()) & 0xc0U) != 0x80U) {
-        ++place_.column;
+        ++position_.column;
       }
     }
   }
 
  private:
   std::string_view text_;
-  std::size_t at_{0};
-  text_position place_;
+  std::size_t offset_{0};
+  text_position position_;
 };
 
 }  // namespace muster::config

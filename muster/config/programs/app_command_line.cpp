@@ -74,25 +74,29 @@ void add_verb_options(CLI::App& parser, const app_verb_row& row, app_command_lin
                     "Take the default templates from FILE, not from the registry.")
         ->type_name("FILE");
   }
-  const bool replaces = row.verb == app_verb::sync || row.verb == app_verb::update;
-  if (replaces || row.verb == app_verb::add || row.verb == app_verb::remove) {
+  const bool is_update = row.verb == app_verb::sync || row.verb == app_verb::update;
+  if (is_update || row.verb == app_verb::add || row.verb == app_verb::remove) {
     parser.add_flag("--dry-run", line.is_dry_run, "Check and show the change, but do not make it.");
   }
-  if (replaces || row.verb == app_verb::diff) {
+  if (is_update || row.verb == app_verb::diff) {
     parser.add_flag("--no-restart", line.refuses_restarts, "Refuse a change that would stop a server.");
   }
   parser.add_flag("--json", line.writes_json, "Write the result as one JSON object.");
 }
 
 void add_connection_options(CLI::App& parser, app_command_line& line) {
-  const auto stands_for = [&](const char* option, const char* type, const char* property, const char* meaning) {
-    const auto keep = [&line, property](const std::string& value) { line.properties.emplace_back(property, value); };
-    parser.add_option_function<std::string>(option, keep, fmt::format("{} ({}).", meaning, property))->type_name(type);
+  const auto add_property_option = [&](const char* option, const char* type_name, const char* property,
+                                       const char* description) {
+    const auto set_property = [&line, property](const std::string& value) {
+      line.properties.emplace_back(property, value);
+    };
+    parser.add_option_function<std::string>(option, set_property, fmt::format("{} ({}).", description, property))
+        ->type_name(type_name);
   };
-  stands_for("--locator", "PROXY", "Ice.Default.Locator", "Proxy of the registry's locator");
-  stands_for("-r,--replica", "NAME", "IceGridAdmin.Replica", "Ask this replica instead of the master");
-  stands_for("-u,--username", "NAME", "IceGridAdmin.Username", "The administrator's user name");
-  stands_for("-p,--password", "TEXT", "IceGridAdmin.Password", "The administrator's password");
+  add_property_option("--locator", "PROXY", "Ice.Default.Locator", "Proxy of the registry's locator");
+  add_property_option("-r,--replica", "NAME", "IceGridAdmin.Replica", "Ask this replica instead of the master");
+  add_property_option("-u,--username", "NAME", "IceGridAdmin.Username", "The administrator's user name");
+  add_property_option("-p,--password", "TEXT", "IceGridAdmin.Password", "The administrator's password");
 }
 
 /// Moves targets and variables from `files` to `targets_and_variables`.
@@ -101,9 +105,9 @@ result<void> separate_targets_and_variables(app_command_line& line) {
     if (word.starts_with('=')) {
       return fail(errc::invalid_argument, "{}: a variable needs a name, as in port=9000", word);
     }
-    const std::size_t mark = word.find_first_of("=/");
+    const std::size_t delimiter = word.find_first_of("=/");
     const bool is_file =
-        mark == std::string::npos ? word.ends_with(".xml") || word.ends_with(".XML") : word[mark] == '/';
+        delimiter == std::string::npos ? word.ends_with(".xml") || word.ends_with(".XML") : word[delimiter] == '/';
     (line.files.empty() || is_file ? line.files : line.targets_and_variables).push_back(std::move(word));
   }
   return {};
@@ -122,7 +126,7 @@ result<app_command_line> parse_app_verb(const app_verb_row& row, std::span<const
   const auto properties = parse_arguments(parser, line.program, arguments, "this verb takes only options");
   if (!properties) return fail(properties.error());
   line.properties.insert(line.properties.begin(), properties->begin(), properties->end());
-  if (const auto separated = separate_targets_and_variables(line); !separated) return fail(separated.error());
+  if (const auto status = separate_targets_and_variables(line); !status) return fail(status.error());
   return line;
 }
 
@@ -130,13 +134,13 @@ result<app_command_line> parse_app_verb(const app_verb_row& row, std::span<const
 
 result<app_command_line> parse_app_command_line(std::span<const std::string> arguments) {
   if (arguments.empty() || asks_for_help(arguments.front())) return app_command_line{.help = app_overview()};
-  std::vector<std::string_view> allowed;
+  std::vector<std::string_view> verb_names;
   for (const app_verb_row& row : app_verbs) {
     if (row.name == arguments.front()) return parse_app_verb(row, arguments.subspan(1));
-    allowed.push_back(row.name);
+    verb_names.push_back(row.name);
   }
   return fail(errc::invalid_argument, "{}: no such verb; the first word must be one of {}", arguments.front(),
-              fmt::join(allowed, ", "));
+              fmt::join(verb_names, ", "));
 }
 
 }  // namespace muster::config

@@ -10,12 +10,12 @@ namespace muster::config {
 namespace {
 
 /// A property of an older version of Ice, and the text that follows its name in the warning.
-struct old_name {
+struct obsolete_property {
   std::string_view name;
   std::string_view advice;
 };
 
-constexpr old_name old_names[] = {
+constexpr obsolete_property obsolete_properties[] = {
     {"IceGrid.Registry.Data",
      "is for Ice versions before 3.7 and has no effect; set IceGrid.Registry.LMDB.Path instead"},
     {"IceGrid.Registry.Admin.Endpoints",
@@ -23,21 +23,21 @@ constexpr old_name old_names[] = {
     {"IceGrid.Registry.DefaultEncoding", "does not exist in Ice 3.7 and has no effect"},
 };
 
-bool is_ours(std::string_view name) {
+bool has_checked_prefix(std::string_view name) {
   constexpr std::string_view prefixes[] = {"icegrid.", "muster."};
   return std::any_of(std::begin(prefixes), std::end(prefixes), [&](std::string_view prefix) {
     return name.size() > prefix.size() &&
-           std::equal(prefix.begin(), prefix.end(), name.begin(), [](char expected, char given) {
-             return expected == static_cast<char>(std::tolower(static_cast<unsigned char>(given)));
+           std::equal(prefix.begin(), prefix.end(), name.begin(), [](char expected, char actual) {
+             return expected == static_cast<char>(std::tolower(static_cast<unsigned char>(actual)));
            });
   });
 }
 
-result<void> check_known(std::string_view name, const property_spec& row, std::string_view value,
-                         std::vector<std::string>& warnings) {
-  if (auto fits = check_value(name, row, value); !fits) return fits;
-  if (row.supported == support::ignored) {
-    warnings.push_back(fmt::format("{}={} has no effect. {}", name, value, row.alternative));
+result<void> check_known_property(std::string_view name, const property_spec& spec, std::string_view value,
+                                  std::vector<std::string>& warnings) {
+  if (auto status = check_value(name, spec, value); !status) return status;
+  if (spec.supported == support::ignored) {
+    warnings.push_back(fmt::format("{}={} has no effect. {}", name, value, spec.alternative));
   }
   return {};
 }
@@ -62,17 +62,17 @@ bool is_node_property(std::string_view name) { return name.starts_with("IceGrid.
 
 result<void> check_names(const property_map& properties, daemon_kind program, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
-    if (value.empty() || (!is_ours(name) && find_property(name) == nullptr)) continue;
+    if (value.empty() || (!has_checked_prefix(name) && find_property(name) == nullptr)) continue;
     if (is_for_other_program(name, program)) {
       warnings.push_back(fmt::format("{} has no effect, because {}", name,
                                      program == daemon_kind::node ? "IceGrid.Node.CollocateRegistry is off"
                                                                   : "this program is a registry and not a node"));
-    } else if (const property_spec* row = find_property(name)) {
-      if (auto fits = check_known(name, *row, value, warnings); !fits) return fits;
+    } else if (const property_spec* spec = find_property(name)) {
+      if (auto status = check_known_property(name, *spec, value, warnings); !status) return status;
     } else {
-      const auto* old = std::ranges::find(old_names, std::string_view{name}, &old_name::name);
-      if (old == std::end(old_names)) return refuse_unknown(name, program);
-      warnings.push_back(fmt::format("{} {}", name, old->advice));
+      const auto* obsolete = std::ranges::find(obsolete_properties, std::string_view{name}, &obsolete_property::name);
+      if (obsolete == std::end(obsolete_properties)) return refuse_unknown(name, program);
+      warnings.push_back(fmt::format("{} {}", name, obsolete->advice));
     }
   }
   return {};
@@ -86,12 +86,12 @@ result<void> require(std::string_view name, std::string_view value) {
 property_map discovery_plugin_properties(const property_map& properties) {
   constexpr std::string_view prefix = "Ice.Plugin.";
   property_map out;
-  for (auto at = properties.lower_bound(prefix); at != properties.end() && at->first.starts_with(prefix); ++at) {
-    const auto& [name, value] = *at;
+  for (auto it = properties.lower_bound(prefix); it != properties.end() && it->first.starts_with(prefix); ++it) {
+    const auto& [name, value] = *it;
     if (value.empty() || value == "0") continue;
     // The operator may give the plug-in any name, so also look for the name of its factory in the value.
     if (name == "Ice.Plugin.IceLocatorDiscovery" || value.find("IceLocatorDiscovery") != std::string::npos) {
-      out.insert(*at);
+      out.insert(*it);
     }
   }
   return out;
@@ -152,9 +152,9 @@ result<void> check_default_protocol(const property_map& properties) {
 
 std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text) {
   auto endpoints = parse_endpoints(text).value_or(std::vector<endpoint_text>{});
-  const auto value_or = [&](std::string_view name, const char* otherwise) {
+  const auto value_or = [&](std::string_view name, const char* fallback) {
     const auto found = properties.find(name);
-    return found == properties.end() || found->second.empty() ? std::string{otherwise} : found->second;
+    return found == properties.end() || found->second.empty() ? std::string{fallback} : found->second;
   };
   const std::string host = value_or("Ice.Default.Host", "");
   for (endpoint_text& endpoint : endpoints) {

@@ -62,7 +62,7 @@ daemon_parser::daemon_parser(std::string_view program, const std::string& summar
 }
 
 result<registry_command_line> daemon_parser::parse(std::span<const std::string> arguments) {
-  if (auto complete = check_values_follow(app_, arguments); !complete) return fail(complete.error());
+  if (auto status = check_values_follow(app_, arguments); !status) return fail(status.error());
   auto properties = parse_arguments(app_, app_.get_name(), arguments,
                                     "not expected here; a property is given as --Name=Value in one argument");
   if (!properties) return fail(std::move(properties).error());
@@ -74,13 +74,13 @@ result<registry_command_line> daemon_parser::parse(std::span<const std::string> 
                     : lists_properties_ ? action::list_properties
                                         : action::run;
   if (line_.requested != action::run) return line_;
-  if (auto fits = check_daemon(line_.daemon); !fits) return fail(fits.error());
+  if (auto status = check_daemon(line_.daemon); !status) return fail(status.error());
   line_.start.warns_of_security = !no_warnings_;
   line_.start.changes_directory = line_.daemon.is_enabled && !line_.daemon.keeps_directory;
   line_.start.closes_descriptors = line_.daemon.is_enabled && !line_.daemon.keeps_descriptors;
   return line_;
 }
 
-std::string daemon_parser::help(std::string ending) { return help_text(app_, app_.get_name(), 36, std::move(ending)); }
+std::string daemon_parser::help(std::string footer) { return help_text(app_, app_.get_name(), 36, std::move(footer)); }
 
 }  // namespace muster::config

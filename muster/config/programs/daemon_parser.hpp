@@ -21,7 +21,7 @@ class daemon_parser {
   [[nodiscard]] CLI::App& app() { return app_; }
 
   [[nodiscard]] result<registry_command_line> parse(std::span<const std::string> arguments);
-  [[nodiscard]] std::string help(std::string ending);
+  [[nodiscard]] std::string help(std::string footer);
 
  private:
   CLI::App app_;

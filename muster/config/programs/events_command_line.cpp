@@ -21,17 +21,17 @@ EXIT STATUS
 
 /// Whether the text is a date, optionally with a time of day in minutes, seconds or milliseconds.
 bool is_utc_time(std::string_view text) {
-  constexpr std::string_view shape = "0000-00-00T00:00:00.000";
-  if (text.size() != 10 && text.size() != 16 && text.size() != 19 && text.size() != shape.size()) return false;
-  const auto fits = [](char given, char wanted) {
-    return wanted == '0' ? given >= '0' && given <= '9' : given == wanted;
+  constexpr std::string_view pattern = "0000-00-00T00:00:00.000";
+  if (text.size() != 10 && text.size() != 16 && text.size() != 19 && text.size() != pattern.size()) return false;
+  const auto matches = [](char actual, char expected) {
+    return expected == '0' ? actual >= '0' && actual <= '9' : actual == expected;
   };
-  if (!std::equal(text.begin(), text.end(), shape.begin(), fits)) return false;
-  const auto field = [&](std::size_t at, std::size_t digits = 2) {
-    return at < text.size() ? static_cast<int>(parse_integer(text.substr(at, digits)).value_or(0)) : 0;
+  if (!std::equal(text.begin(), text.end(), pattern.begin(), matches)) return false;
+  const auto number_at = [&](std::size_t offset, std::size_t digits = 2) {
+    return offset < text.size() ? static_cast<int>(parse_integer(text.substr(offset, digits)).value_or(0)) : 0;
   };
-  const auto date = std::chrono::year{field(0, 4)} / field(5) / field(8);
-  return date.ok() && field(11) < 24 && field(14) < 60 && field(17) < 60;
+  const auto date = std::chrono::year{number_at(0, 4)} / number_at(5) / number_at(8);
+  return date.ok() && number_at(11) < 24 && number_at(14) < 60 && number_at(17) < 60;
 }
 
 result<void> read_since(std::string_view text, events_command_line& line) {

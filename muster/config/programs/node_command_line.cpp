@@ -36,17 +36,17 @@ EXIT STATUS
   One line on standard error says why.
 )";
 
-constexpr std::string_view deploy_with_file = "--deploy=";
+constexpr std::string_view deploy_prefix = "--deploy=";
 
 bool is_deploy_option(const std::string& argument) {
-  return argument == "--deploy" || argument.starts_with(deploy_with_file);
+  return argument == "--deploy" || argument.starts_with(deploy_prefix);
 }
 
 /// `words` are the option and its values.
 result<deploy_request> read_deploy(std::span<const std::string> words) {
   deploy_request out;
-  if (words.front().starts_with(deploy_with_file)) {
-    out.file = words.front().substr(deploy_with_file.size());
+  if (words.front().starts_with(deploy_prefix)) {
+    out.file = words.front().substr(deploy_prefix.size());
   } else if (words.size() > 1) {
     words = words.subspan(1);
     out.file = words.front();
@@ -93,14 +93,14 @@ result<node_command_line> parse_node_command_line(std::string_view program, std:
 }
 
 std::string node_help(std::string_view program) {
-  daemon_parser described{program, node_description, collocated_heading};
-  described.app()
+  daemon_parser parser{program, node_description, collocated_heading};
+  parser.app()
       .add_option("--deploy")
       ->description(
           "Deploy the application in FILE, or update it if it exists. TARGET selects the <target> elements with that "
           "name, and NAME=VALUE sets a variable.")
       ->type_name("FILE [TARGET | NAME=VALUE]...");
-  return described.help(node_footer);
+  return parser.help(node_footer);
 }
 
 }  // namespace muster::config

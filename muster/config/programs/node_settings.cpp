@@ -20,37 +20,37 @@ property_map discovery_for_servers(const property_map& properties, const std::st
 }
 
 result<node_settings> read_node_values(const property_map& properties) {
-  value_reader from{properties};
+  value_reader reader{properties};
   node_settings out;
-  out.name = from.text("IceGrid.Node.Name");
-  out.endpoints = from.text("IceGrid.Node.Endpoints");
-  out.data_directory = from.text("IceGrid.Node.Data");
-  out.output_directory = from.text("IceGrid.Node.Output");
-  out.redirects_error_to_output = from.boolean("IceGrid.Node.RedirectErrToOut");
-  out.wait_time = from.seconds("IceGrid.Node.WaitTime");
-  out.disable_on_failure = from.seconds("IceGrid.Node.DisableOnFailure");
-  out.allows_endpoints_override = from.boolean("IceGrid.Node.AllowEndpointsOverride");
-  out.allows_root = from.boolean("IceGrid.Node.AllowRunningServersAsRoot");
-  out.processor_sockets = from.count<std::int32_t>("IceGrid.Node.ProcessorSocketCount");
-  out.user_account_mapper = from.text("IceGrid.Node.UserAccountMapper");
-  if (out.user_account_mapper.empty()) out.user_accounts = from.text("IceGrid.Node.UserAccounts");
-  out.servers_ready_token = from.text("IceGrid.Node.PrintServersReady");
+  out.name = reader.text("IceGrid.Node.Name");
+  out.endpoints = reader.text("IceGrid.Node.Endpoints");
+  out.data_directory = reader.text("IceGrid.Node.Data");
+  out.output_directory = reader.text("IceGrid.Node.Output");
+  out.redirects_error_to_output = reader.boolean("IceGrid.Node.RedirectErrToOut");
+  out.wait_time = reader.seconds("IceGrid.Node.WaitTime");
+  out.disable_on_failure = reader.seconds("IceGrid.Node.DisableOnFailure");
+  out.allows_endpoints_override = reader.boolean("IceGrid.Node.AllowEndpointsOverride");
+  out.allows_root = reader.boolean("IceGrid.Node.AllowRunningServersAsRoot");
+  out.processor_sockets = reader.count<std::int32_t>("IceGrid.Node.ProcessorSocketCount");
+  out.user_account_mapper = reader.text("IceGrid.Node.UserAccountMapper");
+  if (out.user_account_mapper.empty()) out.user_accounts = reader.text("IceGrid.Node.UserAccounts");
+  out.servers_ready_token = reader.text("IceGrid.Node.PrintServersReady");
   out.locator = read_locator(properties);
-  out.instance_name = instance_name_of(from.text("IceGrid.InstanceName"), out.locator);
+  out.instance_name = instance_name_of(reader.text("IceGrid.InstanceName"), out.locator);
   out.discovery = discovery_for_servers(properties, out.instance_name);
   out.trace = {
-      .activator = from.count<int>("IceGrid.Node.Trace.Activator"),
-      .adapter = from.count<int>("IceGrid.Node.Trace.Adapter"),
-      .replica = from.count<int>("IceGrid.Node.Trace.Replica"),
-      .server = from.count<int>("IceGrid.Node.Trace.Server"),
+      .activator = reader.count<int>("IceGrid.Node.Trace.Activator"),
+      .adapter = reader.count<int>("IceGrid.Node.Trace.Adapter"),
+      .replica = reader.count<int>("IceGrid.Node.Trace.Replica"),
+      .server = reader.count<int>("IceGrid.Node.Trace.Server"),
   };
-  const std::string list = from.text("IceGrid.Node.PropertiesOverride");
-  if (auto read = from.outcome(); !read) return fail(read.error());
+  const std::string overrides_text = reader.text("IceGrid.Node.PropertiesOverride");
+  if (auto status = reader.outcome(); !status) return fail(status.error());
 
-  auto overrides = parse_property_list(list);
+  auto overrides = parse_property_list(overrides_text);
   if (!overrides) {
     return fail(errc::invalid_argument,
-                "IceGrid.Node.PropertiesOverride={}: {}; expected a list such as A.B=1 C.D='two words'", list,
+                "IceGrid.Node.PropertiesOverride={}: {}; expected a list such as A.B=1 C.D='two words'", overrides_text,
                 overrides.error().message);
   }
   out.properties_override = *std::move(overrides);
@@ -70,19 +70,19 @@ result<void> check_standalone(const property_map& properties, const node_setting
   if (option != nullptr) {
     return fail(errc::invalid_argument, "{}: this option needs IceGrid.Node.CollocateRegistry=1", option);
   }
-  if (auto known = check_default_protocol(properties); !known) return known;
+  if (auto status = check_default_protocol(properties); !status) return status;
   if (settings.locator.default_locator.empty()) {
     if (settings.locator.uses_discovery_plugin) return {};
     return fail(errc::invalid_argument,
                 "Ice.Default.Locator is not set; set it to <instance>/Locator:<endpoints of the replicas>, load the "
                 "plug-in IceLocatorDiscovery, or set IceGrid.Node.CollocateRegistry=1");
   }
-  if (auto usable = check_default_locator(settings.locator, /*needs_endpoints=*/true); !usable) return usable;
+  if (auto status = check_default_locator(settings.locator, /*needs_endpoints=*/true); !status) return status;
   return check_instance_name(settings.instance_name, settings.locator, "node");
 }
 
-void warn_of_odd_node_settings(const property_map& properties, const node_settings& settings,
-                               const start_options& start, std::vector<std::string>& warnings) {
+void warn_of_suspicious_node_settings(const property_map& properties, const node_settings& settings,
+                                      const start_options& start, std::vector<std::string>& warnings) {
   if (settings.redirects_error_to_output && settings.output_directory.empty()) {
     warnings.emplace_back("IceGrid.Node.RedirectErrToOut has no effect, because IceGrid.Node.Output is not set");
   }
@@ -108,19 +108,19 @@ void warn_of_odd_node_settings(const property_map& properties, const node_settin
 
 result<node_settings_with_warnings> read_node_settings(const property_map& properties, const start_options& start) {
   const bool is_collocated = value_reader{properties}.boolean("IceGrid.Node.CollocateRegistry");
-  property_map node_only;
+  property_map for_node;
   property_map for_registry;
   for (const auto& property : properties) {
-    (is_collocated && !is_node_property(property.first) ? for_registry : node_only).insert(property);
+    (is_collocated && !is_node_property(property.first) ? for_registry : for_node).insert(property);
   }
 
   std::vector<std::string> warnings;
-  if (auto known = check_names(node_only, daemon_kind::node, warnings); !known) return fail(known.error());
+  if (auto status = check_names(for_node, daemon_kind::node, warnings); !status) return fail(status.error());
   auto settings = read_node_values(properties);
   if (!settings) return fail(settings.error());
-  if (auto present = require("IceGrid.Node.Name", settings->name); !present) return fail(present.error());
-  if (auto present = require("IceGrid.Node.Data", settings->data_directory); !present) return fail(present.error());
-  warn_of_odd_node_settings(properties, *settings, start, warnings);
+  if (auto status = require("IceGrid.Node.Name", settings->name); !status) return fail(status.error());
+  if (auto status = require("IceGrid.Node.Data", settings->data_directory); !status) return fail(status.error());
+  warn_of_suspicious_node_settings(properties, *settings, start, warnings);
 
   if (is_collocated) {
     auto registry = read_registry_settings(for_registry, start);
@@ -128,7 +128,7 @@ result<node_settings_with_warnings> read_node_settings(const property_map& prope
     settings->registry = std::move(registry->settings);
     warnings.insert(warnings.end(), registry->warnings.begin(), registry->warnings.end());
   } else {
-    if (auto usable = check_standalone(properties, *settings, start); !usable) return fail(usable.error());
+    if (auto status = check_standalone(properties, *settings, start); !status) return fail(status.error());
     warn_if_log_is_lost(start, settings->log, warnings);
   }
   return node_settings_with_warnings{*std::move(settings), std::move(warnings)};

@@ -21,27 +21,27 @@ result<node_settings_with_warnings> node_with(property_map properties, const sta
 }
 
 std::string node_refusal(const property_map& properties, const start_options& start = {}) {
-  const auto read = node_with(properties, start);
-  return read ? "not refused" : read.error().message;
+  const auto parsed = node_with(properties, start);
+  return parsed ? "not refused" : parsed.error().message;
 }
 
 TEST(node_settings, fill_in_the_defaults_of_ice) {
-  const auto read = node_with({}).value();
-  EXPECT_EQ(read.settings.instance_name, "Shop");
-  EXPECT_EQ(read.settings.wait_time.count(), 60);
-  EXPECT_EQ(read.settings.disable_on_failure.count(), 0);
-  EXPECT_FALSE(read.settings.allows_root);
-  EXPECT_FALSE(read.settings.registry);
-  EXPECT_THAT(read.warnings, IsEmpty());
+  const auto parsed = node_with({}).value();
+  EXPECT_EQ(parsed.settings.instance_name, "Shop");
+  EXPECT_EQ(parsed.settings.wait_time.count(), 60);
+  EXPECT_EQ(parsed.settings.disable_on_failure.count(), 0);
+  EXPECT_FALSE(parsed.settings.allows_root);
+  EXPECT_FALSE(parsed.settings.registry);
+  EXPECT_THAT(parsed.warnings, IsEmpty());
 }
 
 TEST(node_settings, let_every_property_have_an_effect_or_a_warning) {
-  const node_settings before = node_with({}).value().settings;
-  for (const property_spec& row : node_properties()) {
-    if (row.name == "IceGrid.Node.CollocateRegistry") continue;
-    const auto read = node_with({{std::string{row.name}, row.kind == value_kind::endpoints ? "tcp" : "7"}}).value();
-    EXPECT_EQ(read.settings != before, row.supported == support::supported) << row.name;
-    EXPECT_TRUE(read.settings != before || !read.warnings.empty()) << row.name;
+  const node_settings defaults = node_with({}).value().settings;
+  for (const property_spec& spec : node_properties()) {
+    if (spec.name == "IceGrid.Node.CollocateRegistry") continue;
+    const auto parsed = node_with({{std::string{spec.name}, spec.kind == value_kind::endpoints ? "tcp" : "7"}}).value();
+    EXPECT_EQ(parsed.settings != defaults, spec.supported == support::supported) << spec.name;
+    EXPECT_TRUE(parsed.settings != defaults || !parsed.warnings.empty()) << spec.name;
   }
 }
 
@@ -76,14 +76,14 @@ TEST(node_settings, read_overrides_as_a_list_with_quotes) {
 }
 
 TEST(node_settings, keep_the_discovery_properties_that_servers_need_to_find_the_nodes_replicas) {
-  const auto read = node_with({{"Ice.Default.Locator", ""},
-                               {"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
-                               {"IceGrid.InstanceName", "Lab"},
-                               {"IceLocatorDiscovery.Port", "5000"},
-                               {"IceLocatorDiscovery.Reply.Endpoints", "udp -p 5001"}});
-  EXPECT_EQ(read.value().settings.discovery, (property_map{{"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
-                                                           {"IceLocatorDiscovery.InstanceName", "Lab"},
-                                                           {"IceLocatorDiscovery.Port", "5000"}}));
+  const auto parsed = node_with({{"Ice.Default.Locator", ""},
+                                 {"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
+                                 {"IceGrid.InstanceName", "Lab"},
+                                 {"IceLocatorDiscovery.Port", "5000"},
+                                 {"IceLocatorDiscovery.Reply.Endpoints", "udp -p 5001"}});
+  EXPECT_EQ(parsed.value().settings.discovery, (property_map{{"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
+                                                             {"IceLocatorDiscovery.InstanceName", "Lab"},
+                                                             {"IceLocatorDiscovery.Port", "5000"}}));
 }
 
 TEST(node_settings, include_a_registry_only_if_it_is_collocated) {
@@ -94,16 +94,16 @@ TEST(node_settings, include_a_registry_only_if_it_is_collocated) {
   EXPECT_THAT(node_with(properties).value().warnings, ::testing::Contains(HasSubstr("has no effect")).Times(4));
 
   properties.insert({{"IceGrid.Node.CollocateRegistry", "1"}, {"Ice.Default.Locator", ""}});
-  const auto read = node_with(properties, {.read_only = true}).value();
-  EXPECT_TRUE(read.settings.registry.value().start.read_only);
-  EXPECT_THAT(read.warnings, IsEmpty());
+  const auto parsed = node_with(properties, {.read_only = true}).value();
+  EXPECT_TRUE(parsed.settings.registry.value().start.read_only);
+  EXPECT_THAT(parsed.warnings, IsEmpty());
   properties.erase("IceGrid.Registry.LMDB.Path");
   EXPECT_THAT(node_refusal(properties), StartsWith("IceGrid.Registry.LMDB.Path is not set"));
 }
 
 TEST(node_settings, warn_about_relative_paths_and_a_lost_log_in_a_daemon) {
-  const auto read = node_with({{"IceGrid.Node.Data", "db"}}, {.changes_directory = true, .closes_descriptors = true});
-  EXPECT_THAT(read.value().warnings, ElementsAre(HasSubstr("the directory is /db"), HasSubstr("the log is lost")));
+  const auto parsed = node_with({{"IceGrid.Node.Data", "db"}}, {.changes_directory = true, .closes_descriptors = true});
+  EXPECT_THAT(parsed.value().warnings, ElementsAre(HasSubstr("the directory is /db"), HasSubstr("the log is lost")));
 }
 
 }  // namespace

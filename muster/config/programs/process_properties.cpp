@@ -9,17 +9,17 @@ namespace muster::config {
 std::span<const property_spec> process_properties() {
   using enum value_kind;
   using enum support;
-  constexpr std::int64_t most = std::numeric_limits<std::int32_t>::max();
-  constexpr std::string_view elsewhere = "This property is for other platforms.";
+  constexpr std::int64_t int_max = std::numeric_limits<std::int32_t>::max();
+  constexpr std::string_view other_platforms = "This property is for other platforms.";
   static constexpr auto process_rows = std::to_array<property_spec>({
       {"Ice.LogFile", path, "", 0, 0, supported, "The log file. Its directory must exist.", ""},
-      {"Ice.LogFile.SizeMax", value_kind::bytes, "0", -most, std::int64_t{1} << 40U, supported,
+      {"Ice.LogFile.SizeMax", value_kind::bytes, "0", -int_max, std::int64_t{1} << 40U, supported,
        "When the log file name.log reaches this size, it is archived as name-YYYYMMDD-HHMMSS.log. With 0 or less it is "
        "never archived. See also Muster.Log.ArchivesMax.",
        ""},
-      {"Ice.UseSyslog", boolean, "0", 0, most, supported, "Log to syslog, and not to Ice.LogFile.", ""},
+      {"Ice.UseSyslog", boolean, "0", 0, int_max, supported, "Log to syslog, and not to Ice.LogFile.", ""},
       {"Ice.SyslogFacility", text, "LOG_USER", 0, 0, supported, "The syslog facility, named as in syslog(3).", ""},
-      {"Ice.UseSystemdJournal", boolean, "0", 0, most, supported, "Log only to the systemd journal.", ""},
+      {"Ice.UseSystemdJournal", boolean, "0", 0, int_max, supported, "Log only to the systemd journal.", ""},
       {"Ice.ProgramName", text, "muster", 0, 0, supported, "The program's name in syslog and in the journal.", ""},
       {"Ice.StdOut", path, "", 0, 0, supported, "File to which standard output is appended.", ""},
       {"Ice.StdErr", path, "", 0, 0, supported,
@@ -28,28 +28,28 @@ std::span<const property_spec> process_properties() {
        "A process started as root switches to this account. It does so after it has opened the log and the pid file, "
        "and before it opens any data.",
        ""},
-      {"Ice.Nohup", boolean, "1", 0, most, supported, "Ignore SIGHUP. With 0, SIGHUP ends the process as SIGTERM does.",
-       ""},
-      {"Ice.PrintProcessId", boolean, "0", 0, most, passed_to_ice, "Print the process id at the start.", ""},
-      {"Ice.PrintAdapterReady", boolean, "0", 0, most, passed_to_ice, "Print a line when an adapter opens.", ""},
-      {"Ice.PrintStackTraces", boolean, "0", 0, most, passed_to_ice, "Add stack traces to Ice's own warnings.", ""},
+      {"Ice.Nohup", boolean, "1", 0, int_max, supported,
+       "Ignore SIGHUP. With 0, SIGHUP ends the process as SIGTERM does.", ""},
+      {"Ice.PrintProcessId", boolean, "0", 0, int_max, passed_to_ice, "Print the process id at the start.", ""},
+      {"Ice.PrintAdapterReady", boolean, "0", 0, int_max, passed_to_ice, "Print a line when an adapter opens.", ""},
+      {"Ice.PrintStackTraces", boolean, "0", 0, int_max, passed_to_ice, "Add stack traces to Ice's own warnings.", ""},
       {"Ice.ServerIdleTime", text, "", 0, 0, ignored, "End an idle server.", "A daemon runs until it is stopped."},
       {"Ice.Warn.UnusedProperties", text, "", 0, 0, ignored, "List unused properties at the end.",
        "Muster always warns about unused properties at the start."},
-      {"Ice.LogStdErr.Convert", text, "", 0, 0, ignored, "Use the console's code page.", elsewhere},
-      {"Ice.EventLog.Source", text, "", 0, 0, ignored, "Name in the event log of Windows.", elsewhere},
-      {"Ice.UseOSLog", text, "", 0, 0, ignored, "Use the log of macOS.", elsewhere},
-      {"Ice.ConsoleListener", text, "", 0, 0, ignored, "Log to the console of .NET.", elsewhere},
+      {"Ice.LogStdErr.Convert", text, "", 0, 0, ignored, "Use the console's code page.", other_platforms},
+      {"Ice.EventLog.Source", text, "", 0, 0, ignored, "Name in the event log of Windows.", other_platforms},
+      {"Ice.UseOSLog", text, "", 0, 0, ignored, "Use the log of macOS.", other_platforms},
+      {"Ice.ConsoleListener", text, "", 0, 0, ignored, "Log to the console of .NET.", other_platforms},
   });
   return process_rows;
 }
 
 std::optional<int> parse_syslog_facility(std::string_view name) {
-  constexpr auto standard =
+  constexpr auto facilities =
       std::to_array<std::string_view>({"LOG_KERN", "LOG_USER", "LOG_MAIL", "LOG_DAEMON", "LOG_AUTH", "LOG_SYSLOG",
                                        "LOG_LPR", "LOG_NEWS", "LOG_UUCP", "LOG_CRON", "LOG_AUTHPRIV", "LOG_FTP"});
-  if (const auto* found = std::ranges::find(standard, name); found != standard.end()) {
-    return static_cast<int>(found - standard.begin());
+  if (const auto* found = std::ranges::find(facilities, name); found != facilities.end()) {
+    return static_cast<int>(found - facilities.begin());
   }
   constexpr int first_local = 16;
   for (int local = 0; local < 8; ++local) {
@@ -66,22 +66,22 @@ result<void> check_process_properties(const property_map& properties, const star
     return fail(errc::invalid_argument,
                 "Ice.SyslogFacility={}: expected a facility of syslog(3), such as LOG_DAEMON or LOG_LOCAL0", name);
   }
-  const auto needs = [&](std::string_view name, bool is_met, std::string_view reason) {
+  const auto warn_unless = [&](std::string_view name, bool has_effect, std::string_view reason) {
     const std::string value = value_of(properties, name);
-    if (!is_met && !value.empty() && value != "0") {
+    if (!has_effect && !value.empty() && value != "0") {
       warnings.push_back(fmt::format("{} has no effect, because {}", name, reason));
     }
   };
-  needs("Ice.LogFile", log->target == log_target::file, "the log goes to syslog or the journal");
-  needs("Ice.LogFile.SizeMax", log->target == log_target::file, "the log does not go to Ice.LogFile");
-  needs("Muster.Log.ArchivesMax", log->file_bytes_max != 0, "Ice.LogFile.SizeMax is not set");
-  needs("Ice.UseSyslog", log->target == log_target::syslog, "the log goes to the journal");
-  needs("Ice.SyslogFacility", log->target == log_target::syslog, "the log does not go to syslog");
-  for (const property_spec& row : process_properties()) {
-    const std::string file = value_of(properties, row.name);
-    if (row.kind != value_kind::path || !start.changes_directory || file.empty() || file.starts_with('/')) continue;
+  warn_unless("Ice.LogFile", log->target == log_target::file, "the log goes to syslog or the journal");
+  warn_unless("Ice.LogFile.SizeMax", log->target == log_target::file, "the log does not go to Ice.LogFile");
+  warn_unless("Muster.Log.ArchivesMax", log->file_bytes_max != 0, "Ice.LogFile.SizeMax is not set");
+  warn_unless("Ice.UseSyslog", log->target == log_target::syslog, "the log goes to the journal");
+  warn_unless("Ice.SyslogFacility", log->target == log_target::syslog, "the log does not go to syslog");
+  for (const property_spec& spec : process_properties()) {
+    const std::string file = value_of(properties, spec.name);
+    if (spec.kind != value_kind::path || !start.changes_directory || file.empty() || file.starts_with('/')) continue;
     warnings.push_back(
-        fmt::format("{0}={1} is relative and a daemon's working directory is /, so the file is /{1}", row.name, file));
+        fmt::format("{0}={1} is relative and a daemon's working directory is /, so the file is /{1}", spec.name, file));
   }
   return {};
 }

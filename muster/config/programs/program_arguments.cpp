@@ -22,10 +22,11 @@ result<std::vector<std::pair<std::string, std::string>>> parse_arguments(CLI::Ap
   try {
     app.parse(options);
     return properties;
-  } catch (const CLI::ParseError& cause) {
+  } catch (const CLI::ParseError& exception) {
     // CLI11's messages differ between its versions, so write our own message if an argument was left over.
     const std::vector<std::string> rest = app.remaining();
-    if (rest.empty()) return fail(errc::invalid_argument, "{}; {} --help shows what is allowed", cause.what(), program);
+    if (rest.empty())
+      return fail(errc::invalid_argument, "{}; {} --help shows what is allowed", exception.what(), program);
     if (!rest.front().starts_with("-")) return fail(errc::invalid_argument, "{}: {}", rest.front(), stray_message);
     return fail(errc::invalid_argument, "{}: no such option; {} --help lists the options", rest.front(), program);
   }
@@ -34,8 +35,9 @@ result<std::vector<std::pair<std::string, std::string>>> parse_arguments(CLI::Ap
 std::string help_text(CLI::App& app, std::string_view program, std::size_t column_width, std::string footer) {
   app.get_formatter()->column_width(column_width);
   constexpr std::string_view placeholder = "{program}";
-  for (std::size_t at = footer.find(placeholder); at != std::string::npos; at = footer.find(placeholder, at)) {
-    footer.replace(at, placeholder.size(), program);
+  for (std::size_t offset = footer.find(placeholder); offset != std::string::npos;
+       offset = footer.find(placeholder, offset)) {
+    footer.replace(offset, placeholder.size(), program);
   }
   return app.help() + footer;
 }

@@ -8,7 +8,7 @@
 namespace muster::config {
 namespace {
 
-std::string_view words(support supported) {
+std::string_view support_text(support supported) {
   switch (supported) {
     case support::supported: return "yes";
     case support::passed_to_ice: return "passed to Ice";
@@ -17,7 +17,7 @@ std::string_view words(support supported) {
   return {};
 }
 
-std::string_view unit(value_kind kind) {
+std::string_view unit_text(value_kind kind) {
   switch (kind) {
     case value_kind::boolean: return "0 or 1";
     case value_kind::integer: return "number";
@@ -39,7 +39,7 @@ std::string_view unit(value_kind kind) {
 }
 
 /// Escapes `<`, so that Markdown does not treat `<instance>` as HTML.
-std::string without_markup(std::string_view text) {
+std::string escape_markup(std::string_view text) {
   std::string out;
   for (const char c : text) {
     if (c == '<') out += '\\';
@@ -48,27 +48,27 @@ std::string without_markup(std::string_view text) {
   return out;
 }
 
-bool shows_allowed_range(const property_spec& row) {
-  switch (row.kind) {
+bool shows_allowed_range(const property_spec& spec) {
+  switch (spec.kind) {
     case value_kind::seconds:
     case value_kind::milliseconds:
     case value_kind::mebibytes:
     case value_kind::bytes:
     case value_kind::percent: return true;
-    case value_kind::integer: return row.name.find("Trace.") == std::string_view::npos;
+    case value_kind::integer: return spec.name.find("Trace.") == std::string_view::npos;
     default: return false;
   }
 }
 
-void append_table(std::string& out, std::span<const property_spec> rows) {
+void append_table(std::string& out, std::span<const property_spec> specs) {
   out += "| property | value | default | supported | meaning |\n| --- | --- | --- | --- | --- |\n";
-  for (const property_spec& row : rows) {
-    std::string meaning = without_markup(row.description);
-    if (shows_allowed_range(row)) meaning += fmt::format(" Allowed: {}.", allowed_values(row));
-    if (!row.alternative.empty()) meaning += fmt::format(" *{}*", row.alternative);
-    out += fmt::format("| `{}` | {} | {} | {} | {} |\n", row.name, unit(row.kind),
-                       row.default_value.empty() ? std::string{} : fmt::format("`{}`", row.default_value),
-                       words(row.supported), meaning);
+  for (const property_spec& spec : specs) {
+    std::string description = escape_markup(spec.description);
+    if (shows_allowed_range(spec)) description += fmt::format(" Allowed: {}.", allowed_values(spec));
+    if (!spec.alternative.empty()) description += fmt::format(" *{}*", spec.alternative);
+    out += fmt::format("| `{}` | {} | {} | {} | {} |\n", spec.name, unit_text(spec.kind),
+                       spec.default_value.empty() ? std::string{} : fmt::format("`{}`", spec.default_value),
+                       support_text(spec.supported), description);
   }
 }
 

@@ -27,13 +27,13 @@ TEST(property_reference, equals_the_pages_in_docs) {
 
 TEST(property_reference, has_one_row_for_each_name) {
   std::set<std::string_view> names;
-  for (const property_spec& row : registry_properties()) {
-    EXPECT_TRUE(names.insert(row.name).second) << row.name << " has two rows";
-    EXPECT_EQ(find_property(row.name), &row) << row.name;
-    EXPECT_FALSE(row.description.empty()) << row.name;
-    const bool is_missing = row.supported == support::ignored;
-    EXPECT_EQ(is_missing, !row.alternative.empty())
-        << row.name << ": exactly the properties without effect must say what happens instead";
+  for (const property_spec& spec : registry_properties()) {
+    EXPECT_TRUE(names.insert(spec.name).second) << spec.name << " has two rows";
+    EXPECT_EQ(find_property(spec.name), &spec) << spec.name;
+    EXPECT_FALSE(spec.description.empty()) << spec.name;
+    const bool is_ignored = spec.supported == support::ignored;
+    EXPECT_EQ(is_ignored, !spec.alternative.empty())
+        << spec.name << ": exactly the properties without effect must say what happens instead";
   }
 }
 

@@ -15,7 +15,7 @@ constexpr std::int64_t day_s = 86'400;
 constexpr std::int64_t hour_ms = 3'600'000;
 constexpr std::int64_t tebibyte_mib = 1'048'576;
 
-constexpr auto rows = std::to_array<property_spec>({
+constexpr auto registry_rows = std::to_array<property_spec>({
     // The replica.
     {"IceGrid.InstanceName", identity, "", 0, 0, supported,
      "The category in the identities of the registry's own objects, such as the locator. The default is "
@@ -377,7 +377,7 @@ constexpr auto proxies = std::to_array<std::string_view>({
 
 }  // namespace
 
-std::span<const property_spec> registry_properties() { return rows; }
+std::span<const property_spec> registry_properties() { return registry_rows; }
 std::span<const property_spec> node_properties() { return node_rows; }
 std::span<const property_spec> adapter_suffixes() { return adapter_rows; }
 std::span<const std::string_view> registry_adapters() { return adapters; }

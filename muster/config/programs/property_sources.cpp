@@ -17,10 +17,10 @@ struct property_line {
   std::optional<std::string> value;  ///< nullopt if the line has no `=`
 };
 
-std::string without_margins(const std::string& text) {
-  constexpr const char* margin = " \t\r";
-  const auto first = text.find_first_not_of(margin);
-  return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(margin) - first + 1);
+std::string trim_whitespace(const std::string& text) {
+  constexpr const char* whitespace = " \t\r";
+  const auto first = text.find_first_not_of(whitespace);
+  return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(whitespace) - first + 1);
 }
 
 property_line split_line(std::string_view line) {
@@ -33,8 +33,8 @@ property_line split_line(std::string_view line) {
     if (line[i] == '\\' && line.find_first_of("\\#= ", i + 1) == i + 1) ++i;
     (out.value ? *out.value : out.name) += line[i];
   }
-  out.name = without_margins(out.name);
-  if (out.value) out.value = without_margins(*out.value);
+  out.name = trim_whitespace(out.name);
+  if (out.value) out.value = trim_whitespace(*out.value);
   return out;
 }
 
@@ -48,60 +48,60 @@ bool is_quoted(std::string_view value) {
 /// Whether the value is in quotes by mistake. Some values may be quoted, such as the identity in a proxy.
 bool has_stray_quotes(std::string_view name, std::string_view value) {
   if (!is_quoted(value)) return false;
-  const property_spec* row = find_property(name);
-  if (row == nullptr) return name == "Ice.Default.Host";
-  if (row->kind == value_kind::proxy) return value.find_first_of(":@") != std::string_view::npos;
-  return row->kind == value_kind::path || row->kind == value_kind::identity;
+  const property_spec* spec = find_property(name);
+  if (spec == nullptr) return name == "Ice.Default.Host";
+  if (spec->kind == value_kind::proxy) return value.find_first_of(":@") != std::string_view::npos;
+  return spec->kind == value_kind::path || spec->kind == value_kind::identity;
 }
 
-bool has_reader(const property_map& properties, const std::string& name) {
+bool has_known_prefix(const property_map& properties, const std::string& name) {
   // The prefix IceGridAdmin is accepted because icegridadmin often reads the same configuration file, and because a
   // node uses these properties to log in for --deploy.
-  constexpr auto readers = std::to_array<std::string_view>(
+  constexpr auto known_prefixes = std::to_array<std::string_view>(
       {"Ice", "IceSSL", "IceMX", "IceGrid", "IceGridAdmin", "IceLocatorDiscovery", "Muster"});
   const std::string prefix = name.substr(0, name.find('.'));
   if (prefix == name) return false;
-  return std::ranges::find(readers, prefix) != readers.end() || properties.contains("Ice.Plugin." + prefix) ||
-         properties.contains("Ice.Plugin." + prefix + ".cpp");
+  return std::ranges::find(known_prefixes, prefix) != known_prefixes.end() ||
+         properties.contains("Ice.Plugin." + prefix) || properties.contains("Ice.Plugin." + prefix + ".cpp");
 }
 
 /// Whether Ice reads the property as a number. If the value is not a number, Ice warns only on standard error, and does
 /// not name the file and line.
-bool is_number_of_ice(std::string_view name) {
-  constexpr auto beginnings = std::to_array<std::string_view>({"Ice.ACM",
-                                                               "Ice.Admin.ACM",
-                                                               "Ice.Admin.Enabled",
-                                                               "Ice.Admin.Logger.Keep",
-                                                               "Ice.Admin.MessageSizeMax",
-                                                               "Ice.Admin.ThreadPool.",
-                                                               "Ice.BackgroundLocatorCacheUpdates",
-                                                               "Ice.BatchAutoFlush",
-                                                               "Ice.ClassGraphDepthMax",
-                                                               "Ice.Compression.Level",
-                                                               "Ice.Default.CollocationOptimized",
-                                                               "Ice.Default.InvocationTimeout",
-                                                               "Ice.Default.LocatorCacheTimeout",
-                                                               "Ice.Default.PreferSecure",
-                                                               "Ice.Default.SlicedFormat",
-                                                               "Ice.Default.Timeout",
-                                                               "Ice.IPv",
-                                                               "Ice.InitPlugins",
-                                                               "Ice.MessageSizeMax",
-                                                               "Ice.Override.",
-                                                               "Ice.PreferIPv6Address",
-                                                               "Ice.TCP.",
-                                                               "Ice.ThreadPool.",
-                                                               "Ice.Trace.",
-                                                               "Ice.UDP.",
-                                                               "Ice.Warn.",
-                                                               "IceSSL.Check",
-                                                               "IceSSL.InitOpenSSL",
-                                                               "IceSSL.PasswordRetryMax",
-                                                               "IceSSL.Trace.",
-                                                               "IceSSL.UsePlatformCAs",
-                                                               "IceSSL.Verify"});
+bool is_numeric_ice_property(std::string_view name) {
+  constexpr auto prefixes = std::to_array<std::string_view>({"Ice.ACM",
+                                                             "Ice.Admin.ACM",
+                                                             "Ice.Admin.Enabled",
+                                                             "Ice.Admin.Logger.Keep",
+                                                             "Ice.Admin.MessageSizeMax",
+                                                             "Ice.Admin.ThreadPool.",
+                                                             "Ice.BackgroundLocatorCacheUpdates",
+                                                             "Ice.BatchAutoFlush",
+                                                             "Ice.ClassGraphDepthMax",
+                                                             "Ice.Compression.Level",
+                                                             "Ice.Default.CollocationOptimized",
+                                                             "Ice.Default.InvocationTimeout",
+                                                             "Ice.Default.LocatorCacheTimeout",
+                                                             "Ice.Default.PreferSecure",
+                                                             "Ice.Default.SlicedFormat",
+                                                             "Ice.Default.Timeout",
+                                                             "Ice.IPv",
+                                                             "Ice.InitPlugins",
+                                                             "Ice.MessageSizeMax",
+                                                             "Ice.Override.",
+                                                             "Ice.PreferIPv6Address",
+                                                             "Ice.TCP.",
+                                                             "Ice.ThreadPool.",
+                                                             "Ice.Trace.",
+                                                             "Ice.UDP.",
+                                                             "Ice.Warn.",
+                                                             "IceSSL.Check",
+                                                             "IceSSL.InitOpenSSL",
+                                                             "IceSSL.PasswordRetryMax",
+                                                             "IceSSL.Trace.",
+                                                             "IceSSL.UsePlatformCAs",
+                                                             "IceSSL.Verify"});
   return find_property(name) == nullptr &&
-         std::ranges::any_of(beginnings, [&](std::string_view beginning) { return name.starts_with(beginning); });
+         std::ranges::any_of(prefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
 bool is_whole_number(std::string_view value) {
@@ -110,7 +110,7 @@ bool is_whole_number(std::string_view value) {
 }
 
 /// Returns why a known property with a valid value has no effect, or an empty string if it has an effect.
-std::string why_no_effect(const property_map& properties, std::string_view name, std::string_view value) {
+std::string no_effect_reason(const property_map& properties, std::string_view name, std::string_view value) {
   if (name == "Ice.ACM.Server.Close" && value != "3" && properties.contains("IceGrid.Registry.LMDB.Path")) {
     return "a registry always uses 3";
   }
@@ -123,15 +123,17 @@ std::string why_no_effect(const property_map& properties, std::string_view name,
       discovery_plugin_properties(properties).empty()) {
     return "the plug-in IceLocatorDiscovery is not loaded";
   }
-  constexpr std::string_view discovery = "IceGrid.Registry.Discovery.Enabled";
-  if (name.starts_with("IceGrid.Registry.Discovery.") && name != discovery && value_of(properties, discovery) == "0") {
-    return fmt::format("{} is 0", discovery);
+  constexpr std::string_view discovery_enabled = "IceGrid.Registry.Discovery.Enabled";
+  if (name.starts_with("IceGrid.Registry.Discovery.") && name != discovery_enabled &&
+      value_of(properties, discovery_enabled) == "0") {
+    return fmt::format("{} is 0", discovery_enabled);
   }
   for (const char* session : {"IceGrid.Registry.Session", "IceGrid.Registry.AdminSession"}) {
-    const std::string manager = fmt::format("{}Manager.", session);
+    const std::string manager_prefix = fmt::format("{}Manager.", session);
     const bool needs_endpoints =
-        name.starts_with(manager) || (name == fmt::format("{}Filters", session) && value != "0");
-    if (needs_endpoints && !properties.contains(manager + "Endpoints")) return manager + "Endpoints is not set";
+        name.starts_with(manager_prefix) || (name == fmt::format("{}Filters", session) && value != "0");
+    if (needs_endpoints && !properties.contains(manager_prefix + "Endpoints"))
+      return manager_prefix + "Endpoints is not set";
   }
   return {};
 }
@@ -140,54 +142,54 @@ std::string why_no_effect(const property_map& properties, std::string_view name,
 
 void property_sources::add_file(std::string_view file, std::string_view text) {
   property_map values;
-  for (std::size_t number = 1; !text.empty(); ++number) {
+  for (std::size_t line_number = 1; !text.empty(); ++line_number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     const auto [name, value] = split_line(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (name.empty() && !value) continue;
-    const std::string place = fmt::format("{} line {}", file, number);
+    const std::string location = fmt::format("{} line {}", file, line_number);
     if (!value) {
       // Quote only the first word, because the rest of the line may be a password.
-      warnings_.push_back(fmt::format("{}: the line that begins with '{}' has no effect, because it has no '='", place,
-                                      leading_name(name)));
-      places_without_value_[leading_name(name)] = place;
+      warnings_.push_back(fmt::format("{}: the line that begins with '{}' has no effect, because it has no '='",
+                                      location, leading_name(name)));
+      locations_without_value_[leading_name(name)] = location;
     } else if (name.empty()) {
-      warnings_.push_back(place + ": the line has no effect, because it has no name before '='");
+      warnings_.push_back(location + ": the line has no effect, because it has no name before '='");
     } else if (name == "Ice.Config") {
-      warnings_.push_back(place + ": Ice.Config has no effect in a file; use --Ice.Config=FIRST,SECOND");
+      warnings_.push_back(location + ": Ice.Config has no effect in a file; use --Ice.Config=FIRST,SECOND");
     } else {
       if (values.contains(name) && values[name] != *value) {
         warnings_.push_back(
-            fmt::format("{}: {} has no effect, because line {} sets it again", places_[name], name, number));
+            fmt::format("{}: {} has no effect, because line {} sets it again", locations_[name], name, line_number));
       }
       values[name] = *value;
-      places_[name] = place;
+      locations_[name] = location;
     }
   }
 }
 
-std::string property_sources::explain(std::string sentence, const property_map& properties) const {
+std::string property_sources::explain(std::string message, const property_map& properties) const {
   // A name may contain blanks, for example if the line begins with the shell's "export".
-  std::string name = sentence.substr(0, sentence.find(" has no effect"));
-  if (!places_.contains(name)) name = leading_name(sentence);
-  if (is_quoted(value_of(properties, name))) sentence += "; Ice takes the quotes literally, so remove them";
-  if (const auto place = places_.find(name); place != places_.end()) {
-    sentence += fmt::format(" ({})", place->second);
-  } else if (const auto broken = places_without_value_.find(name); broken != places_without_value_.end()) {
-    sentence += fmt::format(" ({} has no '=')", broken->second);
+  std::string name = message.substr(0, message.find(" has no effect"));
+  if (!locations_.contains(name)) name = leading_name(message);
+  if (is_quoted(value_of(properties, name))) message += "; Ice takes the quotes literally, so remove them";
+  if (const auto location = locations_.find(name); location != locations_.end()) {
+    message += fmt::format(" ({})", location->second);
+  } else if (const auto bad_line = locations_without_value_.find(name); bad_line != locations_without_value_.end()) {
+    message += fmt::format(" ({} has no '=')", bad_line->second);
   }
-  return sentence;
+  return message;
 }
 
 void warn_of_unused_properties(const property_map& properties, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
     if (has_stray_quotes(name, value)) warnings.push_back(fmt::format("{}={} is in quotes", name, value));
-    if (is_number_of_ice(name) && !is_whole_number(value)) {
+    if (is_numeric_ice_property(name) && !is_whole_number(value)) {
       warnings.push_back(fmt::format("{}={} has no effect, because it is not a whole number", name, value));
-    } else if (const std::string cause = why_no_effect(properties, name, value); !cause.empty()) {
-      warnings.push_back(fmt::format("{} has no effect, because {}", name, cause));
+    } else if (const std::string reason = no_effect_reason(properties, name, value); !reason.empty()) {
+      warnings.push_back(fmt::format("{} has no effect, because {}", name, reason));
     }
-    if (has_reader(properties, name)) continue;
+    if (has_known_prefix(properties, name)) continue;
     const auto nearest = nearest_property(name);
     warnings.push_back(fmt::format("{} has no effect, unless a plug-in reads it{}", name,
                                    nearest ? fmt::format("; did you mean {}?", *nearest) : ""));

@@ -16,18 +16,18 @@ class property_sources {
   /// Adds a file in Ice's format. Its properties override those of earlier files.
   void add_file(std::string_view file, std::string_view text);
   /// Records that the command line sets this property, so messages name no file for it.
-  void add_argument(const std::string& name) { places_.erase(name); }
+  void add_argument(const std::string& name) { locations_.erase(name); }
 
   /// One warning for each line that sets nothing, or that a later line of the same file overrides.
   [[nodiscard]] const std::vector<std::string>& warnings() const noexcept { return warnings_; }
 
   /// Takes a message that begins with the name of a property, and appends the property's file and line. If the value is
   /// in quotes or the line lacks `=`, it also names that as the likely cause.
-  [[nodiscard]] std::string explain(std::string sentence, const property_map& properties) const;
+  [[nodiscard]] std::string explain(std::string message, const property_map& properties) const;
 
  private:
-  std::map<std::string, std::string> places_;
-  std::map<std::string, std::string> places_without_value_;
+  std::map<std::string, std::string> locations_;
+  std::map<std::string, std::string> locations_without_value_;
   std::vector<std::string> warnings_;
 };
 

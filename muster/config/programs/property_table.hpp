@@ -68,16 +68,16 @@ struct property_spec {
 inline constexpr std::string_view node_adapter = "IceGrid.Node";
 inline constexpr std::string_view node_proxy = "IceGrid.Node.UserAccountMapper";
 
-/// The row for a full name, from any of the tables; null if there is none.
+/// The spec for a full name, from any of the tables; null if there is none.
 [[nodiscard]] const property_spec* find_property(std::string_view name);
 
 /// The known name that is most similar to a misspelt `name`; nullopt if none is similar enough.
 [[nodiscard]] std::optional<std::string> nearest_property(std::string_view name);
 
-/// Describes the allowed values of this row, for messages.
-[[nodiscard]] std::string allowed_values(const property_spec& row);
+/// Describes the allowed values of a property, for messages.
+[[nodiscard]] std::string allowed_values(const property_spec& spec);
 
-/// Checks a value against its row. The error's message is one line for the operator.
-[[nodiscard]] result<void> check_value(std::string_view name, const property_spec& row, std::string_view value);
+/// Checks a value against its spec. The error's message is one line for the operator.
+[[nodiscard]] result<void> check_value(std::string_view name, const property_spec& spec, std::string_view value);
 
 }  // namespace muster::config

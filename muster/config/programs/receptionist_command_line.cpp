@@ -7,13 +7,13 @@
 namespace muster::config {
 namespace {
 
-constexpr std::string_view log_level = "Muster.Log.Level";
+constexpr std::string_view log_level_property = "Muster.Log.Level";
 
 constexpr const char* receptionist_description =
     "Runs one cluster node with a receptionist, which lists actors by key. Use it by hand or from scripts. It reads "
     "commands from standard input, and writes events and answers to standard output.";
 
-constexpr const char* footer = R"(
+constexpr const char* receptionist_footer = R"(
 COMMANDS, one on each line; put words with spaces in double quotes
   register KEY NAME [--keep]  register the actor NAME under KEY; creates the actor if necessary;
                               with --keep the registration remains after the actor has stopped
@@ -54,11 +54,11 @@ EXIT STATUS
 )";
 
 /// The parser for the options, with the variables for their values.
-struct parser {
-  explicit parser(std::string_view program) : app{receptionist_description, std::string{program}} {
+struct receptionist_parser {
+  explicit receptionist_parser(std::string_view program) : app{receptionist_description, std::string{program}} {
     app.set_help_flag();
-    app.add_flag("-h,--help", help, "Show this text.");
-    app.add_flag("-v,--version", version, "Show the version.");
+    app.add_flag("-h,--help", shows_help, "Show this text.");
+    app.add_flag("-v,--version", shows_version, "Show the version.");
     app.add_option("--name", out.name, "Name of this node, unique in the cluster.")->type_name("NAME");
     app.add_option("--listen", out.listen,
                    "Ice endpoints at which other nodes connect to this one, such as 'tcp -h 127.0.0.1 -p 4070' or "
@@ -76,66 +76,66 @@ struct parser {
   CLI::App app;
   receptionist_command_line out;
   std::optional<std::string> file;
-  bool help{};
-  bool version{};
+  bool shows_help{};
+  bool shows_version{};
 };
 
 }  // namespace
 
 result<receptionist_command_line> parse_receptionist_command_line(std::string_view program,
                                                                   std::span<const std::string> arguments) {
-  parser reading{program};
+  receptionist_parser parser{program};
   auto properties = parse_arguments(
-      reading.app, program, arguments,
+      parser.app, program, arguments,
       "not expected here; commands come on standard input, and a property is given as --Name=Value in one argument");
   if (!properties) return fail(std::move(properties).error());
 
-  auto& out = reading.out;
+  auto& out = parser.out;
   out.properties = *std::move(properties);
   using action = receptionist_command_line::action;
-  out.requested = reading.help ? action::show_help : reading.version ? action::show_version : action::run;
-  out.file = std::move(reading.file);
+  out.requested = parser.shows_help ? action::show_help : parser.shows_version ? action::show_version : action::run;
+  out.file = std::move(parser.file);
   return std::move(out);
 }
 
 result<property_map> merge_receptionist_properties(property_map from_files, const receptionist_command_line& line) {
-  property_map all = std::move(from_files);
-  for (const auto& [name, value] : line.properties) all.insert_or_assign(name, value);
-  if (!line.name.empty()) all.insert_or_assign("cluster.node-name", line.name);
-  if (!line.listen.empty()) all.insert_or_assign("cluster.listen", line.listen);
+  property_map merged = std::move(from_files);
+  for (const auto& [name, value] : line.properties) merged.insert_or_assign(name, value);
+  if (!line.name.empty()) merged.insert_or_assign("cluster.node-name", line.name);
+  if (!line.listen.empty()) merged.insert_or_assign("cluster.listen", line.listen);
   if (!line.seeds.empty()) {
-    std::string list;
+    std::string seed_list;
     for (const auto& seed : line.seeds) {
       if (seed.empty() || seed.find(',') != std::string::npos) {
         return fail(errc::invalid_argument,
                     "--seed '{}': give one endpoint, without a comma; repeat --seed for each further endpoint", seed);
       }
-      list += (list.empty() ? "" : ", ") + seed;
+      seed_list += (seed_list.empty() ? "" : ", ") + seed;
     }
-    all.insert_or_assign("cluster.seeds", std::move(list));
+    merged.insert_or_assign("cluster.seeds", std::move(seed_list));
   }
   // An unknown property name is probably a typo. Names that begin with "cluster." or "Ice" are checked later, by the
   // code that reads them.
-  for (const auto& [name, value] : all) {
-    if (!name.starts_with("cluster.") && !name.starts_with("Ice") && name != log_level && !value.empty()) {
+  for (const auto& [name, value] : merged) {
+    if (!name.starts_with("cluster.") && !name.starts_with("Ice") && name != log_level_property && !value.empty()) {
       return fail(errc::invalid_argument,
                   "{} is '{}'; only properties below cluster, Ice and IceSSL, and {} are allowed", name, value,
-                  log_level);
+                  log_level_property);
     }
   }
   // On a terminal, log lines mix with the program's regular output, so the default log level is `warning`.
-  all.try_emplace(std::string{log_level}, "warning");
-  const auto name = all.find("cluster.node-name");
-  if (name == all.end() || name->second.empty()) {
+  merged.try_emplace(std::string{log_level_property}, "warning");
+  const auto name = merged.find("cluster.node-name");
+  if (name == merged.end() || name->second.empty()) {
     return fail(errc::invalid_argument,
                 "--name (cluster.node-name) is not set; a node needs a name that no other node of its cluster has");
   }
-  return all;
+  return merged;
 }
 
 std::string receptionist_help(std::string_view program) {
-  parser described{program};
-  return help_text(described.app, program, 24, footer);
+  receptionist_parser parser{program};
+  return help_text(parser.app, program, 24, receptionist_footer);
 }
 
 }  // namespace muster::config

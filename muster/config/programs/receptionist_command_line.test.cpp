@@ -40,34 +40,34 @@ TEST(receptionist_command_line, an_option_with_a_dot_in_its_name_is_a_property) 
 
 TEST(receptionist_command_line, overrides_the_files) {
   const property_map files{{"cluster.node-name", "F"}, {"cluster.seeds", "tcp -p 9"}, {"cluster.name", "shop"}};
-  const auto all = merge_receptionist_properties(
+  const auto merged = merge_receptionist_properties(
       files, parse({"--name", "A", "--seed", "tcp -p 1", "--seed", "tcp -p 2", "--cluster.name=market"}));
-  ASSERT_TRUE(all) << all.error().message;
-  EXPECT_THAT(*all, ElementsAre(Pair("Muster.Log.Level", "warning"), Pair("cluster.name", "market"),
-                                Pair("cluster.node-name", "A"), Pair("cluster.seeds", "tcp -p 1, tcp -p 2")));
+  ASSERT_TRUE(merged) << merged.error().message;
+  EXPECT_THAT(*merged, ElementsAre(Pair("Muster.Log.Level", "warning"), Pair("cluster.name", "market"),
+                                   Pair("cluster.node-name", "A"), Pair("cluster.seeds", "tcp -p 1, tcp -p 2")));
   EXPECT_EQ(merge_receptionist_properties(files, parse({})).value().at("cluster.node-name"), "F");
 }
 
 TEST(receptionist_command_line, requires_a_node_name) {
-  const auto all = merge_receptionist_properties({}, parse({"--json"}));
-  ASSERT_FALSE(all);
-  EXPECT_EQ(all.error().message,
+  const auto merged = merge_receptionist_properties({}, parse({"--json"}));
+  ASSERT_FALSE(merged);
+  EXPECT_EQ(merged.error().message,
             "--name (cluster.node-name) is not set; a node needs a name that no other node of its cluster has");
 }
 
 TEST(receptionist_command_line, refuses_an_unused_property) {
-  const auto all = merge_receptionist_properties({{"clustr.name", "shop"}}, parse({"--name", "A"}));
-  ASSERT_FALSE(all);
-  EXPECT_EQ(all.error().message,
+  const auto merged = merge_receptionist_properties({{"clustr.name", "shop"}}, parse({"--name", "A"}));
+  ASSERT_FALSE(merged);
+  EXPECT_EQ(merged.error().message,
             "clustr.name is 'shop'; only properties below cluster, Ice and IceSSL, and Muster.Log.Level are allowed");
   EXPECT_TRUE(merge_receptionist_properties({{"IceSSL.CAs", "ca.pem"}, {"Ice.Trace.Network", "1"}},
                                             parse({"--name", "A", "--Muster.Log.Level=debug"})));
 }
 
 TEST(receptionist_command_line, takes_one_endpoint_for_each_seed) {
-  const auto all = merge_receptionist_properties({}, parse({"--name", "A", "--seed", "tcp -p 1, tcp -p 2"}));
-  ASSERT_FALSE(all);
-  EXPECT_THAT(all.error().message, HasSubstr("repeat --seed for each further endpoint"));
+  const auto merged = merge_receptionist_properties({}, parse({"--name", "A", "--seed", "tcp -p 1, tcp -p 2"}));
+  ASSERT_FALSE(merged);
+  EXPECT_THAT(merged.error().message, HasSubstr("repeat --seed for each further endpoint"));
 }
 
 TEST(receptionist_command_line, names_the_invalid_argument) {

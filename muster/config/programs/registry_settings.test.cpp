@@ -29,35 +29,35 @@ property_map properties_of(const std::string& text) {
   return out;
 }
 
-property_map master_with(const std::string& more) {
+property_map master_with(const std::string& extra_lines) {
   property_map out = properties_of(R"(IceGrid.Registry.Client.Endpoints=tcp -h localhost -p 4061
 IceGrid.Registry.Server.Endpoints=tcp -h localhost
 IceGrid.Registry.Internal.Endpoints=tcp -h localhost
 IceGrid.Registry.LMDB.Path=/var/lib/muster
 )");
-  for (auto& [name, value] : properties_of(more)) out[name] = value;
+  for (auto& [name, value] : properties_of(extra_lines)) out[name] = value;
   return out;
 }
 
-property_map slave_with(const std::string& more) {
-  return master_with("IceGrid.Registry.ReplicaName=Replica1\n" + more);
+property_map slave_with(const std::string& extra_lines) {
+  return master_with("IceGrid.Registry.ReplicaName=Replica1\n" + extra_lines);
 }
 
 registry_settings settings_of(const property_map& properties, const start_options& start = {}) {
-  auto read = read_registry_settings(properties, start);
-  EXPECT_TRUE(read) << read.error().message;
-  return read ? read->settings : registry_settings{};
+  auto parsed = read_registry_settings(properties, start);
+  EXPECT_TRUE(parsed) << parsed.error().message;
+  return parsed ? parsed->settings : registry_settings{};
 }
 
 std::vector<std::string> warnings_of(const property_map& properties, const start_options& start = {}) {
-  auto read = read_registry_settings(properties, start);
-  EXPECT_TRUE(read) << read.error().message;
-  return read ? read->warnings : std::vector<std::string>{};
+  auto parsed = read_registry_settings(properties, start);
+  EXPECT_TRUE(parsed) << parsed.error().message;
+  return parsed ? parsed->warnings : std::vector<std::string>{};
 }
 
 std::string refusal_of(const property_map& properties, const start_options& start = {}) {
-  const auto read = read_registry_settings(properties, start);
-  return read ? "not refused" : read.error().message;
+  const auto parsed = read_registry_settings(properties, start);
+  return parsed ? "not refused" : parsed.error().message;
 }
 
 // The two examples in the chapter "Registry Replication" of Ice's manual, unchanged.
@@ -121,11 +121,11 @@ TEST(registry_settings, fill_in_the_defaults_of_ice) {
 }
 
 /// An allowed value that is not the default.
-std::string other_value(const property_spec& row) {
-  switch (row.kind) {
-    case value_kind::boolean: return row.default_value == "0" ? "1" : "0";
+std::string other_value(const property_spec& spec) {
+  switch (spec.kind) {
+    case value_kind::boolean: return spec.default_value == "0" ? "1" : "0";
     case value_kind::endpoints:
-      return row.name.find("Discovery") != std::string_view::npos ? "udp -h 1.2.3.4" : "ssl -p 7";
+      return spec.name.find("Discovery") != std::string_view::npos ? "udp -h 1.2.3.4" : "ssl -p 7";
     case value_kind::proxy: return "Some/Verifier";
     case value_kind::host_port: return "127.0.0.1:7";
     case value_kind::level: return "debug";
@@ -134,21 +134,21 @@ std::string other_value(const property_spec& row) {
     case value_kind::path: return "/other";
     default: break;
   }
-  const std::int64_t next = std::stoll(std::string{row.default_value}) + 1;
-  return std::to_string(next <= row.max ? next : next - 2);
+  const std::int64_t next = std::stoll(std::string{spec.default_value}) + 1;
+  return std::to_string(next <= spec.max ? next : next - 2);
 }
 
 TEST(registry_settings, let_every_supported_property_have_an_effect) {
   const property_map base = master_with("Ice.Default.Locator=Other/Locator:tcp -h localhost -p 1");
   const registry_settings before = settings_of(base);
-  for (const property_spec& row : registry_properties()) {
-    if (!row.default_value.empty()) {
-      EXPECT_TRUE(check_value(row.name, row, row.default_value)) << row.name;
+  for (const property_spec& spec : registry_properties()) {
+    if (!spec.default_value.empty()) {
+      EXPECT_TRUE(check_value(spec.name, spec, spec.default_value)) << spec.name;
     }
-    if (row.supported != support::supported) continue;
+    if (spec.supported != support::supported) continue;
     property_map changed = base;
-    changed[std::string{row.name}] = row.name == "IceGrid.InstanceName" ? "Third" : other_value(row);
-    EXPECT_FALSE(settings_of(changed) == before) << row.name;
+    changed[std::string{spec.name}] = spec.name == "IceGrid.InstanceName" ? "Third" : other_value(spec);
+    EXPECT_FALSE(settings_of(changed) == before) << spec.name;
   }
 }
 
@@ -343,11 +343,11 @@ TEST(registry_settings, refuse_an_invalid_protocol_message_size_or_proxy_option)
   EXPECT_THAT(
       refusal_of(slave_with("Ice.MessageSizeMax=64\nIce.Default.Locator=IceGrid/Locator:tcp -h localhost -p 1")),
       HasSubstr("On a slave, or with --initdb-from-replica, set it to 0 (no limit) or at least 512"));
-  start_options copying;
-  copying.initialise_from_replica = "Replica1";
+  start_options start;
+  start.initialise_from_replica = "Replica1";
   EXPECT_THAT(
       refusal_of(master_with("Ice.MessageSizeMax=64\nIce.Default.Locator=IceGrid/Locator:tcp -h localhost -p 1"),
-                 copying),
+                 start),
       HasSubstr("Ice.MessageSizeMax=64"));
   EXPECT_EQ(settings_of(master_with("Ice.MessageSizeMax=64\nIce.Default.Protocol=tcp")).replica_name, "Master");
   EXPECT_THAT(refusal_of(master_with("IceGrid.Registry.Client.ProxyOptions=-q")),
@@ -414,7 +414,7 @@ TEST(registry_settings, warn_about_a_null_verifier_of_another_instance) {
 // Access.
 
 TEST(registry_settings, warn_about_unprotected_endpoints_except_with_nowarn) {
-  const property_map open = master_with(R"(IceGrid.Registry.Client.Endpoints=tcp -p 4061
+  const property_map unprotected = master_with(R"(IceGrid.Registry.Client.Endpoints=tcp -p 4061
 IceGrid.Registry.Server.Endpoints=tcp
 IceGrid.Registry.Internal.Endpoints=tcp
 IceGrid.Registry.AdminSessionManager.Endpoints=tcp
@@ -422,10 +422,11 @@ IceGrid.Registry.DynamicRegistration=1
 IceGrid.Registry.AdminPermissionsVerifier=IceGrid/NullPermissionsVerifier
 Muster.Registry.Http.Endpoint=0.0.0.0:9100
 )");
-  EXPECT_THAT(warnings_of(open), ElementsAre(HasSubstr("AdminPermissionsVerifier"), HasSubstr("Internal.Endpoints"),
-                                             HasSubstr("Server.Endpoints"), HasSubstr("AdminSessionManager.Endpoints"),
-                                             HasSubstr("Http.Endpoint")));
-  EXPECT_THAT(warnings_of(open, {.warns_of_security = false}), IsEmpty());
+  EXPECT_THAT(
+      warnings_of(unprotected),
+      ElementsAre(HasSubstr("AdminPermissionsVerifier"), HasSubstr("Internal.Endpoints"), HasSubstr("Server.Endpoints"),
+                  HasSubstr("AdminSessionManager.Endpoints"), HasSubstr("Http.Endpoint")));
+  EXPECT_THAT(warnings_of(unprotected, {.warns_of_security = false}), IsEmpty());
 }
 
 TEST(registry_settings, do_not_warn_of_endpoints_that_ice_puts_on_loopback) {
@@ -440,8 +441,8 @@ RC_GTEST_PROP(registry_settings, any_name_and_value_is_accepted_or_refused_with_
   property_map properties = master_with("");
   properties["IceGrid.Registry." + name] = value;
   properties["IceGrid.Registry.Client.Endpoints"] = value;
-  const auto read = read_registry_settings(properties);
-  RC_ASSERT((read.has_value() || !read.error().message.empty()));
+  const auto parsed = read_registry_settings(properties);
+  RC_ASSERT((parsed.has_value() || !parsed.error().message.empty()));
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ result<void> check_locator(const registry_settings& settings) {
   const locator_settings& locator = settings.locator;
   const bool has_locator = !locator.default_locator.empty();
   if (has_locator) {
-    if (auto usable = check_default_locator(locator, !settings.is_master()); !usable) return usable;
+    if (auto status = check_default_locator(locator, !settings.is_master()); !status) return status;
   }
   if (settings.is_master() || has_locator || locator.uses_discovery_plugin) return {};
   return fail(errc::invalid_argument,
@@ -49,13 +49,13 @@ result<void> check_start(const registry_settings& settings) {
                 settings.replica_name);
   }
   if (!start.initialise_from_replica) return {};
-  const std::string& from = *start.initialise_from_replica;
-  if (from.empty() || from == settings.replica_name) {
-    return fail(errc::invalid_argument, "--initdb-from-replica={}: it must be the name of another replica", from);
+  const std::string& source = *start.initialise_from_replica;
+  if (source.empty() || source == settings.replica_name) {
+    return fail(errc::invalid_argument, "--initdb-from-replica={}: it must be the name of another replica", source);
   }
   if (settings.locator.default_locator.empty() && !settings.locator.uses_discovery_plugin) {
     return fail(errc::invalid_argument,
-                "--initdb-from-replica={}: Ice.Default.Locator must be set to find that replica", from);
+                "--initdb-from-replica={}: Ice.Default.Locator must be set to find that replica", source);
   }
   return {};
 }
@@ -68,14 +68,14 @@ result<void> check_numbers(const registry_settings& settings) {
                 "Muster.Registry.LMDB.MapSizeMax={}: it must be at least IceGrid.Registry.LMDB.MapSize={}",
                 database.map_bytes_max / bytes_per_mib, database.map_bytes / bytes_per_mib);
   }
-  const auto heartbeat = settings.replication.heartbeat_interval;
-  const auto silence = settings.replication.master_silence_timeout;
-  if (2 * heartbeat > silence) {
+  const auto heartbeat_interval = settings.replication.heartbeat_interval;
+  const auto silence_timeout = settings.replication.master_silence_timeout;
+  if (2 * heartbeat_interval > silence_timeout) {
     return fail(errc::invalid_argument,
                 "Muster.Registry.HeartbeatInterval={}: it must be at most half of {} ms, the time after which a silent "
                 "replica counts as lost (the smaller of Muster.Registry.MasterSilenceTimeout and "
                 "IceGrid.Registry.ReplicaSessionTimeout)",
-                heartbeat.count(), silence.count());
+                heartbeat_interval.count(), silence_timeout.count());
   }
   if (settings.replication.active_slaves_min > settings.replication.slaves_max) {
     return fail(errc::invalid_argument,
@@ -100,7 +100,7 @@ result<void> check_discovery(const discovery_settings& discovery) {
 }
 
 /// Refuses endpoints that all use udp, because a reply needs a connection.
-result<void> check_answering(std::string_view name, const std::string& text) {
+result<void> check_not_only_udp(std::string_view name, const std::string& text) {
   const auto endpoints = parse_endpoints(text);
   if (!endpoints ||
       std::ranges::any_of(*endpoints, [](const endpoint_text& endpoint) { return endpoint.transport != "udp"; })) {
@@ -113,47 +113,47 @@ result<void> check_answering(std::string_view name, const std::string& text) {
 /// Checks Ice.Default.Protocol and Ice.MessageSizeMax. The message size has a minimum only if `copies_data` is set,
 /// which means that this replica receives the data of another replica.
 result<void> check_ice_properties(const property_map& properties, bool copies_data) {
-  if (auto known = check_default_protocol(properties); !known) return known;
-  const std::string largest = value_of(properties, "Ice.MessageSizeMax");
-  constexpr std::int64_t least_kb = 512;
-  const auto kb = parse_integer(largest);
-  if (copies_data && kb && *kb > 0 && *kb < least_kb) {
+  if (auto status = check_default_protocol(properties); !status) return status;
+  const std::string size_text = value_of(properties, "Ice.MessageSizeMax");
+  constexpr std::int64_t min_kb = 512;
+  const auto size_kb = parse_integer(size_text);
+  if (copies_data && size_kb && *size_kb > 0 && *size_kb < min_kb) {
     return fail(errc::invalid_argument,
                 "Ice.MessageSizeMax={}: replicas send each other messages of up to 320 KB. On a slave, or with "
                 "--initdb-from-replica, set it to 0 (no limit) or at least {}. To limit only the messages of clients, "
                 "set IceGrid.Registry.Client.MessageSizeMax",
-                largest, least_kb);
+                size_text, min_kb);
   }
   return {};
 }
 
 /// Checks Ice.Admin.Endpoints, which Ice itself opens.
-result<void> check_process_administration(const property_map& properties) {
-  const std::string given = value_of(properties, "Ice.Admin.Endpoints");
-  if (given.empty()) return {};
-  const auto endpoints = parse_endpoints(given);
+result<void> check_admin_endpoints(const property_map& properties) {
+  const std::string admin_endpoints = value_of(properties, "Ice.Admin.Endpoints");
+  if (admin_endpoints.empty()) return {};
+  const auto endpoints = parse_endpoints(admin_endpoints);
   if (endpoints) return {};
-  return fail(errc::invalid_argument, "Ice.Admin.Endpoints={}: {}; expected {}", given, endpoints.error().message,
-              allowed_values(*find_property("IceGrid.Registry.Client.Endpoints")));
+  return fail(errc::invalid_argument, "Ice.Admin.Endpoints={}: {}; expected {}", admin_endpoints,
+              endpoints.error().message, allowed_values(*find_property("IceGrid.Registry.Client.Endpoints")));
 }
 
-bool is_open(const std::vector<endpoint_text>& endpoints) {
+bool is_exposed(const std::vector<endpoint_text>& endpoints) {
   return std::any_of(endpoints.begin(), endpoints.end(),
                      [](const endpoint_text& endpoint) { return !endpoint.is_loopback(); });
 }
 
-bool is_open_in_plain_text(const std::vector<endpoint_text>& endpoints) {
+bool is_exposed_without_tls(const std::vector<endpoint_text>& endpoints) {
   return std::any_of(endpoints.begin(), endpoints.end(),
                      [](const endpoint_text& endpoint) { return !endpoint.is_loopback() && !endpoint.is_encrypted(); });
 }
 
 /// Refuses two endpoints with the same port, because only one of them could be opened.
 result<void> check_ports(const property_map& properties, const endpoint_settings& endpoints) {
-  struct taken {
-    std::string_view property;
-    endpoint_text by;
+  struct used_port {
+    std::string_view adapter;
+    endpoint_text endpoint;
   };
-  std::vector<taken> all;
+  std::vector<used_port> used_ports;
   for (const auto& [name, text] : {std::pair<std::string_view, const std::string&>{"Client", endpoints.client},
                                    {"Server", endpoints.server},
                                    {"Internal", endpoints.internal},
@@ -161,14 +161,14 @@ result<void> check_ports(const property_map& properties, const endpoint_settings
                                    {"AdminSessionManager", endpoints.admin_session_manager}}) {
     for (auto& endpoint : resolved_endpoints(properties, text)) {
       if (endpoint.port.empty() || endpoint.port == "0" || endpoint.transport == "udp") continue;
-      for (const auto& [other, before] : all) {
-        if (before.port != endpoint.port || (before.host && endpoint.host && *before.host != *endpoint.host)) continue;
+      for (const auto& [other_name, other] : used_ports) {
+        if (other.port != endpoint.port || (other.host && endpoint.host && *other.host != *endpoint.host)) continue;
         return fail(
             errc::invalid_argument,
             "IceGrid.Registry.{}.Endpoints={}: port {} is taken by IceGrid.Registry.{}.Endpoints; use another port",
-            name, text, endpoint.port, other);
+            name, text, endpoint.port, other_name);
       }
-      all.push_back({name, std::move(endpoint)});
+      used_ports.push_back({name, std::move(endpoint)});
     }
   }
   return {};
@@ -196,17 +196,17 @@ result<void> check_settings(const property_map& properties, const registry_setti
            {"IceGrid.Registry.Server.Endpoints", settings.endpoints.server},
            {"IceGrid.Registry.Internal.Endpoints", settings.endpoints.internal},
        }) {
-    if (auto present = require(name, value); !present) return present;
-    if (auto answering = check_answering(name, std::string{value}); !answering) return answering;
+    if (auto status = require(name, value); !status) return status;
+    if (auto status = check_not_only_udp(name, std::string{value}); !status) return status;
   }
-  if (auto free = check_ports(properties, settings.endpoints); !free) return free;
-  if (auto present = require_database(properties, settings); !present) return present;
-  if (auto found = check_locator(settings); !found) return found;
-  if (auto allowed = check_start(settings); !allowed) return allowed;
-  if (auto fitting = check_numbers(settings); !fitting) return fitting;
-  if (auto readable = check_process_administration(properties); !readable) return readable;
+  if (auto status = check_ports(properties, settings.endpoints); !status) return status;
+  if (auto status = require_database(properties, settings); !status) return status;
+  if (auto status = check_locator(settings); !status) return status;
+  if (auto status = check_start(settings); !status) return status;
+  if (auto status = check_numbers(settings); !status) return status;
+  if (auto status = check_admin_endpoints(properties); !status) return status;
   const bool copies_data = !settings.is_master() || settings.start.initialise_from_replica;
-  if (auto usable = check_ice_properties(properties, copies_data); !usable) return usable;
+  if (auto status = check_ice_properties(properties, copies_data); !status) return status;
   return check_discovery(settings.discovery);
 }
 
@@ -220,10 +220,10 @@ void warn_of_suspicious_settings(const property_map& properties, const registry_
         "IceGrid.Registry.ReplicaName={} makes this replica a slave: only the one named exactly Master is the master",
         settings.replica_name));
   }
-  if (const auto given = value_of(properties, "Ice.Admin.Endpoints");
-      !given.empty() && value_of(properties, "Ice.Admin.InstanceName").empty()) {
-    warnings.push_back(
-        fmt::format("Ice.Admin.Endpoints={} has no effect, because Ice.Admin.InstanceName is not set", given));
+  if (const auto admin_endpoints = value_of(properties, "Ice.Admin.Endpoints");
+      !admin_endpoints.empty() && value_of(properties, "Ice.Admin.InstanceName").empty()) {
+    warnings.push_back(fmt::format("Ice.Admin.Endpoints={} has no effect, because Ice.Admin.InstanceName is not set",
+                                   admin_endpoints));
   }
   const auto warn_of_unused_passwords = [&](const permission_settings& permissions, std::string_view prefix) {
     if (permissions.verifier.empty() || permissions.crypt_passwords.empty()) return;
@@ -259,7 +259,7 @@ void warn_of_insecure_settings(const property_map& properties, const registry_se
   const auto client = resolved_endpoints(properties, settings.endpoints.client);
   const auto server = resolved_endpoints(properties, settings.endpoints.server);
   const auto internal = resolved_endpoints(properties, settings.endpoints.internal);
-  if (is_open(client)) {
+  if (is_exposed(client)) {
     for (const auto& [name, verifier] : {std::pair<std::string_view, const std::string&>{
                                              "AdminPermissionsVerifier", settings.admin_permissions.verifier},
                                          {"AdminSSLPermissionsVerifier", settings.admin_permissions.ssl_verifier}}) {
@@ -269,25 +269,25 @@ void warn_of_insecure_settings(const property_map& properties, const registry_se
           verifier));
     }
   }
-  if (is_open_in_plain_text(internal)) {
+  if (is_exposed_without_tls(internal)) {
     warnings.push_back(fmt::format(
         "IceGrid.Registry.Internal.Endpoints={}: any process that can reach these endpoints can read and replace all "
         "registrations; use ssl, or -h with an address that only replicas can reach",
         settings.endpoints.internal));
   }
-  if (is_open(internal) && !is_open_in_plain_text(internal) && value_of(properties, "IceSSL.VerifyPeer") == "0") {
+  if (is_exposed(internal) && !is_exposed_without_tls(internal) && value_of(properties, "IceSSL.VerifyPeer") == "0") {
     warnings.push_back(
         fmt::format("IceSSL.VerifyPeer=0: certificates are not checked, so any process that can reach "
                     "IceGrid.Registry.Internal.Endpoints={} can read and replace all registrations",
                     settings.endpoints.internal));
   }
-  if (settings.dynamic_registration && is_open_in_plain_text(server)) {
+  if (settings.dynamic_registration && is_exposed_without_tls(server)) {
     warnings.push_back(fmt::format(
         "IceGrid.Registry.Server.Endpoints={}: with IceGrid.Registry.DynamicRegistration, any process that can reach "
         "these endpoints can register and replace adapters",
         settings.endpoints.server));
   }
-  if (is_open_in_plain_text(resolved_endpoints(properties, settings.endpoints.admin_session_manager))) {
+  if (is_exposed_without_tls(resolved_endpoints(properties, settings.endpoints.admin_session_manager))) {
     warnings.push_back(fmt::format(
         "IceGrid.Registry.AdminSessionManager.Endpoints={}: any process that can reach these endpoints may administer "
         "this registry under any user name; use ssl, or -h with an address that only routers can reach",

@@ -15,35 +15,39 @@ void remove_from_load_order(property_map& properties, std::string_view plugin) {
   std::string names = fmt::format(" {} ", order->second);
   std::ranges::replace_if(
       names, [](char c) { return c == ',' || c == '\t'; }, ' ');
-  if (const auto at = names.find(fmt::format(" {} ", plugin)); at != std::string::npos) {
-    order->second = names.erase(at, plugin.size() + 1);
+  if (const auto offset = names.find(fmt::format(" {} ", plugin)); offset != std::string::npos) {
+    order->second = names.erase(offset, plugin.size() + 1);
   }
 }
 
 /// Removes the plug-in Glacier2CryptPermissionsVerifier under any name. Returns whether it was configured.
 bool remove_crypt_plugin(property_map& properties) {
   constexpr std::string_view prefix = "Ice.Plugin.";
-  std::vector<std::string> found;
+  std::vector<std::string> plugin_properties;
   for (const auto& [name, value] : properties) {
     if (name.starts_with(prefix) && value.find(":createCryptPermissionsVerifier") != std::string::npos) {
-      found.push_back(name);
+      plugin_properties.push_back(name);
     }
   }
-  for (const std::string& name : found) {
+  for (const std::string& name : plugin_properties) {
     properties.erase(name);
     const std::string plugin = name.substr(prefix.size());
     remove_from_load_order(properties, plugin.substr(0, plugin.rfind(".cpp")));
   }
-  return !found.empty();
+  return !plugin_properties.empty();
 }
 
 }  // namespace
 
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings) {
-  const auto verifier = [](const char* kind) { return fmt::format("IceGrid.Registry.{}PermissionsVerifier", kind); };
-  const auto passwords = [](const char* kind) { return fmt::format("IceGrid.Registry.{}CryptPasswords", kind); };
+  const auto verifier_property = [](const char* kind) {
+    return fmt::format("IceGrid.Registry.{}PermissionsVerifier", kind);
+  };
+  const auto passwords_property = [](const char* kind) {
+    return fmt::format("IceGrid.Registry.{}CryptPasswords", kind);
+  };
   const auto uses_passwords = [&](const char* kind) {
-    return properties.contains(passwords(kind)) && !properties.contains(verifier(kind));
+    return properties.contains(passwords_property(kind)) && !properties.contains(verifier_property(kind));
   };
   // icegridregistry loads the plug-in implicitly if it has a password file. In that case the plug-in's properties apply
   // even though no Ice.Plugin property names it.
@@ -54,13 +58,13 @@ void replace_crypt_plugin(property_map& properties, std::vector<std::string>& wa
     }
   };
   for (const char* kind : {"", "Admin"}) {
-    const std::string plugin_property = "Glacier2CryptPermissionsVerifier." + verifier(kind);
-    if (uses_passwords(kind)) drop(plugin_property, passwords(kind));
+    const std::string plugin_property = "Glacier2CryptPermissionsVerifier." + verifier_property(kind);
+    if (uses_passwords(kind)) drop(plugin_property, passwords_property(kind));
     const auto file = properties.extract(plugin_property);
     if (!file) continue;
-    drop(verifier(kind), plugin_property);
-    drop(passwords(kind), plugin_property);
-    properties[passwords(kind)] = file.mapped();
+    drop(verifier_property(kind), plugin_property);
+    drop(passwords_property(kind), plugin_property);
+    properties[passwords_property(kind)] = file.mapped();
   }
 }
 

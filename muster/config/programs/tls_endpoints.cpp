@@ -11,11 +11,12 @@ namespace muster::config {
 namespace {
 
 /// Returns why no TLS handshake can succeed with these properties, or an empty string if one can.
-std::string_view handshake_obstacle(const property_map& properties) {
+std::string_view handshake_failure_reason(const property_map& properties) {
   const std::string ciphers = value_of(properties, "IceSSL.Ciphers");
-  for (const char* anonymous : {"ADH", "AECDH", "aNULL"}) {
-    const auto at = ciphers.find(anonymous);
-    if (at != std::string::npos && (at == 0 || (ciphers[at - 1] != '!' && ciphers[at - 1] != '-'))) return {};
+  for (const char* anonymous_cipher : {"ADH", "AECDH", "aNULL"}) {
+    const auto offset = ciphers.find(anonymous_cipher);
+    if (offset != std::string::npos && (offset == 0 || (ciphers[offset - 1] != '!' && ciphers[offset - 1] != '-')))
+      return {};
   }
   const auto is_set = [&](const char* name) {
     const std::string value = value_of(properties, name);
@@ -34,19 +35,19 @@ std::string_view handshake_obstacle(const property_map& properties) {
 }  // namespace
 
 bool has_only_tls(const property_map& properties, std::string_view endpoints) {
-  const auto all = resolved_endpoints(properties, endpoints);
-  return !all.empty() && std::ranges::all_of(all, &endpoint_text::is_encrypted);
+  const auto resolved = resolved_endpoints(properties, endpoints);
+  return !resolved.empty() && std::ranges::all_of(resolved, &endpoint_text::is_encrypted);
 }
 
 result<std::string> check_tls_endpoints(const property_map& properties) {
   std::string warning;
-  const auto obstacle = handshake_obstacle(properties);
-  if (obstacle.empty()) return warning;
+  const auto reason = handshake_failure_reason(properties);
+  if (reason.empty()) return warning;
   for (const std::string_view adapter : registry_adapters()) {
     const std::string name = fmt::format("{}.Endpoints", adapter);
     const std::string endpoints = value_of(properties, name);
     if (std::ranges::none_of(resolved_endpoints(properties, endpoints), &endpoint_text::is_encrypted)) continue;
-    warning = fmt::format("{}={}: no TLS handshake can succeed, because {}", name, endpoints, obstacle);
+    warning = fmt::format("{}={}: no TLS handshake can succeed, because {}", name, endpoints, reason);
     if (has_only_tls(properties, endpoints)) return fail(errc::invalid_argument, "{}", warning);
   }
   return warning;

@@ -54,32 +54,34 @@ EXIT STATUS
 
 /// The parser of one verb (subcommand), with the variables for its values. CLI11 writes the help text. This class
 /// extends CLI11's error messages with the verb's name and the advice to use `--help`.
-class verb {
+class verb_parser {
  public:
-  verb(std::string name, const char* description) : app_{description, "muster " + name}, name_{std::move(name)} {
+  verb_parser(std::string name, const char* description) : app_{description, "muster " + name}, name_{std::move(name)} {
     app_.set_help_flag("-h,--help", "Show this text.");
   }
 
-  verb& takes(const char* name, std::string& value, const char* meaning) {
-    app_.add_option(name, value, meaning)->type_name("")->required();
+  verb_parser& add_positional(const char* name, std::string& value, const char* description) {
+    app_.add_option(name, value, description)->type_name("")->required();
     return *this;
   }
 
   [[nodiscard]] CLI::App& app() { return app_; }
 
-  /// Returns the help text if an argument asks for help, otherwise the result of `end`.
-  [[nodiscard]] result<command> parse(std::span<const std::string> arguments, command (*end)(const verb&),
-                                      const char* examples, const char* ends_with = exit_status) {
+  /// Returns the help text if an argument asks for help, otherwise the result of `make_command`.
+  [[nodiscard]] result<command> parse(std::span<const std::string> arguments,
+                                      command (*make_command)(const verb_parser&), const char* examples,
+                                      const char* footer = exit_status) {
     if (std::any_of(arguments.begin(), arguments.end(), asks_for_help)) {
-      return command{show_text{app_.help() + examples + ends_with}};
+      return command{show_text{app_.help() + examples + footer}};
     }
     std::vector<std::string> reversed{arguments.rbegin(), arguments.rend()};
     try {
       app_.parse(reversed);
-    } catch (const CLI::ParseError& cause) {
-      return fail(errc::invalid_argument, "muster {}: {}; muster {} --help explains it", name_, cause.what(), name_);
+    } catch (const CLI::ParseError& exception) {
+      return fail(errc::invalid_argument, "muster {}: {}; muster {} --help explains it", name_, exception.what(),
+                  name_);
     }
-    return end(*this);
+    return make_command(*this);
   }
 
   std::string first;
@@ -94,7 +96,7 @@ class verb {
 };
 
 /// Separates the properties among the arguments from the others.
-std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::string>> properties_apart(
+std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::string>> split_properties(
     std::span<const std::string> arguments) {
   std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::string>> out;
   for (const std::string& argument : arguments) {
@@ -108,14 +110,15 @@ std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::str
 }
 
 result<command> parse_backup(std::span<const std::string> arguments) {
-  verb backup{"db backup",
-              "Copies a database into a new or empty folder. The replica may keep running. The copy is a consistent "
-              "snapshot, and making it does not block the replica."};
-  backup.takes("DATABASE", backup.first, "Directory of the database (IceGrid.Registry.LMDB.Path).")
-      .takes("FOLDER", backup.second, "Target directory, new or empty.");
-  return backup.parse(
+  verb_parser parser{
+      "db backup",
+      "Copies a database into a new or empty folder. The replica may keep running. The copy is a consistent "
+      "snapshot, and making it does not block the replica."};
+  parser.add_positional("DATABASE", parser.first, "Directory of the database (IceGrid.Registry.LMDB.Path).")
+      .add_positional("FOLDER", parser.second, "Target directory, new or empty.");
+  return parser.parse(
       arguments,
-      [](const verb& values) {
+      [](const verb_parser& values) {
         return command{backup_database{values.first, values.second}};
       },
       R"(
@@ -125,15 +128,15 @@ EXAMPLE
 }
 
 result<command> parse_restore(std::span<const std::string> arguments) {
-  verb restore{
+  verb_parser parser{
       "db restore",
       "Creates a database from a copy made by db backup. A slave that starts with this database catches up with the "
       "master. A master refuses to start with it while another replica has more acknowledged changes."};
-  restore.takes("FOLDER", restore.first, "The folder that db backup has written.")
-      .takes("DATABASE", restore.second, "Directory for the restored database. It must be new or empty.");
-  return restore.parse(
+  parser.add_positional("FOLDER", parser.first, "The folder that db backup has written.")
+      .add_positional("DATABASE", parser.second, "Directory for the restored database. It must be new or empty.");
+  return parser.parse(
       arguments,
-      [](const verb& values) {
+      [](const verb_parser& values) {
         return command{restore_database{values.first, values.second}};
       },
       R"(
@@ -143,14 +146,15 @@ EXAMPLE
 }
 
 result<command> parse_export(std::span<const std::string> arguments) {
-  verb exporting{"db export",
-                 "Writes the applications, objects and adapters of a database as JSON. The replica may keep running."};
-  exporting.takes("DATABASE", exporting.first, "Directory of the database.")
-      .takes("FILE", exporting.second, "The file to write, or - for standard output.");
-  exporting.app().add_flag("--icegriddb", exporting.flag, "Write the format that IceGrid's icegriddb --import reads.");
-  return exporting.parse(
+  verb_parser parser{
+      "db export",
+      "Writes the applications, objects and adapters of a database as JSON. The replica may keep running."};
+  parser.add_positional("DATABASE", parser.first, "Directory of the database.")
+      .add_positional("FILE", parser.second, "The file to write, or - for standard output.");
+  parser.app().add_flag("--icegriddb", parser.flag, "Write the format that IceGrid's icegriddb --import reads.");
+  return parser.parse(
       arguments,
-      [](const verb& values) {
+      [](const verb_parser& values) {
         return command{export_database{values.first, values.second, values.flag}};
       },
       R"(
@@ -160,32 +164,32 @@ EXAMPLE
 }
 
 result<command> parse_import(std::span<const std::string> arguments) {
-  verb importing{
+  verb_parser parser{
       "db import",
       "Validates applications, objects and adapters, and then stores them in a database in one transaction."};
   import_database out;
-  auto [properties, rest] = properties_apart(arguments);
+  auto [properties, rest] = split_properties(arguments);
   out.properties = std::move(properties);
   std::vector<std::string> paths;
-  CLI::App& app = importing.app();
+  CLI::App& app = parser.app();
   app.add_option("PATHS", paths,
                  "FILE DATABASE. FILE was written by muster db export or icegriddb --export; - means standard input. "
                  "DATABASE is a new directory, or the database of a stopped master.")
       ->type_name("");
-  const auto* locator =
+  const auto* locator_option =
       app.add_option("--from-icegrid", out.source, "Read the data from a running registry instead of FILE.")
           ->type_name("LOCATOR");
   app.add_flag("--replace", out.replaces, "Replace the data that is already in the database.");
   app.add_flag("--skip-invalid", out.skips_invalid, "Skip invalid entries, and list them.");
-  auto parsed = importing.parse(
-      rest, [](const verb&) { return command{import_database{}}; }, R"(
+  auto parsed = parser.parse(
+      rest, [](const verb_parser&) { return command{import_database{}}; }, R"(
 EXAMPLES
   muster db import grid.json /var/lib/muster/master/db
   muster db import --from-icegrid 'MusterGrid/Locator:tcp -h host -p 4061' /var/lib/muster/master/db \
       --IceGridAdmin.Username=me --IceGridAdmin.Password=secret
 )");
   if (!parsed || std::holds_alternative<show_text>(*parsed)) return parsed;
-  out.is_from_registry = locator->count() != 0;
+  out.is_from_registry = locator_option->count() != 0;
   if (paths.size() != (out.is_from_registry ? 1U : 2U) || (!out.is_from_registry && !out.properties.empty())) {
     return fail(errc::invalid_argument,
                 "muster db import: expected FILE DATABASE, or --from-icegrid LOCATOR DATABASE with properties; muster "
@@ -197,48 +201,51 @@ EXAMPLES
 }
 
 result<command> parse_stat(std::span<const std::string> arguments) {
-  verb stat{"db stat",
-            "Shows the id, term, last change and last role of a database, and the sizes of its file, map and tables. "
-            "The replica may keep running."};
-  stat.takes("DATABASE", stat.first, "Directory of the database.");
-  return stat.parse(
-      arguments, [](const verb& values) { return command{show_database{values.first}}; }, R"(
+  verb_parser parser{
+      "db stat",
+      "Shows the id, term, last change and last role of a database, and the sizes of its file, map and tables. "
+      "The replica may keep running."};
+  parser.add_positional("DATABASE", parser.first, "Directory of the database.");
+  return parser.parse(
+      arguments, [](const verb_parser& values) { return command{show_database{values.first}}; }, R"(
 EXAMPLE
   muster db stat /var/lib/muster/master/db
 )");
 }
 
 result<command> parse_check(std::span<const std::string> arguments) {
-  verb check{"db check",
-             "Reads every row of a database, as a starting replica does. Exits with 0 if the database is intact. "
-             "Otherwise it says what is wrong and exits with 1. It changes nothing."};
-  check.takes("DATABASE", check.first, "Directory of the database.");
-  return check.parse(
-      arguments, [](const verb& values) { return command{check_database{values.first}}; }, R"(
+  verb_parser parser{
+      "db check",
+      "Reads every row of a database, as a starting replica does. Exits with 0 if the database is intact. "
+      "Otherwise it says what is wrong and exits with 1. It changes nothing."};
+  parser.add_positional("DATABASE", parser.first, "Directory of the database.");
+  return parser.parse(
+      arguments, [](const verb_parser& values) { return command{check_database{values.first}}; }, R"(
 EXAMPLE
   muster db check /var/lib/muster/master/db
 )");
 }
 
 result<command> parse_diverged(std::span<const std::string> arguments) {
-  verb diverged{"db diverged",
-                "Shows the changes that a failed master had accepted but no other replica had acknowledged. When that "
-                "master returns as a slave, it removes these changes from its database and saves them in a file in the "
-                "database's directory. Its log names the file."};
-  auto [properties, rest] = properties_apart(arguments);
-  diverged.takes("FILE", diverged.first, "The file with the saved changes.");
-  diverged.app().add_flag(
-      "--apply", diverged.flag,
+  verb_parser parser{
+      "db diverged",
+      "Shows the changes that a failed master had accepted but no other replica had acknowledged. When that "
+      "master returns as a slave, it removes these changes from its database and saves them in a file in the "
+      "database's directory. Its log names the file."};
+  auto [properties, rest] = split_properties(arguments);
+  parser.add_positional("FILE", parser.first, "The file with the saved changes.");
+  parser.app().add_flag(
+      "--apply", parser.flag,
       "Apply the changes again, one by one, through the master. Shows what each change replaces or removes, and skips "
       "the changes that the master refuses.");
-  diverged.app()
-      .add_option("--only", diverged.numbers, "Use only the changes with these numbers, separated by commas.")
+  parser.app()
+      .add_option("--only", parser.numbers, "Use only the changes with these numbers, separated by commas.")
       ->type_name("N,N,...")
       ->delimiter(',')
       ->allow_extra_args(false);
-  auto parsed = diverged.parse(
+  auto parsed = parser.parse(
       rest,
-      [](const verb& values) {
+      [](const verb_parser& values) {
         return command{show_diverged_tail{values.first, values.flag, values.numbers, {}}};
       },
       R"(
@@ -254,41 +261,42 @@ EXIT STATUS
   (one line on standard error says why); 2 wrong usage.
 )");
   if (parsed) {
-    if (auto* shown = std::get_if<show_diverged_tail>(&*parsed)) shown->properties = std::move(properties);
+    if (auto* request = std::get_if<show_diverged_tail>(&*parsed)) request->properties = std::move(properties);
   }
   return parsed;
 }
 
-result<void> check_pinged_locator(const std::string& locator) {
-  constexpr std::string_view allowed = "expected <instance>/Locator:<endpoints>; muster ping --help explains it";
+result<void> check_ping_locator(const std::string& locator) {
+  constexpr std::string_view advice = "expected <instance>/Locator:<endpoints>; muster ping --help explains it";
   const auto proxy = parse_proxy(locator);
   if (!proxy) {
-    return fail(errc::invalid_argument, "muster ping: --locator '{}': {}; {}", locator, proxy.error().message, allowed);
+    return fail(errc::invalid_argument, "muster ping: --locator '{}': {}; {}", locator, proxy.error().message, advice);
   }
   if (proxy->endpoints.empty()) {
-    return fail(errc::invalid_argument, "muster ping: --locator '{}': it has no endpoint; {}", locator, allowed);
+    return fail(errc::invalid_argument, "muster ping: --locator '{}': it has no endpoint; {}", locator, advice);
   }
   return {};
 }
 
 result<command> parse_ping(std::span<const std::string> arguments) {
-  verb ping{"ping",
-            "Checks for each endpoint of a locator whether a replica answers locate requests there, and shows the "
-            "replica's name. Like other Ice clients, it accepts Ice's properties, such as --Ice.Config=FILE, or "
-            "--IceSSL.CAs=FILE for ssl."};
-  auto [properties, rest] = properties_apart(arguments);
-  ping.seconds = 5;
-  ping.app()
-      .add_option("--locator", ping.first,
+  verb_parser parser{
+      "ping",
+      "Checks for each endpoint of a locator whether a replica answers locate requests there, and shows the "
+      "replica's name. Like other Ice clients, it accepts Ice's properties, such as --Ice.Config=FILE, or "
+      "--IceSSL.CAs=FILE for ssl."};
+  auto [properties, rest] = split_properties(arguments);
+  parser.seconds = 5;
+  parser.app()
+      .add_option("--locator", parser.first,
                   "Proxy of the locator, with its endpoints (default: the property Ice.Default.Locator).")
       ->type_name("PROXY");
-  ping.app()
-      .add_option("--timeout", ping.seconds, "Time limit in seconds (default 5).")
+  parser.app()
+      .add_option("--timeout", parser.seconds, "Time limit in seconds (default 5).")
       ->type_name("SECONDS")
       ->check(CLI::Range(0.001, 3600.0).description(""));
-  auto parsed = ping.parse(
+  auto parsed = parser.parse(
       rest,
-      [](const verb& values) {
+      [](const verb_parser& values) {
         const auto timeout = std::chrono::duration<double>{values.seconds};
         return command{ping_replica{values.first, std::chrono::duration_cast<std::chrono::milliseconds>(timeout)}};
       },
@@ -305,11 +313,11 @@ EXIT STATUS
   a property is invalid; 2 wrong usage.
 )");
   if (!parsed) return parsed;
-  if (auto* asked = std::get_if<ping_replica>(&*parsed)) {
-    if (!asked->locator.empty()) {
-      if (auto fits = check_pinged_locator(asked->locator); !fits) return fail(std::move(fits).error());
+  if (auto* request = std::get_if<ping_replica>(&*parsed)) {
+    if (!request->locator.empty()) {
+      if (auto status = check_ping_locator(request->locator); !status) return fail(std::move(status).error());
     }
-    asked->properties = std::move(properties);
+    request->properties = std::move(properties);
   }
   return parsed;
 }

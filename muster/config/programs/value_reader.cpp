@@ -11,13 +11,13 @@ std::string_view value_reader::raw(std::string_view name) const {
 }
 
 std::string value_reader::text(std::string_view name) {
-  const property_spec* row = find_property(name);
-  MUSTER_INVARIANT(row != nullptr, "a property that the program reads must be in the property table");
+  const property_spec* spec = find_property(name);
+  MUSTER_INVARIANT(spec != nullptr, "a property that the program reads must be in the property table");
   const std::string_view value = raw(name);
-  if (value.empty()) return std::string{row->default_value};
-  if (auto fits = check_value(name, *row, value); !fits) {
-    if (outcome_) outcome_ = std::move(fits);
-    return std::string{row->default_value};
+  if (value.empty()) return std::string{spec->default_value};
+  if (auto status = check_value(name, *spec, value); !status) {
+    if (outcome_) outcome_ = std::move(status);
+    return std::string{spec->default_value};
   }
   return std::string{value};
 }
