@@ -10,89 +10,89 @@ namespace {
 
 constexpr std::size_t number_bytes_max = 10;
 
-void write(byte_writer& into, const actor_key& key) {
-  into.string(key.path);
-  into.size(key.incarnation);
+void write(byte_writer& writer, const actor_key& key) {
+  writer.string(key.path);
+  writer.size(key.incarnation);
 }
 
-actor_key read_key(byte_reader& from) {
+actor_key read_key(byte_reader& reader) {
   actor_key out;
-  const auto path = from.string();
-  out.incarnation = from.size();
+  const auto path = reader.string();
+  out.incarnation = reader.size();
   if (path.size() > path_bytes_max) {
-    from.set_failed();
+    reader.set_failed();
     return {};
   }
   out.path = path;
   return out;
 }
 
-std::string read_name(byte_reader& from) {
-  const auto name = from.string();
+std::string read_name(byte_reader& reader) {
+  const auto name = reader.string();
   if (name.size() > message_name_bytes_max) {
-    from.set_failed();
+    reader.set_failed();
     return {};
   }
   return std::string{name};
 }
 
 template <typename Enum>
-Enum read_enum(byte_reader& from, Enum last) {
-  const auto value = from.u8();
-  if (value > static_cast<std::uint8_t>(last)) from.set_failed();
+Enum read_enum(byte_reader& reader, Enum last) {
+  const auto value = reader.u8();
+  if (value > static_cast<std::uint8_t>(last)) reader.set_failed();
   return static_cast<Enum>(value);
 }
 
 struct body_writer {
-  byte_writer& into;
+  byte_writer& writer;
 
   void operator()(const tell& message) const {
-    write(into, message.to);
-    into.string(message.name);
-    into.blob(message.content);
+    write(writer, message.to);
+    writer.string(message.name);
+    writer.blob(message.content);
   }
   void operator()(const undelivered& message) const {
-    write(into, message.to);
-    into.string(message.name);
-    into.u8(static_cast<std::uint8_t>(message.reason));
+    write(writer, message.to);
+    writer.string(message.name);
+    writer.u8(static_cast<std::uint8_t>(message.reason));
   }
   void operator()(const stop_request& message) const {
-    write(into, message.target);
-    into.u8(static_cast<std::uint8_t>(message.when));
+    write(writer, message.target);
+    writer.u8(static_cast<std::uint8_t>(message.when));
   }
   template <typename WatchMessage>
   void operator()(const WatchMessage& message) const {
-    write(into, message.target);
-    into.size(message.round);
+    write(writer, message.target);
+    writer.size(message.round);
   }
 };
 
 template <typename Message>
-Message read_body(byte_reader& from) {
+Message read_body(byte_reader& reader) {
   Message out;
   if constexpr (std::is_same_v<Message, tell>) {
-    out.to = read_key(from);
-    out.name = read_name(from);
-    const auto content = from.blob();
+    out.to = read_key(reader);
+    out.name = read_name(reader);
+    const auto content = reader.blob();
     out.content.assign(content.begin(), content.end());
   } else if constexpr (std::is_same_v<Message, undelivered>) {
-    out.to = read_key(from);
-    out.name = read_name(from);
-    out.reason = read_enum(from, delivery_failure::undecodable);
+    out.to = read_key(reader);
+    out.name = read_name(reader);
+    out.reason = read_enum(reader, delivery_failure::undecodable);
   } else {
-    out.target = read_key(from);
+    out.target = read_key(reader);
     if constexpr (std::is_same_v<Message, stop_request>) {
-      out.when = read_enum(from, stop_when::now);
+      out.when = read_enum(reader, stop_when::now);
     } else {
-      out.round = from.size();
+      out.round = reader.size();
     }
   }
   return out;
 }
 
 template <std::size_t... Kinds>
-bool read_kind(std::size_t kind, byte_reader& from, actor_message& out, std::index_sequence<Kinds...>) {
-  return ((kind == Kinds && (out = read_body<std::variant_alternative_t<Kinds, actor_message>>(from), true)) || ...);
+bool read_kind(std::size_t kind, byte_reader& reader, actor_message& out, std::index_sequence<Kinds...>) {
+  return ((kind == Kinds && (out = read_body<std::variant_alternative_t<Kinds, actor_message>>(reader), true)) || ...);
 }
 
 }  // namespace
@@ -108,29 +108,29 @@ std::string_view to_string(delivery_failure value) noexcept {
 }
 
 bytes encode(const actor_envelope& envelope) {
-  byte_writer into;
-  into.u8(actors_version);
-  into.size(envelope.to);
-  into.size(envelope.sequence);
-  into.u8(static_cast<std::uint8_t>(envelope.message.index()));
-  std::visit(body_writer{into}, envelope.message);
-  return std::move(into).take();
+  byte_writer writer;
+  writer.u8(actors_version);
+  writer.size(envelope.to);
+  writer.size(envelope.sequence);
+  writer.u8(static_cast<std::uint8_t>(envelope.message.index()));
+  std::visit(body_writer{writer}, envelope.message);
+  return std::move(writer).take();
 }
 
 result<actor_envelope> decode_actor_envelope(byte_view input) {
-  byte_reader from{input};
-  if (const auto version = from.u8(); version != actors_version && !from.failed()) {
+  byte_reader reader{input};
+  if (const auto version = reader.u8(); version != actors_version && !reader.failed()) {
     return fail(errc::incompatible, "a message for actors has version {}; this build knows {}", version,
                 actors_version);
   }
   actor_envelope out;
-  out.to = from.size();
-  out.sequence = from.size();
-  const auto kind = from.u8();
-  if (!read_kind(kind, from, out.message, std::make_index_sequence<std::variant_size_v<actor_message>>{})) {
+  out.to = reader.size();
+  out.sequence = reader.size();
+  const auto kind = reader.u8();
+  if (!read_kind(kind, reader, out.message, std::make_index_sequence<std::variant_size_v<actor_message>>{})) {
     return fail(errc::incompatible, "a message for actors is of kind {}, which this build does not know", kind);
   }
-  if (auto whole = from.finish("a message for actors"); !whole) return fail(std::move(whole).error());
+  if (auto finished = reader.finish("a message for actors"); !finished) return fail(std::move(finished).error());
   if (out.sequence == 0) return fail(errc::corrupt, "a message for actors has number 0; the first is 1");
   return out;
 }

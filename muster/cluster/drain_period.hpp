@@ -20,7 +20,7 @@ namespace muster::cluster {
 class drain_period {
  public:
   drain_period(duration quiet, duration timeout, instant now, instant last_message)
-      : quiet_{quiet}, until_{now + timeout}, quiet_at_{std::clamp(last_message + quiet, now, until_)} {}
+      : quiet_{quiet}, timeout_at_{now + timeout}, quiet_at_{std::clamp(last_message + quiet, now, timeout_at_)} {}
 
   [[nodiscard]] bool has_asked() const noexcept { return unconfirmed_.has_value(); }
   void handle_asked(std::set<actor_node> peers) { unconfirmed_ = std::move(peers); }
@@ -29,16 +29,16 @@ class drain_period {
   }
   /// Returns whether the peer's confirmation was outstanding.
   bool stop_waiting_for(const actor_node& peer) { return unconfirmed_ && unconfirmed_->erase(peer) != 0; }
-  void handle_message(instant now) { quiet_at_ = std::min(until_, now + quiet_); }
+  void handle_message(instant now) { quiet_at_ = std::min(timeout_at_, now + quiet_); }
 
   [[nodiscard]] bool is_over(instant now) const noexcept { return now >= deadline(); }
   [[nodiscard]] instant deadline() const noexcept {
-    return unconfirmed_ && !unconfirmed_->empty() ? until_ : quiet_at_;
+    return unconfirmed_ && !unconfirmed_->empty() ? timeout_at_ : quiet_at_;
   }
 
  private:
   duration quiet_;
-  instant until_;
+  instant timeout_at_;
   instant quiet_at_;
   std::optional<std::set<actor_node>> unconfirmed_;
 };

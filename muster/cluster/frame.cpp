@@ -19,29 +19,29 @@ std::uint64_t cluster_key(std::string_view name) noexcept { return membership::t
 
 bytes encode_frame(const frame_header& header, byte_view payload) {
   constexpr std::size_t numbers_bytes_max = 32;
-  byte_writer into;
-  into.reserve(numbers_bytes_max + header.name.size() + payload.size());
-  into.u8(frame_version);
-  into.u8(static_cast<std::uint8_t>(header.layer));
-  into.u64(header.cluster);
-  into.string(header.name);
-  into.size(header.incarnation);
-  into.raw(payload);
-  return std::move(into).take();
+  byte_writer writer;
+  writer.reserve(numbers_bytes_max + header.name.size() + payload.size());
+  writer.u8(frame_version);
+  writer.u8(static_cast<std::uint8_t>(header.layer));
+  writer.u64(header.cluster);
+  writer.string(header.name);
+  writer.size(header.incarnation);
+  writer.raw(payload);
+  return std::move(writer).take();
 }
 
 result<frame_view> decode_frame(byte_view frame) {
-  byte_reader from{frame};
-  if (const auto version = from.u8(); version != frame_version && !from.failed()) {
+  byte_reader reader{frame};
+  if (const auto version = reader.u8(); version != frame_version && !reader.failed()) {
     return fail(errc::incompatible, "a frame has version {}; this build knows {}", version, frame_version);
   }
   frame_view out;
-  const auto layer = from.u8();
+  const auto layer = reader.u8();
   out.header.layer = static_cast<channel>(layer);
-  out.header.cluster = from.u64();
-  out.header.name = from.string();
-  out.header.incarnation = from.size();
-  if (from.failed()) return fail(errc::corrupt, "a frame of {} bytes ends within its header", frame.size());
+  out.header.cluster = reader.u64();
+  out.header.name = reader.string();
+  out.header.incarnation = reader.size();
+  if (reader.failed()) return fail(errc::corrupt, "a frame of {} bytes ends within its header", frame.size());
   if (layer > static_cast<std::uint8_t>(channel::actors)) {
     return fail(errc::incompatible, "a frame is for layer {}, which this build does not know", layer);
   }
@@ -51,7 +51,7 @@ result<frame_view> decode_frame(byte_view frame) {
                 "and the incarnation must not be 0",
                 out.header.name.size(), out.header.incarnation, membership::name_bytes_max);
   }
-  out.payload = from.rest();
+  out.payload = reader.rest();
   return out;
 }
 

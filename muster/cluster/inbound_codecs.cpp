@@ -14,28 +14,28 @@ std::optional<delivery_failure> inbound_codecs::deliver(const actor_system& syst
   if (name == path_answer::message_name) {
     return read_and_tell<path_answer, path_codec<path_answer>>(system, to, content);
   }
-  const auto known = by_name_.find(name);
-  if (known != by_name_.end()) return known->second(system, to, content);
-  if (others_) {
-    if (const decoder handler = others_(name)) return handler(system, to, content);
+  const auto found = decoders_.find(name);
+  if (found != decoders_.end()) return found->second(system, to, content);
+  if (fallback_) {
+    if (const decoder handler = fallback_(name)) return handler(system, to, content);
   }
   const auto target = system.resolve(to);
   return !target || target->is_stopped() ? delivery_failure::stopped : delivery_failure::unhandled;
 }
 
-void write_address(byte_writer& into, const actor_address& address) {
-  into.string(address.node.name);
-  into.size(address.node.incarnation.value());
-  into.string(address.path);
-  into.size(address.incarnation.value());
+void write_address(byte_writer& writer, const actor_address& address) {
+  writer.string(address.node.name);
+  writer.size(address.node.incarnation.value());
+  writer.string(address.path);
+  writer.size(address.incarnation.value());
 }
 
-actor_address read_address(byte_reader& from) {
+actor_address read_address(byte_reader& reader) {
   actor_address out;
-  out.node.name = from.string();
-  out.node.incarnation = node_incarnation{from.size()};
-  out.path = from.string();
-  out.incarnation = actor_incarnation{from.size()};
+  out.node.name = reader.string();
+  out.node.incarnation = node_incarnation{reader.size()};
+  out.path = reader.string();
+  out.incarnation = actor_incarnation{reader.size()};
   return out;
 }
 

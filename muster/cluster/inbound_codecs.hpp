@@ -15,11 +15,11 @@
 
 namespace muster::cluster {
 
-/// A decoder for messages of type A. `Codec::read(system, from)` returns the message, or nothing for invalid bytes. The
-/// codec needs `system` to convert addresses to refs (`read_ref`).
+/// A decoder for messages of type A. `Codec::read(system, reader)` returns the message, or nothing for invalid bytes.
+/// The codec needs `system` to convert addresses to refs (`read_ref`).
 template <typename Codec, typename A>
-concept message_reader = requires(const actor_system& system, byte_reader& from) {
-  { Codec::read(system, from) } -> std::convertible_to<std::optional<A>>;
+concept message_reader = requires(const actor_system& system, byte_reader& reader) {
+  { Codec::read(system, reader) } -> std::convertible_to<std::optional<A>>;
 };
 
 /// The decoders for messages from other nodes, by message name. Add all decoders before the node joins.
@@ -36,11 +36,13 @@ class inbound_codecs {
     });
   }
   /// Replaces any earlier handler for this name.
-  void add(std::string_view name, decoder handler) { by_name_.insert_or_assign(std::string{name}, std::move(handler)); }
+  void add(std::string_view name, decoder handler) {
+    decoders_.insert_or_assign(std::string{name}, std::move(handler));
+  }
 
   /// Sets a fallback for names that were not added. The callback runs in the cluster node's actor, and returns an empty
   /// function for an unknown name.
-  void set_fallback(std::function<decoder(std::string_view name)> callback) { others_ = std::move(callback); }
+  void set_fallback(std::function<decoder(std::string_view name)> callback) { fallback_ = std::move(callback); }
 
   [[nodiscard]] std::optional<delivery_failure> deliver(const actor_system& system, const actor_address& to,
                                                         std::string_view name, byte_view content) const;
@@ -54,21 +56,21 @@ class inbound_codecs {
       return target.error().code == errc::incompatible ? delivery_failure::unhandled : delivery_failure::stopped;
     }
     if (target->is_stopped()) return delivery_failure::stopped;
-    byte_reader from{content};
-    std::optional<A> message = Codec::read(system, from);
-    if (!message || from.failed() || !from.at_end()) return delivery_failure::undecodable;
-    if (const auto told = target->try_tell(*std::move(message)); !told) {
-      return told.error().code == errc::limit_exceeded ? delivery_failure::full : delivery_failure::stopped;
+    byte_reader reader{content};
+    std::optional<A> message = Codec::read(system, reader);
+    if (!message || reader.failed() || !reader.at_end()) return delivery_failure::undecodable;
+    if (const auto sent = target->try_tell(*std::move(message)); !sent) {
+      return sent.error().code == errc::limit_exceeded ? delivery_failure::full : delivery_failure::stopped;
     }
     return std::nullopt;
   }
 
-  std::map<std::string, decoder, std::less<>> by_name_;
-  std::function<decoder(std::string_view)> others_;
+  std::map<std::string, decoder, std::less<>> decoders_;
+  std::function<decoder(std::string_view)> fallback_;
 };
 
 /// Encodes an actor's address as part of a message. A null ref is written as an empty address.
-void write_address(byte_writer& into, const actor_address& address);
-[[nodiscard]] actor_address read_address(byte_reader& from);
+void write_address(byte_writer& writer, const actor_address& address);
+[[nodiscard]] actor_address read_address(byte_reader& reader);
 
 }  // namespace muster::cluster

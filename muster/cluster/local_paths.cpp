@@ -45,9 +45,9 @@ std::vector<actor_key> local_paths::take_ended(const std::string& path) {
   if (entry == paths_.end()) return {};
   std::vector<actor_key> outdated;
   for (const auto& [target, first_occupant] : entry->second.targets) {
-    const bool holds = is_path_answer(target) ? answer(path).value() == target.incarnation
-                                              : first_occupant != no_actor && occupant(path) == first_occupant;
-    if (!holds) outdated.push_back(target);
+    const bool is_current = is_path_answer(target) ? answer(path).value() == target.incarnation
+                                                   : first_occupant != no_actor && occupant(path) == first_occupant;
+    if (!is_current) outdated.push_back(target);
   }
   for (const actor_key& target : outdated) set_watched(target, false);
   return outdated;

@@ -20,11 +20,11 @@ namespace muster::cluster {
 node::node(std::shared_ptr<node_state> state) { set_state(std::move(state)); }
 
 std::shared_ptr<node_state> node::state() const {
-  return states_.with([](const auto& all) { return all.back(); });
+  return states_.with([](const auto& states) { return states.back(); });
 }
 
 void node::set_state(std::shared_ptr<node_state> state) {
-  states_.with([&](auto& all) { all.push_back(std::move(state)); });
+  states_.with([&](auto& states) { states.push_back(std::move(state)); });
 }
 
 actor_node node::self() const { return members()->self; }
@@ -32,7 +32,7 @@ actor_node node::self() const { return members()->self; }
 const std::string& node::address() const noexcept { return state()->address; }
 
 std::shared_ptr<const member_snapshot> node::members() const {
-  return state()->members.with([](const auto& present) { return present; });
+  return state()->members.with([](const auto& snapshot) { return snapshot; });
 }
 
 void node::subscribe(actor_ref<member_news> subscriber) const {
@@ -54,28 +54,29 @@ void node::leave(std::function<void()> when_left) const {
 namespace {
 
 /// Wraps a function so that it fulfils the promise. Exceptions are also rethrown, for the log.
-template <typename Of>
-std::function<void(Of&)> with_promise(std::function<void(Of&)> callback, std::shared_ptr<std::promise<void>> outcome) {
-  return [callback = std::move(callback), outcome = std::move(outcome)](Of& value) {
+template <typename Argument>
+std::function<void(Argument&)> with_promise(std::function<void(Argument&)> callback,
+                                            std::shared_ptr<std::promise<void>> promise) {
+  return [callback = std::move(callback), promise = std::move(promise)](Argument& value) {
     try {
       callback(value);
     } catch (...) {
-      outcome->set_exception(std::current_exception());
+      promise->set_exception(std::current_exception());
       throw;
     }
-    outcome->set_value();
+    promise->set_value();
   };
 }
 
 /// Sends the function to the node as an `Input`.
-template <typename Input, typename Of>
-std::future<void> tell_function(const node_state& state, std::function<void(Of&)> callback) {
-  auto outcome = std::make_shared<std::promise<void>>();
-  auto done = outcome->get_future();
-  if (!state.tell(Input{with_promise(std::move(callback), outcome)})) {
-    outcome->set_exception(std::make_exception_ptr(refused{{errc::unavailable, "this node has left its cluster"}}));
+template <typename Input, typename Argument>
+std::future<void> tell_function(const node_state& state, std::function<void(Argument&)> callback) {
+  auto promise = std::make_shared<std::promise<void>>();
+  auto future = promise->get_future();
+  if (!state.tell(Input{with_promise(std::move(callback), promise)})) {
+    promise->set_exception(std::make_exception_ptr(refused{{errc::unavailable, "this node has left its cluster"}}));
   }
-  return done;
+  return future;
 }
 
 }  // namespace
@@ -100,12 +101,12 @@ duration node::gossip_interval() const noexcept {
 
 result<void> node::set_gossip_interval(duration interval) const {
   const auto ms = [](duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); };
-  const duration given = state()->gossip_options.gossip_interval;
-  if (given != interval && given != gossip::options{}.gossip_interval) {
+  const duration configured = state()->gossip_options.gossip_interval;
+  if (configured != interval && configured != gossip::options{}.gossip_interval) {
     return fail(errc::conflict,
                 "a gossip interval of {} ms was requested, but the node '{}' was given {} ms when it joined: set the "
                 "interval in only one place",
-                ms(interval), self().name, ms(given));
+                ms(interval), self().name, ms(configured));
   }
   // Gossip refuses a removed incarnation for at least ten intervals. With too long an interval, it would still refuse
   // an incarnation that the membership protocol already accepts again.
@@ -115,9 +116,9 @@ result<void> node::set_gossip_interval(duration interval) const {
                 "cluster.removed-horizon, or 1s if that is longer)",
                 to_duration_text(interval), to_duration_text(state()->gossip_interval_max));
   }
-  gossip::options checked = state()->gossip_options;
-  checked.gossip_interval = interval;
-  if (auto valid = checked.check(); !valid) return valid;
+  gossip::options new_options = state()->gossip_options;
+  new_options.gossip_interval = interval;
+  if (auto valid = new_options.check(); !valid) return valid;
   state()->gossip_interval.store(interval.count(), std::memory_order_relaxed);
   (void)state()->tell(node_input::gossip_interval{interval});
   return {};
@@ -132,11 +133,12 @@ std::shared_ptr<node_state> await_former(const actor_system& system) {
   const auto former_route = std::dynamic_pointer_cast<route>(system.kernel()->route());
   if (former_route == nullptr) return nullptr;
   std::shared_ptr<node_state> former = former_route->state();
-  if (former->members.with([](const auto& last) { return last->phase; }) != phase::ended) return nullptr;
-  actor_executor& on = system.kernel()->executor();
-  const std::atomic<bool> never{false};
-  const instant deadline = on.now() + std::chrono::seconds{5};
-  while (system.find(node_path) && on.now() < deadline) (void)on.wait(never, on.now() + std::chrono::milliseconds{1});
+  if (former->members.with([](const auto& snapshot) { return snapshot->phase; }) != phase::ended) return nullptr;
+  actor_executor& executor = system.kernel()->executor();
+  const std::atomic<bool> never_set{false};
+  const instant deadline = executor.now() + std::chrono::seconds{5};
+  while (system.find(node_path) && executor.now() < deadline)
+    (void)executor.wait(never_set, executor.now() + std::chrono::milliseconds{1});
   return former;
 }
 
@@ -180,19 +182,21 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
   state->gossip_interval.store(state->gossip_options.gossip_interval.count(), std::memory_order_relaxed);
   // Tell the actor system its node's name and incarnation before the node actor first runs.
   const auto members = parts.core->members();
-  const actor_node before = system.node();
+  const actor_node previous_node = system.node();
   system.set_node(members->self);
-  state->members.with([&](auto& present) { present = members; });
+  state->members.with([&](auto& snapshot) { snapshot = members; });
 
-  if (former) former->listeners.with([&](node_listeners& left) { parts.listeners = std::exchange(left, {}); });
-  auto made = system.try_spawn_system<node_actor>({.name = std::string{node_name}, .is_brief = true}, std::ref(system),
-                                                  state, std::move(dependencies.codecs), std::move(parts));
-  if (!made) {
+  if (former)
+    former->listeners.with([&](node_listeners& listeners) { parts.listeners = std::exchange(listeners, {}); });
+  auto spawned =
+      system.try_spawn_system<node_actor>({.name = std::string{node_name}, .is_brief = true}, std::ref(system), state,
+                                          std::move(dependencies.codecs), std::move(parts));
+  if (!spawned) {
     dependencies.over->stop();
-    system.set_node(before);
-    return fail(std::move(made).error());
+    system.set_node(previous_node);
+    return fail(std::move(spawned).error());
   }
-  state->actor.with([&](auto& ref) { ref = *made; });
+  state->actor.with([&](auto& ref) { ref = *spawned; });
   (void)state->tell(node_input::wake_up{});  // handles urgent inputs that arrived before the actor existed
   system.set_route(std::make_shared<route>(state));
   std::shared_ptr<node> handle = former ? former->handle.lock() : nullptr;

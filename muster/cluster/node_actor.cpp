@@ -22,11 +22,11 @@ namespace {
 std::string_view interned_name(const std::string& name) {
   constexpr std::size_t names_max = 1024;
   constexpr std::string_view fallback = "a message between nodes";
-  static auto& kept = *new actor_kernel::guarded<std::set<std::string, std::less<>>>;
+  static auto& interned = *new actor_kernel::guarded<std::set<std::string, std::less<>>>;
   if (name.empty()) return fallback;
-  return kept.with([&](auto& all) -> std::string_view {
-    if (const auto found = all.find(name); found != all.end()) return *found;
-    return all.size() < names_max ? *all.insert(name).first : fallback;
+  return interned.with([&](auto& names) -> std::string_view {
+    if (const auto found = names.find(name); found != names.end()) return *found;
+    return names.size() < names_max ? *names.insert(name).first : fallback;
   });
 }
 
@@ -51,32 +51,34 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
       core_{std::move(parts.core)},
       tenant_group_{*core_, system_.kernel()->executor()},
       paths_{system_.kernel(),
-             [shared = state_](const std::string& path) { (void)shared->tell(node_input::recheck_path{path}); }},
+             [shared_state = state_](const std::string& path) {
+               (void)shared_state->tell(node_input::recheck_path{path});
+             }},
       inherited_{std::move(parts.listeners)} {}
 
 template <typename Function>
-bool node_actor::guard(context& self, std::string_view doing, Function&& function) const noexcept {
-  const auto failed = [&](std::string_view cause) {
+bool node_actor::call_user_code(context& self, std::string_view activity, Function&& function) const noexcept {
+  const auto report_failure = [&](std::string_view cause) {
     self.write(event{severity::error, "function_of_user_failed"}
                    .with("node", core_->self().name)
-                   .with("doing", doing)
+                   .with("doing", activity)
                    .with("cause", cause));
     return false;
   };
   try {
     function();
     return true;
-  } catch (const std::exception& thrown) {
-    return failed(thrown.what());
+  } catch (const std::exception& exception) {
+    return report_failure(exception.what());
   } catch (...) {
-    return failed("an exception that is not a std::exception");
+    return report_failure("an exception that is not a std::exception");
   }
 }
 
-void node_actor::on_start(context& self) { settle(self); }
+void node_actor::on_start(context& self) { poll_core(self); }
 
 void node_actor::handle(context& self, node_input::adopt_listeners&) {
-  settle(self);
+  poll_core(self);
   for (auto& subscriber : std::exchange(inherited_.subscribers, {})) subscribe(self, subscriber);
   for (auto& observer : std::exchange(inherited_.observers, {})) add_observer(self, observer, true);
   for (auto& tenant : std::exchange(inherited_.tenants, {})) tenant_group_.add(std::move(tenant));
@@ -100,28 +102,28 @@ void node_actor::on_stop(context& self) {
     // The program keeps running, so it must learn that its node is gone.
     core_->handle_abort(fmt::format("the actor {} has failed or was stopped", node_path), self.now());
   }
-  take(self, core_->poll_ready(self.now()));
+  apply_effects(self, core_->poll_ready(self.now()));
   state_->actor.with([](auto& ref) { ref = {}; });
   state_->routes.with([](auto& routes) { routes.clear(); });
   std::ranges::move(new_observers_, std::back_inserter(observers_));
-  // Followers that this node has not adopted yet go to the next node too.
+  // Listeners that this node has not adopted yet go to the next node too.
   std::ranges::move(observers_, std::back_inserter(inherited_.observers));
   std::ranges::move(subscribers_, std::back_inserter(inherited_.subscribers));
   std::ranges::copy(tenant_group_.tenants(), std::back_inserter(inherited_.tenants));
-  state_->listeners.with([&](node_listeners& left) { left = std::move(inherited_); });
+  state_->listeners.with([&](node_listeners& listeners) { listeners = std::move(inherited_); });
   stop_transport(self);
 }
 
 // --- urgent inputs ---
 
 void node_actor::handle_urgent(context& self) {
-  const bool is_due = armed_for_ <= self.now();
+  const bool is_due = timer_deadline_ <= self.now();
   if (!is_due && !state_->has_urgent.load(std::memory_order_acquire)) return;
   for (const node_input::urgent& input : state_->take_urgent()) {
     std::visit([&](const auto& item) { handle(self, item); }, input);
   }
   if (is_due) core_->handle_tick(self.now());
-  settle(self);
+  poll_core(self);
   tenant_group_.renew_lease();
 }
 
@@ -160,7 +162,7 @@ void node_actor::handle(context&, node_input::remote_tell& input) {
     const std::size_t size =
         input.content.size() + tell_overhead_bytes_max(input.to.path, input.name) + frame_overhead_bytes_max;
     if (!state_->transport->has_room(to->address, channel::actors, unsent + size)) {
-      lose({input.to, dead_letter_reason::mailbox_full});
+      report_lost({input.to, dead_letter_reason::mailbox_full});
       return;
     }
     unsent += size;
@@ -187,33 +189,33 @@ void node_actor::handle(context& self, node_input::recheck_path& input) {
 }
 
 void node_actor::handle(context& self, node_input::run_callback& input) {
-  if (is_withdrawing_) return waiting_to_run_.push_back(std::move(input.callback));
-  (void)guard(self, "a posted function", [&] { input.callback(*this); });
+  if (is_withdrawing_) return deferred_callbacks_.push_back(std::move(input.callback));
+  (void)call_user_code(self, "a posted function", [&] { input.callback(*this); });
   if (is_withdrawing_) self.self().tell(node_input::withdraw_more{});
 }
 
 void node_actor::handle(context& self, node_input::withdraw_more&) {
   withdraw_own();
-  while (!is_withdrawing_ && !waiting_to_run_.empty()) {
-    const auto next = std::move(waiting_to_run_.front());
-    waiting_to_run_.pop_front();
-    (void)guard(self, "a posted function", [&] { next(*this); });
+  while (!is_withdrawing_ && !deferred_callbacks_.empty()) {
+    const auto callback = std::move(deferred_callbacks_.front());
+    deferred_callbacks_.pop_front();
+    (void)call_user_code(self, "a posted function", [&] { callback(*this); });
   }
   if (is_withdrawing_) self.self().tell(node_input::withdraw_more{});
 }
 
 void node_actor::handle(context&, node_input::change_registrations& input) {
-  if (is_withdrawing_) return waiting_to_run_.push_back(std::move(input.callback));
+  if (is_withdrawing_) return deferred_callbacks_.push_back(std::move(input.callback));
   input.callback(*this);
 }
 
 void node_actor::handle(context& self, node_input::inspect& input) {
-  settle(self);
-  (void)guard(self, "an inspecting function", [&] { input.callback(*core_); });
+  poll_core(self);
+  (void)call_user_code(self, "an inspecting function", [&] { input.callback(*core_); });
 }
 
 void node_actor::handle(context& self, node_input::subscription& input) {
-  settle(self);
+  poll_core(self);
   if (input.is_wanted) return subscribe(self, input.subscriber);
   if (std::erase(subscribers_, input.subscriber) != 0) self.unwatch(input.subscriber);
 }
@@ -230,14 +232,14 @@ void node_actor::handle(context& self, node_input::gossip_interval& input) {
 }
 
 void node_actor::handle(context& self, node_input::add_tenant& input) {
-  settle(self);
+  poll_core(self);
   tenant_group_.add(std::move(input.tenant));
 }
 
 void node_actor::handle(context& self, node_input::drain& input) {
-  when_quiet_.push_back(std::move(input.on_done));
+  drain_callbacks_.push_back(std::move(input.on_done));
   if (!tenant_group_.delays_leave()) return handle(self, node_input::handed_over{});
-  tenant_group_.hand_over([own = self.self()] { own.tell(node_input::handed_over{}); });
+  tenant_group_.hand_over([self_ref = self.self()] { self_ref.tell(node_input::handed_over{}); });
 }
 
 void node_actor::handle(context& self, const node_input::handed_over&) {
@@ -250,12 +252,12 @@ void node_actor::handle(context& self, const node_input::handed_over&) {
 
 void node_actor::handle(context& self, node_input::leave& input) {
   if (has_left_) {
-    if (input.when_left) (void)guard(self, "the leave callback", input.when_left);
+    if (input.when_left) (void)call_user_code(self, "the leave callback", input.when_left);
     return;
   }
-  if (input.when_left) when_left_.push_back(std::move(input.when_left));
-  node_input::drain first{[this, &self] { core_->handle_leave(self.now()); }};
-  handle(self, first);
+  if (input.when_left) leave_callbacks_.push_back(std::move(input.when_left));
+  node_input::drain drain{[this, &self] { core_->handle_leave(self.now()); }};
+  handle(self, drain);
 }
 
 void node_actor::handle(context& self, node_input::core_ended&) {
@@ -264,24 +266,24 @@ void node_actor::handle(context& self, node_input::core_ended&) {
 }
 
 void node_actor::handle(context& self, node_input::tick&) {
-  armed_for_ = instant_never;
+  timer_deadline_ = instant_never;
   core_->handle_tick(self.now());
 }
 
 // --- effects ---
 
-void node_actor::settle(context& self) {
+void node_actor::poll_core(context& self) {
   while (true) {
     ready effects = core_->poll_ready(self.now());
     if (effects.empty()) break;
-    take(self, std::move(effects));
+    apply_effects(self, std::move(effects));
   }
   add_new_observers(self);
   report_dropped_frames(self);
-  arm(self);
+  arm_timer(self);
 }
 
-void node_actor::take(context& self, ready effects) {
+void node_actor::apply_effects(context& self, ready effects) {
   if (effects.renamed) system_.set_node(*effects.renamed);
   if (effects.members_changed) {
     // Update the routes before any actor learns of a new member or gets its messages, so that the actor can reply
@@ -319,8 +321,8 @@ void node_actor::take(context& self, ready effects) {
   for (const death_watch& watcher : effects.terminated) {
     watcher.terminated();
   }
-  for (const lost_message& letter : effects.lost_messages) {
-    lose(letter);
+  for (const lost_message& message : effects.lost_messages) {
+    report_lost(message);
   }
   for (const event& event : effects.log) {
     self.write(event);
@@ -331,10 +333,10 @@ void node_actor::take(context& self, ready effects) {
 
 void node_actor::send(const std::vector<outgoing>& frames) {
   unsent_bytes_.clear();
-  for (const outgoing& message : frames) {
-    if (state_->transport->send(message.address, message.channel, message.content) == send_outcome::refused &&
-        message.recipient) {
-      core_->handle_refused(*message.recipient);
+  for (const outgoing& frame : frames) {
+    if (state_->transport->send(frame.address, frame.channel, frame.content) == send_outcome::refused &&
+        frame.recipient) {
+      core_->handle_refused(*frame.recipient);
     }
   }
 }
@@ -342,25 +344,25 @@ void node_actor::send(const std::vector<outgoing>& frames) {
 void node_actor::deliver(context& self, const delivery& delivery) {
   if (delivery.message.name == path_question::message_name) return answer_path_question(delivery);
   const actor_address to{core_->self(), delivery.message.to.path, actor_incarnation{delivery.message.to.incarnation}};
-  static const inbound_codecs none;
-  std::optional<delivery_failure> trouble;
-  const bool could_read = guard(self, "reading a message", [&] {
-    trouble = (codecs_ ? *codecs_ : none).deliver(system_, to, delivery.message.name, delivery.message.content);
+  static const inbound_codecs no_codecs;
+  std::optional<delivery_failure> failure;
+  const bool could_read = call_user_code(self, "reading a message", [&] {
+    failure = (codecs_ ? *codecs_ : no_codecs).deliver(system_, to, delivery.message.name, delivery.message.content);
   });
-  if (!could_read) trouble = delivery_failure::undecodable;
-  if (trouble) core_->handle_undelivered(delivery, *trouble);
+  if (!could_read) failure = delivery_failure::undecodable;
+  if (failure) core_->handle_undelivered(delivery, *failure);
 }
 
 void node_actor::answer_path_question(const delivery& question) {
-  byte_reader from{question.message.content};
-  const actor_address asker = read_address(from);
-  if (from.failed() || asker.node != question.from || asker.path.size() > path_bytes_max) {
+  byte_reader reader{question.message.content};
+  const actor_address asker = read_address(reader);
+  if (reader.failed() || asker.node != question.from || asker.path.size() > path_bytes_max) {
     return core_->handle_undelivered(question, delivery_failure::undecodable);
   }
   const std::string& path = question.message.to.path;
-  byte_writer into;
-  path_codec<path_answer>::write({{core_->self(), path, paths_.answer(path)}}, into);
-  core_->handle_tell(asker, path_answer::message_name, std::move(into).take());
+  byte_writer writer;
+  path_codec<path_answer>::write({{core_->self(), path, paths_.answer(path)}}, writer);
+  core_->handle_tell(asker, path_answer::message_name, std::move(writer).take());
 }
 
 void node_actor::set_watched(context& self, const local_watch& request) {
@@ -378,13 +380,13 @@ void node_actor::set_watched(context& self, const local_watch& request) {
 void node_actor::publish(context& self, ready& effects) {
   if (effects.members_changed) {
     if (!members_->why_ended.empty()) state_->former_size = core_->membership_status().size_to_remember;
-    state_->members.with([&](auto& present) { present = members_; });
+    state_->members.with([&](auto& snapshot) { snapshot = members_; });
   }
   if (!effects.news.empty()) {
     // Iterate over a copy, because an observer may remove itself or others during the call.
     const auto observers = observers_;
     for (const auto& observer : observers) {
-      (void)guard(self, "telling an observer", [&] { observer->handle_news(effects.news); });
+      (void)call_user_code(self, "telling an observer", [&] { observer->handle_news(effects.news); });
     }
   }
   for (const member_event& event : effects.events) {
@@ -408,15 +410,15 @@ void node_actor::publish(context& self, ready& effects) {
 }
 
 void node_actor::finish_drain(context& self) {
-  for (const auto& callback : std::exchange(when_quiet_, {})) {
-    (void)guard(self, "the drain callback", callback);
+  for (const auto& callback : std::exchange(drain_callbacks_, {})) {
+    (void)call_user_code(self, "the drain callback", callback);
   }
 }
 
 void node_actor::stop_transport(context& self) {
   state_->transport->stop();
-  for (const auto& callback : std::exchange(when_left_, {})) {
-    (void)guard(self, "the leave callback", callback);
+  for (const auto& callback : std::exchange(leave_callbacks_, {})) {
+    (void)call_user_code(self, "the leave callback", callback);
   }
 }
 
@@ -425,51 +427,52 @@ void node_actor::add_new_observers(context& self) {
 }
 
 void node_actor::add_observer(context& self, const std::shared_ptr<registration_observer>& observer,
-                              bool has_followed) {
-  registration_news all;
-  all.reopened = has_followed;
+                              bool is_inherited) {
+  registration_news snapshot;
+  snapshot.reopened = is_inherited;
   core_->registrations().for_each_origin([&](const gossip::origin_status& origin) {
     core_->registrations().for_each_registration(origin.origin.node,
                                                  [&](const gossip::shared_text& key, const gossip::entry& entry) {
-                                                   all.changes.push_back({key, origin.origin, entry, false});
+                                                   snapshot.changes.push_back({key, origin.origin, entry, false});
                                                  });
   });
   for (const actor_node& node : core_->hidden()) {
-    all.nodes.push_back({node, registration_news::reach::unreachable});
+    snapshot.nodes.push_back({node, registration_news::reach::unreachable});
   }
-  if (has_followed || !core_->serves()) all.serves = core_->serves();
+  if (is_inherited || !core_->serves()) snapshot.serves = core_->serves();
   observers_.push_back(observer);
-  (void)guard(self, "telling an observer", [&] { observer->handle_news(all); });
+  (void)call_user_code(self, "telling an observer", [&] { observer->handle_news(snapshot); });
 }
 
-void node_actor::update_routes(const member_snapshot& now) {
+void node_actor::update_routes(const member_snapshot& snapshot) {
   state_->routes.with([&](auto& routes) {
-    std::unordered_map<std::string, node_state::peer_route> next;
-    next.reserve(now.members.size());
-    for (const member& member : now.members) {
-      if (member.node == now.self) continue;
-      const auto known = routes.find(member.node.name);
-      const bool stays = known != routes.end() && known->second.incarnation == member.node.incarnation;
-      node_state::peer_route peer = stays ? known->second
-                                          : node_state::peer_route{member.node.incarnation, member.address,
-                                                                   std::make_shared<std::atomic<std::size_t>>(0), true};
+    std::unordered_map<std::string, node_state::peer_route> new_routes;
+    new_routes.reserve(snapshot.members.size());
+    for (const member& member : snapshot.members) {
+      if (member.node == snapshot.self) continue;
+      const auto found = routes.find(member.node.name);
+      const bool is_same_incarnation = found != routes.end() && found->second.incarnation == member.node.incarnation;
+      node_state::peer_route peer = is_same_incarnation
+                                        ? found->second
+                                        : node_state::peer_route{member.node.incarnation, member.address,
+                                                                 std::make_shared<std::atomic<std::size_t>>(0), true};
       peer.is_reachable = member.is_reachable;
-      next.emplace(member.node.name, std::move(peer));
+      new_routes.emplace(member.node.name, std::move(peer));
     }
-    routes.swap(next);
+    routes.swap(new_routes);
   });
 }
 
-void node_actor::lose(const lost_message& letter) const {
-  if (tenant_group_.handle_lost(letter)) return;
+void node_actor::report_lost(const lost_message& message) const {
+  if (tenant_group_.handle_lost(message)) return;
   // This internal notice tells an asking actor that no answer will come. A node of an older version of Muster rejects
   // the notice. Do not report that as a dead letter.
-  if (letter.name == actor_kernel::unanswered_name) return;
+  if (message.name == actor_kernel::unanswered_name) return;
   // A `path_question` is repeated while its answer is needed, so a lost question or answer is not reported.
-  if (letter.name == path_question::message_name || letter.name == path_answer::message_name) return;
-  const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), letter.to}};
-  const actor_kernel::message_type type{interned_name(letter.name), {}};
-  system_.dead_letters().publish(actor_kernel::refs::any(to), type, letter.reason);
+  if (message.name == path_question::message_name || message.name == path_answer::message_name) return;
+  const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), message.to}};
+  const actor_kernel::message_type type{interned_name(message.name), {}};
+  system_.dead_letters().publish(actor_kernel::refs::any(to), type, message.reason);
 }
 
 void node_actor::report_dropped_frames(context& self) {
@@ -481,12 +484,12 @@ void node_actor::report_dropped_frames(context& self) {
                  .with("count", state_->dropped_frames.exchange(0, std::memory_order_relaxed)));
 }
 
-void node_actor::arm(context& self) {
-  const instant due = core_->next_deadline();
-  if (due == armed_for_) return;
-  if (armed_for_ != instant_never) self.cancel(timer_);
-  armed_for_ = due;
-  if (due != instant_never) timer_ = self.after(due - self.now(), node_input::tick{});
+void node_actor::arm_timer(context& self) {
+  const instant deadline = core_->next_deadline();
+  if (deadline == timer_deadline_) return;
+  if (timer_deadline_ != instant_never) self.cancel(timer_);
+  timer_deadline_ = deadline;
+  if (deadline != instant_never) timer_ = self.after(deadline - self.now(), node_input::tick{});
 }
 
 // --- registrations ---
@@ -499,8 +502,8 @@ bool node_actor::remove(const gossip::shared_text& key, const gossip::entry& ent
 }
 
 void node_actor::withdraw_own() {
-  constexpr std::size_t in_one_turn_max = 1024;
-  is_withdrawing_ = core_->remove_oldest(in_one_turn_max) > 0;
+  constexpr std::size_t per_turn_max = 1024;
+  is_withdrawing_ = core_->remove_oldest(per_turn_max) > 0;
 }
 
 void node_actor::for_each_entry(

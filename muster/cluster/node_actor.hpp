@@ -39,7 +39,7 @@ class node_actor final : public actor<node_message>, private registrations {
 
   void on_start(context& self) override;
   void receive(context& self, node_message message) override;
-  void on_drained(context& self) override { settle(self); }
+  void on_drained(context& self) override { poll_core(self); }
   void on_stop(context& self) override;
 
  private:
@@ -75,11 +75,11 @@ class node_actor final : public actor<node_message>, private registrations {
 
   /// Calls user code. If that throws, logs the exception and returns false.
   template <typename Function>
-  bool guard(context& self, std::string_view doing, Function&& function) const noexcept;
+  bool call_user_code(context& self, std::string_view activity, Function&& function) const noexcept;
 
   // Effects.
-  void settle(context& self);
-  void take(context& self, ready effects);
+  void poll_core(context& self);
+  void apply_effects(context& self, ready effects);
   void send(const std::vector<outgoing>& frames);
   void deliver(context& self, const delivery& delivery);
   void answer_path_question(const delivery& question);
@@ -89,15 +89,15 @@ class node_actor final : public actor<node_message>, private registrations {
   /// Runs the callbacks that wait for the end of the drain period, in which a leaving node handles its last messages.
   void finish_drain(context& self);
   void add_new_observers(context& self);
-  /// Sends all visible registrations to a new observer. `has_followed` is true if the observer comes from the node that
+  /// Sends all visible registrations to a new observer. `is_inherited` is true if the observer comes from the node that
   /// this actor system had before it joined again.
-  void add_observer(context& self, const std::shared_ptr<registration_observer>& observer, bool has_followed);
+  void add_observer(context& self, const std::shared_ptr<registration_observer>& observer, bool is_inherited);
   void subscribe(context& self, const actor_ref<member_news>& subscriber);
-  void update_routes(const member_snapshot& now);
-  void lose(const lost_message& letter) const;
+  void update_routes(const member_snapshot& snapshot);
+  void report_lost(const lost_message& message) const;
   /// Logs how many incoming frames were dropped since the last report. Does nothing if that report is recent.
   void report_dropped_frames(context& self);
-  void arm(context& self);
+  void arm_timer(context& self);
 
   // registrations
   [[nodiscard]] actor_node self() const override { return core_->self(); }
@@ -127,17 +127,17 @@ class node_actor final : public actor<node_message>, private registrations {
   std::vector<std::shared_ptr<registration_observer>> new_observers_;  // added to `observers_` at the end of the turn
   node_listeners inherited_;                                           // from the previous node, until adopted
   std::vector<actor_ref<member_news>> subscribers_;
-  std::vector<std::function<void()>> when_quiet_;
-  std::vector<std::function<void()>> when_left_;
+  std::vector<std::function<void()>> drain_callbacks_;
+  std::vector<std::function<void()>> leave_callbacks_;
   std::shared_ptr<const member_snapshot> members_;
   /// The number of bytes accepted in this turn and not yet sent, by address.
   std::unordered_map<std::string, std::size_t> unsent_bytes_;
   /// The functions posted while `is_withdrawing_`, in order.
-  std::deque<std::function<void(registrations&)>> waiting_to_run_;
+  std::deque<std::function<void(registrations&)>> deferred_callbacks_;
   bool is_withdrawing_{false};
   bool has_left_{false};
   timer_id timer_;
-  instant armed_for_{instant_never};
+  instant timer_deadline_{instant_never};
   instant next_drop_report_{instant::min()};
 };
 

@@ -13,14 +13,14 @@
 
 namespace muster::cluster {
 
-// --- begin ---
+// --- start ---
 
 result<std::unique_ptr<node_core>> node_core::make(options options, std::string address, std::uint64_t wall_clock_ms,
                                                    prng& random, instant now) {
   if (auto valid = validate(options); !valid) return fail(std::move(valid).error());
-  std::unique_ptr<node_core> made{new node_core{std::move(options), std::move(address), wall_clock_ms, random, now}};
-  if (auto begun = made->begin(now); !begun) return fail(std::move(begun).error());
-  return made;
+  std::unique_ptr<node_core> core{new node_core{std::move(options), std::move(address), wall_clock_ms, random, now}};
+  if (auto started = core->start(now); !started) return fail(std::move(started).error());
+  return core;
 }
 
 node_core::node_core(options options, std::string address, std::uint64_t wall_clock_ms, prng& random, instant now)
@@ -28,7 +28,7 @@ node_core::node_core(options options, std::string address, std::uint64_t wall_cl
       address_{std::move(address)},
       random_{random},
       wall_clock_ms_{wall_clock_ms},
-      began_{now},
+      start_time_{now},
       cluster_key_{cluster_key(options_.cluster)},
       self_{options_.name, node_incarnation{membership::make_incarnation(wall_clock_ms, random).value()}},
       actors_{options_, self_, [this](const actor_node& node) -> std::optional<bool> {
@@ -36,10 +36,10 @@ node_core::node_core(options options, std::string address, std::uint64_t wall_cl
                 return peers_.is_reachable(node.name) && !peers_.is_stale(node.name);
               }} {}
 
-result<void> node_core::begin(instant now) {
-  if (auto joined = start_participant(membership::incarnation{self_.incarnation.value()}, options_.seeds, {}, now);
-      !joined) {
-    return joined;
+result<void> node_core::start(instant now) {
+  if (auto started = start_participant(membership::incarnation{self_.incarnation.value()}, options_.seeds, {}, now);
+      !started) {
+    return started;
   }
   // Gossip must not refuse a removed incarnation for longer than membership does. Otherwise two nodes could be members
   // and still refuse each other's gossip.
@@ -48,18 +48,18 @@ result<void> node_core::begin(instant now) {
         std::max(options_.membership.removed_horizon - 2 * options_.gossip.gossip_interval,
                  10 * options_.gossip.gossip_interval);
   }
-  auto made = gossip::replicator::make(options_.gossip, to_origin(self_), random_, now);
-  if (!made) return fail(std::move(made).error());
-  gossip_ = *std::move(made);
+  auto replicator = gossip::replicator::make(options_.gossip, to_origin(self_), random_, now);
+  if (!replicator) return fail(std::move(replicator).error());
+  gossip_ = *std::move(replicator);
   out_.renamed = self_;
   return {};
 }
 
-result<void> node_core::start_participant(membership::incarnation as, const std::vector<std::string>& seeds,
+result<void> node_core::start_participant(membership::incarnation incarnation, const std::vector<std::string>& seeds,
                                           std::string_view invited_by, instant now) {
   membership::options options = options_.membership;
   options.name = options_.name;
-  options.incarnation = as;
+  options.incarnation = incarnation;
   options.address = address_;
   options.meta = pack_roles({options_.meta, options_.roles});
   options.cluster = options_.cluster;
@@ -67,9 +67,9 @@ result<void> node_core::start_participant(membership::incarnation as, const std:
   options.invited_by = invited_by;
   options.has_just_started = participant_ == nullptr;
   if (participant_) options.former_size = participant_->status().size_to_remember;
-  auto made = membership::participant::make(std::move(options), random_, now);
-  if (!made) return fail(std::move(made).error());
-  participant_ = *std::move(made);
+  auto participant = membership::participant::make(std::move(options), random_, now);
+  if (!participant) return fail(std::move(participant).error());
+  participant_ = *std::move(participant);
   return {};
 }
 
@@ -77,36 +77,36 @@ result<void> node_core::start_participant(membership::incarnation as, const std:
 
 void node_core::handle_frame(byte_view frame, std::string_view authenticated_name, instant now) {
   if (phase_ == phase::ended) return;
-  ++counted_.frames_received;
-  counted_.bytes_received += frame.size();
-  const std::string_view known_as = authenticated_name.empty() ? "an unnamed peer" : authenticated_name;
+  ++counters_.frames_received;
+  counters_.bytes_received += frame.size();
+  const std::string_view sender_name = authenticated_name.empty() ? "an unnamed peer" : authenticated_name;
   if (frame.size() > frame_bytes_max()) {
-    ++counted_.oversized;
-    log_offence("oversized_frame", known_as,
+    ++counters_.oversized;
+    log_offence("oversized_frame", sender_name,
                 fmt::format("{} bytes; at most {} are allowed", frame.size(), frame_bytes_max()));
     return;
   }
   const auto decoded = decode_frame(frame);
   if (!decoded) {
-    ++counted_.malformed;
-    log_offence("malformed_frame", known_as, decoded.error().message);
+    ++counters_.malformed;
+    log_offence("malformed_frame", sender_name, decoded.error().message);
     return;
   }
-  const frame_header& from = decoded->header;
-  if (!authenticated_name.empty() && authenticated_name != from.name) {
-    ++counted_.impersonated;
-    log_offence("impersonated", known_as, fmt::format("it claimed to be '{}'", from.name));
+  const frame_header& header = decoded->header;
+  if (!authenticated_name.empty() && authenticated_name != header.name) {
+    ++counters_.impersonated;
+    log_offence("impersonated", sender_name, fmt::format("it claimed to be '{}'", header.name));
     return;
   }
-  if (from.cluster != cluster_key_) {
-    ++counted_.other_cluster;
-    log_offence("frame_of_other_cluster", from.name,
+  if (header.cluster != cluster_key_) {
+    ++counters_.other_cluster;
+    log_offence("frame_of_other_cluster", header.name,
                 fmt::format("it does not belong to the cluster '{}'; give it other seeds, or the same cluster name",
                             options_.cluster));
     // Let membership answer with a refusal; its handshake works across clusters.
-    if (from.layer != channel::membership) return;
+    if (header.layer != channel::membership) return;
   }
-  switch (from.layer) {
+  switch (header.layer) {
     case channel::membership: participant_->handle_message(decoded->payload, authenticated_name, now); return;
     case channel::gossip: handle_gossip(*decoded, now); return;
     case channel::actors: handle_actors(*decoded, now); return;
@@ -114,39 +114,39 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
 }
 
 const known_node* node_core::sender_of(const frame_view& frame, instant now) {
-  const known_node* const found = peers_.find(frame.header.name);
+  const known_node* const peer = peers_.find(frame.header.name);
   const std::uint64_t sender_incarnation = frame.header.incarnation;
-  if (found != nullptr && found->node.incarnation.value() == sender_incarnation) return found;
+  if (peer != nullptr && peer->node.incarnation.value() == sender_incarnation) return peer;
   const bool may_become_member =
-      (found == nullptr || found->node.incarnation.value() < sender_incarnation) && frame.header.name != self_.name &&
+      (peer == nullptr || peer->node.incarnation.value() < sender_incarnation) && frame.header.name != self_.name &&
       !participant_->is_removed(frame.header.name, membership::incarnation{sender_incarnation});
-  if (!may_become_member || !early_.hold(frame, now)) ++counted_.from_non_members;
+  if (!may_become_member || !early_frames_.hold(frame, now)) ++counters_.from_non_members;
   return nullptr;
 }
 
 void node_core::handle_gossip(const frame_view& frame, instant now) {
-  const known_node* const from = sender_of(frame, now);
-  if (from == nullptr) return;
+  const known_node* const sender = sender_of(frame, now);
+  if (sender == nullptr) return;
   const auto decoded = gossip::decode(frame.payload);
   if (!decoded) {
-    ++counted_.malformed;
-    log_offence("malformed_gossip", from->node.name, decoded.error().message);
+    ++counters_.malformed;
+    log_offence("malformed_gossip", sender->node.name, decoded.error().message);
     return;
   }
-  gossip_->handle_message(from->origin, *decoded, now);
+  gossip_->handle_message(sender->origin, *decoded, now);
   if (const auto* greeting = std::get_if<gossip::greeting>(&*decoded);
       drain_ && greeting != nullptr && !greeting->wants_reply) {
-    drain_->handle_confirmed(from->node, now);
+    drain_->handle_confirmed(sender->node, now);
   }
 }
 
 void node_core::handle_actors(const frame_view& frame, instant now) {
-  const known_node* const from = sender_of(frame, now);
-  if (from == nullptr) return;
+  const known_node* const sender = sender_of(frame, now);
+  if (sender == nullptr) return;
   if (drain_) drain_->handle_message(now);
-  if (const auto taken = actors_.handle_payload(from->node, frame.payload, now); !taken) {
-    ++counted_.malformed;
-    log_offence("malformed_actor_message", from->node.name, taken.error().message);
+  if (const auto handled = actors_.handle_payload(sender->node, frame.payload, now); !handled) {
+    ++counters_.malformed;
+    log_offence("malformed_actor_message", sender->node.name, handled.error().message);
   }
 }
 
@@ -159,18 +159,18 @@ void node_core::handle_connection_refused(std::string_view address, instant now)
 }
 
 void node_core::handle_frame_lost(std::string_view address, byte_view frame) {
-  const auto read = decode_frame(frame);
-  const auto envelope = read ? decode_actor_envelope(read->payload) : fail(read.error());
+  const auto decoded = decode_frame(frame);
+  const auto envelope = decoded ? decode_actor_envelope(decoded->payload) : fail(decoded.error());
   const auto* const lost = envelope ? std::get_if<tell>(&envelope->message) : nullptr;
   if (lost == nullptr) return;
   // If the receiver is no longer a member, its name is unknown, so use its address instead.
-  const membership::member_ptr there = phase_ == phase::ended ? nullptr : participant_->find_at(address);
-  const actor_node node{there ? there->name : std::string{address}, node_incarnation{envelope->to}};
+  const membership::member_ptr receiver = phase_ == phase::ended ? nullptr : participant_->find_at(address);
+  const actor_node node{receiver ? receiver->name : std::string{address}, node_incarnation{envelope->to}};
   out_.lost_messages.push_back(
       {{node, lost->to.path, actor_incarnation{lost->to.incarnation}}, dead_letter_reason::unreachable, lost->name});
 }
 
-void node_core::log_offence(std::string_view offence, std::string_view offender, std::string_view sentence) {
+void node_core::log_offence(std::string_view offence, std::string_view offender, std::string_view reason) {
   constexpr std::size_t logged_offences_max = 1024;
   if (logged_offences_.size() >= logged_offences_max ||
       !logged_offences_.insert(fmt::format("{} {}", offence, offender)).second)
@@ -179,7 +179,7 @@ void node_core::log_offence(std::string_view offence, std::string_view offender,
                          .with("node", self_.name)
                          .with("offender", offender)
                          .with("offence", offence)
-                         .with("why", sentence));
+                         .with("why", reason));
 }
 
 // --- from the owner ---
@@ -204,13 +204,13 @@ void node_core::handle_leave(instant now) {
   participant_->handle_leave(now);
 }
 
-void node_core::handle_abort(std::string why, instant now) {
+void node_core::handle_abort(std::string reason, instant now) {
   if (phase_ == phase::ended) return;
-  // A node without reachable peers ends inside `take_membership`, so set the reason first.
-  why_ended_ = std::move(why);
+  // A node without reachable peers ends inside `poll_membership`, so set the reason first.
+  end_reason_ = std::move(reason);
   handle_leave(now);
-  take_membership(now);
-  if (phase_ != phase::ended) end(why_ended_, now);
+  poll_membership(now);
+  if (phase_ != phase::ended) end(end_reason_, now);
 }
 
 void node_core::handle_tick(instant now) {
@@ -218,15 +218,15 @@ void node_core::handle_tick(instant now) {
   if (participant_->next_deadline() <= now) participant_->handle_tick(now);
   if (gossip_->next_deadline() <= now) gossip_->handle_tick(now);
   actors_.handle_tick(now);
-  expire_old(now);
-  counted_.from_non_members += early_.expire(now);
+  expire_stale_peers(now);
+  counters_.from_non_members += early_frames_.expire(now);
 }
 
 instant node_core::next_deadline() const {
   if (phase_ == phase::ended) return instant_never;
-  const instant quiet = drain_ && !is_quiet_reported_ ? drain_->deadline() : instant_never;
+  const instant drain_deadline = drain_ && !is_quiet_reported_ ? drain_->deadline() : instant_never;
   return std::min({participant_->next_deadline(), gossip_->next_deadline(), actors_.next_deadline(),
-                   peers_.next_stale_deadline(), early_.next_deadline(), quiet});
+                   peers_.next_stale_deadline(), early_frames_.next_deadline(), drain_deadline});
 }
 
 // --- from this node's actors ---
@@ -237,9 +237,9 @@ void node_core::handle_tell(const actor_address& to, std::string_view name, byte
 
 void node_core::handle_watch(const death_watch& watcher, instant now) {
   const actor_node node = watcher.target().node;
-  const known_node* const present = peers_.find(node.name);
+  const known_node* const peer = peers_.find(node.name);
   const bool is_gone = phase_ == phase::ended || (node.name == self_.name && node.incarnation <= self_.incarnation) ||
-                       (present != nullptr && present->node.incarnation > node.incarnation) ||
+                       (peer != nullptr && peer->node.incarnation > node.incarnation) ||
                        participant_->is_removed(node.name, membership::incarnation{node.incarnation.value()});
   actors_.watch(watcher, is_gone, now);
 }
@@ -250,8 +250,8 @@ void node_core::handle_stop(const actor_address& address, stop_when when) { acto
 
 void node_core::handle_local_ended(const actor_key& key, instant now) { actors_.handle_local_ended(key, now); }
 
-void node_core::handle_undelivered(const delivery& delivery, delivery_failure why) {
-  actors_.handle_undelivered(delivery, why);
+void node_core::handle_undelivered(const delivery& delivery, delivery_failure reason) {
+  actors_.handle_undelivered(delivery, reason);
 }
 
 void node_core::handle_refused(const actor_address& recipient) {
@@ -270,7 +270,7 @@ std::shared_ptr<const member_snapshot> node_core::members() const {
   auto out = std::make_shared<member_snapshot>();
   out->self = self_;
   out->phase = phase_;
-  out->why_ended = why_ended_;
+  out->why_ended = end_reason_;
   out->serves = serves_;
   out->members.reserve(peers_.size() + 1);
   peers_.for_each([&](const known_node& peer) {
@@ -284,14 +284,14 @@ std::shared_ptr<const member_snapshot> node_core::members() const {
 }
 
 node_counters node_core::counters() const {
-  node_counters out = counted_;
+  node_counters out = counters_;
   out.actors = actors_.counters();
   return out;
 }
 
 std::uint64_t node_core::wall_clock_ms(instant now) const {
-  const auto since = std::chrono::duration_cast<std::chrono::milliseconds>(now - began_).count();
-  return wall_clock_ms_ + static_cast<std::uint64_t>(std::max<std::int64_t>(since, 0));
+  const auto elapsed_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now - start_time_).count();
+  return wall_clock_ms_ + static_cast<std::uint64_t>(std::max<std::int64_t>(elapsed_ms, 0));
 }
 
 std::size_t node_core::frame_bytes_max() const noexcept {

@@ -80,9 +80,9 @@ class node_core {
   /// Leaves gracefully. The node notifies its peers, and `members->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
   void handle_leave(instant now);
-  /// The driver cannot continue. The node announces its leave once, and ends without waiting for its peers. `why`
+  /// The driver cannot continue. The node announces its leave once, and ends without waiting for its peers. `reason`
   /// becomes `members->why_ended`.
-  void handle_abort(std::string why, instant now);
+  void handle_abort(std::string reason, instant now);
   void handle_tick(instant now);
   [[nodiscard]] ready poll_ready(instant now);
   /// When to call `handle_tick` next, or `instant_never` if only an input can change anything.
@@ -91,7 +91,7 @@ class node_core {
   // --- this node's registrations (see gossip::replicator) ---
 
   [[nodiscard]] result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) {
-    if (!closed_.empty()) return fail(errc::unavailable, "{}", closed_);
+    if (!closed_reason_.empty()) return fail(errc::unavailable, "{}", closed_reason_);
     return gossip_->add(key, entry);
   }
   [[nodiscard]] result<bool> add(std::string_view key, const gossip::entry& entry) {
@@ -99,7 +99,7 @@ class node_core {
   }
   bool remove(const gossip::shared_text& key, const gossip::entry& entry) { return gossip_->remove(key, entry); }
   bool remove(std::string_view key, const gossip::entry& entry) { return gossip_->remove(key, entry); }
-  std::size_t remove_oldest(std::size_t most) { return gossip_->remove_oldest(most); }
+  std::size_t remove_oldest(std::size_t count_max) { return gossip_->remove_oldest(count_max); }
   [[nodiscard]] const gossip::replicator& registrations() const noexcept { return *gossip_; }
   /// The effective options, which may differ from the requested ones.
   [[nodiscard]] const gossip::options& gossip_options() const noexcept { return options_.gossip; }
@@ -115,7 +115,7 @@ class node_core {
   /// An actor named in `ready::watches` has ended.
   void handle_local_ended(const actor_key& key, instant now);
   /// A message from `ready::deliveries` could not be delivered.
-  void handle_undelivered(const delivery& delivery, delivery_failure why);
+  void handle_undelivered(const delivery& delivery, delivery_failure reason);
   /// The transport refused an `outgoing` that carried a message for the actor at this address.
   void handle_refused(const actor_address& recipient);
 
@@ -153,9 +153,10 @@ class node_core {
 
  private:
   node_core(options options, std::string address, std::uint64_t wall_clock_ms, prng& random, instant now);
-  [[nodiscard]] result<void> begin(instant now);
-  [[nodiscard]] result<void> start_participant(membership::incarnation as, const std::vector<std::string>& seeds,
-                                               std::string_view invited_by, instant now);
+  [[nodiscard]] result<void> start(instant now);
+  [[nodiscard]] result<void> start_participant(membership::incarnation incarnation,
+                                               const std::vector<std::string>& seeds, std::string_view invited_by,
+                                               instant now);
 
   // Input.
   void handle_gossip(const frame_view& frame, instant now);
@@ -163,26 +164,26 @@ class node_core {
   /// The member that sent the frame, or null. If the sender may still become a member, the frame is held until then.
   [[nodiscard]] const known_node* sender_of(const frame_view& frame, instant now);
   /// Logs each kind of offence once per offender.
-  void log_offence(std::string_view offence, std::string_view offender, std::string_view sentence);
+  void log_offence(std::string_view offence, std::string_view offender, std::string_view reason);
 
   // Output.
   /// Once all registrations are withdrawn, asks the peers to confirm the withdrawal.
   void ask_to_confirm(instant now);
-  void take_membership(instant now);
+  void poll_membership(instant now);
   /// Returns true if this node had to rejoin.
-  bool take_gossip(instant now);
-  void take_actors(instant now);
-  void send(const std::string& to_address, channel on, const shared_frame& frame,
+  bool poll_gossip(instant now);
+  void poll_actors(instant now);
+  void send(const std::string& to_address, channel channel, const shared_frame& frame,
             std::optional<actor_address> recipient = {});
   /// Sends a frame that only members may send. Until the peer has shown that it knows this node, an introduction
   /// precedes the frame on the same connection.
-  void send_to_member(const known_node& to, channel on, const shared_frame& frame,
+  void send_to_member(const known_node& to, channel channel, const shared_frame& frame,
                       std::optional<actor_address> recipient = {});
-  [[nodiscard]] shared_frame frame_of(channel layer, byte_view payload) const;
+  [[nodiscard]] shared_frame make_frame(channel layer, byte_view payload) const;
 
   // Members.
   void handle_member(const membership::event& event, instant now);
-  void set_up(const membership::member_ptr& member, instant now);
+  void handle_member_up(const membership::member_ptr& member, instant now);
   void set_reachable(const known_node& peer, bool is_reachable, instant now);
   void set_serves(bool serves);
   /// Hides the registrations of an unreachable member. With `keep_majority`, membership asks for this only once the
@@ -191,15 +192,15 @@ class node_core {
   /// Notifies the observers if the reachability of this member's registrations has changed.
   void report_reachability(const actor_node& node);
   void remove_peer(std::string_view name, member_event_kind kind, instant now);
-  [[nodiscard]] known_node_ptr take_out(std::string_view name, member_event_kind kind);
-  void expire_old(instant now);
+  [[nodiscard]] known_node_ptr take_peer(std::string_view name, member_event_kind kind);
+  void expire_stale_peers(instant now);
   /// If the membership protocol knows a member with this name, adds that member as a peer.
-  void meet_again(std::string_view name, instant now);
-  void rejoin(std::uint64_t above, std::vector<std::string> seeds, std::string_view invited_by,
-              std::string_view sentence, instant now);
-  void end(std::string why, instant now);
+  void add_if_member(std::string_view name, instant now);
+  void rejoin(std::uint64_t above, std::vector<std::string> seeds, std::string_view invited_by, std::string_view reason,
+              instant now);
+  void end(std::string reason, instant now);
   /// Refuses all further registrations, with this reason.
-  void close(std::string why, bool is_failure);
+  void close(std::string reason, bool is_failure);
   void set_phase(cluster::phase next);
   [[nodiscard]] std::uint64_t wall_clock_ms(instant now) const;
   [[nodiscard]] std::size_t frame_bytes_max() const noexcept;
@@ -208,12 +209,12 @@ class node_core {
   std::string address_;
   prng& random_;
   const std::uint64_t wall_clock_ms_;
-  const instant began_;
+  const instant start_time_;
   std::uint64_t cluster_key_;
   actor_node self_;
   cluster::phase phase_{cluster::phase::joining};
-  std::string why_ended_;
-  std::string closed_;                 ///< why registrations are refused; empty while they are accepted
+  std::string end_reason_;
+  std::string closed_reason_;          ///< why registrations are refused; empty while they are accepted
   instant last_sent_{instant::min()};  ///< when the last message for a remote actor was sent
   std::optional<drain_period> drain_;
   bool is_quiet_reported_{false};
@@ -224,12 +225,12 @@ class node_core {
   bool serves_{true};
   std::set<actor_node> silenced_;
   std::set<actor_node> hidden_;
-  early_frames early_;
+  early_frames early_frames_;
   std::set<std::pair<const known_node*, channel>> introduced_;  ///< the peers and channels used in this `poll_ready`
   std::uint64_t refused_above_{0};                              // the next incarnation must exceed this
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;
-  node_counters counted_;
+  node_counters counters_;
   ready out_;
 };
 

@@ -15,9 +15,9 @@ ready node_core::poll_ready(instant now) {
   if (drain_) ask_to_confirm(now);
   // Membership first, because gossip and actors send only to members.
   do {
-    take_membership(now);
-  } while (take_gossip(now));
-  take_actors(now);
+    poll_membership(now);
+  } while (poll_gossip(now));
+  poll_actors(now);
   introduced_.clear();
   if (drain_ && !is_quiet_reported_ && drain_->is_over(now)) {
     is_quiet_reported_ = true;
@@ -33,48 +33,48 @@ void node_core::ask_to_confirm(instant now) {
   if (drain_->has_asked() || drain_->is_over(now) || gossip_->remove_oldest(0) > 0) return;
   // This node has withdrawn all its registrations, and sends the peers a gossip greeting, which they answer. The
   // greeting follows the withdrawals on the same connection, so an answer shows that the withdrawals have arrived.
-  std::set<actor_node> asked;
+  std::set<actor_node> asked_peers;
   peers_.for_each([&](const known_node& peer) {
     const bool may_send = is_small_cluster() || actors_.has_conversation(peer.node);
     if (!may_send || !peers_.is_reachable(peer.node.name)) return;
     gossip_->greet(peer.origin);
-    asked.insert(peer.node);
+    asked_peers.insert(peer.node);
   });
-  drain_->handle_asked(std::move(asked));
+  drain_->handle_asked(std::move(asked_peers));
 }
 
-shared_frame node_core::frame_of(channel layer, byte_view payload) const {
+shared_frame node_core::make_frame(channel layer, byte_view payload) const {
   return std::make_shared<const bytes>(encode_frame(
       {.layer = layer, .cluster = cluster_key_, .name = self_.name, .incarnation = self_.incarnation.value()},
       payload));
 }
 
-void node_core::send(const std::string& to_address, channel on, const shared_frame& frame,
+void node_core::send(const std::string& to_address, channel channel, const shared_frame& frame,
                      std::optional<actor_address> recipient) {
-  ++counted_.frames_sent;
-  counted_.bytes_sent += frame->size();
-  if (on == channel::gossip) counted_.gossip_bytes_sent += frame->size();
-  out_.frames.push_back({to_address, on, frame, std::move(recipient)});
+  ++counters_.frames_sent;
+  counters_.bytes_sent += frame->size();
+  if (channel == channel::gossip) counters_.gossip_bytes_sent += frame->size();
+  out_.frames.push_back({to_address, channel, frame, std::move(recipient)});
 }
 
-void node_core::send_to_member(const known_node& to, channel on, const shared_frame& frame,
+void node_core::send_to_member(const known_node& to, channel channel, const shared_frame& frame,
                                std::optional<actor_address> recipient) {
-  if (introduced_.emplace(&to, on).second) {
+  if (introduced_.emplace(&to, channel).second) {
     if (const bytes introduction = participant_->introduction_to(*to.member); !introduction.empty()) {
-      send(to.address(), on, frame_of(channel::membership, introduction));
+      send(to.address(), channel, make_frame(channel::membership, introduction));
     }
   }
-  send(to.address(), on, frame, std::move(recipient));
+  send(to.address(), channel, frame, std::move(recipient));
 }
 
-void node_core::take_membership(instant now) {
+void node_core::poll_membership(instant now) {
   while (true) {
     membership::ready effects = participant_->poll_ready(now);
     if (effects.empty()) return;
     for (const auto& message : effects.messages) {
       // Member tables use the gossip channel, so that they do not delay the pings that detect failures.
-      const channel on = message.kind == membership::traffic::bulk ? channel::gossip : channel::membership;
-      send(message.destination(), on, frame_of(channel::membership, message.content));
+      const channel channel = message.kind == membership::traffic::bulk ? channel::gossip : channel::membership;
+      send(message.destination(), channel, make_frame(channel::membership, message.content));
     }
     for (const auto& event : effects.events) {
       handle_member(event, now);
@@ -94,7 +94,7 @@ void node_core::take_membership(instant now) {
                              .with("members", peers_.size() + 1));
     }
     if (effects.left) {
-      end(why_ended_, now);  // empty, unless `handle_abort` has begun this leave
+      end(end_reason_, now);  // empty, unless `handle_abort` has begun this leave
     } else if (effects.must_leave) {
       end(*std::move(effects.must_leave), now);
     } else if (effects.replaced) {
@@ -106,44 +106,44 @@ void node_core::take_membership(instant now) {
   }
 }
 
-bool node_core::take_gossip(instant now) {
+bool node_core::poll_gossip(instant now) {
   gossip::ready effects = gossip_->poll_ready();
   std::ranges::move(effects.changes, std::back_inserter(out_.news.changes));
   if (phase_ != phase::ended) {
     for (const auto& effect : effects.messages) {
-      const shared_frame frame = frame_of(channel::gossip, gossip::encode(effect.message));
+      const shared_frame frame = make_frame(channel::gossip, gossip::encode(effect.message));
       for (const auto& to : effect.to) {
-        if (const known_node* const found = peers_.find(to.node.view())) send_to_member(*found, channel::gossip, frame);
+        if (const known_node* const peer = peers_.find(to.node.view())) send_to_member(*peer, channel::gossip, frame);
       }
     }
   }
   for (const auto& item : effects.events) {
-    const bool is_trouble = item.kind != gossip::event_kind::origin_forgotten &&
+    const bool is_warning = item.kind != gossip::event_kind::origin_forgotten &&
                             item.kind != gossip::event_kind::origin_superseded &&
                             item.kind != gossip::event_kind::within_bounds_again;
-    out_.log.push_back(event{is_trouble ? severity::warning : severity::info, gossip::to_string(item.kind)}
+    out_.log.push_back(event{is_warning ? severity::warning : severity::info, gossip::to_string(item.kind)}
                            .with("node", self_.name)
                            .with("about", item.origin)
                            .with("what", item.message));
   }
   if (!effects.forgotten_self || phase_ == phase::ended || phase_ == phase::leaving) return false;
-  const gossip::forgotten_self& refused = *effects.forgotten_self;
-  refused_above_ = std::max(refused_above_, refused.above.value());
+  const gossip::forgotten_self& refusal = *effects.forgotten_self;
+  refused_above_ = std::max(refused_above_, refusal.above.value());
   std::vector<std::string> seeds;
   constexpr std::size_t seeds_max = 8;
   peers_.for_each([&](const known_node& peer) {
     if (seeds.size() < seeds_max && peers_.is_reachable(peer.node.name)) seeds.push_back(peer.address());
   });
-  const known_node* const known = peers_.find(refused.reporter.node.view());
-  const std::string invited_by = known == nullptr ? std::string{} : known->address();
+  const known_node* const reporter = peers_.find(refusal.reporter.node.view());
+  const std::string invited_by = reporter == nullptr ? std::string{} : reporter->address();
   rejoin(refused_above_, std::move(seeds), invited_by,
-         fmt::format("'{}' rejects this incarnation (reason: {})", refused.reporter.node,
-                     gossip::to_string(refused.reason)),
+         fmt::format("'{}' rejects this incarnation (reason: {})", refusal.reporter.node,
+                     gossip::to_string(refusal.reason)),
          now);
   return true;
 }
 
-void node_core::take_actors(instant now) {
+void node_core::poll_actors(instant now) {
   remote_actors::effects effects = actors_.take_effects();
   for (auto& payload : effects.payloads) {
     if (const known_node* const to = peers_.find(payload.to)) {
@@ -151,7 +151,7 @@ void node_core::take_actors(instant now) {
         last_sent_ = now;
         if (drain_) drain_->handle_message(now);
       }
-      send_to_member(*to, channel::actors, frame_of(channel::actors, payload.payload), std::move(payload.recipient));
+      send_to_member(*to, channel::actors, make_frame(channel::actors, payload.payload), std::move(payload.recipient));
     }
   }
   std::ranges::move(effects.deliveries, std::back_inserter(out_.deliveries));
@@ -175,42 +175,42 @@ void node_core::handle_member(const membership::event& event, instant now) {
     return;  // an earlier incarnation of this node; the current one has taken over its registrations
   }
   if (event.kind == membership::event_kind::up) {
-    set_up(event.member, now);
+    handle_member_up(event.member, now);
     return;
   }
-  const known_node* const found = peers_.find(node);
-  if (found == nullptr) return;
+  const known_node* const peer = peers_.find(node);
+  if (peer == nullptr) return;
   switch (event.kind) {
     case membership::event_kind::up: return;
-    case membership::event_kind::reachable: set_reachable(*found, true, now); return;
-    case membership::event_kind::unreachable: set_reachable(*found, false, now); return;
+    case membership::event_kind::reachable: set_reachable(*peer, true, now); return;
+    case membership::event_kind::unreachable: set_reachable(*peer, false, now); return;
     case membership::event_kind::left:
     case membership::event_kind::removed: remove_peer(node.name, event.kind, now); return;
   }
 }
 
-void node_core::set_up(const membership::member_ptr& member, instant now) {
-  const known_node* present = peers_.find(member->name);
-  if (present != nullptr && present->node.incarnation.value() > member->incarnation.value()) {
+void node_core::handle_member_up(const membership::member_ptr& member, instant now) {
+  const known_node* peer = peers_.find(member->name);
+  if (peer != nullptr && peer->node.incarnation.value() > member->incarnation.value()) {
     return;  // stale news: before this node rejoined, it met a later incarnation of the member
   }
-  if (present != nullptr && present->node.incarnation.value() != member->incarnation.value()) {
+  if (peer != nullptr && peer->node.incarnation.value() != member->incarnation.value()) {
     remove_peer(member->name, member_event_kind::removed, now);
-    present = nullptr;
+    peer = nullptr;
   }
-  if (present != nullptr) {
+  if (peer != nullptr) {
     peers_.clear_stale(member->name);
-    set_reachable(*present, true, now);
+    set_reachable(*peer, true, now);
   } else {
     peers_.add(options_.known_nodes == nullptr ? make_known_node(member) : options_.known_nodes->share(member));
-    present = peers_.find(member->name);
+    peer = peers_.find(member->name);
     members_changed_ = true;
-    out_.events.push_back({member_event_kind::up, present->node, member->address});
+    out_.events.push_back({member_event_kind::up, peer->node, member->address});
   }
-  report_reachability(present->node);
-  gossip_->handle_member_up(present->origin, now);
-  actors_.handle_node_up(present->node, now);
-  for (const early_frames::entry& entry : early_.take(present->node)) {
+  report_reachability(peer->node);
+  gossip_->handle_member_up(peer->origin, now);
+  actors_.handle_node_up(peer->node, now);
+  for (const early_frames::entry& entry : early_frames_.take(peer->node)) {
     const frame_view frame{.header = {.layer = entry.layer,
                                       .cluster = cluster_key_,
                                       .name = entry.from.name,
@@ -270,23 +270,23 @@ void node_core::report_reachability(const actor_node& node) {
 }
 
 void node_core::remove_peer(std::string_view name, member_event_kind kind, instant now) {
-  const known_node_ptr gone = take_out(name, kind);
-  gossip_->forget(gone->origin, now);
-  actors_.handle_node_removed(gone->node, now);
+  const known_node_ptr peer = take_peer(name, kind);
+  gossip_->forget(peer->origin, now);
+  actors_.handle_node_removed(peer->node, now);
 }
 
-known_node_ptr node_core::take_out(std::string_view name, member_event_kind kind) {
-  known_node_ptr gone = peers_.take(name);
+known_node_ptr node_core::take_peer(std::string_view name, member_event_kind kind) {
+  known_node_ptr peer = peers_.take(name);
   members_changed_ = true;
-  out_.events.push_back({kind, gone->node, gone->address()});
-  out_.news.nodes.push_back({gone->node, registration_news::reach::gone});
-  silenced_.erase(gone->node);
-  hidden_.erase(gone->node);
-  if (drain_) drain_->stop_waiting_for(gone->node);
-  return gone;
+  out_.events.push_back({kind, peer->node, peer->address()});
+  out_.news.nodes.push_back({peer->node, registration_news::reach::gone});
+  silenced_.erase(peer->node);
+  hidden_.erase(peer->node);
+  if (drain_) drain_->stop_waiting_for(peer->node);
+  return peer;
 }
 
-void node_core::expire_old(instant now) {
+void node_core::expire_stale_peers(instant now) {
   for (const std::string& name : peers_.overdue_stale(now)) {
     if (peers_.is_reachable(name)) {
       set_reachable(*peers_.find(name), false, now);
@@ -295,20 +295,20 @@ void node_core::expire_old(instant now) {
     } else {
       // The cluster has not removed the member. This node has rejoined, and just has not met the member since then. The
       // same incarnation may still return.
-      const known_node_ptr gone = take_out(name, member_event_kind::removed);
-      gossip_->drop_member(gone->origin);
-      actors_.handle_node_dropped(gone->node);
+      const known_node_ptr peer = take_peer(name, member_event_kind::removed);
+      gossip_->drop_member(peer->origin);
+      actors_.handle_node_dropped(peer->node);
       // Incarnations come from the wall clock. If the member restarted after its clock was set back, the cluster may
       // know it under a lower incarnation, which is then the live one.
-      meet_again(name, now);
+      add_if_member(name, now);
     }
   }
 }
 
-void node_core::meet_again(std::string_view name, instant now) {
+void node_core::add_if_member(std::string_view name, instant now) {
   const membership::member_ptr member = participant_->find(name);
   if (member == nullptr) return;
-  set_up(member, now);
+  handle_member_up(member, now);
   if (participant_->state_of(name, member->incarnation) == membership::member_state::unreachable) {
     set_reachable(*peers_.find(name), false, now);
     silence(peers_.find(name)->node);
@@ -318,23 +318,23 @@ void node_core::meet_again(std::string_view name, instant now) {
 // --- rejoining and ending ---
 
 void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std::string_view invited_by,
-                       std::string_view sentence, instant now) {
-  const std::uint64_t at_least = std::max({above, refused_above_, self_.incarnation.value()}) + 1;
-  const auto next = membership::make_incarnation(wall_clock_ms(now), random_, membership::incarnation{at_least});
+                       std::string_view reason, instant now) {
+  const std::uint64_t incarnation_min = std::max({above, refused_above_, self_.incarnation.value()}) + 1;
+  const auto next = membership::make_incarnation(wall_clock_ms(now), random_, membership::incarnation{incarnation_min});
   for (const auto& seed : options_.seeds) {
     if (std::ranges::find(seeds, seed) == seeds.end()) seeds.push_back(seed);
   }
   seeds.resize(std::min(seeds.size(), options_.membership.seeds_max));
-  auto taken = start_participant(next, seeds, invited_by, now);
-  if (taken) taken = gossip_->reincarnate(gossip::incarnation{next.value()});
-  if (!taken) {
-    end(fmt::format("this node could not rejoin the cluster: {}", taken.error().message), now);
+  auto restarted = start_participant(next, seeds, invited_by, now);
+  if (restarted) restarted = gossip_->reincarnate(gossip::incarnation{next.value()});
+  if (!restarted) {
+    end(fmt::format("this node could not rejoin the cluster: {}", restarted.error().message), now);
     return;
   }
-  ++counted_.rejoins;
+  ++counters_.rejoins;
   set_serves(true);  // the new `participant_` may set it to false before `poll_ready` returns
   actors_.flush_inboxes(now);
-  take_actors(now);  // pending messages were numbered for the old incarnation, so send them before it changes
+  poll_actors(now);  // pending messages were numbered for the old incarnation, so send them before it changes
   self_.incarnation = node_incarnation{next.value()};
   out_.renamed = self_;
   out_.news.renamed = self_;
@@ -350,29 +350,29 @@ void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std:
   out_.log.push_back(event{severity::warning, "came_back_as_new_member"}
                          .with("node", self_.name)
                          .with("incarnation", self_.incarnation)
-                         .with("why", sentence));
+                         .with("why", reason));
 }
 
-void node_core::close(std::string why, bool is_failure) {
-  closed_ = std::move(why);
-  out_.news.closed = registration_news::closing{closed_, is_failure};
+void node_core::close(std::string reason, bool is_failure) {
+  closed_reason_ = std::move(reason);
+  out_.news.closed = registration_news::closing{closed_reason_, is_failure};
 }
 
-void node_core::end(std::string why, instant now) {
+void node_core::end(std::string reason, instant now) {
   set_phase(phase::ended);
-  why_ended_ = std::move(why);
-  close(why_ended_.empty() ? fmt::format("this node has left the cluster '{}'", options_.cluster)
-                           : fmt::format("this node had to leave the cluster '{}': {}", options_.cluster, why_ended_),
-        !why_ended_.empty());
+  end_reason_ = std::move(reason);
+  close(end_reason_.empty() ? fmt::format("this node has left the cluster '{}'", options_.cluster)
+                            : fmt::format("this node had to leave the cluster '{}': {}", options_.cluster, end_reason_),
+        !end_reason_.empty());
   while (!peers_.empty()) {
     const std::string name = peers_.any().node.name;
     remove_peer(name, member_event_kind::removed, now);
   }
   actors_.handle_alone();
-  out_.log.push_back(event{why_ended_.empty() ? severity::info : severity::error, "cluster_left"}
+  out_.log.push_back(event{end_reason_.empty() ? severity::info : severity::error, "cluster_left"}
                          .with("node", self_.name)
                          .with("cluster", options_.cluster)
-                         .with("why", why_ended_.empty() ? std::string_view{"it was asked to"} : why_ended_));
+                         .with("why", end_reason_.empty() ? std::string_view{"it was asked to"} : end_reason_));
 }
 
 void node_core::set_phase(cluster::phase next) {

@@ -30,17 +30,18 @@ class node_core;
 /// Adds a message's size to a counter while the message exists.
 class counted_bytes {
  public:
-  counted_bytes(std::shared_ptr<std::atomic<std::size_t>> in, std::size_t count) : in_{std::move(in)}, count_{count} {
-    in_->fetch_add(count_, std::memory_order_relaxed);
+  counted_bytes(std::shared_ptr<std::atomic<std::size_t>> counter, std::size_t count)
+      : counter_{std::move(counter)}, count_{count} {
+    counter_->fetch_add(count_, std::memory_order_relaxed);
   }
-  counted_bytes(counted_bytes&& other) noexcept : in_{std::move(other.in_)}, count_{other.count_} {}
+  counted_bytes(counted_bytes&& other) noexcept : counter_{std::move(other.counter_)}, count_{other.count_} {}
   counted_bytes& operator=(counted_bytes&&) = delete;
   ~counted_bytes() {
-    if (in_) in_->fetch_sub(count_, std::memory_order_relaxed);
+    if (counter_) counter_->fetch_sub(count_, std::memory_order_relaxed);
   }
 
  private:
-  std::shared_ptr<std::atomic<std::size_t>> in_;
+  std::shared_ptr<std::atomic<std::size_t>> counter_;
   std::size_t count_;
 };
 

@@ -6,8 +6,8 @@
 namespace muster::cluster {
 namespace {
 
-result<void> check(bool fits, std::string_view name, std::size_t value, std::string_view allowed) {
-  if (fits) return {};
+result<void> check(bool is_valid, std::string_view name, std::size_t value, std::string_view allowed) {
+  if (is_valid) return {};
   return fail(errc::invalid_argument, "the cluster option {} is {}; it must be {}", name, value, allowed);
 }
 
@@ -20,10 +20,10 @@ result<void> check_time(duration value, std::string_view name) {
 }  // namespace
 
 result<void> validate(const options& options) {
-  if (auto named = actor_kernel::check_name("the name of a node", options.name, membership::name_bytes_max); !named) {
-    return named;
+  if (auto valid = actor_kernel::check_name("the name of a node", options.name, membership::name_bytes_max); !valid) {
+    return valid;
   }
-  for (const auto& checked : {
+  for (const auto& outcome : {
            check_roles({options.meta, options.roles}),
            check(options.frame_bytes_max >= frame_limit_min && options.frame_bytes_max <= frame_limit_max,
                  "frame_bytes_max", options.frame_bytes_max, "from 4096 to 268435456"),
@@ -39,7 +39,7 @@ result<void> validate(const options& options) {
            check_time(options.unknown_node_timeout, "unknown_node_timeout"),
            check_time(options.reunion_timeout, "reunion_timeout"),
        }) {
-    if (!checked) return checked;
+    if (!outcome) return outcome;
   }
   return {};
 }

@@ -6,17 +6,17 @@ namespace muster::cluster {
 
 void ordered_inbox::push(std::uint64_t sequence, actor_message message, std::size_t frame_bytes, instant now,
                          std::vector<actor_message>& out) {
-  if (sequence < expected_ || waiting_.contains(sequence)) {
-    ++counted_.duplicates;
+  if (sequence < next_sequence_ || waiting_.contains(sequence)) {
+    ++counters_.duplicates;
     return;
   }
-  if (sequence == expected_) {
-    ++expected_;
+  if (sequence == next_sequence_) {
+    ++next_sequence_;
     out.push_back(std::move(message));
-    hand_out_next(out);
+    release_in_order(out);
     return;
   }
-  waiting_.emplace(sequence, early{std::move(message), frame_bytes, now});
+  waiting_.emplace(sequence, waiting_message{std::move(message), frame_bytes, now});
   waiting_bytes_ += frame_bytes;
   while (waiting_.size() > options_.gap_frames_max || waiting_bytes_ > options_.gap_bytes_max) {
     skip_gap(out);
@@ -37,25 +37,25 @@ void ordered_inbox::handle_end(std::vector<actor_message>& out) {
 }
 
 void ordered_inbox::reset() {
-  expected_ = 1;
+  next_sequence_ = 1;
   waiting_.clear();
   waiting_bytes_ = 0;
-  counted_ = {};
+  counters_ = {};
 }
 
-void ordered_inbox::hand_out_next(std::vector<actor_message>& out) {
-  while (!waiting_.empty() && waiting_.begin()->first == expected_) {
+void ordered_inbox::release_in_order(std::vector<actor_message>& out) {
+  while (!waiting_.empty() && waiting_.begin()->first == next_sequence_) {
     auto next = waiting_.extract(waiting_.begin());
     waiting_bytes_ -= next.mapped().bytes;
     out.push_back(std::move(next.mapped().message));
-    ++expected_;
+    ++next_sequence_;
   }
 }
 
 void ordered_inbox::skip_gap(std::vector<actor_message>& out) {
-  counted_.skipped += waiting_.begin()->first - expected_;
-  expected_ = waiting_.begin()->first;
-  hand_out_next(out);
+  counters_.skipped += waiting_.begin()->first - next_sequence_;
+  next_sequence_ = waiting_.begin()->first;
+  release_in_order(out);
 }
 
 }  // namespace muster::cluster

@@ -34,23 +34,23 @@ class ordered_inbox {
   [[nodiscard]] instant next_deadline() const noexcept {
     return waiting_.empty() ? instant_never : waiting_.begin()->second.arrived_at + options_.gap_timeout;
   }
-  [[nodiscard]] const inbox_counters& counters() const noexcept { return counted_; }
+  [[nodiscard]] const inbox_counters& counters() const noexcept { return counters_; }
 
  private:
-  struct early {
+  struct waiting_message {
     actor_message message;
     std::size_t bytes{0};
     instant arrived_at;
   };
 
-  void hand_out_next(std::vector<actor_message>& out);
+  void release_in_order(std::vector<actor_message>& out);
   void skip_gap(std::vector<actor_message>& out);
 
   const options& options_;
-  std::uint64_t expected_{1};
-  std::map<std::uint64_t, early> waiting_;
+  std::uint64_t next_sequence_{1};
+  std::map<std::uint64_t, waiting_message> waiting_;
   std::size_t waiting_bytes_{0};
-  inbox_counters counted_;
+  inbox_counters counters_;
 };
 
 }  // namespace muster::cluster

@@ -33,8 +33,8 @@ inline constexpr std::string_view answer_prefix = "?";
 template <typename Message>
 struct path_codec {
   static std::string_view name(const Message&) { return Message::message_name; }
-  static void write(const Message& message, byte_writer& into) { write_address(into, message.address); }
-  static std::optional<Message> read(const actor_system&, byte_reader& from) { return Message{read_address(from)}; }
+  static void write(const Message& message, byte_writer& writer) { write_address(writer, message.address); }
+  static std::optional<Message> read(const actor_system&, byte_reader& reader) { return Message{read_address(reader)}; }
 };
 
 }  // namespace muster::cluster

@@ -14,17 +14,17 @@ known_node_ptr make_known_node(const membership::member_ptr& member) {
 }
 
 known_node_ptr known_node_pool::share(const membership::member_ptr& member) {
-  if (const auto found = known_.find(member.get()); found != known_.end()) return found->second;
-  if (known_.size() >= forget_at_) {
-    std::erase_if(known_, [](const auto& entry) { return entry.second->use_count() == 1; });
-    forget_at_ = std::max<std::size_t>(1024, 2 * known_.size());
+  if (const auto found = nodes_.find(member.get()); found != nodes_.end()) return found->second;
+  if (nodes_.size() >= prune_at_size_) {
+    std::erase_if(nodes_, [](const auto& entry) { return entry.second->use_count() == 1; });
+    prune_at_size_ = std::max<std::size_t>(1024, 2 * nodes_.size());
   }
-  return known_.emplace(member.get(), make_known_node(member)).first->second;
+  return nodes_.emplace(member.get(), make_known_node(member)).first->second;
 }
 
 const known_node* peer_table::find(std::string_view name) const {
-  const auto found = all_.find(name);
-  return found == all_.end() ? nullptr : found->get();
+  const auto found = peers_.find(name);
+  return found == peers_.end() ? nullptr : found->get();
 }
 
 const known_node* peer_table::find(const actor_node& node) const {
@@ -33,15 +33,15 @@ const known_node* peer_table::find(const actor_node& node) const {
 }
 
 void peer_table::add(known_node_ptr peer) {
-  const bool is_new = all_.insert(std::move(peer)).second;
+  const bool is_new = peers_.insert(std::move(peer)).second;
   MUSTER_INVARIANT(is_new, "one incarnation of a node is a member at a time");
 }
 
 known_node_ptr peer_table::take(std::string_view name) {
-  const auto found = all_.find(name);
-  MUSTER_INVARIANT(found != all_.end(), "the peer to remove is in the table");
+  const auto found = peers_.find(name);
+  MUSTER_INVARIANT(found != peers_.end(), "the peer to remove is in the table");
   known_node_ptr out = *found;
-  all_.erase(found);
+  peers_.erase(found);
   set_reachable(out->node.name, true);
   clear_stale(out->node.name);
   return out;
@@ -61,16 +61,16 @@ void peer_table::clear_stale(std::string_view name) {
 
 instant peer_table::next_stale_deadline() const {
   instant out = instant_never;
-  for (const auto& [name, until] : stale_until_) {
-    out = std::min(out, until);
+  for (const auto& [name, deadline] : stale_until_) {
+    out = std::min(out, deadline);
   }
   return out;
 }
 
 std::vector<std::string> peer_table::overdue_stale(instant now) const {
   std::vector<std::string> out;
-  for (const auto& [name, until] : stale_until_) {
-    if (until <= now) out.push_back(name);
+  for (const auto& [name, deadline] : stale_until_) {
+    if (deadline <= now) out.push_back(name);
   }
   return out;
 }

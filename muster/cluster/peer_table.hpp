@@ -26,8 +26,8 @@ namespace muster::cluster {
 /// A peer's identity in three forms: as the membership protocol, the actors and the gossip protocol each represent it.
 /// Immutable, and shared only within one strand.
 struct known_node : boost::intrusive_ref_counter<known_node, boost::thread_unsafe_counter> {
-  known_node(membership::member_ptr known_as, actor_node with_actors, gossip::origin_id with_registrations)
-      : member{std::move(known_as)}, node{std::move(with_actors)}, origin{std::move(with_registrations)} {}
+  known_node(membership::member_ptr as_member, actor_node as_actor_node, gossip::origin_id as_origin)
+      : member{std::move(as_member)}, node{std::move(as_actor_node)}, origin{std::move(as_origin)} {}
 
   membership::member_ptr member;
   actor_node node;
@@ -43,8 +43,8 @@ class known_node_pool {
   [[nodiscard]] known_node_ptr share(const membership::member_ptr& member);
 
  private:
-  std::unordered_map<const membership::member*, known_node_ptr> known_;  // each value keeps its key alive
-  std::size_t forget_at_{1024};
+  std::unordered_map<const membership::member*, known_node_ptr> nodes_;  // each value keeps its key alive
+  std::size_t prune_at_size_{1024};
 };
 
 [[nodiscard]] known_node_ptr make_known_node(const membership::member_ptr& member);
@@ -56,15 +56,15 @@ class peer_table {
   [[nodiscard]] const known_node* find(std::string_view name) const;
   /// Finds exactly this incarnation.
   [[nodiscard]] const known_node* find(const actor_node& node) const;
-  [[nodiscard]] std::size_t size() const noexcept { return all_.size(); }
-  [[nodiscard]] bool empty() const noexcept { return all_.empty(); }
+  [[nodiscard]] std::size_t size() const noexcept { return peers_.size(); }
+  [[nodiscard]] bool empty() const noexcept { return peers_.empty(); }
 
   /// Adds a reachable peer. Its name must not be in the table.
   void add(known_node_ptr peer);
   /// Removes and returns the peer.
   known_node_ptr take(std::string_view name);
   /// Returns an arbitrary peer. The table must not be empty.
-  [[nodiscard]] const known_node& any() const { return **all_.begin(); }
+  [[nodiscard]] const known_node& any() const { return **peers_.begin(); }
 
   [[nodiscard]] bool is_reachable(std::string_view name) const { return !unreachable_.contains(name); }
   void set_reachable(std::string_view name, bool is_reachable);
@@ -72,7 +72,9 @@ class peer_table {
   /// A *stale* peer was known before this node rejoined the cluster, and the membership protocol has not reported it as
   /// up since. It has a deadline, at which it becomes unreachable; at a second deadline it is removed.
   [[nodiscard]] bool is_stale(std::string_view name) const { return stale_until_.contains(name); }
-  void set_stale(std::string_view name, instant until) { stale_until_.insert_or_assign(std::string{name}, until); }
+  void set_stale(std::string_view name, instant deadline) {
+    stale_until_.insert_or_assign(std::string{name}, deadline);
+  }
   void clear_stale(std::string_view name);
   /// The earliest deadline of a stale peer, or `instant_never`.
   [[nodiscard]] instant next_stale_deadline() const;
@@ -82,7 +84,7 @@ class peer_table {
   /// Visits all peers. The order is unspecified, but the same in every run.
   template <typename Visit>
   void for_each(Visit&& visit) const {
-    for (const known_node_ptr& peer : all_) visit(*peer);
+    for (const known_node_ptr& peer : peers_) visit(*peer);
   }
 
  private:
@@ -107,7 +109,7 @@ class peer_table {
     }
   };
 
-  boost::unordered_flat_set<known_node_ptr, by_name_hash, by_name_equal> all_;
+  boost::unordered_flat_set<known_node_ptr, by_name_hash, by_name_equal> peers_;
   std::set<std::string, std::less<>> unreachable_;
   std::map<std::string, instant, std::less<>> stale_until_;
 };

@@ -15,38 +15,38 @@ membership::member_ptr member_of(const std::string& name, std::uint64_t incarnat
 }
 
 TEST(peer_table, finds_members_by_name_and_by_incarnation) {
-  peer_table all;
-  all.add(make_known_node(member_of("a", 7)));
-  ASSERT_NE(all.find("a"), nullptr);
-  EXPECT_EQ(all.find("a")->address(), "at-a");
-  EXPECT_EQ(all.find("a")->origin, gossip::make_origin("a", 7));
-  EXPECT_EQ(all.find(actor_node{"a", node_incarnation{8}}), nullptr);
-  EXPECT_EQ(all.find("b"), nullptr);
+  peer_table table;
+  table.add(make_known_node(member_of("a", 7)));
+  ASSERT_NE(table.find("a"), nullptr);
+  EXPECT_EQ(table.find("a")->address(), "at-a");
+  EXPECT_EQ(table.find("a")->origin, gossip::make_origin("a", 7));
+  EXPECT_EQ(table.find(actor_node{"a", node_incarnation{8}}), nullptr);
+  EXPECT_EQ(table.find("b"), nullptr);
 }
 
 TEST(peer_table, clears_the_state_of_a_removed_peer) {
-  peer_table all;
-  all.add(make_known_node(member_of("a", 7)));
-  all.set_reachable("a", false);
-  all.set_stale("a", instant{seconds{3}});
-  EXPECT_EQ(all.take("a")->node.name, "a");
-  EXPECT_TRUE(all.empty());
-  all.add(make_known_node(member_of("a", 8)));
-  EXPECT_TRUE(all.is_reachable("a"));
-  EXPECT_FALSE(all.is_stale("a"));
-  EXPECT_EQ(all.next_stale_deadline(), instant_never);
+  peer_table table;
+  table.add(make_known_node(member_of("a", 7)));
+  table.set_reachable("a", false);
+  table.set_stale("a", instant{seconds{3}});
+  EXPECT_EQ(table.take("a")->node.name, "a");
+  EXPECT_TRUE(table.empty());
+  table.add(make_known_node(member_of("a", 8)));
+  EXPECT_TRUE(table.is_reachable("a"));
+  EXPECT_FALSE(table.is_stale("a"));
+  EXPECT_EQ(table.next_stale_deadline(), instant_never);
 }
 
 TEST(peer_table, lists_the_peers_from_before_a_rejoin_that_were_not_met_again_by_their_deadline) {
-  peer_table all;
-  for (const auto* const name : {"a", "b", "c"}) all.add(make_known_node(member_of(name, 1)));
-  all.set_stale("a", instant{seconds{3}});
-  all.set_stale("b", instant{seconds{5}});
-  all.set_stale("c", instant{seconds{2}});
-  all.clear_stale("c");
-  EXPECT_EQ(all.next_stale_deadline(), instant{seconds{3}});
-  EXPECT_EQ(all.overdue_stale(instant{seconds{4}}), (std::vector<std::string>{"a"}));
-  EXPECT_EQ(all.overdue_stale(instant{seconds{5}}), (std::vector<std::string>{"a", "b"}));
+  peer_table table;
+  for (const auto* const name : {"a", "b", "c"}) table.add(make_known_node(member_of(name, 1)));
+  table.set_stale("a", instant{seconds{3}});
+  table.set_stale("b", instant{seconds{5}});
+  table.set_stale("c", instant{seconds{2}});
+  table.clear_stale("c");
+  EXPECT_EQ(table.next_stale_deadline(), instant{seconds{3}});
+  EXPECT_EQ(table.overdue_stale(instant{seconds{4}}), (std::vector<std::string>{"a"}));
+  EXPECT_EQ(table.overdue_stale(instant{seconds{5}}), (std::vector<std::string>{"a", "b"}));
 }
 
 TEST(known_node_pool, shares_one_object_per_member) {

@@ -22,7 +22,7 @@ class registrar {
  public:
   /// The node's actor calls this for a registration that it has refused. A thread that calls `tell` on a receptionist
   /// may run the node's actor inside that call, so the callback must not take a lock that such a thread may hold.
-  using refusal_handler = std::function<void(const gossip::registration& registration, const error& why)>;
+  using refusal_handler = std::function<void(const gossip::registration& registration, const error& reason)>;
 
   explicit registrar(std::shared_ptr<node> node, refusal_handler on_refused = {})
       : node_{std::move(node)}, on_refused_{std::make_shared<const refusal_handler>(std::move(on_refused))} {}
@@ -34,7 +34,7 @@ class registrar {
   /// Call this when the node has joined again and has no registrations.
   void reset() {
     count_ = std::make_shared<std::atomic<std::int64_t>>(0);
-    waiting_.clear();
+    pending_.clear();
   }
   /// Sends the pending changes to the node, which pushes them to its peers as one batch.
   void commit();
@@ -42,14 +42,14 @@ class registrar {
  private:
   struct step {
     gossip::registration registration;
-    bool removes{false};
+    bool is_removal{false};
   };
 
   std::shared_ptr<node> node_;
   std::shared_ptr<const refusal_handler> on_refused_;
   /// The number of registrations. The node's actor subtracts those that it refuses.
   std::shared_ptr<std::atomic<std::int64_t>> count_{std::make_shared<std::atomic<std::int64_t>>(0)};
-  std::vector<step> waiting_;
+  std::vector<step> pending_;
 };
 
 }  // namespace muster::cluster

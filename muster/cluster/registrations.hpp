@@ -30,7 +30,7 @@ struct registration_news {
 
   /// This node accepts no more registrations.
   struct closing {
-    std::string reason;      ///< the reason, as a sentence
+    std::string reason;      ///< a full sentence
     bool is_failure{false};  ///< the node was forced to leave, so its existing registrations are invalid
   };
 

@@ -12,8 +12,8 @@ constexpr std::size_t retries_at_once_max = 4096;
 
 actor_key key_of(const actor_address& address) { return {address.path, address.incarnation.value()}; }
 
-dead_letter_reason reason_of(delivery_failure why) noexcept {
-  switch (why) {
+dead_letter_reason reason_of(delivery_failure reason) noexcept {
+  switch (reason) {
     case delivery_failure::stopped: return dead_letter_reason::stopped;
     case delivery_failure::full: return dead_letter_reason::mailbox_full;
     case delivery_failure::unhandled:
@@ -27,55 +27,55 @@ dead_letter_reason reason_of(delivery_failure why) noexcept {
 // --- nodes ---
 
 void remote_actors::handle_node_up(const actor_node& node, instant now) {
-  auto with = conversations_.find(node);
-  const bool has_begun = with != conversations_.end();
-  if (has_begun) with->second.is_reachable = true;
+  auto peer = conversations_.find(node);
+  const bool had_conversation = peer != conversations_.end();
+  if (had_conversation) peer->second.is_reachable = true;
   if (const auto waiting = awaited_.find(node); waiting != awaited_.end()) {
-    const auto met = awaited_.extract(waiting);
-    with = conversation_with(node);
-    for (const auto& watcher : met.mapped().watchers) {
-      add_watch(with, watcher, now);
+    const auto entry = awaited_.extract(waiting);
+    peer = conversation_with(node);
+    for (const auto& watcher : entry.mapped().watchers) {
+      add_watch(peer, watcher, now);
     }
   }
   terminate_awaited_before(node);
   // Earlier incarnations can no longer return.
   conversations_.erase(conversations_.lower_bound({node.name, node_incarnation{0}}), conversations_.lower_bound(node));
-  if (has_begun) retry(with, now);
+  if (had_conversation) retry(peer, now);
 }
 
 remote_actors::conversations::iterator remote_actors::conversation_with(const actor_node& node) {
   // A node that is not a member may still have a conversation, which `handle_node_dropped` has kept in case the node
   // returns. That conversation must not be used until then.
-  const std::optional<bool> is_reachable = reach_(node);
+  const std::optional<bool> is_reachable = reachability_of_(node);
   if (!is_reachable) return conversations_.end();
-  const auto [with, has_begun] = conversations_.try_emplace(node, options_);
-  if (has_begun) with->second.is_reachable = *is_reachable;
-  return with;
+  const auto [peer, is_new] = conversations_.try_emplace(node, options_);
+  if (is_new) peer->second.is_reachable = *is_reachable;
+  return peer;
 }
 
 void remote_actors::handle_node_unreachable(const actor_node& node) {
-  if (const auto with = conversations_.find(node); with != conversations_.end()) {
-    with->second.is_reachable = false;
-    with->second.retry_at = instant_never;
+  if (const auto peer = conversations_.find(node); peer != conversations_.end()) {
+    peer->second.is_reachable = false;
+    peer->second.retry_at = instant_never;
   }
 }
 
 void remote_actors::handle_node_removed(const actor_node& node, instant now) {
   terminate_awaited_before({node.name, node_incarnation{node.incarnation.value() + 1}});
-  const auto with = conversations_.find(node);
-  if (with == conversations_.end()) return;
-  flush_inboxes(with, now);
-  counted_.duplicates += with->second.inbox.counters().duplicates;
-  counted_.skipped += with->second.inbox.counters().skipped;
-  end_watches(node, with->second);
-  conversations_.erase(with);
+  const auto peer = conversations_.find(node);
+  if (peer == conversations_.end()) return;
+  flush_inboxes(peer, now);
+  counters_.duplicates += peer->second.inbox.counters().duplicates;
+  counters_.skipped += peer->second.inbox.counters().skipped;
+  end_watches(node, peer->second);
+  conversations_.erase(peer);
 }
 
 void remote_actors::handle_node_dropped(const actor_node& node) {
-  if (const auto with = conversations_.find(node); with != conversations_.end()) {
-    end_watches(node, with->second);
-    with->second.is_reachable = false;
-    with->second.retry_at = instant_never;
+  if (const auto peer = conversations_.find(node); peer != conversations_.end()) {
+    end_watches(node, peer->second);
+    peer->second.is_reachable = false;
+    peer->second.retry_at = instant_never;
   }
 }
 
@@ -94,48 +94,48 @@ void remote_actors::end_watches(const actor_node& node, conversation& peer_state
 }
 
 void remote_actors::flush_inboxes(instant now) {
-  for (auto with = conversations_.begin(); with != conversations_.end(); ++with) {
-    flush_inboxes(with, now);
+  for (auto peer = conversations_.begin(); peer != conversations_.end(); ++peer) {
+    flush_inboxes(peer, now);
   }
 }
 
 void remote_actors::flush_inboxes(conversations::iterator peer, instant now) {
-  std::vector<actor_message> due;
-  peer->second.inbox.handle_end(due);
-  for (actor_message& message : due) {
-    take(peer, message, now);
+  std::vector<actor_message> messages;
+  peer->second.inbox.handle_end(messages);
+  for (actor_message& message : messages) {
+    dispatch(peer, message, now);
   }
 }
 
 void remote_actors::handle_renamed(actor_node self) {
   self_ = std::move(self);
-  for (auto& [peer, with] : conversations_) {
-    drop_watched_by(peer, with);
-    with.sent = 0;
-    counted_.duplicates += with.inbox.counters().duplicates;
-    counted_.skipped += with.inbox.counters().skipped;
-    with.inbox.reset();
-    std::erase_if(with.watches, [](const auto& entry) { return !entry.second.is_wanted; });
-    with.unconfirmed.clear();
-    for (const auto& [target, state] : with.watches) {
-      with.unconfirmed.insert(target);
+  for (auto& [peer, peer_state] : conversations_) {
+    drop_watched_by(peer, peer_state);
+    peer_state.last_sequence = 0;
+    counters_.duplicates += peer_state.inbox.counters().duplicates;
+    counters_.skipped += peer_state.inbox.counters().skipped;
+    peer_state.inbox.reset();
+    std::erase_if(peer_state.watches, [](const auto& entry) { return !entry.second.is_wanted; });
+    peer_state.unconfirmed.clear();
+    for (const auto& [target, state] : peer_state.watches) {
+      peer_state.unconfirmed.insert(target);
     }
     // Watch requests must wait: the peer would drop them until it has met this node's new incarnation.
-    with.is_reachable = false;
-    with.retry_at = instant_never;
+    peer_state.is_reachable = false;
+    peer_state.retry_at = instant_never;
   }
 }
 
 // --- from this node's actors ---
 
 bool remote_actors::tell(const actor_address& to, std::string_view name, bytes content) {
-  const auto with = conversation_with(to.node);
-  if (with == conversations_.end()) {
+  const auto peer = conversation_with(to.node);
+  if (peer == conversations_.end()) {
     out_.lost_messages.push_back({to, dead_letter_reason::unreachable, std::string{name}});
     return false;
   }
-  ++counted_.sent;
-  send(with, cluster::tell{key_of(to), std::string{name}, std::move(content)}, to);
+  ++counters_.sent;
+  send(peer, cluster::tell{key_of(to), std::string{name}, std::move(content)}, to);
   return true;
 }
 
@@ -145,13 +145,14 @@ void remote_actors::watch(const death_watch& watcher, bool is_known_gone, instan
     out_.terminated.push_back(watcher);
     return;
   }
-  if (const auto with = conversation_with(target.node); with != conversations_.end()) {
-    add_watch(with, watcher, now);
+  if (const auto peer = conversation_with(target.node); peer != conversations_.end()) {
+    add_watch(peer, watcher, now);
     return;
   }
   // An actor may get a ref before this node learns that the ref's node has joined. So the watch waits for a while.
-  const auto waiting = awaited_.try_emplace(target.node, awaited{now + options_.unknown_node_timeout, {}}).first;
-  wake_at(waiting->second.until);
+  const auto waiting =
+      awaited_.try_emplace(target.node, pending_watches{now + options_.unknown_node_timeout, {}}).first;
+  wake_at(waiting->second.deadline);
   auto& watchers = waiting->second.watchers;
   if (watchers.size() >= options_.watches_per_node_max) {
     out_.at_watch_limit.push_back(target.node);
@@ -166,44 +167,44 @@ void remote_actors::unwatch(const death_watch& watcher, instant now) {
   if (const auto waiting = awaited_.find(target.node); waiting != awaited_.end()) {
     std::erase(waiting->second.watchers, watcher);
   }
-  const auto with = conversations_.find(target.node);
-  if (with == conversations_.end()) return;
+  const auto peer = conversations_.find(target.node);
+  if (peer == conversations_.end()) return;
   const actor_key key = key_of(target);
-  const auto known = with->second.watches.find(key);
-  if (known == with->second.watches.end() || std::erase(known->second.watchers, watcher) == 0) return;
-  if (known->second.watchers.empty()) {
-    known->second.is_wanted = false;
-    negotiate(with, key, now);
+  const auto found = peer->second.watches.find(key);
+  if (found == peer->second.watches.end() || std::erase(found->second.watchers, watcher) == 0) return;
+  if (found->second.watchers.empty()) {
+    found->second.is_wanted = false;
+    start_round(peer, key, now);
   }
 }
 
 void remote_actors::stop(const actor_address& address, stop_when when) {
-  if (const auto with = conversation_with(address.node); with != conversations_.end()) {
-    send(with, stop_request{key_of(address), when});
+  if (const auto peer = conversation_with(address.node); peer != conversations_.end()) {
+    send(peer, stop_request{key_of(address), when});
   }
 }
 
 void remote_actors::handle_local_ended(const actor_key& key, instant now) {
-  const auto watched_here = local_.find(key);
-  if (watched_here == local_.end()) return;
-  const std::set<actor_node> watchers = std::move(watched_here->second);
-  local_.erase(watched_here);
+  const auto found = local_watchers_.find(key);
+  if (found == local_watchers_.end()) return;
+  const std::set<actor_node> watchers = std::move(found->second);
+  local_watchers_.erase(found);
   for (const actor_node& node : watchers) {
-    const auto with = conversations_.find(node);
-    if (with == conversations_.end()) continue;
-    const std::uint64_t round = ++with->second.rounds;
-    with->second.watched_by[key] = watched_state::ended;
-    with->second.unconfirmed_ends[key] = round;
-    expect_answer(with->second, now + options_.watch_retry);
-    send(with, ended{key, round});
+    const auto peer = conversations_.find(node);
+    if (peer == conversations_.end()) continue;
+    const std::uint64_t round = ++peer->second.rounds;
+    peer->second.watched_by[key] = watched_state::ended;
+    peer->second.unconfirmed_ends[key] = round;
+    expect_answer(peer->second, now + options_.watch_retry);
+    send(peer, ended{key, round});
   }
 }
 
-void remote_actors::handle_undelivered(const delivery& delivery, delivery_failure why) {
-  --counted_.delivered;
-  ++counted_.undelivered;
-  if (const auto with = conversations_.find(delivery.from); with != conversations_.end()) {
-    send(with, undelivered{delivery.message.to, delivery.message.name, why});
+void remote_actors::handle_undelivered(const delivery& delivery, delivery_failure reason) {
+  --counters_.delivered;
+  ++counters_.undelivered;
+  if (const auto peer = conversations_.find(delivery.from); peer != conversations_.end()) {
+    send(peer, undelivered{delivery.message.to, delivery.message.name, reason});
   }
 }
 
@@ -213,38 +214,38 @@ result<void> remote_actors::handle_payload(const actor_node& from, byte_view pay
   auto envelope = decode_actor_envelope(payload);
   if (!envelope) return fail(std::move(envelope).error());
   if (envelope->to != self_.incarnation.value()) {
-    ++counted_.misdirected;
+    ++counters_.misdirected;
     return {};
   }
-  const auto with = conversation_with(from);
-  if (with == conversations_.end()) {
-    ++counted_.misdirected;
+  const auto peer = conversation_with(from);
+  if (peer == conversations_.end()) {
+    ++counters_.misdirected;
     return {};
   }
-  std::vector<actor_message> due;
-  with->second.inbox.push(envelope->sequence, std::move(envelope->message), payload.size(), now, due);
-  wake_at(with->second.inbox.next_deadline());
-  for (actor_message& message : due) {
-    take(with, message, now);
+  std::vector<actor_message> messages;
+  peer->second.inbox.push(envelope->sequence, std::move(envelope->message), payload.size(), now, messages);
+  wake_at(peer->second.inbox.next_deadline());
+  for (actor_message& message : messages) {
+    dispatch(peer, message, now);
   }
   return {};
 }
 
 void remote_actors::handle_tick(instant now) {
-  if (earliest_ > now) return;
-  earliest_ = instant_never;
-  std::vector<actor_message> due;
-  for (auto with = conversations_.begin(); with != conversations_.end(); ++with) {
-    with->second.inbox.handle_tick(now, due);
-    for (actor_message& message : std::exchange(due, {})) {
-      take(with, message, now);
+  if (next_deadline_ > now) return;
+  next_deadline_ = instant_never;
+  std::vector<actor_message> messages;
+  for (auto peer = conversations_.begin(); peer != conversations_.end(); ++peer) {
+    peer->second.inbox.handle_tick(now, messages);
+    for (actor_message& message : std::exchange(messages, {})) {
+      dispatch(peer, message, now);
     }
-    if (with->second.retry_at <= now) retry(with, now);
-    wake_at(std::min(with->second.retry_at, with->second.inbox.next_deadline()));
+    if (peer->second.retry_at <= now) retry(peer, now);
+    wake_at(std::min(peer->second.retry_at, peer->second.inbox.next_deadline()));
   }
   std::erase_if(awaited_, [&](auto& entry) {
-    if (entry.second.until > now) {
-      wake_at(entry.second.until);
+    if (entry.second.deadline > now) {
+      wake_at(entry.second.deadline);
       return false;
     }
     std::ranges::move(entry.second.watchers, std::back_inserter(out_.terminated));
@@ -253,49 +254,49 @@ void remote_actors::handle_tick(instant now) {
 }
 
 remote_actors::message_counters remote_actors::counters() const {
-  message_counters out = counted_;
-  for (const auto& [peer, with] : conversations_) {
-    out.duplicates += with.inbox.counters().duplicates;
-    out.skipped += with.inbox.counters().skipped;
+  message_counters out = counters_;
+  for (const auto& [peer, peer_state] : conversations_) {
+    out.duplicates += peer_state.inbox.counters().duplicates;
+    out.skipped += peer_state.inbox.counters().skipped;
   }
   return out;
 }
 
 std::size_t remote_actors::watch_count() const {
   std::size_t out = 0;
-  for (const auto& [peer, with] : conversations_) {
-    out += with.watches.size();
+  for (const auto& [peer, peer_state] : conversations_) {
+    out += peer_state.watches.size();
   }
   return out;
 }
 
 std::size_t remote_actors::watched_count() const {
   std::size_t out = 0;
-  for (const auto& [peer, with] : conversations_) {
-    out += with.watched_by.size();
+  for (const auto& [peer, peer_state] : conversations_) {
+    out += peer_state.watched_by.size();
   }
   return out;
 }
 
 bool remote_actors::is_prefix_watched(std::string_view prefix) const {
-  const auto first = local_.lower_bound({std::string{prefix}, 0});
-  return first != local_.end() && first->first.path.starts_with(prefix);
+  const auto first = local_watchers_.lower_bound({std::string{prefix}, 0});
+  return first != local_watchers_.end() && first->first.path.starts_with(prefix);
 }
 
 // --- messages ---
 
 void remote_actors::send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient) {
-  out_.payloads.push_back({to->first,
-                           encode(actor_envelope{to->first.incarnation.value(), ++to->second.sent, std::move(message)}),
-                           std::move(recipient)});
+  out_.payloads.push_back(
+      {to->first, encode(actor_envelope{to->first.incarnation.value(), ++to->second.last_sequence, std::move(message)}),
+       std::move(recipient)});
 }
 
-void remote_actors::take(conversations::iterator from, actor_message& message, instant now) {
+void remote_actors::dispatch(conversations::iterator from, actor_message& message, instant now) {
   std::visit([&](auto& item) { handle(from, item, now); }, message);
 }
 
 void remote_actors::handle(conversations::iterator from, cluster::tell& message, instant) {
-  ++counted_.delivered;
+  ++counters_.delivered;
   out_.deliveries.push_back({from->first, std::move(message)});
 }
 
@@ -306,63 +307,64 @@ void remote_actors::handle(conversations::iterator from, undelivered& message, i
 }
 
 void remote_actors::handle(conversations::iterator from, cluster::watch& message, instant now) {
-  conversation& with = from->second;
-  if (const auto known = with.watched_by.find(message.target); known != with.watched_by.end()) {
-    if (known->second == watched_state::ended) {
-      send(from, ended{message.target, with.unconfirmed_ends.at(message.target)});
-      expect_answer(with, now + options_.watch_retry);
+  conversation& peer_state = from->second;
+  if (const auto found = peer_state.watched_by.find(message.target); found != peer_state.watched_by.end()) {
+    if (found->second == watched_state::ended) {
+      send(from, ended{message.target, peer_state.unconfirmed_ends.at(message.target)});
+      expect_answer(peer_state, now + options_.watch_retry);
     } else {
       send(from, watching{message.target, message.round});
     }
     return;
   }
-  if (with.watched_by.size() >= options_.watches_per_node_max) {
-    ++counted_.watches_refused;
+  if (peer_state.watched_by.size() >= options_.watches_per_node_max) {
+    ++counters_.watches_refused;
     out_.at_watch_limit.push_back(from->first);
     send(from, watch_refused{message.target, message.round});
     return;
   }
-  with.watched_by.emplace(message.target, watched_state::alive);
-  auto& watchers = local_[message.target];
+  peer_state.watched_by.emplace(message.target, watched_state::alive);
+  auto& watchers = local_watchers_[message.target];
   if (watchers.empty()) out_.watches.push_back({message.target, true});
   watchers.insert(from->first);
   send(from, watching{message.target, message.round});
 }
 
-remote_actors::watched* remote_actors::find_asked(conversation& peer_state, const actor_key& key, std::uint64_t round) {
-  const auto known = peer_state.watches.find(key);
-  return known != peer_state.watches.end() && known->second.round == round ? &known->second : nullptr;
+remote_actors::outgoing_watch* remote_actors::find_watch(conversation& peer_state, const actor_key& key,
+                                                         std::uint64_t round) {
+  const auto found = peer_state.watches.find(key);
+  return found != peer_state.watches.end() && found->second.round == round ? &found->second : nullptr;
 }
 
 void remote_actors::handle(conversations::iterator from, watching& message, instant) {
-  conversation& with = from->second;
-  if (const watched* const asked = find_asked(with, message.target, message.round);
-      asked != nullptr && asked->is_wanted) {
-    with.unconfirmed.erase(message.target);
+  conversation& peer_state = from->second;
+  if (const outgoing_watch* const state = find_watch(peer_state, message.target, message.round);
+      state != nullptr && state->is_wanted) {
+    peer_state.unconfirmed.erase(message.target);
   }
 }
 
 void remote_actors::handle(conversations::iterator from, watch_refused& message, instant) {
-  if (find_asked(from->second, message.target, message.round) == nullptr) return;
+  if (find_watch(from->second, message.target, message.round) == nullptr) return;
   out_.at_watch_limit.push_back(from->first);
   terminate_watch(from->second, message.target);
 }
 
 void remote_actors::handle(conversations::iterator from, cluster::unwatch& message, instant) {
-  conversation& with = from->second;
-  if (with.watched_by.erase(message.target) != 0) {
-    with.unconfirmed_ends.erase(message.target);
+  conversation& peer_state = from->second;
+  if (peer_state.watched_by.erase(message.target) != 0) {
+    peer_state.unconfirmed_ends.erase(message.target);
     release_local(from->first, message.target);
   }
   send(from, unwatched{message.target, message.round});
 }
 
 void remote_actors::handle(conversations::iterator from, unwatched& message, instant) {
-  conversation& with = from->second;
-  if (const watched* const asked = find_asked(with, message.target, message.round);
-      asked != nullptr && !asked->is_wanted) {
-    with.watches.erase(message.target);
-    with.unconfirmed.erase(message.target);
+  conversation& peer_state = from->second;
+  if (const outgoing_watch* const state = find_watch(peer_state, message.target, message.round);
+      state != nullptr && !state->is_wanted) {
+    peer_state.watches.erase(message.target);
+    peer_state.unconfirmed.erase(message.target);
   }
 }
 
@@ -372,11 +374,11 @@ void remote_actors::handle(conversations::iterator from, ended& message, instant
 }
 
 void remote_actors::handle(conversations::iterator from, ended_heard& message, instant) {
-  conversation& with = from->second;
-  const auto unconfirmed = with.unconfirmed_ends.find(message.target);
-  if (unconfirmed != with.unconfirmed_ends.end() && unconfirmed->second == message.round) {
-    with.unconfirmed_ends.erase(unconfirmed);
-    with.watched_by.erase(message.target);
+  conversation& peer_state = from->second;
+  const auto unconfirmed = peer_state.unconfirmed_ends.find(message.target);
+  if (unconfirmed != peer_state.unconfirmed_ends.end() && unconfirmed->second == message.round) {
+    peer_state.unconfirmed_ends.erase(unconfirmed);
+    peer_state.watched_by.erase(message.target);
   }
 }
 
@@ -389,26 +391,26 @@ void remote_actors::handle(conversations::iterator, stop_request& message, insta
 void remote_actors::add_watch(conversations::iterator peer, const death_watch& watcher, instant now) {
   const actor_key key = key_of(watcher.target());
   auto& watches = peer->second.watches;
-  auto known = watches.find(key);
-  if (known == watches.end()) {
+  auto found = watches.find(key);
+  if (found == watches.end()) {
     if (watches.size() >= options_.watches_per_node_max) {
-      ++counted_.watches_refused;
+      ++counters_.watches_refused;
       out_.at_watch_limit.push_back(peer->first);
       out_.terminated.push_back(watcher);
       return;
     }
-    known = watches.emplace(key, watched{}).first;
-  } else if (known->second.is_wanted) {
-    auto& watchers = known->second.watchers;
+    found = watches.emplace(key, outgoing_watch{}).first;
+  } else if (found->second.is_wanted) {
+    auto& watchers = found->second.watchers;
     if (std::ranges::find(watchers, watcher) == watchers.end()) watchers.push_back(watcher);
     return;
   }
-  known->second.is_wanted = true;
-  known->second.watchers.push_back(watcher);
-  negotiate(peer, key, now);
+  found->second.is_wanted = true;
+  found->second.watchers.push_back(watcher);
+  start_round(peer, key, now);
 }
 
-void remote_actors::negotiate(conversations::iterator peer, const actor_key& key, instant now) {
+void remote_actors::start_round(conversations::iterator peer, const actor_key& key, instant now) {
   peer->second.unconfirmed.insert(key);
   peer->second.watches.at(key).round = ++peer->second.rounds;
   if (!peer->second.is_reachable) return;
@@ -417,7 +419,7 @@ void remote_actors::negotiate(conversations::iterator peer, const actor_key& key
 }
 
 void remote_actors::send_request(conversations::iterator peer, const actor_key& key) {
-  const watched& state = peer->second.watches.at(key);
+  const outgoing_watch& state = peer->second.watches.at(key);
   if (state.is_wanted) {
     send(peer, cluster::watch{key, state.round});
   } else {
@@ -426,16 +428,17 @@ void remote_actors::send_request(conversations::iterator peer, const actor_key& 
 }
 
 void remote_actors::retry(conversations::iterator peer, instant now) {
-  conversation& state = peer->second;
-  state.retry_at =
-      state.unconfirmed.empty() && state.unconfirmed_ends.empty() ? instant_never : now + options_.watch_retry;
-  wake_at(state.retry_at);
+  conversation& peer_state = peer->second;
+  peer_state.retry_at = peer_state.unconfirmed.empty() && peer_state.unconfirmed_ends.empty()
+                            ? instant_never
+                            : now + options_.watch_retry;
+  wake_at(peer_state.retry_at);
   std::size_t sent = 0;
-  for (const auto& [target, round] : state.unconfirmed_ends) {
+  for (const auto& [target, round] : peer_state.unconfirmed_ends) {
     if (++sent > retries_at_once_max) break;
     send(peer, ended{target, round});
   }
-  for (const actor_key& key : state.unconfirmed) {
+  for (const actor_key& key : peer_state.unconfirmed) {
     if (++sent > retries_at_once_max) break;
     send_request(peer, key);
   }
@@ -444,18 +447,18 @@ void remote_actors::retry(conversations::iterator peer, instant now) {
 void remote_actors::terminate_awaited_before(const actor_node& node) {
   const auto first = awaited_.lower_bound({node.name, node_incarnation{0}});
   const auto last = awaited_.lower_bound(node);
-  for (auto at = first; at != last; ++at) {
-    std::ranges::move(at->second.watchers, std::back_inserter(out_.terminated));
+  for (auto it = first; it != last; ++it) {
+    std::ranges::move(it->second.watchers, std::back_inserter(out_.terminated));
   }
   awaited_.erase(first, last);
 }
 
 void remote_actors::terminate_watch(conversation& peer_state, const actor_key& key) {
-  const auto known = peer_state.watches.find(key);
-  if (known == peer_state.watches.end()) return;
-  std::ranges::move(known->second.watchers, std::back_inserter(out_.terminated));
+  const auto found = peer_state.watches.find(key);
+  if (found == peer_state.watches.end()) return;
+  std::ranges::move(found->second.watchers, std::back_inserter(out_.terminated));
   peer_state.unconfirmed.erase(key);
-  peer_state.watches.erase(known);
+  peer_state.watches.erase(found);
 }
 
 void remote_actors::drop_watched_by(const actor_node& node, conversation& peer_state) {
@@ -467,11 +470,11 @@ void remote_actors::drop_watched_by(const actor_node& node, conversation& peer_s
 }
 
 void remote_actors::release_local(const actor_node& watcher, const actor_key& key) {
-  const auto watched_here = local_.find(key);
-  if (watched_here == local_.end()) return;
-  watched_here->second.erase(watcher);
-  if (watched_here->second.empty()) {
-    local_.erase(watched_here);
+  const auto found = local_watchers_.find(key);
+  if (found == local_watchers_.end()) return;
+  found->second.erase(watcher);
+  if (found->second.empty()) {
+    local_watchers_.erase(found);
     out_.watches.push_back({key, false});
   }
 }

@@ -56,8 +56,8 @@ class remote_actors {
   /// Whether a member is reachable. Empty for a non-member.
   using reachability_lookup = std::function<std::optional<bool>(const actor_node&)>;
 
-  remote_actors(const options& options, actor_node self, reachability_lookup reach)
-      : options_{options}, self_{std::move(self)}, reach_{std::move(reach)} {}
+  remote_actors(const options& options, actor_node self, reachability_lookup reachability_of)
+      : options_{options}, self_{std::move(self)}, reachability_of_{std::move(reachability_of)} {}
 
   // --- nodes, as node_core knows them ---
 
@@ -84,14 +84,14 @@ class remote_actors {
   void unwatch(const death_watch& watcher, instant now);
   void stop(const actor_address& address, stop_when when);
   void handle_local_ended(const actor_key& key, instant now);
-  void handle_undelivered(const delivery& delivery, delivery_failure why);
+  void handle_undelivered(const delivery& delivery, delivery_failure reason);
 
   // --- from other nodes, and timers ---
 
   /// `from` is a member. Fails if the payload cannot be decoded.
   [[nodiscard]] result<void> handle_payload(const actor_node& from, byte_view payload, instant now);
   void handle_tick(instant now);
-  [[nodiscard]] instant next_deadline() const noexcept { return earliest_; }
+  [[nodiscard]] instant next_deadline() const noexcept { return next_deadline_; }
 
   [[nodiscard]] effects take_effects() { return std::exchange(out_, {}); }
   [[nodiscard]] message_counters counters() const;
@@ -105,7 +105,7 @@ class remote_actors {
   [[nodiscard]] bool is_prefix_watched(std::string_view prefix) const;
 
  private:
-  struct watched {
+  struct outgoing_watch {
     bool is_wanted{true};
     std::uint64_t round{0};  ///< numbers the latest request; answers to earlier requests are ignored
     std::vector<death_watch> watchers;
@@ -116,25 +116,25 @@ class remote_actors {
     explicit conversation(const options& options) : inbox{options} {}
 
     bool is_reachable{true};
-    std::uint64_t sent{0};    ///< the number of the last payload
-    std::uint64_t rounds{0};  ///< the number of rounds that this node has started
+    std::uint64_t last_sequence{0};  ///< the number of the last payload
+    std::uint64_t rounds{0};         ///< the number of rounds that this node has started
     ordered_inbox inbox;
-    std::map<actor_key, watched> watches;                 ///< the peer's actors that we watch
+    std::map<actor_key, outgoing_watch> watches;          ///< the peer's actors that we watch
     std::set<actor_key> unconfirmed;                      ///< watches whose latest request is unconfirmed
     std::map<actor_key, watched_state> watched_by;        ///< our actors that the peer watches
     std::map<actor_key, std::uint64_t> unconfirmed_ends;  ///< unconfirmed `ended` notices, with their rounds
     instant retry_at{instant_never};
   };
   using conversations = std::map<actor_node, conversation>;
-  struct awaited {
-    instant until;
+  struct pending_watches {
+    instant deadline;
     std::vector<death_watch> watchers;
   };
 
   /// Creates a member's conversation on first use, because most pairs of nodes never exchange actor messages.
   [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
   void send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient = {});
-  void take(conversations::iterator from, actor_message& message, instant now);
+  void dispatch(conversations::iterator from, actor_message& message, instant now);
   void flush_inboxes(conversations::iterator peer, instant now);
   void handle(conversations::iterator from, cluster::tell& message, instant now);
   void handle(conversations::iterator from, undelivered& message, instant now);
@@ -148,17 +148,17 @@ class remote_actors {
   void handle(conversations::iterator from, stop_request& message, instant now);
 
   /// Starts a new round for a watch, and repeats the request until it is confirmed.
-  void negotiate(conversations::iterator peer, const actor_key& key, instant now);
+  void start_round(conversations::iterator peer, const actor_key& key, instant now);
   /// Sends or resends the current `watch` or `unwatch` request.
   void send_request(conversations::iterator peer, const actor_key& key);
   void retry(conversations::iterator peer, instant now);
-  void expect_answer(conversation& from, instant at) {
-    from.retry_at = std::min(from.retry_at, at);
-    wake_at(at);
+  void expect_answer(conversation& peer_state, instant deadline) {
+    peer_state.retry_at = std::min(peer_state.retry_at, deadline);
+    wake_at(deadline);
   }
-  void wake_at(instant at) { earliest_ = std::min(earliest_, at); }
+  void wake_at(instant deadline) { next_deadline_ = std::min(next_deadline_, deadline); }
   /// Returns the watch of `key` if `round` is its current round, and null otherwise.
-  [[nodiscard]] static watched* find_asked(conversation& peer_state, const actor_key& key, std::uint64_t round);
+  [[nodiscard]] static outgoing_watch* find_watch(conversation& peer_state, const actor_key& key, std::uint64_t round);
   /// Reports `terminated` to all local watchers and removes the watch.
   void terminate_watch(conversation& peer_state, const actor_key& key);
   /// Ends the watches that wait for earlier incarnations of `node`.
@@ -170,13 +170,13 @@ class remote_actors {
 
   const options& options_;
   actor_node self_;
-  reachability_lookup reach_;
+  reachability_lookup reachability_of_;
   conversations conversations_;
-  std::map<actor_node, awaited> awaited_;            ///< watches that wait for an unknown node
-  std::map<actor_key, std::set<actor_node>> local_;  ///< the watching nodes of each local actor
-  instant earliest_{instant_never};                  // a lower bound on the next deadline
+  std::map<actor_node, pending_watches> awaited_;             ///< watches that wait for an unknown node
+  std::map<actor_key, std::set<actor_node>> local_watchers_;  ///< the watching nodes of each local actor
+  instant next_deadline_{instant_never};                      // a lower bound on the next deadline
   effects out_;
-  message_counters counted_;
+  message_counters counters_;
 };
 
 }  // namespace muster::cluster

@@ -24,29 +24,30 @@ bool ends_with_roles_tag(byte_view packed) {
 
 result<void> check_role(std::string_view role) { return actor_kernel::check_name("the role", role, role_bytes_max); }
 
-result<void> check_roles(const meta_and_roles& own) {
-  for (const std::string& role : own.roles) {
+result<void> check_roles(const meta_and_roles& unpacked) {
+  for (const std::string& role : unpacked.roles) {
     if (auto valid = check_role(role); !valid) {
       return fail(errc::invalid_argument, "cluster.roles: {}", valid.error().message);
     }
   }
-  if (const std::size_t size = pack_roles(own).size(); !own.roles.empty() && size > membership::meta_bytes_max) {
+  if (const std::size_t size = pack_roles(unpacked).size();
+      !unpacked.roles.empty() && size > membership::meta_bytes_max) {
     return fail(errc::invalid_argument, "cluster.roles and the node's meta take {} bytes together; the limit is {}",
                 size, membership::meta_bytes_max);
   }
   return {};
 }
 
-bytes pack_roles(const meta_and_roles& own) {
-  bytes packed = own.meta;
+bytes pack_roles(const meta_and_roles& unpacked) {
+  bytes packed = unpacked.meta;
   // If the user's `meta` happens to end with `roles_tag`, an empty list of roles is appended. Otherwise `unpack_roles`
   // would read the end of `meta` as roles.
-  if (own.roles.empty() && !ends_with_roles_tag(packed)) return packed;
-  for (const std::string& role : own.roles) {
+  if (unpacked.roles.empty() && !ends_with_roles_tag(packed)) return packed;
+  for (const std::string& role : unpacked.roles) {
     std::ranges::copy(role, std::back_inserter(packed));
     packed.push_back(',');
   }
-  packed.push_back(static_cast<std::uint8_t>(packed.size() - own.meta.size()));
+  packed.push_back(static_cast<std::uint8_t>(packed.size() - unpacked.meta.size()));
   std::ranges::copy(roles_tag, std::back_inserter(packed));
   return packed;
 }
@@ -59,11 +60,11 @@ meta_and_roles unpack_roles(byte_view packed) {
   if (list_bytes > list_end) return unpacked;
   unpacked.meta.resize(list_end - list_bytes);
   std::string role;
-  for (const std::uint8_t letter : packed.subspan(unpacked.meta.size(), list_bytes)) {
-    if (letter == ',') {
+  for (const std::uint8_t character : packed.subspan(unpacked.meta.size(), list_bytes)) {
+    if (character == ',') {
       unpacked.roles.push_back(std::exchange(role, {}));
     } else {
-      role.push_back(static_cast<char>(letter));
+      role.push_back(static_cast<char>(character));
     }
   }
   return unpacked;

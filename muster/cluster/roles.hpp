@@ -21,9 +21,9 @@ struct meta_and_roles {
 /// Fails with `invalid_argument` unless the role is a name of up to 64 characters.
 [[nodiscard]] result<void> check_role(std::string_view role);
 /// Checks each role, and checks that the roles and the meta together fit the size limit.
-[[nodiscard]] result<void> check_roles(const meta_and_roles& own);
+[[nodiscard]] result<void> check_roles(const meta_and_roles& unpacked);
 
-[[nodiscard]] bytes pack_roles(const meta_and_roles& own);
+[[nodiscard]] bytes pack_roles(const meta_and_roles& unpacked);
 /// If `packed` does not end with a list of roles, all of it is returned as meta.
 [[nodiscard]] meta_and_roles unpack_roles(byte_view packed);
 

@@ -7,16 +7,16 @@ namespace muster::cluster::testing {
 namespace {
 
 TEST(roles, are_visible_to_all_members_and_do_not_change_the_metadata_of_the_node) {
-  test_cluster c;
-  c.start("A");
-  c.settings.meta = {1, 2};
-  c.settings.roles = {"web", "worker"};
-  const actor_node b = c.start("B", {"A"}).handle->self();
-  ASSERT_TRUE(c.run_until([&] { return c.all_joined(); }, seconds{5}));
-  for (const std::string& name : c.running()) {
-    const auto snapshot = c.at(name).handle->members();
-    EXPECT_EQ(snapshot->find(b)->meta, c.settings.meta);
-    EXPECT_EQ(snapshot->find(b)->roles, c.settings.roles);
+  test_cluster cluster;
+  cluster.start("A");
+  cluster.settings.meta = {1, 2};
+  cluster.settings.roles = {"web", "worker"};
+  const actor_node b = cluster.start("B", {"A"}).handle->self();
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_joined(); }, seconds{5}));
+  for (const std::string& name : cluster.running()) {
+    const auto snapshot = cluster.at(name).handle->members();
+    EXPECT_EQ(snapshot->find(b)->meta, cluster.settings.meta);
+    EXPECT_EQ(snapshot->find(b)->roles, cluster.settings.roles);
     EXPECT_TRUE(snapshot->find(b)->has_role("worker"));
     EXPECT_FALSE(snapshot->members.front().has_role("worker"));
     EXPECT_TRUE(snapshot->members.front().has_role(""));
@@ -37,16 +37,16 @@ TEST(roles, are_not_read_from_metadata_that_only_looks_like_encoded_roles) {
 }
 
 TEST(roles, are_refused_if_they_are_invalid_names_or_too_long) {
-  options given;
-  given.name = "A";
-  given.roles = {"a,b"};
-  EXPECT_EQ(validate(given).error().message,
+  options settings;
+  settings.name = "A";
+  settings.roles = {"a,b"};
+  EXPECT_EQ(validate(settings).error().message,
             "cluster.roles: the role 'a,b' must be 1 to 64 letters, digits or any of _-.:@");
-  given.roles = {"web"};
-  given.meta.resize(245);
-  EXPECT_TRUE(validate(given));
-  given.meta.resize(246);
-  EXPECT_EQ(validate(given).error().message,
+  settings.roles = {"web"};
+  settings.meta.resize(245);
+  EXPECT_TRUE(validate(settings));
+  settings.meta.resize(246);
+  EXPECT_EQ(validate(settings).error().message,
             "cluster.roles and the node's meta take 257 bytes together; the limit is 256");
 }
 

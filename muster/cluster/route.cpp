@@ -33,9 +33,9 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
   });
   if (!peer) return fail(errc::unavailable, "{} lives on a node that is not a member of the cluster", to);
   if (!peer->is_reachable) return fail(errc::unavailable, "the node of {} cannot be reached now", to);
-  byte_writer into;
-  message.write(into);
-  bytes content = std::move(into).take();
+  byte_writer writer;
+  message.write(writer);
+  bytes content = std::move(writer).take();
   const std::string_view name = message.name();
   const std::size_t size = content.size() + tell_overhead_bytes_max(to.path, name);
   if (size > state_->frame_bytes_max || name.size() > message_name_bytes_max || to.path.size() > path_bytes_max) {
@@ -64,9 +64,9 @@ void route::stop(const actor_address& address, stop_when when) {
   (void)state_->tell(node_input::remote_stop{address, when});
 }
 
-void route::begin_leave(std::function<void()> then) {
+void route::begin_leave(std::function<void()> on_done) {
   state_->is_shutting_down = true;
-  if (!state_->tell(node_input::drain{then})) then();
+  if (!state_->tell(node_input::drain{on_done})) on_done();
 }
 
 // --- input ---
@@ -75,11 +75,11 @@ bool node_state::tell_urgent(node_input::urgent&& input, std::size_t size_bytes)
   // Urgent inputs (membership frames and broken connections) have an eighth of `arrived_bytes_max` to themselves, so
   // that a node flooded with other frames is not declared dead. An empty queue accepts any input, because a
   // membership frame may exceed that share.
-  const std::size_t most = arrived_bytes_max / 8;
-  const bool has_room = urgent.with([&](urgent_inputs& waiting) {
-    if (!waiting.all.empty() && waiting.bytes + size_bytes > most) return false;
-    waiting.bytes += size_bytes;
-    waiting.all.push_back(std::move(input));
+  const std::size_t limit = arrived_bytes_max / 8;
+  const bool has_room = urgent.with([&](urgent_inputs& queue) {
+    if (!queue.all.empty() && queue.bytes + size_bytes > limit) return false;
+    queue.bytes += size_bytes;
+    queue.all.push_back(std::move(input));
     return true;
   });
   // One wake-up covers all inputs that arrive before it is handled.
@@ -91,18 +91,19 @@ std::vector<node_input::urgent> node_state::take_urgent() {
   // Clear the flag first, so that a later input sets it again. A plain store could be reordered after reading the
   // queue.
   (void)has_urgent.exchange(false, std::memory_order_acq_rel);
-  return urgent.with([](urgent_inputs& waiting) { return std::exchange(waiting, {}).all; });
+  return urgent.with([](urgent_inputs& queue) { return std::exchange(queue, {}).all; });
 }
 
 void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_name) {
   const std::size_t size = frame.size();
   const bool is_membership = size > 1 && frame[1] == static_cast<std::uint8_t>(channel::membership);
-  bool is_taken = false;
+  bool is_accepted = false;
   if (is_membership && size <= state_->urgent_frame_bytes_max) {
-    is_taken = state_->tell_urgent(node_input::membership_received{std::move(frame), std::string{authenticated_name}},
-                                   size + urgent_overhead_bytes);
+    is_accepted =
+        state_->tell_urgent(node_input::membership_received{std::move(frame), std::string{authenticated_name}},
+                            size + urgent_overhead_bytes);
   } else if (has_room(*state_, size)) {
-    is_taken = true;
+    is_accepted = true;
     counted_bytes queued_bytes{state_->arrived_bytes, size};
     std::string name{authenticated_name};
     // This thread may handle a `gossip_received` directly, but it would not handle the pending urgent inputs. They must
@@ -115,12 +116,12 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
       (void)state_->tell(node_input::frame_received{std::move(frame), std::move(name), std::move(queued_bytes)});
     }
   }
-  if (!is_taken) state_->dropped_frames.fetch_add(1, std::memory_order_relaxed);
+  if (!is_accepted) state_->dropped_frames.fetch_add(1, std::memory_order_relaxed);
 }
 
-void frame_receiver::handle_connection_lost(std::string_view address) { handle_break(address, false); }
+void frame_receiver::handle_connection_lost(std::string_view address) { handle_connection_failed(address, false); }
 
-void frame_receiver::handle_connection_refused(std::string_view address) { handle_break(address, true); }
+void frame_receiver::handle_connection_refused(std::string_view address) { handle_connection_failed(address, true); }
 
 void frame_receiver::handle_frame_lost(std::string_view address, const shared_frame& frame) {
   // Report only actor frames. Membership and gossip recover from lost frames on their own.
@@ -129,7 +130,7 @@ void frame_receiver::handle_frame_lost(std::string_view address, const shared_fr
   }
 }
 
-void frame_receiver::handle_break(std::string_view address, bool was_refused) {
+void frame_receiver::handle_connection_failed(std::string_view address, bool was_refused) {
   // If there is no room, the regular probes detect the failure.
   (void)state_->tell_urgent(node_input::connection_failed{std::string{address}, was_refused},
                             address.size() + urgent_overhead_bytes);

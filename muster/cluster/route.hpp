@@ -19,7 +19,7 @@ class route final : public remote_route {
   void watch(const death_watch& watcher) override;
   void unwatch(const death_watch& watcher) override;
   void stop(const actor_address& address, stop_when when) override;
-  void begin_leave(std::function<void()> then) override;
+  void begin_leave(std::function<void()> on_done) override;
 
   [[nodiscard]] const std::shared_ptr<node_state>& state() const noexcept { return state_; }
 
@@ -38,7 +38,7 @@ class frame_receiver final : public transport_receiver {
   void handle_frame_lost(std::string_view address, const shared_frame& frame) override;
 
  private:
-  void handle_break(std::string_view address, bool was_refused);
+  void handle_connection_failed(std::string_view address, bool was_refused);
 
   const std::shared_ptr<node_state> state_;
 };

@@ -8,33 +8,33 @@ namespace muster::cluster {
 void tenant_group::add(actor_ref<tenant_news> tenant) {
   tenants_.push_back(std::move(tenant));
   update_lease();
-  send_news();
+  notify_tenants();
 }
 
 void tenant_group::renew_lease() {
-  if (!tenants_.empty() && update_lease()) send_news();
+  if (!tenants_.empty() && update_lease()) notify_tenants();
 }
 
 void tenant_group::handle_effects(const ready& effects) {
   if (tenants_.empty() || (!effects.members_changed && effects.news.nodes.empty())) return;
   update_lease();
-  send_news();
+  notify_tenants();
 }
 
-bool tenant_group::handle_lost(const lost_message& letter) const {
-  const auto sender = std::ranges::find(tenants_, letter.to.path, &any_ref::path);
+bool tenant_group::handle_lost(const lost_message& message) const {
+  const auto sender = std::ranges::find(tenants_, message.to.path, &any_ref::path);
   if (sender == tenants_.end()) return false;
-  if (const auto tenant = sender->as<tenant_absent>(); tenant && letter.reason == dead_letter_reason::stopped) {
-    tenant->tell({letter.to.node});
+  if (const auto tenant = sender->as<tenant_absent>(); tenant && message.reason == dead_letter_reason::stopped) {
+    tenant->tell({message.to.node});
   }
   return true;
 }
 
-void tenant_group::hand_over(std::function<void()> then) {
+void tenant_group::hand_over(std::function<void()> on_done) {
   if (std::exchange(is_handing_over_, true)) return;
-  const std::shared_ptr<void> guard{this, [done = std::move(then)](void*) { done(); }};
+  const std::shared_ptr<void> guard{this, [done = std::move(on_done)](void*) { done(); }};
   leave_guard_ = guard;
-  send_news();
+  notify_tenants();
 }
 
 void tenant_group::end() {
@@ -63,16 +63,16 @@ bool tenant_group::update_lease() {
   return lease_ != before;
 }
 
-void tenant_group::send_news() const {
+void tenant_group::notify_tenants() const {
   // A node that has stopped serving, for example without a majority, reports all members as unreachable (`hidden`).
   // They may still run their work, so do not list them as `silenced`: tenants would take that work over.
-  const tenant_news news{.members = core_.members(),
-                         .silenced = core_.serves() ? core_.hidden() : std::set<actor_node>{},
-                         .lease = lease_,
-                         .leave_guard = leave_guard_.lock(),
-                         .seed_count = core_.seed_count(),
-                         .majority_delay = core_.majority_delay()};
-  for (const auto& tenant : tenants_) tenant.tell(news);
+  const tenant_news update{.members = core_.members(),
+                           .silenced = core_.serves() ? core_.hidden() : std::set<actor_node>{},
+                           .lease = lease_,
+                           .leave_guard = leave_guard_.lock(),
+                           .seed_count = core_.seed_count(),
+                           .majority_delay = core_.majority_delay()};
+  for (const auto& tenant : tenants_) tenant.tell(update);
 }
 
 }  // namespace muster::cluster

@@ -25,20 +25,20 @@ class tenant_group {
   /// Call it before the frames in `effects` are sent: they may let other nodes take over the tenants' work.
   void handle_effects(const ready& effects);
   /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another.
-  [[nodiscard]] bool handle_lost(const lost_message& letter) const;
+  [[nodiscard]] bool handle_lost(const lost_message& message) const;
 
   /// True if a node that wants to leave the cluster must first call `hand_over`.
   [[nodiscard]] bool delays_leave() const noexcept { return !tenants_.empty() && !has_ended_; }
-  /// Asks the tenants to hand over their work. Calls `then` on any thread when they are done. Repeated calls do
+  /// Asks the tenants to hand over their work. Calls `on_done` on any thread when they are done. Repeated calls do
   /// nothing.
-  void hand_over(std::function<void()> then);
+  void hand_over(std::function<void()> on_done);
   /// Ends the lease permanently.
   void end();
 
  private:
   /// Returns true if the lease has ended or a new lease has begun.
   bool update_lease();
-  void send_news() const;
+  void notify_tenants() const;
 
   const node_core& core_;
   const actor_executor& clock_;

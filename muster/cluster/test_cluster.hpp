@@ -44,14 +44,14 @@ struct test_message {
 
 struct test_message_codec {
   static std::string_view name(const test_message&) { return test_message::message_name; }
-  static void write(const test_message& message, byte_writer& into) {
-    into.string(message.text);
-    write_address(into, message.reply_to);
+  static void write(const test_message& message, byte_writer& writer) {
+    writer.string(message.text);
+    write_address(writer, message.reply_to);
   }
-  static std::optional<test_message> read(const actor_system&, byte_reader& from) {
+  static std::optional<test_message> read(const actor_system&, byte_reader& reader) {
     test_message out;
-    out.text = from.string();
-    out.reply_to = read_address(from);
+    out.text = reader.string();
+    out.reply_to = read_address(reader);
     return out;
   }
 };
@@ -66,19 +66,19 @@ class mirror final : public registration_observer {
     for (const auto& change : update.changes) {
       row item{std::string{change.key.view()}, to_node(change.origin), std::string{change.entry.path.view()},
                change.entry.incarnation};
-      const bool fits = change.vanished ? all.erase(item) == 1 : all.insert(item).second;
-      EXPECT_TRUE(fits) << fmt::format("{} at {} {} twice", change.key, change.origin,
-                                       change.vanished ? "vanishes" : "appears");
+      const bool is_consistent = change.vanished ? all.erase(item) == 1 : all.insert(item).second;
+      EXPECT_TRUE(is_consistent) << fmt::format("{} at {} {} twice", change.key, change.origin,
+                                                change.vanished ? "vanishes" : "appears");
     }
-    for (const auto& node_entry : update.nodes) {
-      if (node_entry.state == registration_news::reach::unreachable) {
-        unreachable.insert(node_entry.node);
+    for (const auto& reachability : update.nodes) {
+      if (reachability.state == registration_news::reach::unreachable) {
+        unreachable.insert(reachability.node);
       } else {
-        unreachable.erase(node_entry.node);
+        unreachable.erase(reachability.node);
       }
-      if (node_entry.state == registration_news::reach::gone) {
-        EXPECT_TRUE(std::ranges::none_of(all, [&](const row& item) { return std::get<1>(item) == node_entry.node; }))
-            << "the registrations of " << node_entry.node.name << " must be removed with the node";
+      if (reachability.state == registration_news::reach::gone) {
+        EXPECT_TRUE(std::ranges::none_of(all, [&](const row& item) { return std::get<1>(item) == reachability.node; }))
+            << "the registrations of " << reachability.node.name << " must be removed with the node";
       }
     }
     if (update.renamed) renamed.push_back(*update.renamed);
@@ -122,9 +122,9 @@ class test_cluster {
 
   explicit test_cluster(std::uint64_t seed = 1)
       : random_{seed}, executor{std::make_shared<muster::testing::manual_executor>(seed)}, network{executor, seed} {
-    const auto words = std::make_shared<inbound_codecs>();
-    words->add<test_message, test_message_codec>();
-    codecs = words;
+    const auto test_codecs = std::make_shared<inbound_codecs>();
+    test_codecs->add<test_message, test_message_codec>();
+    codecs = test_codecs;
     settings.cluster = "shop";
     settings.membership.removal_timeout = seconds{10};
     now_ = executor->now();
@@ -145,7 +145,7 @@ class test_cluster {
     process.system = std::make_unique<actor_system>(
         name, actor_system_options{.runs_on = executor, .log = &process.log, .shutdown_timeout = seconds{10}});
     process.handle = join_as(process, seeds);
-    process.handle->post([view = process.view](registrations& all) { all.observe(view); });
+    process.handle->post([view = process.view](registrations& registrations) { registrations.observe(view); });
     const auto listener = process.system->spawn<member_news>("listener", [&process](const member_news& news) {
       process.last_phase = news.now->phase;
       process.why_ended = news.now->why_ended;
@@ -176,7 +176,7 @@ class test_cluster {
   [[nodiscard]] bool is_running(const std::string& name) const { return nodes_.contains(name); }
   [[nodiscard]] std::vector<std::string> running() const {
     std::vector<std::string> out;
-    for (const auto& [name, node_entry] : nodes_) out.push_back(name);
+    for (const auto& [name, process] : nodes_) out.push_back(name);
     return out;
   }
 
@@ -196,35 +196,38 @@ class test_cluster {
   void leave(const std::string& name) { at(name).handle->leave(); }
   /// Cuts all links between `side` and the other nodes.
   void split(const std::vector<std::string>& side) {
-    for (const auto& [name, node_entry] : nodes_) {
+    for (const auto& [name, process] : nodes_) {
       for (const auto& other : side) {
         if (std::ranges::find(side, name) == side.end()) network.cut(address_of(name), address_of(other));
       }
     }
   }
 
-  void add(const std::string& on, const std::string& key, std::uint64_t actor = 1) {
-    at(on).handle->post([entry = entry_for(key, actor), key](registrations& all) { EXPECT_TRUE(all.add(key, entry)); });
+  void add(const std::string& name, const std::string& key, std::uint64_t actor = 1) {
+    at(name).handle->post([entry = entry_for(key, actor), key](registrations& registrations) {
+      EXPECT_TRUE(registrations.add(key, entry));
+    });
   }
-  void remove(const std::string& on, const std::string& key, std::uint64_t actor = 1) {
-    at(on).handle->post([entry = entry_for(key, actor), key](registrations& all) { all.remove(key, entry); });
+  void remove(const std::string& name, const std::string& key, std::uint64_t actor = 1) {
+    at(name).handle->post(
+        [entry = entry_for(key, actor), key](registrations& registrations) { registrations.remove(key, entry); });
   }
 
   void run(duration time) {
     now_ += time;
     (void)executor->run_until([] { return false; }, now_);
   }
-  bool run_until(const std::function<bool()>& done, duration bound) {
-    const bool came_true = executor->run_until(done, now_ + bound);
+  bool run_until(const std::function<bool()>& done, duration timeout) {
+    const bool is_done = executor->run_until(done, now_ + timeout);
     now_ = std::max(now_, executor->now());
-    return came_true;
+    return is_done;
   }
 
-  /// Calls `see` with the node's `node_core`, inside the node's actor, and returns the result.
-  template <typename Look>
-  auto inspect(const std::string& name, Look&& see) {
-    std::optional<decltype(see(std::declval<const node_core&>()))> out;
-    at(name).handle->inspect([&](const node_core& core) { out = see(core); });
+  /// Calls `read` with the node's `node_core`, inside the node's actor, and returns the result.
+  template <typename Read>
+  auto inspect(const std::string& name, Read&& read) {
+    std::optional<decltype(read(std::declval<const node_core&>()))> out;
+    at(name).handle->inspect([&](const node_core& core) { out = read(core); });
     EXPECT_TRUE(run_until([&] { return out.has_value(); }, seconds{1}));
     return *std::move(out);
   }
@@ -232,18 +235,19 @@ class test_cluster {
   /// Whether every node lists exactly the running incarnations, all as reachable.
   [[nodiscard]] bool all_joined() const {
     std::set<actor_node> alive;
-    for (const auto& [name, node_entry] : nodes_) alive.insert(node_entry->handle->self());
+    for (const auto& [name, process] : nodes_) alive.insert(process->handle->self());
     return std::ranges::all_of(nodes_, [&](const auto& entry) {
       const auto members = entry.second->handle->members();
-      return members->members.size() == alive.size() && std::ranges::all_of(members->members, [&](const member& m) {
-               return m.is_reachable && alive.contains(m.node);
+      return members->members.size() == alive.size() &&
+             std::ranges::all_of(members->members, [&](const member& member) {
+               return member.is_reachable && alive.contains(member.node);
              });
     });
   }
   /// Whether all nodes see the same registrations, all from running nodes.
   [[nodiscard]] bool all_equal() const {
     std::set<actor_node> alive;
-    for (const auto& [name, node_entry] : nodes_) alive.insert(node_entry->handle->self());
+    for (const auto& [name, process] : nodes_) alive.insert(process->handle->self());
     const auto& first = nodes_.begin()->second->view->all;
     return std::ranges::all_of(nodes_, [&](const auto& entry) { return entry.second->view->all == first; }) &&
            std::ranges::all_of(first, [&](const auto& item) { return alive.contains(std::get<1>(item)); });
@@ -253,16 +257,16 @@ class test_cluster {
         nodes_, [&](const auto& entry) { return entry.second->view->reachable_keys().count(key) == count; });
   }
 
-  /// Makes node `by` tell node `observer` that it refuses the current incarnation of `observer` (`gossip::forgotten`).
-  void refuse(const std::string& observer, const std::string& by) {
-    const actor_node speaker = at(by).handle->self();
-    network.inject(address_of(observer),
+  /// Makes node `sender` tell node `target` that it refuses the current incarnation of `target` (`gossip::forgotten`).
+  void refuse(const std::string& target, const std::string& sender) {
+    const actor_node sender_node = at(sender).handle->self();
+    network.inject(address_of(target),
                    encode_frame({.layer = channel::gossip,
                                  .cluster = cluster_key(settings.cluster),
-                                 .name = speaker.name,
-                                 .incarnation = speaker.incarnation.value()},
-                                gossip::encode(gossip::forgotten{to_origin(at(observer).handle->self())})),
-                   by);
+                                 .name = sender_node.name,
+                                 .incarnation = sender_node.incarnation.value()},
+                                gossip::encode(gossip::forgotten{to_origin(at(target).handle->self())})),
+                   sender);
   }
 
   [[nodiscard]] actor_ref<test_message> remote_ref_to(const std::string& from, const any_ref& to) {
@@ -271,16 +275,16 @@ class test_cluster {
 
   [[nodiscard]] prng& random() noexcept { return random_; }
   [[nodiscard]] std::uint64_t wall_clock_ms() const {
-    const auto since = executor->now().time_since_epoch() + clock_ahead;
-    return 1'000'000U + static_cast<std::uint64_t>(std::chrono::duration_cast<milliseconds>(since).count());
+    const auto elapsed = executor->now().time_since_epoch() + clock_ahead;
+    return 1'000'000U + static_cast<std::uint64_t>(std::chrono::duration_cast<milliseconds>(elapsed).count());
   }
 
  private:
   std::shared_ptr<node> join_as(process& process, const std::vector<std::string>& seeds) {
-    options mine = settings;
-    mine.name = process.name;
-    for (const auto& seed : seeds) mine.seeds.push_back(address_of(seed));
-    return join(*process.system, mine,
+    options node_options = settings;
+    node_options.name = process.name;
+    for (const auto& seed : seeds) node_options.seeds.push_back(address_of(seed));
+    return join(*process.system, node_options,
                 {.over = network.make_transport(address_of(process.name), authenticated ? process.name : std::string{}),
                  .codecs = codecs,
                  .wall_clock_ms = wall_clock_ms(),
@@ -299,12 +303,12 @@ class test_cluster {
     const bool is_known =
         before != process.history.end() && before->second != kind::left && before->second != kind::removed;
     const bool was_reachable = is_known && before->second != kind::unreachable;
-    const bool fits = event.kind == kind::up            ? !is_known
-                      : event.kind == kind::unreachable ? was_reachable
-                      : event.kind == kind::reachable   ? is_known && !was_reachable
-                                                        : is_known;
-    EXPECT_TRUE(fits) << fmt::format("{} is told that {}#{} is {}", process.name, event.node.name,
-                                     event.node.incarnation, to_string(event.kind));
+    const bool is_consistent = event.kind == kind::up            ? !is_known
+                               : event.kind == kind::unreachable ? was_reachable
+                               : event.kind == kind::reachable   ? is_known && !was_reachable
+                                                                 : is_known;
+    EXPECT_TRUE(is_consistent) << fmt::format("{} is told that {}#{} is {}", process.name, event.node.name,
+                                              event.node.incarnation, to_string(event.kind));
     process.history[event.node] = event.kind;
   }
 

@@ -34,34 +34,34 @@ class memory_network {
 
   faults link_faults;
   std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};  ///< to one address on one channel
-  std::function<void(const std::string& from, const std::string& to, channel on, const bytes& frame)> on_send;
+  std::function<void(const std::string& from, const std::string& to, channel channel, const bytes& frame)> on_send;
   /// Called by `transport::disconnect`, which has no other effect in this network.
   std::function<void(const std::string& from, const std::string& to)> on_disconnect;
   std::uint64_t frames{0};
   std::uint64_t sent_bytes{0};
 
-  memory_network(std::shared_ptr<actor_executor> on, std::uint64_t seed)
-      : executor_{std::move(on)}, random_{seed}, alarm_{std::make_shared<alarm>(*this)} {}
+  memory_network(std::shared_ptr<actor_executor> executor, std::uint64_t seed)
+      : executor_{std::move(executor)}, random_{seed}, alarm_{std::make_shared<alarm>(*this)} {}
   memory_network(const memory_network&) = delete;
   memory_network& operator=(const memory_network&) = delete;
   ~memory_network() { executor_->wake_at(instant_never, alarm_); }
 
-  /// Makes a transport for this address. Receivers see `authenticated` as the sender's name.
-  [[nodiscard]] std::shared_ptr<transport> make_transport(std::string address, std::string authenticated = {}) {
+  /// Makes a transport for this address. Receivers see `authenticated_name` as the sender's name.
+  [[nodiscard]] std::shared_ptr<transport> make_transport(std::string address, std::string authenticated_name = {}) {
     known_hosts_.insert(address);
-    return std::make_shared<memory_transport>(*this, std::move(address), std::move(authenticated));
+    return std::make_shared<memory_transport>(*this, std::move(address), std::move(authenticated_name));
   }
 
   /// Simulates `kill -9` of the process at this address, which then sends and receives nothing. Its peers see their
   /// connections break, unless `quietly` is set.
   void kill(const std::string& address, bool quietly = false) {
-    const auto here = listeners_.find(address);
-    if (here == listeners_.end()) return;
-    here->second->receiver_ = nullptr;
-    listeners_.erase(here);
+    const auto listener = listeners_.find(address);
+    if (listener == listeners_.end()) return;
+    listener->second->receiver_ = nullptr;
+    listeners_.erase(listener);
     if (quietly) return;
     for (const auto& [other, item] : listeners_) {
-      if (contacts_.contains(std::minmax(other, address))) tell_lost(other, address);
+      if (contacts_.contains(std::minmax(other, address))) report_connection_lost(other, address);
     }
   }
 
@@ -78,16 +78,16 @@ class memory_network {
   /// Breaks the connection between two live nodes and drops its frames in flight.
   void break_connection(const std::string& left, const std::string& right) {
     std::erase_if(flights_, [&](const auto& entry) {
-      return !entry.second.deliver_to.empty() && entry.second.carries(left, right) && (release(entry.second), true);
+      return !entry.second.deliver_to.empty() && entry.second.is_between(left, right) && (release(entry.second), true);
     });
-    tell_lost(left, right);
-    tell_lost(right, left);
+    report_connection_lost(left, right);
+    report_connection_lost(right, left);
   }
 
   /// Delivers raw bytes to a node.
-  void inject(const std::string& to, bytes frame, std::string_view authenticated = {}) {
-    const auto here = listeners_.find(to);
-    if (here != listeners_.end()) here->second->receiver_->handle_frame(std::move(frame), authenticated);
+  void inject(const std::string& to, bytes frame, std::string_view authenticated_name = {}) {
+    const auto listener = listeners_.find(to);
+    if (listener != listeners_.end()) listener->second->receiver_->handle_frame(std::move(frame), authenticated_name);
   }
   /// Tells the node at `from` that its transport has dropped this frame for `to`.
   void report_lost(const std::string& from, const std::string& to, const bytes& frame) {
@@ -97,15 +97,15 @@ class memory_network {
  private:
   class memory_transport final : public transport {
    public:
-    memory_transport(memory_network& in, std::string address, std::string authenticated)
-        : network_{in}, address_{std::move(address)}, authenticated_{std::move(authenticated)} {}
+    memory_transport(memory_network& network, std::string address, std::string authenticated_name)
+        : network_{network}, address_{std::move(address)}, authenticated_name_{std::move(authenticated_name)} {}
     ~memory_transport() override { stop(); }
 
-    result<std::string> start(std::shared_ptr<transport_receiver> to) override {
+    result<std::string> start(std::shared_ptr<transport_receiver> receiver) override {
       if (!network_.listeners_.emplace(address_, this).second) {
         return fail(errc::already_exists, "the address {} is already in use", address_);
       }
-      receiver_ = std::move(to);
+      receiver_ = std::move(receiver);
       return address_;
     }
     void stop() override {
@@ -113,14 +113,14 @@ class memory_network {
       network_.listeners_.erase(address_);
       receiver_ = nullptr;
     }
-    send_outcome send(const std::string& address, channel on, const shared_frame& frame) override {
+    send_outcome send(const std::string& address, channel channel, const shared_frame& frame) override {
       if (receiver_ == nullptr) return send_outcome::accepted;  // stopped: drop it silently
-      if (!has_room(address, on, frame->size())) return send_outcome::refused;
-      network_.carry(*this, address, on, frame);
+      if (!has_room(address, channel, frame->size())) return send_outcome::refused;
+      network_.transmit(*this, address, channel, frame);
       return send_outcome::accepted;
     }
-    bool has_room(const std::string& address, channel on, std::size_t frame_bytes) const override {
-      const auto found = in_flight_->find({address, on});
+    bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const override {
+      const auto found = in_flight_->find({address, channel});
       return (found == in_flight_->end() ? 0 : found->second) + frame_bytes <= network_.in_flight_bytes_max;
     }
     void disconnect(const std::string& address) override {
@@ -131,7 +131,7 @@ class memory_network {
     friend class memory_network;
     memory_network& network_;
     const std::string address_;
-    const std::string authenticated_;
+    const std::string authenticated_name_;
     std::shared_ptr<transport_receiver> receiver_;
     std::shared_ptr<std::map<std::pair<std::string, channel>, std::size_t>> in_flight_{
         std::make_shared<std::map<std::pair<std::string, channel>, std::size_t>>()};
@@ -142,13 +142,13 @@ class memory_network {
   struct flight {
     std::string from{};
     std::string deliver_to{};  // empty for a connection event about `from`
-    std::string authenticated{};
-    channel on{};
+    std::string authenticated_name{};
+    channel channel_id{};
     shared_frame frame{};
-    std::shared_ptr<in_flight> counted_in{};
-    std::function<void()> instead{};
+    std::shared_ptr<in_flight> in_flight_bytes{};
+    std::function<void()> on_arrival{};
 
-    [[nodiscard]] bool carries(const std::string& left, const std::string& right) const {
+    [[nodiscard]] bool is_between(const std::string& left, const std::string& right) const {
       return (from == left && deliver_to == right) || (from == right && deliver_to == left);
     }
   };
@@ -156,37 +156,37 @@ class memory_network {
   class alarm final : public runnable {
    public:
     explicit alarm(memory_network& network) : network_{network} {}
-    void run() noexcept override { network_.arrive(); }
+    void run() noexcept override { network_.deliver_due(); }
 
    private:
     memory_network& network_;
   };
 
-  [[nodiscard]] duration some_delay() {
+  [[nodiscard]] duration random_delay() {
     const auto span = static_cast<std::uint64_t>((link_faults.delay_max - link_faults.delay_min).count());
     return link_faults.delay_min + duration{static_cast<duration::rep>(random_.below(span + 1))};
   }
 
-  void schedule(instant when, flight flight) {
-    flights_.emplace(std::pair{when, ++order_}, std::move(flight));
-    if (!arriving_) executor_->wake_at(flights_.begin()->first.first, alarm_);
+  void schedule(instant arrival_time, flight flight) {
+    flights_.emplace(std::pair{arrival_time, ++flight_count_}, std::move(flight));
+    if (!is_delivering_) executor_->wake_at(flights_.begin()->first.first, alarm_);
   }
 
-  void carry(memory_transport& from, const std::string& to, channel on, const shared_frame& frame) {
+  void transmit(memory_transport& from, const std::string& to, channel channel, const shared_frame& frame) {
     ++frames;
     sent_bytes += frame->size();
-    if (on_send) on_send(from.address_, to, on, *frame);
+    if (on_send) on_send(from.address_, to, channel, *frame);
     if (is_cut(from.address_, to)) return;
     contacts_.insert(std::minmax(from.address_, to));
     if (!listeners_.contains(to)) {
       if (known_hosts_.contains(to)) {
         // The host exists, but no process listens.
-        schedule(executor_->now() + some_delay(), {.from = to, .instead = [this, asker = from.address_, to] {
-                                                     const auto here = listeners_.find(asker);
-                                                     if (here != listeners_.end() && !is_cut(asker, to)) {
-                                                       here->second->receiver_->handle_connection_refused(to);
-                                                     }
-                                                   }});
+        schedule(executor_->now() + random_delay(), {.from = to, .on_arrival = [this, asker = from.address_, to] {
+                                                       const auto listener = listeners_.find(asker);
+                                                       if (listener != listeners_.end() && !is_cut(asker, to)) {
+                                                         listener->second->receiver_->handle_connection_refused(to);
+                                                       }
+                                                     }});
       }
       return;
     }
@@ -194,50 +194,51 @@ class memory_network {
                                  : random_.chance(link_faults.duplicated_percent, 100) ? 2
                                                                                        : 1;
     for (std::uint64_t i = 0; i < copies; ++i) {
-      instant due = std::max(executor_->now(), stalled_until_[to]) + some_delay();
+      instant due = std::max(executor_->now(), stalled_until_[to]) + random_delay();
       if (link_faults.in_order) {
-        instant& last = last_due_[{from.address_, to, on}];
+        instant& last = last_due_[{from.address_, to, channel}];
         last = due = std::max(due, last);
       }
-      (*from.in_flight_)[{to, on}] += frame->size();
+      (*from.in_flight_)[{to, channel}] += frame->size();
       schedule(due, {.from = from.address_,
                      .deliver_to = to,
-                     .authenticated = from.authenticated_,
-                     .on = on,
+                     .authenticated_name = from.authenticated_name_,
+                     .channel_id = channel,
                      .frame = frame,
-                     .counted_in = from.in_flight_});
+                     .in_flight_bytes = from.in_flight_});
     }
   }
 
   static void release(const flight& flight) {
-    if (flight.counted_in) (*flight.counted_in)[{flight.deliver_to, flight.on}] -= flight.frame->size();
+    if (flight.in_flight_bytes)
+      (*flight.in_flight_bytes)[{flight.deliver_to, flight.channel_id}] -= flight.frame->size();
   }
 
-  void tell_lost(const std::string& observer, const std::string& about) {
-    if (is_cut(observer, about)) return;
-    schedule(executor_->now() + some_delay(), {.from = about, .instead = [this, observer, about] {
-                                                 const auto here = listeners_.find(observer);
-                                                 if (here != listeners_.end()) {
-                                                   here->second->receiver_->handle_connection_lost(about);
-                                                 }
-                                               }});
+  void report_connection_lost(const std::string& observer, const std::string& peer) {
+    if (is_cut(observer, peer)) return;
+    schedule(executor_->now() + random_delay(), {.from = peer, .on_arrival = [this, observer, peer] {
+                                                   const auto listener = listeners_.find(observer);
+                                                   if (listener != listeners_.end()) {
+                                                     listener->second->receiver_->handle_connection_lost(peer);
+                                                   }
+                                                 }});
   }
 
-  void arrive() {
-    arriving_ = true;
+  void deliver_due() {
+    is_delivering_ = true;
     while (!flights_.empty() && flights_.begin()->first.first <= executor_->now()) {
       const flight flight = std::move(flights_.extract(flights_.begin()).mapped());
       release(flight);
-      if (flight.instead) {
-        flight.instead();
+      if (flight.on_arrival) {
+        flight.on_arrival();
         continue;
       }
-      const auto here = listeners_.find(flight.deliver_to);
-      if (here != listeners_.end() && !is_cut(flight.from, flight.deliver_to)) {
-        here->second->receiver_->handle_frame(*flight.frame, flight.authenticated);
+      const auto listener = listeners_.find(flight.deliver_to);
+      if (listener != listeners_.end() && !is_cut(flight.from, flight.deliver_to)) {
+        listener->second->receiver_->handle_frame(*flight.frame, flight.authenticated_name);
       }
     }
-    arriving_ = false;
+    is_delivering_ = false;
     if (!flights_.empty()) executor_->wake_at(flights_.begin()->first.first, alarm_);
   }
 
@@ -251,8 +252,8 @@ class memory_network {
   std::map<std::pair<instant, std::uint64_t>, flight> flights_;
   std::map<std::tuple<std::string, std::string, channel>, instant> last_due_;
   std::map<std::string, instant> stalled_until_;
-  std::uint64_t order_{0};
-  bool arriving_{false};
+  std::uint64_t flight_count_{0};
+  bool is_delivering_{false};
 };
 
 }  // namespace muster::cluster::testing

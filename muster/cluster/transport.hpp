@@ -64,20 +64,20 @@ class transport {
   virtual ~transport() = default;
 
   /// Starts listening and returns this node's address. Call it once.
-  [[nodiscard]] virtual result<std::string> start(std::shared_ptr<transport_receiver> to) = 0;
+  [[nodiscard]] virtual result<std::string> start(std::shared_ptr<transport_receiver> receiver) = 0;
   /// Allows a short time for sending queued frames, then closes all connections. Releases the receiver, which gets no
   /// further calls. Thread-safe and idempotent.
   virtual void stop() = 0;
 
   /// Queues a frame, and connects if there is no connection yet. Thread-safe; never blocks.
-  [[nodiscard]] virtual send_outcome send(const std::string& address, channel on, const shared_frame& frame) = 0;
+  [[nodiscard]] virtual send_outcome send(const std::string& address, channel channel, const shared_frame& frame) = 0;
   /// Whether `send` would accept this many bytes now. Thread-safe.
-  [[nodiscard]] virtual bool has_room(const std::string& address, channel on, std::size_t frame_bytes) const = 0;
+  [[nodiscard]] virtual bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const = 0;
 
   /// Opens the connection now, so that the first frame need not wait for it. Thread-safe; never blocks.
-  virtual void connect(const std::string& address, channel on) {
+  virtual void connect(const std::string& address, channel channel) {
     (void)address;
-    (void)on;
+    (void)channel;
   }
   /// Closes the connections to this address. The next frame opens a new connection. Thread-safe.
   virtual void disconnect(const std::string& address) { (void)address; }
