@@ -18,14 +18,14 @@ bool is_from_same_slave(const slave_session& session, const open& received) {
 }  // namespace
 
 std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& received,
-                                                                    const follow_verdict& histories) const {
+                                                                    const follow_verdict& verdict) const {
   const self_description self = shared_.describe_self();
   if (!common_version(shared_.options.versions, received.from.versions)) {
     return objection{refusal::no_common_version, no_common_version_message(self, received.from)};
   }
-  const bool settled = shared_.is_master_now() || shared_.phase == phase::stepped_down || self.role == role::slave;
+  const bool has_started = shared_.is_master_now() || shared_.phase == phase::stepped_down || self.role == role::slave;
   if (received.purpose == open_purpose::copy) {
-    if (!self.history.has_copy() || !settled) {
+    if (!self.history.has_copy() || !has_started) {
       return objection{refusal::not_ready, fmt::format("replica '{}' has no database to copy yet", self.name)};
     }
   } else {
@@ -46,13 +46,13 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
                                    "a restart without this option",
                                    self.name)};
     }
-    bool name_taken = received.from.name == self.name;
+    bool is_name_taken = received.from.name == self.name;
     for (const auto& [id, session] : sessions_) {
-      name_taken =
-          name_taken || (is_from_same_slave(session, received) && session.incarnation != received.from.incarnation);
+      is_name_taken =
+          is_name_taken || (is_from_same_slave(session, received) && session.incarnation != received.from.incarnation);
     }
-    if (name_taken) return objection{refusal::duplicate_name, duplicate_name_message(received.from.name)};
-    if (histories.refused) return objection{*histories.refused, histories.message};
+    if (is_name_taken) return objection{refusal::duplicate_name, duplicate_name_message(received.from.name)};
+    if (verdict.refused) return objection{*verdict.refused, verdict.message};
   }
   if (sessions_.size() >= shared_.options.sessions_max) {
     return objection{refusal::not_ready, fmt::format("replica '{}' already serves {} replicas, which is its limit",
@@ -90,18 +90,18 @@ void log_shipper::handle_open(peer_id from, const open& received, instant now) {
       if (session.stage == session_stage::waiting) answer_open(session);
       return;
     }
-    forget(session, refusal::asked_to_leave, "it opens a new session", now);
+    remove_session(session, refusal::asked_to_leave, "it opens a new session", now);
     break;
   }
-  const follow_verdict histories = check_follow(received.from, shared_.describe_self());
-  if (auto cause = reason_to_refuse(received, histories)) {
+  const follow_verdict verdict = check_follow(received.from, shared_.describe_self());
+  if (auto cause = reason_to_refuse(received, verdict)) {
     refuse(from, received, *std::move(cause));
     return;
   }
-  admit(from, received, histories, now);
+  admit(from, received, verdict, now);
 }
 
-void log_shipper::admit(peer_id from, const open& received, const follow_verdict& histories, instant now) {
+void log_shipper::admit(peer_id from, const open& received, const follow_verdict& verdict, instant now) {
   reported_refusals_.erase(received.from.name);
   slave_session slave;
   do {
@@ -114,20 +114,20 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
   slave.info = {received.from.name, received.from.endpoints};
   slave.incarnation = received.from.incarnation;
   slave.last_sent = now;
-  if (const auto trouble = troubled_.find(slave.info.name); trouble != troubled_.end()) {
-    slave.join_not_before = trouble->second;
+  if (const auto found = join_not_before_.find(slave.info.name); found != join_not_before_.end()) {
+    slave.join_not_before = found->second;
   }
-  slave.matched = histories.fork;
+  slave.matched = verdict.fork;
   // The log may hold more than `log_entries_max` changes. If the slave missed more than that number, a snapshot is
   // faster, even if the log has all of them.
-  const std::uint64_t missed = shared_.position().last.value() - histories.fork.value();
-  const bool by_log = received.purpose == open_purpose::follow && received.from.history.has_copy() &&
-                      !received.wants_snapshot && !histories.has_tail && missed <= shared_.options.log_entries_max &&
-                      shared_.journal.log().reaches_back_to(histories.fork);
-  slave.plan = by_log ? catch_up_plan::log : catch_up_plan::snapshot;
+  const std::uint64_t missed = shared_.position().last.value() - verdict.fork.value();
+  const bool uses_log = received.purpose == open_purpose::follow && received.from.history.has_copy() &&
+                        !received.wants_snapshot && !verdict.has_tail && missed <= shared_.options.log_entries_max &&
+                        shared_.journal.log().reaches_back_to(verdict.fork);
+  slave.plan = uses_log ? catch_up_plan::log : catch_up_plan::snapshot;
 
-  std::string method = by_log
-                           ? fmt::format("using the log from change {} to {}", histories.fork, shared_.position().last)
+  std::string method = uses_log
+                           ? fmt::format("using the log from change {} to {}", verdict.fork, shared_.position().last)
                            : fmt::format("using a snapshot at change {} or later", shared_.position().last);
   if (received.purpose == open_purpose::copy) {
     shared_.report(event_kind::slave_opened, slave.info.name,
@@ -138,7 +138,7 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
         event_kind::slave_opened, slave.info.name,
         fmt::format(
             "slave '{}' catches up {}{}", slave.info.name, method,
-            histories.has_tail ? "; it saves and drops its own changes that no other replica has acknowledged" : ""));
+            verdict.has_tail ? "; it saves and drops its own changes that no other replica has acknowledged" : ""));
     shared_.journal.remember_replica(slave.info, now);
   }
   answer_open(sessions_.emplace(slave.id, std::move(slave)).first->second);

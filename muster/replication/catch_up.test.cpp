@@ -13,108 +13,108 @@ using std::chrono::seconds;
 
 class catch_up : public ::testing::Test {
  protected:
-  void start_master(const std::function<void(options&)>& change = {}) {
+  void start_master(const std::function<void(options&)>& configure = {}) {
     auto options = cluster::defaults("M", role::master);
-    if (change) change(options);
-    g_.start(options);
-    ASSERT_TRUE(g_.run_until([&] { return g_.is("M", phase::serving); }, seconds{5}));
+    if (configure) configure(options);
+    cluster_.start(options);
+    ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("M", phase::serving); }, seconds{5}));
   }
 
-  void start_slave(const std::string& name) { g_.start(cluster::defaults(name, role::slave)); }
-  bool active(const std::string& name) {
-    return g_.run_until([&] { return g_.is(name, phase::active); }, seconds{60});
+  void start_slave(const std::string& name) { cluster_.start(cluster::defaults(name, role::slave)); }
+  bool becomes_active(const std::string& name) {
+    return cluster_.run_until([&] { return cluster_.is(name, phase::active); }, seconds{60});
   }
   void write(const std::string& name, int from, int to) {
     for (int i = from; i < to; ++i) {
-      g_.propose(name, fmt::format("key{}=value{}", i, i));
+      cluster_.propose(name, fmt::format("key{}=value{}", i, i));
     }
-    g_.run(milliseconds{100});
+    cluster_.run(milliseconds{100});
   }
   void expect_equal(const std::string& a, const std::string& b) {
-    EXPECT_EQ(g_.at(a).machine->published, g_.at(b).machine->published);
-    EXPECT_EQ(g_.at(a).disk.present.rows, g_.at(b).disk.present.rows);
-    EXPECT_EQ(g_.at(a).replica->history().last, g_.at(b).replica->history().last);
-    EXPECT_EQ(g_.at(a).replica->history().terms, g_.at(b).replica->history().terms);
+    EXPECT_EQ(cluster_.at(a).machine->published, cluster_.at(b).machine->published);
+    EXPECT_EQ(cluster_.at(a).disk.present.rows, cluster_.at(b).disk.present.rows);
+    EXPECT_EQ(cluster_.at(a).replica->history().last, cluster_.at(b).replica->history().last);
+    EXPECT_EQ(cluster_.at(a).replica->history().terms, cluster_.at(b).replica->history().terms);
   }
 
-  cluster g_;
+  cluster cluster_;
 };
 
 TEST_F(catch_up, a_fresh_slave_has_no_data_to_serve_before_its_snapshot_is_complete) {
   start_master();
   write("M", 0, 1000);
   start_slave("A");
-  EXPECT_FALSE(g_.at("A").replica->has_copy());
-  g_.run_until([&] { return g_.is("A", phase::catching_up); }, seconds{5});
-  EXPECT_FALSE(g_.at("A").replica->has_copy());
-  ASSERT_TRUE(active("A"));
-  EXPECT_TRUE(g_.at("A").replica->has_copy());
+  EXPECT_FALSE(cluster_.at("A").replica->has_copy());
+  cluster_.run_until([&] { return cluster_.is("A", phase::catching_up); }, seconds{5});
+  EXPECT_FALSE(cluster_.at("A").replica->has_copy());
+  ASSERT_TRUE(becomes_active("A"));
+  EXPECT_TRUE(cluster_.at("A").replica->has_copy());
   expect_equal("A", "M");
 }
 
 TEST_F(catch_up, begins_when_the_master_returns_even_if_the_slave_searches_rarely) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.crash("M");
-  g_.run(seconds{60});  // until the pauses between the slave's searches have their maximum length
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.crash("M");
+  cluster_.run(seconds{60});  // until the pauses between the slave's searches have their maximum length
   start_master();
-  EXPECT_TRUE(g_.run_until([&] { return g_.is("A", phase::active); }, milliseconds{500}));
+  EXPECT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::active); }, milliseconds{500}));
 }
 
 TEST_F(catch_up, a_slave_learns_new_endpoints_of_its_master_from_a_describe_message) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
+  ASSERT_TRUE(becomes_active("A"));
   self_description master;
   master.name = "M";
   master.role = role::master;
   master.phase = phase::serving;
-  master.history = g_.at("M").replica->history();
+  master.history = cluster_.at("M").replica->history();
   master.endpoints = {7, 7};
-  g_.crash("M");
-  g_.run(seconds{1});
-  const auto recorded = [&] {
-    const auto& known = g_.at("A").replica->known_replicas();
-    return std::ranges::find(known, replica_info{"M", {7, 7}}) != known.end();
+  cluster_.crash("M");
+  cluster_.run(seconds{1});
+  const auto is_recorded = [&] {
+    const auto& replicas = cluster_.at("A").replica->known_replicas();
+    return std::ranges::find(replicas, replica_info{"M", {7, 7}}) != replicas.end();
   };
   master.history.database = {};
-  g_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
-  EXPECT_FALSE(recorded()) << "a master of another database is not recorded";
-  master.history = g_.at("A").replica->history();
+  cluster_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
+  EXPECT_FALSE(is_recorded()) << "a master of another database is not recorded";
+  master.history = cluster_.at("A").replica->history();
   master.phase = phase::read_only;
-  g_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
-  EXPECT_FALSE(recorded()) << "a read-only master is not recorded";
+  cluster_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
+  EXPECT_FALSE(is_recorded()) << "a read-only master is not recorded";
   master.phase = phase::serving;
-  g_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
-  EXPECT_TRUE(recorded());
+  cluster_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
+  EXPECT_TRUE(is_recorded());
 }
 
 TEST_F(catch_up, a_slave_with_neither_a_master_nor_a_copy_reports_that_it_has_no_data) {
   start_slave("A");
-  g_.run(seconds{10});
-  EXPECT_FALSE(g_.at("A").replica->has_copy());
-  EXPECT_NE(g_.last_event_message("A", event_kind::no_master).find("has no data yet"), std::string::npos);
+  cluster_.run(seconds{10});
+  EXPECT_FALSE(cluster_.at("A").replica->has_copy());
+  EXPECT_NE(cluster_.last_event_message("A", event_kind::no_master).find("has no data yet"), std::string::npos);
 }
 
 TEST_F(catch_up, a_slave_that_has_copied_an_empty_database_may_serve) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  EXPECT_TRUE(g_.at("A").replica->has_copy());
-  EXPECT_EQ(g_.at("A").replica->history().last, serial{0});
+  ASSERT_TRUE(becomes_active("A"));
+  EXPECT_TRUE(cluster_.at("A").replica->has_copy());
+  EXPECT_EQ(cluster_.at("A").replica->history().last, serial{0});
 }
 
 TEST_F(catch_up, a_slave_that_missed_a_few_changes_gets_only_those_changes) {
   start_master();
   write("M", 0, 50);
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.crash("A");
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.crash("A");
   write("M", 50, 60);
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  EXPECT_EQ(g_.at("A").machine->installs, 0);
+  ASSERT_TRUE(becomes_active("A"));
+  EXPECT_EQ(cluster_.at("A").machine->installs, 0);
   expect_equal("A", "M");
 }
 
@@ -122,12 +122,12 @@ TEST_F(catch_up, a_slave_that_missed_more_than_the_log_holds_gets_a_snapshot) {
   start_master([](options& options) { options.log_entries_max = 20; });
   write("M", 0, 50);
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.crash("A");
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.crash("A");
   write("M", 50, 100);
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  EXPECT_EQ(g_.at("A").machine->installs, 1);
+  ASSERT_TRUE(becomes_active("A"));
+  EXPECT_EQ(cluster_.at("A").machine->installs, 1);
   expect_equal("A", "M");
 }
 
@@ -138,17 +138,17 @@ TEST_F(catch_up, changes_that_come_during_a_snapshot_follow_from_the_log) {
   });
   write("M", 0, 300);
   start_slave("A");
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::catching_up); }, seconds{5}));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::catching_up); }, seconds{5}));
   int i = 1000;
-  ASSERT_TRUE(g_.run_until(
+  ASSERT_TRUE(cluster_.run_until(
       [&] {
-        g_.propose("M", fmt::format("late{}=x", i++));
-        g_.run(milliseconds{1});
-        return g_.is("A", phase::active);
+        cluster_.propose("M", fmt::format("late{}=x", i++));
+        cluster_.run(milliseconds{1});
+        return cluster_.is("A", phase::active);
       },
       seconds{60}));
-  EXPECT_EQ(g_.at("A").machine->installs, 1);
-  g_.run(seconds{1});
+  EXPECT_EQ(cluster_.at("A").machine->installs, 1);
+  cluster_.run(seconds{1});
   expect_equal("A", "M");
 }
 
@@ -161,16 +161,16 @@ TEST_F(catch_up, begins_again_when_the_log_exceeds_its_hard_limit) {
   });
   write("M", 0, 300);
   start_slave("A");
-  ASSERT_TRUE(g_.run_until(
+  ASSERT_TRUE(cluster_.run_until(
       [&] {
-        const auto slaves = g_.at("M").replica->status().slaves;
+        const auto slaves = cluster_.at("M").replica->status().slaves;
         return !slaves.empty() && slaves.front().receives_snapshot;
       },
       seconds{5}));
   write("M", 300, 600);
-  ASSERT_TRUE(active("A"));
-  EXPECT_GE(g_.at("A").machine->installs, 2);
-  EXPECT_NE(g_.last_event_message("M", event_kind::slave_dropped).find("start of the log"), std::string::npos);
+  ASSERT_TRUE(becomes_active("A"));
+  EXPECT_GE(cluster_.at("A").machine->installs, 2);
+  EXPECT_NE(cluster_.last_event_message("M", event_kind::slave_dropped).find("start of the log"), std::string::npos);
   expect_equal("A", "M");
 }
 
@@ -178,17 +178,19 @@ TEST_F(catch_up, a_slave_becomes_active_under_constant_load) {
   start_master();
   write("M", 0, 50);
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.crash("A");
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.crash("A");
   write("M", 50, 400);
-  g_.faults.store_max = milliseconds{2};
+  cluster_.faults.store_max = milliseconds{2};
   // The next change comes as soon as one is answered, so the log always grows while the slave catches up.
   int i = 1000;
-  g_.on_answer = [&](cluster::node& node, const completion&) { g_.propose(node.name, fmt::format("k{}=x", ++i)); };
-  g_.propose("M", "k=x");
+  cluster_.on_answer = [&](cluster::node& node, const completion&) {
+    cluster_.propose(node.name, fmt::format("k{}=x", ++i));
+  };
+  cluster_.propose("M", "k=x");
   start_slave("A");
-  EXPECT_TRUE(active("A"));
-  g_.on_answer = {};
+  EXPECT_TRUE(becomes_active("A"));
+  cluster_.on_answer = {};
 }
 
 TEST_F(catch_up, a_crash_midway_leaves_the_old_copy_serving) {
@@ -198,68 +200,71 @@ TEST_F(catch_up, a_crash_midway_leaves_the_old_copy_serving) {
   });
   write("M", 0, 10);
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.crash("A");
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.crash("A");
   write("M", 10, 300);
   start_slave("A");
-  ASSERT_TRUE(g_.run_until([&] { return g_.at("A").disk.replacement && g_.at("A").disk.replacement->rows.size() > 20; },
-                           seconds{5}));
-  g_.crash("A");
-  EXPECT_EQ(g_.at("A").disk.present.rows.size(), 10U);
-  g_.cut("A", "M");
+  ASSERT_TRUE(cluster_.run_until(
+      [&] { return cluster_.at("A").disk.replacement && cluster_.at("A").disk.replacement->rows.size() > 20; },
+      seconds{5}));
+  cluster_.crash("A");
+  EXPECT_EQ(cluster_.at("A").disk.present.rows.size(), 10U);
+  cluster_.cut("A", "M");
   start_slave("A");
-  g_.run(seconds{3});
-  EXPECT_TRUE(g_.at("A").replica->has_copy());
-  EXPECT_EQ(g_.at("A").machine->published.size(), 10U);
-  g_.heal_all();
-  ASSERT_TRUE(active("A"));
+  cluster_.run(seconds{3});
+  EXPECT_TRUE(cluster_.at("A").replica->has_copy());
+  EXPECT_EQ(cluster_.at("A").machine->published.size(), 10U);
+  cluster_.heal_all();
+  ASSERT_TRUE(becomes_active("A"));
   expect_equal("A", "M");
 }
 
 TEST_F(catch_up, a_change_bigger_than_a_frame_arrives_whole) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  const auto ticket = g_.propose("M", "big=" + std::string(1'500'000, 'x'));
-  ASSERT_TRUE(g_.run_until([&] { return g_.answer("M", ticket) != nullptr; }, seconds{1}));
-  EXPECT_TRUE(*g_.answer("M", ticket));
+  ASSERT_TRUE(becomes_active("A"));
+  const auto ticket = cluster_.propose("M", "big=" + std::string(1'500'000, 'x'));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.answer("M", ticket) != nullptr; }, seconds{1}));
+  EXPECT_TRUE(*cluster_.answer("M", ticket));
   expect_equal("A", "M");
   start_slave("B");
-  ASSERT_TRUE(active("B"));
+  ASSERT_TRUE(becomes_active("B"));
   expect_equal("B", "M");
 }
 
 TEST_F(catch_up, a_slave_that_cannot_apply_a_change_resynchronises_and_reports_it) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.at("A").machine->poisoned = "b=1";
-  bool clean = true;
-  g_.after_turn = [&](cluster::node& node) { clean = clean && node.machine->staged == node.machine->published; };
-  g_.propose_together("M", {"a=1", "b=1"});
-  g_.run(milliseconds{100});
-  EXPECT_TRUE(clean) << "the changes before it in the same message are also unstaged";
-  EXPECT_NE(g_.last_event_message("A", event_kind::apply_failed).find("resynchronises"), std::string::npos);
-  ASSERT_TRUE(
-      g_.run_until([&] { return g_.at("A").machine->installs == 2 && g_.is("A", phase::active); }, seconds{10}));
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.at("A").machine->poisoned = "b=1";
+  bool is_staged_clean = true;
+  cluster_.after_turn = [&](cluster::node& node) {
+    is_staged_clean = is_staged_clean && node.machine->staged == node.machine->published;
+  };
+  cluster_.propose_together("M", {"a=1", "b=1"});
+  cluster_.run(milliseconds{100});
+  EXPECT_TRUE(is_staged_clean) << "the changes before it in the same message are also unstaged";
+  EXPECT_NE(cluster_.last_event_message("A", event_kind::apply_failed).find("resynchronises"), std::string::npos);
+  ASSERT_TRUE(cluster_.run_until(
+      [&] { return cluster_.at("A").machine->installs == 2 && cluster_.is("A", phase::active); }, seconds{10}));
   expect_equal("A", "M");
 }
 
 TEST_F(catch_up, a_slave_whose_store_is_full_keeps_its_data_reports_the_cause_and_does_not_delay_the_master) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.propose("M", "a=1");
-  g_.run(milliseconds{50});
-  g_.at("A").disk.commit_error = error{errc::storage_full, "the map is full"};
-  const auto ticket = g_.propose("M", "b=1");
-  ASSERT_TRUE(g_.run_until([&] { return g_.answer("M", ticket) != nullptr; }, milliseconds{100}));
-  EXPECT_TRUE(g_.is("A", phase::refused));
-  EXPECT_NE(g_.at("A").replica->status().trouble.find("the map is full"), std::string::npos);
-  EXPECT_EQ(g_.at("A").machine->published.size(), 1U);
-  EXPECT_NE(g_.last_event_message("M", event_kind::slave_dropped).find("the map is full"), std::string::npos);
-  g_.at("A").disk.commit_error.reset();
-  ASSERT_TRUE(active("A"));
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.propose("M", "a=1");
+  cluster_.run(milliseconds{50});
+  cluster_.at("A").disk.commit_error = error{errc::storage_full, "the map is full"};
+  const auto ticket = cluster_.propose("M", "b=1");
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.answer("M", ticket) != nullptr; }, milliseconds{100}));
+  EXPECT_TRUE(cluster_.is("A", phase::refused));
+  EXPECT_NE(cluster_.at("A").replica->status().trouble.find("the map is full"), std::string::npos);
+  EXPECT_EQ(cluster_.at("A").machine->published.size(), 1U);
+  EXPECT_NE(cluster_.last_event_message("M", event_kind::slave_dropped).find("the map is full"), std::string::npos);
+  cluster_.at("A").disk.commit_error.reset();
+  ASSERT_TRUE(becomes_active("A"));
   expect_equal("A", "M");
 }
 
@@ -267,144 +272,145 @@ TEST_F(catch_up, a_dropped_slave_does_not_become_active_again_while_it_lacks_a_c
   start_master();
   start_slave("A");
   start_slave("B");
-  ASSERT_TRUE(active("A") && active("B"));
-  g_.propose("M", "a=1");
-  g_.run(milliseconds{50});
+  ASSERT_TRUE(becomes_active("A") && becomes_active("B"));
+  cluster_.propose("M", "a=1");
+  cluster_.run(milliseconds{50});
   // B is paused, so "b=1" stays unacknowledged. A cannot store that change and is dropped. It connects again with all
   // acknowledged changes, but without "b=1".
-  g_.pause("B");
-  g_.at("A").disk.commit_error = error{errc::storage_full, "the map is full"};
-  g_.propose("M", "b=1");
-  g_.run(milliseconds{1500});
-  EXPECT_TRUE(g_.reported("M", event_kind::slave_dropped));
-  const auto& events = g_.at("M").events;
-  const auto of = [&](event_kind kind) {
+  cluster_.pause("B");
+  cluster_.at("A").disk.commit_error = error{errc::storage_full, "the map is full"};
+  cluster_.propose("M", "b=1");
+  cluster_.run(milliseconds{1500});
+  EXPECT_TRUE(cluster_.reported("M", event_kind::slave_dropped));
+  const auto& events = cluster_.at("M").events;
+  const auto count_events = [&](event_kind kind) {
     return std::ranges::count_if(events,
                                  [&](const event& event) { return event.kind == kind && event.replica == "A"; });
   };
-  EXPECT_GE(of(event_kind::slave_opened), 2);
-  EXPECT_EQ(of(event_kind::slave_active), 1);
+  EXPECT_GE(count_events(event_kind::slave_opened), 2);
+  EXPECT_EQ(count_events(event_kind::slave_active), 1);
 }
 
 TEST_F(catch_up, a_former_master_saves_its_unacknowledged_tail_of_changes_before_it_drops_them) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
+  ASSERT_TRUE(becomes_active("A"));
   write("M", 0, 10);
-  g_.run(seconds{2});
+  cluster_.run(seconds{2});
   // The master commits two changes that never reach the slave, so it does not answer their callers.
-  g_.pause("A");
-  g_.propose_together("M", {"lost1=x", "lost2=x"});
-  g_.crash("M");
-  g_.resume("A");
-  g_.stop("A");
-  g_.start(cluster::defaults("A", role::master));
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::serving); }, seconds{5}));
-  EXPECT_EQ(g_.at("A").replica->history().terms.current().number, 2U);
+  cluster_.pause("A");
+  cluster_.propose_together("M", {"lost1=x", "lost2=x"});
+  cluster_.crash("M");
+  cluster_.resume("A");
+  cluster_.stop("A");
+  cluster_.start(cluster::defaults("A", role::master));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::serving); }, seconds{5}));
+  EXPECT_EQ(cluster_.at("A").replica->history().terms.current().number, 2U);
   write("A", 100, 110);
 
-  g_.start(cluster::defaults("M", role::slave));
-  ASSERT_TRUE(active("M"));
+  cluster_.start(cluster::defaults("M", role::slave));
+  ASSERT_TRUE(becomes_active("M"));
   expect_equal("M", "A");
-  ASSERT_EQ(g_.at("M").tails.size(), 1U);
-  const auto tail = decode_tail(g_.at("M").tails.front().content);
+  ASSERT_EQ(cluster_.at("M").tails.size(), 1U);
+  const auto tail = decode_tail(cluster_.at("M").tails.front().content);
   ASSERT_TRUE(tail) << tail.error().message;
   ASSERT_EQ(tail->entries.size(), 2U);
   EXPECT_EQ(text(tail->entries[0].change.view()), "lost1=x");
   EXPECT_EQ(text(tail->entries[1].change.view()), "lost2=x");
-  EXPECT_TRUE(g_.reported("M", event_kind::tail_saved));
+  EXPECT_TRUE(cluster_.reported("M", event_kind::tail_saved));
 }
 
 TEST_F(catch_up, a_tail_longer_than_the_log_limit_is_saved_whole) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  options forgetful = cluster::defaults("B", role::slave);
-  forgetful.log_entries_max = 2;
-  g_.start(forgetful);
-  ASSERT_TRUE(active("B"));
-  g_.propose("M", "a=1");
-  g_.run(seconds{2});
+  ASSERT_TRUE(becomes_active("A"));
+  options short_log = cluster::defaults("B", role::slave);
+  short_log.log_entries_max = 2;
+  cluster_.start(short_log);
+  ASSERT_TRUE(becomes_active("B"));
+  cluster_.propose("M", "a=1");
+  cluster_.run(seconds{2});
   // A is cut off, so the master waits for it and answers no caller. B still gets the changes.
-  g_.cut("A", "M");
+  cluster_.cut("A", "M");
   for (int i = 0; i < 6; ++i) {
-    g_.propose("M", fmt::format("lost{}=x", i));
+    cluster_.propose("M", fmt::format("lost{}=x", i));
   }
-  ASSERT_TRUE(g_.run_until([&] { return g_.at("B").replica->history().last == serial{7}; }, seconds{1}));
-  g_.crash("M");
-  g_.crash("B");
-  g_.heal_all();
-  g_.stop("A");
-  g_.start(cluster::defaults("A", role::master));
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::serving); }, seconds{5}));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.at("B").replica->history().last == serial{7}; }, seconds{1}));
+  cluster_.crash("M");
+  cluster_.crash("B");
+  cluster_.heal_all();
+  cluster_.stop("A");
+  cluster_.start(cluster::defaults("A", role::master));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::serving); }, seconds{5}));
   start_slave("B");
-  ASSERT_TRUE(active("B"));
-  ASSERT_EQ(g_.at("B").tails.size(), 1U);
-  EXPECT_EQ(decode_tail(g_.at("B").tails.front().content)->entries.size(), 6U);
+  ASSERT_TRUE(becomes_active("B"));
+  ASSERT_EQ(cluster_.at("B").tails.size(), 1U);
+  EXPECT_EQ(decode_tail(cluster_.at("B").tails.front().content)->entries.size(), 6U);
 }
 
 TEST_F(catch_up, a_former_master_saves_its_whole_tail_even_if_it_exceeds_the_log_limit) {
-  const auto forgetful = [](options& options) { options.log_entries_max = 5; };
-  start_master(forgetful);
+  const auto with_short_log = [](options& options) { options.log_entries_max = 5; };
+  start_master(with_short_log);
   start_slave("A");
-  ASSERT_TRUE(active("A"));
+  ASSERT_TRUE(becomes_active("A"));
   write("M", 0, 10);
-  g_.run(seconds{2});
-  g_.stop("A");
+  cluster_.run(seconds{2});
+  cluster_.stop("A");
   write("M", 100, 140);
-  g_.crash("M");
-  g_.start(cluster::defaults("A", role::master));
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::serving); }, seconds{5}));
+  cluster_.crash("M");
+  cluster_.start(cluster::defaults("A", role::master));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::serving); }, seconds{5}));
 
-  options returning = cluster::defaults("M", role::slave);
-  forgetful(returning);
-  g_.start(returning);
-  ASSERT_TRUE(active("M"));
+  options former_master = cluster::defaults("M", role::slave);
+  with_short_log(former_master);
+  cluster_.start(former_master);
+  ASSERT_TRUE(becomes_active("M"));
   expect_equal("M", "A");
-  ASSERT_EQ(g_.at("M").tails.size(), 1U);
-  EXPECT_EQ(decode_tail(g_.at("M").tails.front().content)->entries.size(), 40U);
+  ASSERT_EQ(cluster_.at("M").tails.size(), 1U);
+  EXPECT_EQ(decode_tail(cluster_.at("M").tails.front().content)->entries.size(), 40U);
 }
 
 TEST_F(catch_up, a_message_of_another_term_is_ignored_within_a_session) {
   start_master();
   session_id session;
-  g_.on_send = [&](const std::string&, const std::string& to, const message& message) {
+  cluster_.on_send = [&](const std::string&, const std::string& to, const message& message) {
     if (const auto* answer = std::get_if<opened>(&message); answer != nullptr && to == "A") session = answer->session;
   };
   start_slave("A");
-  ASSERT_TRUE(active("A"));
+  ASSERT_TRUE(becomes_active("A"));
   append forged;
   forged.session = session;
   forged.current = {.number = 1, .id = {}};
   forged.entries = {{serial{1}, shared_bytes{text("forged=1")}}};
-  g_.inject("A", *g_.at("M").process, forged);
-  EXPECT_TRUE(g_.at("A").machine->published.empty());
-  forged.current = g_.at("M").replica->history().terms.current();
-  g_.inject("A", peer_id{1'000'000}, forged);
-  EXPECT_TRUE(g_.at("A").machine->published.empty()) << "a message from another peer is ignored, too";
+  cluster_.inject("A", *cluster_.at("M").process, forged);
+  EXPECT_TRUE(cluster_.at("A").machine->published.empty());
+  forged.current = cluster_.at("M").replica->history().terms.current();
+  cluster_.inject("A", peer_id{1'000'000}, forged);
+  EXPECT_TRUE(cluster_.at("A").machine->published.empty()) << "a message from another peer is ignored, too";
 }
 
 TEST_F(catch_up, a_tail_that_came_within_a_snapshot_can_be_saved_too) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
+  ASSERT_TRUE(becomes_active("A"));
   write("M", 0, 10);
-  g_.run(seconds{2});
+  cluster_.run(seconds{2});
   // A is cut off, so the master waits for it and does not answer the next change. B's snapshot contains that change.
-  g_.cut("A", "M");
-  g_.propose("M", "lost=x");
+  cluster_.cut("A", "M");
+  cluster_.propose("M", "lost=x");
   start_slave("B");
-  ASSERT_TRUE(g_.run_until([&] { return g_.at("B").replica->history().last == serial{11}; }, milliseconds{1900}));
-  g_.crash("M");
-  g_.crash("B");
-  g_.heal_all();
-  g_.stop("A");
-  g_.start(cluster::defaults("A", role::master));
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::serving); }, seconds{5}));
+  ASSERT_TRUE(
+      cluster_.run_until([&] { return cluster_.at("B").replica->history().last == serial{11}; }, milliseconds{1900}));
+  cluster_.crash("M");
+  cluster_.crash("B");
+  cluster_.heal_all();
+  cluster_.stop("A");
+  cluster_.start(cluster::defaults("A", role::master));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::serving); }, seconds{5}));
   start_slave("B");
-  ASSERT_TRUE(active("B"));
-  ASSERT_EQ(g_.at("B").tails.size(), 1U);
-  EXPECT_EQ(decode_tail(g_.at("B").tails.front().content)->entries.size(), 1U);
+  ASSERT_TRUE(becomes_active("B"));
+  ASSERT_EQ(cluster_.at("B").tails.size(), 1U);
+  EXPECT_EQ(decode_tail(cluster_.at("B").tails.front().content)->entries.size(), 1U);
   expect_equal("B", "A");
 }
 
@@ -413,19 +419,19 @@ TEST_F(catch_up, initdb_copies_a_replica_and_then_starts_in_its_own_role) {
   write("M", 0, 200);
   auto options = cluster::defaults("A", role::slave);
   options.initdb_from_replica = "M";
-  g_.start(options);
-  ASSERT_TRUE(active("A"));
+  cluster_.start(options);
+  ASSERT_TRUE(becomes_active("A"));
   expect_equal("A", "M");
 
   // Copy from a slave and start as master, once the old master is gone.
-  g_.stop("M");
+  cluster_.stop("M");
   options = cluster::defaults("N", role::master);
   options.initdb_from_replica = "A";
-  g_.start(options);
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("N", phase::serving); }, seconds{10}));
-  EXPECT_EQ(g_.at("N").replica->history().terms.current().number, 2U);
-  EXPECT_EQ(g_.at("N").machine->published.size(), 200U);
-  ASSERT_TRUE(active("A"));
+  cluster_.start(options);
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("N", phase::serving); }, seconds{10}));
+  EXPECT_EQ(cluster_.at("N").replica->history().terms.current().number, 2U);
+  EXPECT_EQ(cluster_.at("N").machine->published.size(), 200U);
+  ASSERT_TRUE(becomes_active("A"));
   expect_equal("A", "N");
 }
 
@@ -433,45 +439,45 @@ TEST_F(catch_up, initdb_reports_which_of_the_dropped_changes_were_still_in_the_l
   const auto with_short_log = [](options& options) { options.log_bytes_hard_max = options.log_bytes_max = 300; };
   start_master(with_short_log);
   start_slave("A");
-  ASSERT_TRUE(active("A"));
+  ASSERT_TRUE(becomes_active("A"));
   write("M", 0, 5);
-  g_.run(seconds{2});
-  g_.crash("A");
+  cluster_.run(seconds{2});
+  cluster_.crash("A");
   write("M", 5, 100);
-  g_.crash("M");
-  g_.start(cluster::defaults("A", role::master));
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::serving); }, seconds{10}));
+  cluster_.crash("M");
+  cluster_.start(cluster::defaults("A", role::master));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::serving); }, seconds{10}));
   auto options = cluster::defaults("M", role::slave);
   with_short_log(options);
   options.initdb_from_replica = "A";
-  g_.start(options);
-  ASSERT_TRUE(active("M"));
-  const auto saved = decode_tail(g_.at("M").tails.front().content)->entries;
-  ASSERT_GT(saved.front().number, serial{6});
-  EXPECT_NE(g_.last_event_message("M", event_kind::tail_saved)
-                .find(fmt::format("its log still holds changes {} to 100", saved.front().number)),
+  cluster_.start(options);
+  ASSERT_TRUE(becomes_active("M"));
+  const auto saved_entries = decode_tail(cluster_.at("M").tails.front().content)->entries;
+  ASSERT_GT(saved_entries.front().number, serial{6});
+  EXPECT_NE(cluster_.last_event_message("M", event_kind::tail_saved)
+                .find(fmt::format("its log still holds changes {} to 100", saved_entries.front().number)),
             std::string::npos)
-      << g_.last_event_message("M", event_kind::tail_saved);
+      << cluster_.last_event_message("M", event_kind::tail_saved);
 }
 
 TEST_F(catch_up, initdb_replaces_a_different_database) {
   start_master();
   write("M", 0, 5);
-  g_.start(cluster::defaults("X", role::slave));
-  g_.stop("X");
-  g_.cut("X", "M");
+  cluster_.start(cluster::defaults("X", role::slave));
+  cluster_.stop("X");
+  cluster_.cut("X", "M");
   options other = cluster::defaults("X", role::master);
-  g_.start(other);
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("X", phase::serving); }, seconds{5}));
-  g_.propose("X", "foreign=1");
-  g_.heal_all();
+  cluster_.start(other);
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("X", phase::serving); }, seconds{5}));
+  cluster_.propose("X", "foreign=1");
+  cluster_.heal_all();
   other.role = role::slave;
-  g_.start(other);
-  g_.run(seconds{5});
-  EXPECT_TRUE(g_.is("X", phase::refused));
+  cluster_.start(other);
+  cluster_.run(seconds{5});
+  EXPECT_TRUE(cluster_.is("X", phase::refused));
   other.initdb_from_replica = "M";
-  g_.start(other);
-  ASSERT_TRUE(active("X"));
+  cluster_.start(other);
+  ASSERT_TRUE(becomes_active("X"));
   expect_equal("X", "M");
 }
 
@@ -480,86 +486,86 @@ TEST_F(catch_up, initdb_from_a_replica_that_does_not_answer_changes_nothing) {
   write("M", 0, 5);
   auto options = cluster::defaults("A", role::slave);
   options.initdb_from_replica = "Nobody";
-  g_.start(options);
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::start_refused); }, seconds{60}));
-  const std::string sentence = g_.last_event_message("A", event_kind::start_refused);
-  EXPECT_NE(sentence.find("'Nobody'"), std::string::npos);
-  EXPECT_NE(sentence.find("'M'"), std::string::npos);
-  EXPECT_FALSE(g_.at("A").disk.present.meta);
+  cluster_.start(options);
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::start_refused); }, seconds{60}));
+  const std::string event_text = cluster_.last_event_message("A", event_kind::start_refused);
+  EXPECT_NE(event_text.find("'Nobody'"), std::string::npos);
+  EXPECT_NE(event_text.find("'M'"), std::string::npos);
+  EXPECT_FALSE(cluster_.at("A").disk.present.meta);
 }
 
 TEST_F(catch_up, new_endpoints_reach_every_replica) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.at("A").replica->handle_endpoints(text("moved"), g_.now());
-  g_.at("M").replica->handle_endpoints(text("master-moved"), g_.now());
-  g_.run(seconds{2});
-  ASSERT_EQ(g_.at("M").replicas.replicas.size(), 2U);
-  EXPECT_EQ(g_.at("M").replicas.replicas[1].endpoints, text("moved"));
-  ASSERT_EQ(g_.at("A").replicas.replicas.size(), 2U);
-  EXPECT_EQ(g_.at("A").replicas.replicas[0].endpoints, text("master-moved"));
-  EXPECT_EQ(g_.at("A").replica->current_master()->endpoints, text("master-moved"));
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
+  cluster_.at("M").replica->handle_endpoints(text("master-moved"), cluster_.now());
+  cluster_.run(seconds{2});
+  ASSERT_EQ(cluster_.at("M").replicas.replicas.size(), 2U);
+  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].endpoints, text("moved"));
+  ASSERT_EQ(cluster_.at("A").replicas.replicas.size(), 2U);
+  EXPECT_EQ(cluster_.at("A").replicas.replicas[0].endpoints, text("master-moved"));
+  EXPECT_EQ(cluster_.at("A").replica->current_master()->endpoints, text("master-moved"));
   // After its next start, each replica uses the new endpoints to reach the others.
-  const auto& met_by_master = g_.at("M").replica->known_replicas();
-  EXPECT_NE(std::ranges::find(met_by_master, replica_info{"A", text("moved")}), met_by_master.end());
-  const auto& met_by_slave = g_.at("A").replica->known_replicas();
-  EXPECT_NE(std::ranges::find(met_by_slave, replica_info{"M", text("master-moved")}), met_by_slave.end());
+  const auto& known_to_master = cluster_.at("M").replica->known_replicas();
+  EXPECT_NE(std::ranges::find(known_to_master, replica_info{"A", text("moved")}), known_to_master.end());
+  const auto& known_to_slave = cluster_.at("A").replica->known_replicas();
+  EXPECT_NE(std::ranges::find(known_to_slave, replica_info{"M", text("master-moved")}), known_to_slave.end());
 }
 
 TEST_F(catch_up, new_endpoints_survive_a_crash_shortly_after_the_change) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.run(seconds{2});
-  g_.at("A").replica->handle_endpoints(text("moved"), g_.now());
-  g_.at("M").replica->handle_endpoints(text("master-moved"), g_.now());
-  g_.run(milliseconds{600});  // a heartbeat carries them
-  for (const auto& [name, met] :
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.run(seconds{2});
+  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
+  cluster_.at("M").replica->handle_endpoints(text("master-moved"), cluster_.now());
+  cluster_.run(milliseconds{600});  // a heartbeat carries them
+  for (const auto& [name, expected] :
        {std::pair{"M", replica_info{"A", text("moved")}}, std::pair{"A", replica_info{"M", text("master-moved")}}}) {
-    g_.crash(name);
-    const auto recorded = decode_meta(*g_.at(name).disk.present.meta)->known_replicas;
-    EXPECT_NE(std::ranges::find(recorded, met), recorded.end()) << name;
+    cluster_.crash(name);
+    const auto recorded = decode_meta(*cluster_.at(name).disk.present.meta)->known_replicas;
+    EXPECT_NE(std::ranges::find(recorded, expected), recorded.end()) << name;
   }
 }
 
 TEST_F(catch_up, a_slave_names_its_last_master_when_it_refuses_a_change) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  for (const bool runs : {true, false}) {
-    if (!runs) {
-      g_.crash("M");
-      ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::searching); }, seconds{10}));
+  ASSERT_TRUE(becomes_active("A"));
+  for (const bool is_master_running : {true, false}) {
+    if (!is_master_running) {
+      cluster_.crash("M");
+      ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::searching); }, seconds{10}));
     }
-    const auto ticket = g_.propose("A", "a=1");
-    ASSERT_NE(g_.answer("A", ticket), nullptr);
-    EXPECT_EQ(g_.answer("A", ticket)->error().code, errc::not_master);
-    EXPECT_NE(g_.answer("A", ticket)->error().message.find("'M'"), std::string::npos);
+    const auto ticket = cluster_.propose("A", "a=1");
+    ASSERT_NE(cluster_.answer("A", ticket), nullptr);
+    EXPECT_EQ(cluster_.answer("A", ticket)->error().code, errc::not_master);
+    EXPECT_NE(cluster_.answer("A", ticket)->error().message.find("'M'"), std::string::npos);
   }
 }
 
 TEST_F(catch_up, a_slave_whose_endpoints_change_stays_active) {
   start_master();
   start_slave("A");
-  ASSERT_TRUE(active("A"));
-  g_.at("A").replica->handle_endpoints(text("moved"), g_.now());
-  g_.run(seconds{2});
-  EXPECT_EQ(g_.at("M").replicas.replicas[1].endpoints, text("moved"));
-  EXPECT_FALSE(g_.reported("M", event_kind::slave_dropped));
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
+  cluster_.run(seconds{2});
+  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].endpoints, text("moved"));
+  EXPECT_FALSE(cluster_.reported("M", event_kind::slave_dropped));
 }
 
 TEST_F(catch_up, endpoints_that_change_during_a_snapshot_reach_the_master) {
   start_master();
   write("M", 0, 1000);
   start_slave("A");
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::catching_up); }, seconds{5}));
-  g_.at("A").replica->handle_endpoints(text("moved"), g_.now());
-  ASSERT_TRUE(active("A"));
-  g_.run(seconds{2});
-  EXPECT_EQ(g_.at("M").replicas.replicas[1].endpoints, text("moved"));
-  EXPECT_FALSE(g_.reported("M", event_kind::slave_dropped));
-  EXPECT_TRUE(g_.reported("M", event_kind::snapshot_sent));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::catching_up); }, seconds{5}));
+  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.run(seconds{2});
+  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].endpoints, text("moved"));
+  EXPECT_FALSE(cluster_.reported("M", event_kind::slave_dropped));
+  EXPECT_TRUE(cluster_.reported("M", event_kind::snapshot_sent));
 }
 
 }  // namespace

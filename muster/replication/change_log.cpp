@@ -26,12 +26,13 @@ void change_log::copy_after(serial after, std::size_t bytes_max, std::vector<log
                             std::size_t count_max) const {
   MUSTER_INVARIANT(reaches_back_to(after), "the log still holds the requested changes");
   if (after >= last_) return;
-  std::size_t taken_bytes = 0;
-  const std::size_t before = out.size();
+  std::size_t copied_bytes = 0;
+  const std::size_t size_before = out.size();
   for (std::size_t i = after.value() + 1 - first().value(); i < entries_.size(); ++i) {
     const std::size_t entry_bytes = entries_[i].change.size_bytes();
-    if (out.size() - before >= count_max || (out.size() > before && taken_bytes + entry_bytes > bytes_max)) return;
-    taken_bytes += entry_bytes;
+    if (out.size() - size_before >= count_max || (out.size() > size_before && copied_bytes + entry_bytes > bytes_max))
+      return;
+    copied_bytes += entry_bytes;
     out.push_back(entries_[i]);
   }
 }
@@ -60,9 +61,9 @@ serial change_log::trim_point(const bounds& limits, const std::vector<log_entry>
   serial keep_from = first();
   for (std::size_t i = 0; i < entries_.size() && keep_from <= limits.always_keep_after; ++i) {
     const bool is_needed = keep_from > limits.keep_after;
-    const bool too_much = count > limits.entries_max || total_bytes > limits.bytes_max;
-    const bool enough_for_now = i >= added.size() + limits.trim_entries_max;
-    if (total_bytes <= bytes_hard_max && (is_needed || !too_much || enough_for_now)) break;
+    const bool is_over_limit = count > limits.entries_max || total_bytes > limits.bytes_max;
+    const bool has_trimmed_enough = i >= added.size() + limits.trim_entries_max;
+    if (total_bytes <= bytes_hard_max && (is_needed || !is_over_limit || has_trimmed_enough)) break;
     total_bytes -= entries_[i].change.size_bytes();
     --count;
     keep_from = next(keep_from);

@@ -9,7 +9,7 @@ namespace {
 
 log_entry entry(std::uint64_t number, std::size_t size = 10) { return {serial{number}, shared_bytes{bytes(size, 7)}}; }
 
-change_log filled(std::uint64_t from, std::uint64_t to) {
+change_log filled_log(std::uint64_t from, std::uint64_t to) {
   change_log out{serial{from - 1}};
   for (std::uint64_t i = from; i <= to; ++i) {
     out.append(entry(i));
@@ -26,14 +26,14 @@ TEST(change_log, accepts_only_entries_that_have_no_gap_and_end_at_the_last_chang
 }
 
 TEST(change_log, reaches_back_to_a_serial_if_it_holds_all_later_changes) {
-  const auto log = filled(5, 9);
+  const auto log = filled_log(5, 9);
   EXPECT_TRUE(log.reaches_back_to(serial{4}));
   EXPECT_FALSE(log.reaches_back_to(serial{3}));
   EXPECT_TRUE(log.reaches_back_to(serial{9}));
 }
 
 TEST(change_log, copies_at_least_one_change_and_respects_the_byte_and_count_limits) {
-  const auto log = filled(5, 9);
+  const auto log = filled_log(5, 9);
   std::vector<log_entry> out;
   log.copy_after(serial{5}, 1, out);
   ASSERT_EQ(out.size(), 1U);
@@ -50,7 +50,7 @@ TEST(change_log, copies_at_least_one_change_and_respects_the_byte_and_count_limi
 }
 
 TEST(change_log, keeps_needed_changes_beyond_the_soft_bound_but_not_the_hard_one) {
-  const auto log = filled(1, 100);
+  const auto log = filled_log(1, 100);
   change_log::bounds limits{.entries_max = 10,
                             .bytes_max = 1'000'000,
                             .bytes_hard_max = 1'000'000,
@@ -67,7 +67,7 @@ TEST(change_log, keeps_needed_changes_beyond_the_soft_bound_but_not_the_hard_one
 }
 
 TEST(change_log, erases_a_long_log_that_is_no_longer_needed_little_by_little) {
-  const auto log = filled(1, 100);
+  const auto log = filled_log(1, 100);
   change_log::bounds limits{.entries_max = 10,
                             .bytes_max = 1'000'000,
                             .bytes_hard_max = 1'000'000,
@@ -80,28 +80,28 @@ TEST(change_log, erases_a_long_log_that_is_no_longer_needed_little_by_little) {
 }
 
 RC_GTEST_PROP(change_log, keeps_its_bounds_and_never_trims_changes_that_it_must_keep, ()) {
-  const auto number = [](int max) { return static_cast<std::uint64_t>(*rc::gen::inRange(0, max)); };
+  const auto random_below = [](int max) { return static_cast<std::uint64_t>(*rc::gen::inRange(0, max)); };
   change_log log;
   for (int step = 0; step < 20; ++step) {
     std::vector<log_entry> added;
-    for (std::uint64_t i = number(5); i > 0; --i) {
-      added.push_back(entry(log.last().value() + added.size() + 1, number(30)));
+    for (std::uint64_t i = random_below(5); i > 0; --i) {
+      added.push_back(entry(log.last().value() + added.size() + 1, random_below(30)));
     }
     const std::uint64_t end = log.last().value() + added.size();
     const change_log::bounds limits{.entries_max = 10,
                                     .bytes_max = 150,
                                     .bytes_hard_max = 400,
-                                    .keep_after = serial{number(static_cast<int>(end) + 1)},
-                                    .always_keep_after = serial{number(static_cast<int>(end) + 1)}};
-    const serial cut = log.trim_point(limits, added);
-    RC_ASSERT(cut.value() <= std::max(limits.always_keep_after.value() + 1, log.first().value()));
+                                    .keep_after = serial{random_below(static_cast<int>(end) + 1)},
+                                    .always_keep_after = serial{random_below(static_cast<int>(end) + 1)}};
+    const serial keep_from = log.trim_point(limits, added);
+    RC_ASSERT(keep_from.value() <= std::max(limits.always_keep_after.value() + 1, log.first().value()));
     for (auto& entry : added) {
       log.append(std::move(entry));
     }
-    log.trim_below(cut);
+    log.trim_below(keep_from);
     RC_ASSERT(log.last() == serial{end});
-    const bool may_be_cut = log.first() <= limits.always_keep_after && log.size() > 0;
-    RC_ASSERT((!may_be_cut || log.held_bytes() <= limits.bytes_hard_max || log.first().value() > end - 5));
+    const bool may_be_trimmed = log.first() <= limits.always_keep_after && log.size() > 0;
+    RC_ASSERT((!may_be_trimmed || log.held_bytes() <= limits.bytes_hard_max || log.first().value() > end - 5));
   }
 }
 

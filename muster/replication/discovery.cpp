@@ -7,8 +7,8 @@ namespace muster::replication {
 void discovery::begin(shared_state& shared, instant now, duration timeout) {
   round_ = ++shared.last_round;
   self_ = shared.incarnation;
-  running_ = true;
-  complete_ = false;
+  is_running_ = true;
+  is_complete_ = false;
   deadline_ = now + timeout;
   answers_.clear();
   shared.effects.ask = discover{.question = {.round = round_, .from = shared.describe_self()},
@@ -16,21 +16,21 @@ void discovery::begin(shared_state& shared, instant now, duration timeout) {
 }
 
 void discovery::handle_description(peer_id from, const description& received, instant now) {
-  if (!running_ || received.round != round_ || received.from.incarnation == self_ || now > deadline_) return;
-  const auto known =
-      std::ranges::find(answers_, received.from.incarnation, [](const answer& a) { return a.replica.incarnation; });
-  if (known == answers_.end()) answers_.push_back({from, received.from});
+  if (!is_running_ || received.round != round_ || received.from.incarnation == self_ || now > deadline_) return;
+  const auto found = std::ranges::find(answers_, received.from.incarnation,
+                                       [](const answer& candidate) { return candidate.replica.incarnation; });
+  if (found == answers_.end()) answers_.push_back({from, received.from});
 }
 
 void discovery::handle_complete(std::uint64_t round) noexcept {
-  if (running_ && round == round_) complete_ = true;
+  if (is_running_ && round == round_) is_complete_ = true;
 }
 
 void discovery::handle_peer_gone(peer_id peer) noexcept {
   std::erase_if(answers_, [&](const answer& candidate) { return candidate.from == peer; });
 }
 
-void discovery::end_by(instant at) noexcept { deadline_ = std::min(deadline_, at); }
+void discovery::end_by(instant limit) noexcept { deadline_ = std::min(deadline_, limit); }
 
 std::vector<self_description> discovery::descriptions() const {
   std::vector<self_description> out;

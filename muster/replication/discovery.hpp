@@ -21,7 +21,7 @@ class discovery {
 
   /// Begins a round, which ends at `now + timeout` at the latest.
   void begin(shared_state& shared, instant now, duration timeout);
-  void cancel() noexcept { running_ = false; }
+  void cancel() noexcept { is_running_ = false; }
 
   /// Records an answer to this round and ignores answers to others. If a replica answers on several connections, its
   /// first answer counts.
@@ -29,14 +29,14 @@ class discovery {
   void handle_complete(std::uint64_t round) noexcept;
   void handle_peer_gone(peer_id peer) noexcept;
 
-  /// Shortens the round to end at `at`. Used once a suitable replica has answered, to wait only briefly for a better
+  /// Shortens the round to end at `limit`. Used once a suitable replica has answered, to wait only briefly for a better
   /// one.
-  void end_by(instant at) noexcept;
+  void end_by(instant limit) noexcept;
 
-  [[nodiscard]] bool is_running() const noexcept { return running_; }
-  [[nodiscard]] bool is_over(instant now) const noexcept { return running_ && (complete_ || now >= deadline_); }
+  [[nodiscard]] bool is_running() const noexcept { return is_running_; }
+  [[nodiscard]] bool is_over(instant now) const noexcept { return is_running_ && (is_complete_ || now >= deadline_); }
   [[nodiscard]] instant deadline() const noexcept {
-    return running_ ? (complete_ ? instant{} : deadline_) : instant_never;
+    return is_running_ ? (is_complete_ ? instant{} : deadline_) : instant_never;
   }
   /// The replicas that answered, without this one.
   [[nodiscard]] const std::vector<answer>& answers() const noexcept { return answers_; }
@@ -45,8 +45,8 @@ class discovery {
  private:
   std::uint64_t round_{0};
   uuid self_;
-  bool running_{false};
-  bool complete_{false};
+  bool is_running_{false};
+  bool is_complete_{false};
   instant deadline_{};
   std::vector<answer> answers_;
 };

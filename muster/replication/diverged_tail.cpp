@@ -42,10 +42,10 @@ bytes encode(const diverged_tail& tail) {
     out.blob(entry.change.view());
   }
   bytes file = std::move(out).take();
-  byte_writer end;
-  end.u64(checksum(file));
-  const bytes sum = std::move(end).take();
-  file.insert(file.end(), sum.begin(), sum.end());
+  byte_writer trailer;
+  trailer.u64(checksum(file));
+  const bytes trailer_bytes = std::move(trailer).take();
+  file.insert(file.end(), trailer_bytes.begin(), trailer_bytes.end());
   return file;
 }
 
@@ -62,8 +62,8 @@ result<diverged_tail> decode_tail(byte_view file) {
                 file[magic.size()], format_version);
   }
   const byte_view content = file.first(file.size() - checksum_bytes);
-  byte_reader end{file.subspan(content.size())};
-  if (end.u64() != checksum(content)) {
+  byte_reader trailer{file.subspan(content.size())};
+  if (trailer.u64() != checksum(content)) {
     return fail(errc::corrupt, "the file of diverged changes is damaged: its checksum is wrong");
   }
 
@@ -79,21 +79,21 @@ result<diverged_tail> decode_tail(byte_view file) {
     if (!out.entries.empty() && number != next(out.entries.back().number)) in.set_failed();
     out.entries.push_back({number, shared_bytes{change}});
   }
-  if (auto whole = in.finish("the file of diverged changes"); !whole) return fail(whole.error());
+  if (auto finished = in.finish("the file of diverged changes"); !finished) return fail(finished.error());
   return out;
 }
 
 std::string tail_file_name(const diverged_tail& tail) {
   constexpr std::size_t name_length_max = 40;
-  std::string safe;
+  std::string safe_name;
   for (const char c : tail.replica) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (safe.size() < name_length_max) safe.push_back(plain ? c : '-');
+    const bool is_safe = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+    if (safe_name.size() < name_length_max) safe_name.push_back(is_safe ? c : '-');
   }
   const serial first = tail.entries.empty() ? next(tail.dropped.last) : tail.entries.front().number;
-  const term wrote = tail.dropped.terms.current();
-  return fmt::format("diverged-{}-{}-{}-term{}-{}.tail", safe, first, tail.dropped.last, wrote.number,
-                     wrote.id.str().substr(0, 8));
+  const term last_term = tail.dropped.terms.current();
+  return fmt::format("diverged-{}-{}-{}-term{}-{}.tail", safe_name, first, tail.dropped.last, last_term.number,
+                     last_term.id.str().substr(0, 8));
 }
 
 }  // namespace muster::replication

@@ -23,16 +23,16 @@ role_byte to_byte(const std::optional<role>& value) {
 
 bytes encode(const durable_meta& meta) {
   byte_writer out;
-  const bool has_decisions = meta.terms_before || meta.abandoned;
-  out.u8(has_decisions ? meta_version : 1);
+  const bool needs_version_2 = meta.terms_before || meta.abandoned;
+  out.u8(needs_version_2 ? meta_version : 1);
   encode(out, meta.history);
   out.u8(static_cast<std::uint8_t>(to_byte(meta.last_role)));
   out.size(meta.known_replicas.size());
-  for (const auto& known : meta.known_replicas) {
-    out.string(known.name);
-    out.blob(known.endpoints);
+  for (const auto& replica : meta.known_replicas) {
+    out.string(replica.name);
+    out.blob(replica.endpoints);
   }
-  if (has_decisions) {
+  if (needs_version_2) {
     encode(out, meta.terms_before.value_or(lineage{}));
     const auto abandoned = meta.abandoned.value_or(abandoned_history{});
     out.size(abandoned.term);
@@ -60,26 +60,26 @@ result<durable_meta> decode_meta(byte_view input) {
   }
   const std::size_t count = in.count(2);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
-    replica_info known;
-    known.name = std::string{in.string()};
+    replica_info replica;
+    replica.name = std::string{in.string()};
     const byte_view endpoints = in.blob();
-    known.endpoints.assign(endpoints.begin(), endpoints.end());
-    out.known_replicas.push_back(std::move(known));
+    replica.endpoints.assign(endpoints.begin(), endpoints.end());
+    out.known_replicas.push_back(std::move(replica));
   }
   if (version > 1) {
     if (auto before = decode_lineage(in); !before.empty()) out.terms_before = std::move(before);
     const abandoned_history abandoned{.term = in.size(), .last = serial{in.size()}};
     if (abandoned.term != 0) out.abandoned = abandoned;
   }
-  if (auto whole = in.finish("the database's metadata"); !whole) return fail(whole.error());
+  if (auto finished = in.finish("the database's metadata"); !finished) return fail(finished.error());
   return out;
 }
 
 result<bytes> mark_restored(byte_view meta) {
-  auto content = decode_meta(meta);
-  if (!content) return fail(content.error());
-  content->last_role.reset();
-  return encode(*content);
+  auto decoded = decode_meta(meta);
+  if (!decoded) return fail(decoded.error());
+  decoded->last_role.reset();
+  return encode(*decoded);
 }
 
 }  // namespace muster::replication

@@ -13,19 +13,19 @@
 namespace muster::replication {
 
 void follower::set_phase(phase next) {
-  const bool still_refused = shared_.phase == phase::refused && (next == phase::searching || next == phase::opening);
-  if (!still_refused) shared_.phase = copy_from_.empty() ? next : phase::copying;
+  const bool is_still_refused = shared_.phase == phase::refused && (next == phase::searching || next == phase::opening);
+  if (!is_still_refused) shared_.phase = copy_from_.empty() ? next : phase::copying;
 }
 
 void follower::start(instant now) { search(now); }
 
 void follower::stop() {
-  leave(refusal::asked_to_leave, fmt::format("replica '{}' is shutting down", shared_.options.name));
+  end_session(refusal::asked_to_leave, fmt::format("replica '{}' is shutting down", shared_.options.name));
   step_ = step::stopped;
 }
 
-void follower::rest(instant now) {
-  step_ = step::resting;
+void follower::back_off(instant now) {
+  step_ = step::backing_off;
   const unsigned doublings = std::min(failures_++, 16U);
   due_ = now + shared_.jittered(
                    std::min(shared_.options.retry_delay_min * (1U << doublings), shared_.options.retry_delay_max));
@@ -44,27 +44,27 @@ void follower::handle_description(peer_id from, const description& received, ins
   // `copy_from_` names the replica whose database is to be copied, but all masters have the same name. So if a master
   // that has stepped down answers first, keep waiting for its successor.
   const bool is_source = received.from.name == copy_from_ && received.from.phase != phase::stepped_down;
-  if (copy_from_.empty() ? suits(received.from) : is_source) round_.end_by(now + shared_.options.discovery_grace);
+  if (copy_from_.empty() ? is_suitable(received.from) : is_source) round_.end_by(now + shared_.options.discovery_grace);
 }
 
-bool follower::suits(const self_description& master) const {
-  const history& own = shared_.position();
-  return is_serving_master(master) && (!own.has_copy() || master.history.database == own.database) &&
-         master.history.terms.current().number >= own.terms.current().number;
+bool follower::is_suitable(const self_description& master) const {
+  const history& own_history = shared_.position();
+  return is_serving_master(master) && (!own_history.has_copy() || master.history.database == own_history.database) &&
+         master.history.terms.current().number >= own_history.terms.current().number;
 }
 
 void follower::handle_discovery_complete(std::uint64_t round, instant now) { round_.handle_complete(round); }
 
 void follower::finish_search(instant now) {
   round_.cancel();
-  if (auto found = copy_from_.empty() ? choose(now) : choose_source(now)) {
+  if (auto found = copy_from_.empty() ? choose_master(now) : choose_source(now)) {
     open_session(*found, now);
-  } else if (!copied_) {
-    rest(now);
+  } else if (!copy_outcome_) {
+    back_off(now);
   }
 }
 
-std::optional<discovery::answer> follower::choose(instant now) {
+std::optional<discovery::answer> follower::choose_master(instant now) {
   const self_description self = shared_.describe_self();
   std::vector<discovery::answer> masters;
   std::ranges::copy_if(round_.answers(), std::back_inserter(masters),
@@ -76,15 +76,15 @@ std::optional<discovery::answer> follower::choose(instant now) {
   }
   if (masters.empty()) {
     list_answering_replicas();
-    const std::string sentence =
+    const std::string text =
         self.history.has_copy()
             ? fmt::format("no master answers; '{}' serves its own copy with {} changes", self.name, self.history.last)
             : fmt::format(
                   "no master answers, and '{}' has no data yet: it serves clients after it has copied the data from a "
                   "master",
                   self.name);
-    if (shared_.phase != phase::refused && std::exchange(reported_, sentence) != sentence) {
-      shared_.report(event_kind::no_master, "", sentence);
+    if (shared_.phase != phase::refused && std::exchange(last_failure_, text) != text) {
+      shared_.report(event_kind::no_master, "", text);
     }
     return std::nullopt;
   }
@@ -92,22 +92,23 @@ std::optional<discovery::answer> follower::choose(instant now) {
   // Among the masters of this replica's database, choose the one with the highest term. A master with a lower term has
   // been replaced.
   const auto rank = [&](const discovery::answer& answer) {
-    const bool ours = !self.history.has_copy() || answer.replica.history.database == self.history.database;
-    return ours ? answer.replica.history.terms.current().number : 0;
+    const bool is_same_database = !self.history.has_copy() || answer.replica.history.database == self.history.database;
+    return is_same_database ? answer.replica.history.terms.current().number : 0;
   };
   std::ranges::stable_sort(masters, std::greater{}, rank);
   const discovery::answer* best = &masters.front();
   for (const auto& other : masters) {
-    const term theirs = other.replica.history.terms.current();
-    if (rank(other) == 0 || rank(other) != rank(*best) || theirs == best->replica.history.terms.current()) continue;
-    if (theirs == self.history.terms.current()) {
+    const term other_term = other.replica.history.terms.current();
+    if (rank(other) == 0 || rank(other) != rank(*best) || other_term == best->replica.history.terms.current()) continue;
+    if (other_term == self.history.terms.current()) {
       best = &other;  // two terms with the same number: prefers the one that this replica already follows
     } else if (best->replica.history.terms.current() != self.history.terms.current()) {
       become_refused(
           event_kind::refused_master, other.replica.name,
           fmt::format("'{}' is master in term {} and '{}' in term {}: '{}' cannot know which one to follow. Stop one "
                       "of them and restart the other with --force",
-                      best->replica.name, best->replica.history.terms.current(), other.replica.name, theirs, self.name),
+                      best->replica.name, best->replica.history.terms.current(), other.replica.name, other_term,
+                      self.name),
           now);
       return std::nullopt;
     }
@@ -163,18 +164,18 @@ void follower::handle_refused(peer_id from, const refused& received, instant now
   const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
   if (!copy_from_.empty()) {
     copy_failed(received.message, !is_temporary, now);
-    if (!copied_) rest(now);
+    if (!copy_outcome_) back_off(now);
   } else if (is_temporary) {
-    rest(now);
+    back_off(now);
   } else {
     become_refused(event_kind::refused_by_master, received.from.name, received.message, now);
-    rest(now);
+    back_off(now);
   }
 }
 
 void follower::handle_opened(peer_id from, const opened& received, instant now) {
-  const bool awaited = step_ == step::opening && received.attempt == attempts_ && from == upstream_.from;
-  if (!awaited) {
+  const bool is_awaited = step_ == step::opening && received.attempt == attempts_ && from == upstream_.from;
+  if (!is_awaited) {
     if (!session_ || session_->id != received.session) {
       shared_.send(from,
                    closed{.session = received.session,
@@ -190,10 +191,10 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
                      .master = received.from,
                      .plan = received.plan,
                      .replica_set_version = received.replicas.version,
-                     .heard = now,
-                     .sent = now};
-  follow_verdict histories;
-  if (!accept(received, histories, now)) return;
+                     .last_received = now,
+                     .last_sent = now};
+  follow_verdict verdict;
+  if (!accept(received, verdict, now)) return;
   if (copy_from_.empty()) {
     for (const auto& replica : received.replicas.replicas) {
       if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
@@ -203,71 +204,71 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
     shared_.report(
         event_kind::master_found, received.from.name,
         fmt::format("'{}' follows master '{}' in term {}, and catches up from change {} {}", shared_.options.name,
-                    received.from.name, received.from.history.terms.current(), histories.fork,
+                    received.from.name, received.from.history.terms.current(), verdict.fork,
                     received.plan == catch_up_plan::log ? "using the master's log" : "using a snapshot"));
   }
   shared_.phase = copy_from_.empty() ? phase::catching_up : phase::copying;
   shared_.trouble.clear();
-  if (histories.has_tail && shared_.journal.log().size() == 0) {
+  if (verdict.has_tail && shared_.journal.log().size() == 0) {
     shared_.report(
         event_kind::tail_not_saved, shared_.options.name,
         fmt::format("this replica drops changes {} to {}, which '{}' does not have. They are not saved, because its "
                     "log does not hold them any more",
-                    next(histories.fork), shared_.position().last, received.from.name));
-    histories.has_tail = false;
+                    next(verdict.fork), shared_.position().last, received.from.name));
+    verdict.has_tail = false;
   }
-  if (histories.has_tail) {
-    save_tail_after(histories.fork, received.from);
+  if (verdict.has_tail) {
+    save_tail_after(verdict.fork, received.from);
   } else {
     begin_session(now);
   }
 }
 
-bool follower::accept(const opened& received, follow_verdict& histories, instant now) {
+bool follower::accept(const opened& received, follow_verdict& verdict, instant now) {
   const self_description self = shared_.describe_self();
-  histories = check_follow(self, received.from);
+  verdict = check_follow(self, received.from);
   refusal reason = refusal::cannot_apply;
-  std::string sentence;
+  std::string text;
   if (!common_version(self.versions, {received.version, received.version})) {
     reason = refusal::no_common_version;
-    sentence = no_common_version_message(self, received.from);
+    text = no_common_version_message(self, received.from);
   } else if (!copy_from_.empty()) {
     if (received.plan == catch_up_plan::snapshot && received.from.history.has_copy()) {
       // The operator has ordered a copy, which replaces this replica's data. If both replicas have the same database,
       // the changes that only this one has (its *tail*) are saved first, as far as its log holds them.
-      histories.has_tail = self.history.has_copy() && self.history.database == received.from.history.database &&
-                           self.history.last > fork_point(self.history, received.from.history);
-      histories.fork = fork_point(self.history, received.from.history);
+      verdict.has_tail = self.history.has_copy() && self.history.database == received.from.history.database &&
+                         self.history.last > fork_point(self.history, received.from.history);
+      verdict.fork = fork_point(self.history, received.from.history);
       return true;
     }
-    sentence = fmt::format("replica '{}' offers no snapshot", received.from.name);
-  } else if (histories.refused) {
-    reason = *histories.refused;
-    sentence = histories.message;
-  } else if (received.plan == catch_up_plan::log && (!self.history.has_copy() || histories.fork != self.history.last)) {
-    sentence = fmt::format("master '{}' would continue after {}, but '{}' ends at {}", received.from.name,
-                           histories.fork, self.name, self.history.last);
-  } else if (histories.has_tail && !shared_.journal.log().reaches_back_to(histories.fork)) {
-    sentence = fmt::format(
+    text = fmt::format("replica '{}' offers no snapshot", received.from.name);
+  } else if (verdict.refused) {
+    reason = *verdict.refused;
+    text = verdict.message;
+  } else if (received.plan == catch_up_plan::log && (!self.history.has_copy() || verdict.fork != self.history.last)) {
+    text = fmt::format("master '{}' would continue after {}, but '{}' ends at {}", received.from.name, verdict.fork,
+                       self.name, self.history.last);
+  } else if (verdict.has_tail && !shared_.journal.log().reaches_back_to(verdict.fork)) {
+    text = fmt::format(
         "'{}' holds changes after {} that master '{}' lacks, and its log no longer has all of them, so they cannot be "
         "saved. To discard them, start '{}' once with --initdb-from-replica {}",
-        self.name, histories.fork, received.from.name, self.name, received.from.name);
+        self.name, verdict.fork, received.from.name, self.name, received.from.name);
   } else {
     return true;
   }
-  leave(reason, sentence);
+  end_session(reason, text);
   if (copy_from_.empty()) {
-    become_refused(event_kind::refused_master, received.from.name, sentence, now);
-    rest(now);
+    become_refused(event_kind::refused_master, received.from.name, text, now);
+    back_off(now);
   } else {
-    copy_failed(sentence, true, now);
+    copy_failed(text, true, now);
   }
   return false;
 }
 
 void follower::save_tail_after(serial fork, const self_description& master) {
   step_ = step::saving_tail;
-  if (tail_being_saved_) {
+  if (is_saving_tail_) {
     return;  // an earlier session has begun to save the tail; its outcome counts for this session too
   }
   const change_log& log = shared_.journal.log();
@@ -278,49 +279,49 @@ void follower::save_tail_after(serial fork, const self_description& master) {
   // Copy the whole tail without a size limit, because any change that is not copied would be lost.
   log.copy_after(std::max(fork, serial{log.first().value() - 1}), std::numeric_limits<std::size_t>::max(),
                  tail.entries);
-  tail_sentence_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
-                               shared_.position().last, master.name);
+  tail_message_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
+                              shared_.position().last, master.name);
   if (!log.reaches_back_to(fork)) {
-    tail_sentence_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
+    tail_message_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
   }
   shared_.effects.tail = replication::save_tail{.suggested_name = tail_file_name(tail), .content = encode(tail)};
-  tail_being_saved_ = true;
+  is_saving_tail_ = true;
 }
 
 void follower::handle_tail_saved(const result<std::string>& outcome, instant now) {
-  tail_being_saved_ = false;
+  is_saving_tail_ = false;
   if (outcome) {
     shared_.report(event_kind::tail_saved, shared_.options.name,
                    fmt::format("{}; they are saved in {} ('muster db diverged' shows them and can apply them again)",
-                               tail_sentence_, *outcome));
+                               tail_message_, *outcome));
   }
   if (step_ != step::saving_tail) return;
   if (outcome) {
     begin_session(now);
     return;
   }
-  const std::string sentence =
+  const std::string text =
       fmt::format("changes that this replica must drop cannot be saved: {}", outcome.error().message);
-  leave(refusal::storage, sentence);
+  end_session(refusal::storage, text);
   if (copy_from_.empty()) {
-    become_refused(event_kind::tail_not_saved, shared_.options.name, sentence, now);
-    rest(now);
+    become_refused(event_kind::tail_not_saved, shared_.options.name, text, now);
+    back_off(now);
   } else {
-    copy_failed(sentence, true, now);
+    copy_failed(text, true, now);
   }
 }
 
-void follower::become_refused(event_kind kind, const std::string& replica, const std::string& sentence, instant now) {
+void follower::become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now) {
   shared_.phase = phase::refused;
-  shared_.trouble = sentence;
-  if (std::exchange(reported_, sentence) != sentence) shared_.report(kind, replica, sentence);
+  shared_.trouble = text;
+  if (std::exchange(last_failure_, text) != text) shared_.report(kind, replica, text);
 }
 
-void follower::copy_failed(std::string sentence, bool is_final, instant now) {
+void follower::copy_failed(std::string text, bool is_final, instant now) {
   constexpr unsigned attempts_max = 3;
   if (is_final || ++copy_failures_ >= attempts_max) {
     step_ = step::stopped;
-    copied_ = fail(errc::unavailable, "{}", sentence);
+    copy_outcome_ = fail(errc::unavailable, "{}", text);
   }
 }
 
@@ -328,17 +329,17 @@ void follower::observe(const self_description& other, instant now) {
   if (!copy_from_.empty() || !is_serving_master(other)) return;
   if (!session_) {
     // The master may have restarted with new endpoints. Its `describe` message may be the only way to learn them.
-    if (suits(other)) shared_.journal.remember_replica({other.name, other.endpoints}, now);
-    if (step_ == step::resting) due_ = std::min(due_, now + shared_.options.retry_delay_min);
+    if (is_suitable(other)) shared_.journal.remember_replica({other.name, other.endpoints}, now);
+    if (step_ == step::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;
   }
-  const history& followed = session_->master.history;
-  if (other.history.database == followed.database &&
-      other.history.terms.current().number > followed.terms.current().number) {
-    const std::string sentence =
+  const history& master_history = session_->master.history;
+  if (other.history.database == master_history.database &&
+      other.history.terms.current().number > master_history.terms.current().number) {
+    const std::string text =
         fmt::format("'{}' is master in the higher term {}", other.name, other.history.terms.current());
-    leave(refusal::lower_term, sentence);
-    lose_master(sentence, now);
+    end_session(refusal::lower_term, text);
+    lose_master(text, now);
   }
 }
 
@@ -347,7 +348,7 @@ void follower::announce_endpoints(instant now) {
   if (step_ == step::opening) {
     search(now);  // the pending `open` has the old endpoints, so start again
   } else if (session_) {
-    session_->moved = true;
+    session_->endpoints_changed = true;
     if (step_ == step::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
   }
 }

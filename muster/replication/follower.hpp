@@ -60,12 +60,12 @@ class follower {
   /// The last master that this process followed; empty if there was none.
   [[nodiscard]] const std::string& last_master() const noexcept { return last_master_; }
   /// With `copy_from`: the outcome of the copy, once it has ended.
-  [[nodiscard]] const std::optional<result<void>>& copy_outcome() const noexcept { return copied_; }
+  [[nodiscard]] const std::optional<result<void>>& copy_outcome() const noexcept { return copy_outcome_; }
 
  private:
   enum class step : std::uint8_t {
     stopped,
-    resting,  ///< waits until `due_`, then searches
+    backing_off,  ///< waits until `due_`, then searches
     searching,
     opening,  ///< waits until `due_` for the answer to `open`
     saving_tail,
@@ -73,7 +73,7 @@ class follower {
     following,
     receiving,  ///< receives a snapshot
   };
-  enum class stored : std::uint8_t { nothing, terms, changes, chunk, snapshot };
+  enum class write_kind : std::uint8_t { nothing, terms, changes, chunk, snapshot };
 
   struct session {
     session_id id;
@@ -82,51 +82,51 @@ class follower {
     self_description master;
     catch_up_plan plan{catch_up_plan::log};
     std::uint64_t replica_set_version{0};
-    instant heard{};
-    instant sent{};
-    serial acknowledged{};         ///< the last change that the master may have reported as done
-    bool moved{false};             ///< this replica's endpoints have changed since `open`
-    std::optional<append> next{};  ///< arrived while an earlier message was being stored
+    instant last_received{};
+    instant last_sent{};
+    serial acknowledged{};             ///< the last change that the master may have reported as done
+    bool endpoints_changed{false};     ///< this replica's endpoints have changed since `open`
+    std::optional<append> deferred{};  ///< arrived while an earlier message was being stored
   };
 
   // follower.cpp: from searching to an open session
   void search(instant now);
-  void rest(instant now);
+  void back_off(instant now);
   void finish_search(instant now);
   /// Whether `master` is a serving master with the same database id as this replica, and its term is not lower than
   /// this replica's term. If this replica has no database, any serving master is suitable.
-  [[nodiscard]] bool suits(const self_description& master) const;
-  [[nodiscard]] std::optional<discovery::answer> choose(instant now);
+  [[nodiscard]] bool is_suitable(const self_description& master) const;
+  [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
   [[nodiscard]] std::optional<discovery::answer> choose_source(instant now);
   void list_answering_replicas();
   void open_session(const discovery::answer& upstream, instant now);
-  [[nodiscard]] bool accept(const opened& received, follow_verdict& histories, instant now);
+  [[nodiscard]] bool accept(const opened& received, follow_verdict& verdict, instant now);
   void save_tail_after(serial fork, const self_description& master);
   void begin_session(instant now);
-  void become_refused(event_kind kind, const std::string& replica, const std::string& sentence, instant now);
-  void copy_failed(std::string sentence, bool is_final, instant now);
+  void become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now);
+  void copy_failed(std::string text, bool is_final, instant now);
   void set_phase(phase next);
 
   // follower_session.cpp: an open session
   [[nodiscard]] bool in_session(session_id id, peer_id from) const;
   void apply(append received, instant now);
-  void note_from_master(const append& received, instant now);
+  void update_from_master(const append& received, instant now);
   void acknowledge(instant now);
   [[nodiscard]] bool replica_set_shows_own_endpoints() const;
   /// Called after a success: the next failure is reported again, and the next pause is short.
   void reset_failures();
   void take_next_chunk(instant now);
   void finish_snapshot(const snapshot_chunk& last, instant now);
-  void store(stored content, commit next);
-  void cannot_apply(const std::string& sentence, instant now);
+  void begin_write(write_kind kind, commit next);
+  void handle_apply_failure(const std::string& text, instant now);
   /// Ends the session. If `reason` is set, sends `closed` to the other side.
-  void leave(std::optional<refusal> reason, const std::string& sentence);
-  void lose_master(const std::string& sentence, instant now);
-  [[nodiscard]] duration silence_bound() const;
+  void end_session(std::optional<refusal> reason, const std::string& text);
+  void lose_master(const std::string& text, instant now);
+  [[nodiscard]] duration silence_timeout() const;
 
   shared_state& shared_;
   std::string copy_from_;  // empty: follow a master
-  std::optional<result<void>> copied_;
+  std::optional<result<void>> copy_outcome_;
   unsigned copy_failures_{0};
 
   step step_{step::stopped};
@@ -138,13 +138,13 @@ class follower {
   discovery::answer upstream_;
   std::optional<session> session_;
   bool wants_snapshot_{false};
-  bool tail_being_saved_{false};
-  std::string tail_sentence_;
-  std::string reported_;  // the sentence of the last failure, so that each is reported once
+  bool is_saving_tail_{false};
+  std::string tail_message_;
+  std::string last_failure_;  // the message of the last failure, so that each is reported once
 
   std::optional<snapshot_receiver> receiver_;
-  stored storing_{stored::nothing};
-  std::optional<session_id> storing_for_;
+  write_kind pending_write_{write_kind::nothing};
+  std::optional<session_id> writing_session_;
 };
 
 }  // namespace muster::replication

@@ -25,8 +25,8 @@ void follower::begin_steps(instant now) {
       acknowledge(now);
     }
     take_next_chunk(now);
-  } else if (step_ == step::following && session_->next) {
-    apply(*std::exchange(session_->next, std::nullopt), now);
+  } else if (step_ == step::following && session_->deferred) {
+    apply(*std::exchange(session_->deferred, std::nullopt), now);
   } else if (step_ == step::adopting) {
     // This replica must store the master's term before it acknowledges any change from that master. Otherwise it could
     // follow a lower term after a restart.
@@ -37,26 +37,26 @@ void follower::begin_steps(instant now) {
       step_ = step::following;
       acknowledge(now);
     } else {
-      store(stored::terms, shared_.journal.begin_meta(std::move(after)));
+      begin_write(write_kind::terms, shared_.journal.begin_meta(std::move(after)));
     }
   }
 }
 
-void follower::store(stored content, commit next) {
-  storing_ = content;
-  storing_for_ = session_->id;
+void follower::begin_write(write_kind kind, commit next) {
+  pending_write_ = kind;
+  writing_session_ = session_->id;
   shared_.begin_step(step_owner::follower, std::move(next));
 }
 
 void follower::acknowledge(instant now) {
-  session_->sent = now;
+  session_->last_sent = now;
   if (step_ == step::receiving) {
     shared_.send(session_->peer, snapshot_received{.session = session_->id, .next_index = receiver_->next_index()},
                  session_->version);
   } else {
     appended out{
         .session = session_->id, .last = shared_.position().last, .replica_set_version = session_->replica_set_version};
-    if (session_->moved && !replica_set_shows_own_endpoints()) out.endpoints = shared_.options.endpoints;
+    if (session_->endpoints_changed && !replica_set_shows_own_endpoints()) out.endpoints = shared_.options.endpoints;
     shared_.send(session_->peer, std::move(out), session_->version);
   }
 }
@@ -69,21 +69,21 @@ bool follower::replica_set_shows_own_endpoints() const {
 
 void follower::handle_append(peer_id from, append received, instant now) {
   if (!in_session(received.session, from) || received.current != session_->master.history.terms.current()) return;
-  session_->heard = now;
+  session_->last_received = now;
   if (step_ != step::following) {
     return;  // an old duplicate: the master sends no changes until this replica is ready for them
   }
-  note_from_master(received, now);
+  update_from_master(received, now);
   if (shared_.current_step_owner != step_owner::none) {
     // Keep this message until the current write to the store ends. A master has only one message with changes in
     // flight, so it is enough to keep the newest one that has changes.
-    if (!session_->next || !received.entries.empty()) session_->next = std::move(received);
+    if (!session_->deferred || !received.entries.empty()) session_->deferred = std::move(received);
     return;
   }
   apply(std::move(received), now);
 }
 
-void follower::note_from_master(const append& received, instant now) {
+void follower::update_from_master(const append& received, instant now) {
   session_->acknowledged = std::max(session_->acknowledged, received.acknowledged);
   if (received.replicas && received.replicas->version > session_->replica_set_version) {
     session_->replica_set_version = received.replicas->version;
@@ -91,9 +91,9 @@ void follower::note_from_master(const append& received, instant now) {
       if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
     }
     shared_.set_replicas(received.replicas->master_first, received.replicas->replicas);
-    const auto& listed = received.replicas->replicas;
-    if (received.replicas->master_first && !listed.empty() && listed.front().name == session_->master.name) {
-      session_->master.endpoints = listed.front().endpoints;
+    const auto& replicas = received.replicas->replicas;
+    if (received.replicas->master_first && !replicas.empty() && replicas.front().name == session_->master.name) {
+      session_->master.endpoints = replicas.front().endpoints;
     }
   }
   if (received.active && shared_.phase != phase::active) {
@@ -107,7 +107,7 @@ void follower::note_from_master(const append& received, instant now) {
 
 void follower::reset_failures() {
   failures_ = 0;
-  reported_.clear();
+  last_failure_.clear();
   shared_.storage_trouble.clear();
 }
 
@@ -127,9 +127,10 @@ void follower::apply(append received, instant now) {
     if (auto staged = shared_.machine.stage(entry.number, entry.change.view(), rows); !staged) {
       shared_.machine.discard();
       wants_snapshot_ = true;
-      cannot_apply(fmt::format("change {} does not apply at '{}' ({}): the replica resynchronises from a snapshot",
-                               entry.number, shared_.options.name, staged.error().message),
-                   now);
+      handle_apply_failure(
+          fmt::format("change {} does not apply at '{}' ({}): the replica resynchronises from a snapshot", entry.number,
+                      shared_.options.name, staged.error().message),
+          now);
       return;
     }
   }
@@ -138,13 +139,13 @@ void follower::apply(append received, instant now) {
   after.history.acknowledged =
       std::max(after.history.acknowledged, std::min(session_->acknowledged, after.history.last));
   after.history.replicated = std::max(after.history.replicated, after.history.acknowledged);
-  store(stored::changes,
-        shared_.journal.begin_changes(std::move(received.entries), std::move(rows), std::move(after), last));
+  begin_write(write_kind::changes,
+              shared_.journal.begin_changes(std::move(received.entries), std::move(rows), std::move(after), last));
 }
 
 void follower::handle_snapshot_chunk(peer_id from, snapshot_chunk received, instant now) {
   if (!in_session(received.session, from)) return;
-  session_->heard = now;
+  session_->last_received = now;
   if (step_ != step::receiving || !receiver_) {
     if (step_ == step::following && session_->plan == catch_up_plan::snapshot) {
       shared_.send(from, snapshot_received{.session = received.session, .next_index = received.index + 1},
@@ -168,25 +169,25 @@ void follower::take_next_chunk(instant now) {
   }
   auto rows = receiver_->rows_of(*chunk);
   if (!rows) {
-    cannot_apply(fmt::format("the snapshot of '{}' cannot be read at '{}': {}", session_->master.name,
-                             shared_.options.name, rows.error().message),
-                 now);
+    handle_apply_failure(fmt::format("the snapshot of '{}' cannot be read at '{}': {}", session_->master.name,
+                                     shared_.options.name, rows.error().message),
+                         now);
     return;
   }
-  store(stored::chunk, shared_.journal.begin_replacement_rows(chunk->index == 0, *std::move(rows)));
+  begin_write(write_kind::chunk, shared_.journal.begin_replacement_rows(chunk->index == 0, *std::move(rows)));
 }
 
 void follower::finish_snapshot(const snapshot_chunk& last, instant now) {
-  const history& offered = session_->master.history;
-  result<void> whole = receiver_->finish(last);
-  if (whole &&
-      (last.history.database != offered.database || (copy_from_.empty() && last.history.terms != offered.terms))) {
-    whole = fail(errc::corrupt, "its database or term differs from the session's");
+  const history& master_history = session_->master.history;
+  result<void> validation = receiver_->finish(last);
+  if (validation && (last.history.database != master_history.database ||
+                     (copy_from_.empty() && last.history.terms != master_history.terms))) {
+    validation = fail(errc::corrupt, "its database or term differs from the session's");
   }
-  if (!whole) {
-    cannot_apply(fmt::format("the snapshot of '{}' is inconsistent at '{}': {}", session_->master.name,
-                             shared_.options.name, whole.error().message),
-                 now);
+  if (!validation) {
+    handle_apply_failure(fmt::format("the snapshot of '{}' is inconsistent at '{}': {}", session_->master.name,
+                                     shared_.options.name, validation.error().message),
+                         now);
     return;
   }
   durable_meta after = shared_.journal.meta();
@@ -194,66 +195,67 @@ void follower::finish_snapshot(const snapshot_chunk& last, instant now) {
   after.history = last.history;
   after.terms_before.reset();  // `terms_before` and `abandoned` describe the database that is being replaced
   after.abandoned.reset();
-  store(stored::snapshot, shared_.journal.begin_replacement_swap(last.index == 0, std::move(after), last.recent));
+  begin_write(write_kind::snapshot,
+              shared_.journal.begin_replacement_swap(last.index == 0, std::move(after), last.recent));
 }
 
 void follower::handle_committed(const result<void>& outcome, instant now) {
-  const stored content = std::exchange(storing_, stored::nothing);
-  const bool still_wanted = session_ && session_->id == storing_for_;
+  const write_kind kind = std::exchange(pending_write_, write_kind::nothing);
+  const bool is_same_session = session_ && session_->id == writing_session_;
   if (!outcome) {
-    if (content == stored::changes) shared_.machine.discard();
+    if (kind == write_kind::changes) shared_.machine.discard();
     receiver_.reset();
-    if (still_wanted) {
-      const std::string sentence =
+    if (is_same_session) {
+      const std::string text =
           fmt::format("'{}' cannot store its master's data: {}", shared_.options.name, outcome.error().message);
-      leave(refusal::storage, sentence);
+      end_session(refusal::storage, text);
       if (copy_from_.empty()) {
-        become_refused(event_kind::storage_refused, shared_.options.name, sentence, now);
-        rest(now);
+        become_refused(event_kind::storage_refused, shared_.options.name, text, now);
+        back_off(now);
       } else {
-        copy_failed(sentence, true, now);
+        copy_failed(text, true, now);
       }
     }
     return;
   }
-  if (content == stored::changes) {
+  if (kind == write_kind::changes) {
     shared_.machine.publish();
-  } else if (content == stored::snapshot) {
+  } else if (kind == write_kind::snapshot) {
     shared_.machine.install(std::move(*receiver_).take_sink());
     shared_.report(
         event_kind::snapshot_installed, session_ ? session_->master.name : std::string{},
         fmt::format("'{}' has installed a snapshot at change {}", shared_.options.name, shared_.position().last));
     wants_snapshot_ = false;
-    if (!copy_from_.empty()) copied_ = result<void>{};
+    if (!copy_from_.empty()) copy_outcome_ = result<void>{};
   }
-  if (!still_wanted) {
+  if (!is_same_session) {
     receiver_.reset();
     return;
   }
   // The store may have blocked this thread for longer than `master_silence_timeout`. That does not mean that the master
   // was silent, so restart the timeout.
-  session_->heard = now;
-  switch (content) {
-    case stored::nothing: break;
-    case stored::terms:
+  session_->last_received = now;
+  switch (kind) {
+    case write_kind::nothing: break;
+    case write_kind::terms:
       step_ = step::following;
       acknowledge(now);
       break;
-    case stored::changes:
+    case write_kind::changes:
       reset_failures();
       acknowledge(now);
       break;
-    case stored::chunk:
+    case write_kind::chunk:
       receiver_->mark_stored();
       acknowledge(now);
       break;
-    case stored::snapshot:
+    case write_kind::snapshot:
       receiver_->mark_stored();
       acknowledge(now);
       receiver_.reset();
       reset_failures();
       step_ = step::following;
-      if (copied_) {
+      if (copy_outcome_) {
         session_.reset();
         step_ = step::stopped;
       }
@@ -262,62 +264,62 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
   begin_steps(now);
 }
 
-void follower::cannot_apply(const std::string& sentence, instant now) {
-  shared_.report(event_kind::apply_failed, session_->master.name, sentence);
-  leave(refusal::cannot_apply, sentence);
+void follower::handle_apply_failure(const std::string& text, instant now) {
+  shared_.report(event_kind::apply_failed, session_->master.name, text);
+  end_session(refusal::cannot_apply, text);
   if (copy_from_.empty()) {
-    rest(now);
+    back_off(now);
   } else {
-    copy_failed(sentence, true, now);
+    copy_failed(text, true, now);
   }
 }
 
-void follower::leave(std::optional<refusal> reason, const std::string& sentence) {
+void follower::end_session(std::optional<refusal> reason, const std::string& text) {
   if (!session_) return;
   if (reason) {
-    shared_.send(session_->peer, closed{.session = session_->id, .reason = *reason, .message = sentence},
+    shared_.send(session_->peer, closed{.session = session_->id, .reason = *reason, .message = text},
                  session_->version);
   }
   session_.reset();
-  if (storing_ == stored::nothing) receiver_.reset();
+  if (pending_write_ == write_kind::nothing) receiver_.reset();
 }
 
-void follower::lose_master(const std::string& sentence, instant now) {
+void follower::lose_master(const std::string& text, instant now) {
   if (!copy_from_.empty()) {
-    copy_failed(fmt::format("'{}' did not finish sending its database: {}", copy_from_, sentence), false, now);
+    copy_failed(fmt::format("'{}' did not finish sending its database: {}", copy_from_, text), false, now);
   } else {
     shared_.report(event_kind::master_lost, upstream_.replica.name,
                    fmt::format("'{}' has lost master '{}' at change {}: {}", shared_.options.name,
-                               upstream_.replica.name, shared_.position().last, sentence));
+                               upstream_.replica.name, shared_.position().last, text));
     if (shared_.replica_set.master_first) {
       std::vector<replica_info> remaining = shared_.replica_set.replicas;
       std::erase_if(remaining, [&](const replica_info& replica) { return replica.name == upstream_.replica.name; });
       shared_.set_replicas(false, std::move(remaining));
     }
   }
-  if (!copied_) rest(now);
+  if (!copy_outcome_) back_off(now);
 }
 
 void follower::handle_closed(peer_id from, const closed& received, instant now) {
   if (!in_session(received.session, from)) return;
-  leave(std::nullopt, received.message);
+  end_session(std::nullopt, received.message);
   lose_master(received.message, now);
 }
 
 void follower::handle_peer_gone(peer_id peer, instant now) {
   round_.handle_peer_gone(peer);
   if (session_ && session_->peer == peer) {
-    leave(std::nullopt, {});
+    end_session(std::nullopt, {});
     lose_master("its connection broke", now);
   } else if (step_ == step::opening && upstream_.from == peer) {
-    rest(now);
+    back_off(now);
   }
 }
 
 void follower::handle_tick(instant now) {
   switch (step_) {
     case step::stopped: return;
-    case step::resting:
+    case step::backing_off:
       if (now >= due_) search(now);
       return;
     case step::searching:
@@ -328,7 +330,7 @@ void follower::handle_tick(instant now) {
     case step::opening:
       if (now >= due_) {
         if (copy_from_.empty()) {
-          rest(now);
+          back_off(now);
         } else {
           lose_master("it does not answer", now);
         }
@@ -340,28 +342,29 @@ void follower::handle_tick(instant now) {
     case step::receiving: break;
   }
   if (shared_.current_step_owner == step_owner::follower) return;
-  if (now >= session_->heard + silence_bound()) {
-    leave(refusal::missed_bound, fmt::format("'{}' has not heard from its master for too long", shared_.options.name));
+  if (now >= session_->last_received + silence_timeout()) {
+    end_session(refusal::missed_bound,
+                fmt::format("'{}' has not heard from its master for too long", shared_.options.name));
     lose_master("it is silent", now);
-  } else if (now >= std::max(session_->heard, session_->sent) + 2 * shared_.options.resend_interval) {
+  } else if (now >= std::max(session_->last_received, session_->last_sent) + 2 * shared_.options.resend_interval) {
     acknowledge(now);
   }
 }
 
-duration follower::silence_bound() const {
+duration follower::silence_timeout() const {
   return step_ == step::receiving ? shared_.options.catch_up_timeout : shared_.options.master_silence_timeout;
 }
 
 instant follower::next_deadline() const {
   switch (step_) {
-    case step::resting:
+    case step::backing_off:
     case step::opening: return due_;
     case step::searching: return shared_.current_step_owner == step_owner::follower ? instant_never : round_.deadline();
     case step::following:
     case step::receiving:
       if (shared_.current_step_owner == step_owner::follower) return instant_never;
-      return std::min(session_->heard + silence_bound(),
-                      std::max(session_->heard, session_->sent) + 2 * shared_.options.resend_interval);
+      return std::min(session_->last_received + silence_timeout(),
+                      std::max(session_->last_received, session_->last_sent) + 2 * shared_.options.resend_interval);
     case step::stopped:
     case step::saving_tail:
     case step::adopting: break;

@@ -29,19 +29,20 @@ TEST(found_by_simulation, a_change_was_answered_without_the_slave_that_became_ac
     grid.faults.store_max = milliseconds{60};
     grid.start(cluster::defaults("M", role::master));
     ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::serving); }, seconds{5}));
-    bool held = true;
-    grid.on_answer = [&](cluster::node& at, const completion& done) {
-      if (!done.outcome) return;
-      for (const auto& slave : at.replica->status().slaves) {
-        held = held && (!slave.active || grid.at(slave.name).replica->history().last >= *done.outcome);
+    bool is_replicated = true;
+    grid.on_answer = [&](cluster::node& node, const completion& reply) {
+      if (!reply.outcome) return;
+      for (const auto& slave : node.replica->status().slaves) {
+        is_replicated =
+            is_replicated && (!slave.active || grid.at(slave.name).replica->history().last >= *reply.outcome);
       }
     };
     grid.start(cluster::defaults("A", role::slave));
-    for (int i = 0; i < 60 && held; ++i) {
+    for (int i = 0; i < 60 && is_replicated; ++i) {
       grid.propose("M", fmt::format("k=v{}", i));
       grid.run(milliseconds{10});
     }
-    ASSERT_TRUE(held) << "seed " << seed;
+    ASSERT_TRUE(is_replicated) << "seed " << seed;
   }
 }
 
@@ -132,12 +133,12 @@ TEST(found_by_simulation, endpoints_that_changed_while_a_session_was_being_opene
   grid.start(cluster::defaults("A", role::slave));
   ASSERT_TRUE(grid.run_until([&] { return grid.is("A", phase::opening); }, seconds{5}));
   grid.at("A").replica->handle_endpoints(text("elsewhere"), grid.now());
-  const auto reported = [&] {
-    const auto& known = grid.at("M").replicas.replicas;
-    return std::ranges::any_of(known,
+  const auto is_announced = [&] {
+    const auto& replicas = grid.at("M").replicas.replicas;
+    return std::ranges::any_of(replicas,
                                [](const replica_info& replica) { return replica.endpoints == text("elsewhere"); });
   };
-  EXPECT_TRUE(grid.run_until(reported, seconds{10}));
+  EXPECT_TRUE(grid.run_until(is_announced, seconds{10}));
 }
 
 }  // namespace

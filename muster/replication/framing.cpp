@@ -36,11 +36,12 @@ std::vector<bytes> to_frames(bytes encoded, std::uint64_t number, std::size_t pa
     out.push_back(std::move(encoded));
     return out;
   }
-  const byte_view all{encoded};
-  const std::size_t count = (all.size() + payload_bytes_max - 1) / payload_bytes_max;
+  const byte_view content{encoded};
+  const std::size_t count = (content.size() + payload_bytes_max - 1) / payload_bytes_max;
   for (std::size_t index = 0; index < count; ++index) {
-    const std::size_t from = index * payload_bytes_max;
-    out.push_back(make_part(all.subspan(from, std::min(payload_bytes_max, all.size() - from)), number, count, index));
+    const std::size_t offset = index * payload_bytes_max;
+    out.push_back(
+        make_part(content.subspan(offset, std::min(payload_bytes_max, content.size() - offset)), number, count, index));
   }
   return out;
 }
@@ -92,14 +93,14 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
     return std::optional<bytes>{};
   }
 
-  bytes whole;
-  whole.reserve(message.held_bytes);
-  for (const auto& [at, part] : message.parts) {
-    whole.insert(whole.end(), part.begin(), part.end());
+  bytes assembled;
+  assembled.reserve(message.held_bytes);
+  for (const auto& [part_index, part] : message.parts) {
+    assembled.insert(assembled.end(), part.begin(), part.end());
   }
   held_bytes_ -= message.held_bytes;
   partials_.erase(found);
-  return whole;
+  return assembled;
 }
 
 }  // namespace muster::replication

@@ -16,7 +16,7 @@ bool is_live_master(const self_description& replica) {
          replica.phase != phase::copying && replica.phase != phase::read_only;
 }
 
-std::string split_brain_sentence(const self_description& left, const self_description& right) {
+std::string split_brain_message(const self_description& left, const self_description& right) {
   return fmt::format(
       "'{}' has term {} and '{}' has term {}: two replicas were promoted to master independently. Decide which master "
       "to keep, and stop the other. Restart the one to keep with --force, which begins a term above both, and then the "
@@ -24,13 +24,13 @@ std::string split_brain_sentence(const self_description& left, const self_descri
       left.name, left.history.terms.current(), right.name, right.history.terms.current());
 }
 
-std::string running_master_sentence(const self_description& master) {
+std::string running_master_message(const self_description& master) {
   return fmt::format("'{}' is running as the master of term {}. Stop it first", master.name,
                      master.history.terms.current());
 }
 
 /// Why `self` must not start as master while `other` runs; empty if it may.
-std::string objection(const self_description& self, const durable_meta& known, const self_description& other) {
+std::string reason_not_to_start(const self_description& self, const durable_meta& meta, const self_description& other) {
   if (!self.history.has_copy()) {
     if (!other.history.has_copy() && !is_live_master(other)) return {};
     return fmt::format(
@@ -51,36 +51,36 @@ std::string objection(const self_description& self, const durable_meta& known, c
   }
   if (!other.history.has_copy()) return {};
 
-  const term own = self.history.terms.current();
-  const term theirs = other.history.terms.current();
-  if (theirs.number > own.number) {
+  const term own_term = self.history.terms.current();
+  const term other_term = other.history.terms.current();
+  if (other_term.number > own_term.number) {
     return fmt::format(
         "{} '{}' has term {}, but this replica has only term {}: another master has taken over. Start this replica as "
         "a slave, or with --force to become master in a higher term",
-        to_string(other.role), other.name, theirs, own);
+        to_string(other.role), other.name, other_term, own_term);
   }
   if (is_live_master(other)) {
-    if (theirs.number == own.number && theirs.id != own.id) return split_brain_sentence(self, other);
-    if (theirs == own) return running_master_sentence(other);
+    if (other_term.number == own_term.number && other_term.id != own_term.id) return split_brain_message(self, other);
+    if (other_term == own_term) return running_master_message(other);
   }
-  const bool is_older = theirs.number < own.number;
+  const bool is_older = other_term.number < own_term.number;
   // `terms_before` lets this replica undo its term. It is cleared once a change is made in that term or a slave follows
   // this replica. From then on the decision to replace the master of the older term is final.
-  const bool is_settled = is_older && !known.terms_before;
-  if (is_older && !is_settled && is_serving_master(other)) return running_master_sentence(other);
-  if (is_older && known.last_role == role::master && known.abandoned && theirs.number <= known.abandoned->term &&
-      other.history.last <= known.abandoned->last) {
+  const bool is_final = is_older && !meta.terms_before;
+  if (is_older && !is_final && is_serving_master(other)) return running_master_message(other);
+  if (is_older && meta.last_role == role::master && meta.abandoned && other_term.number <= meta.abandoned->term &&
+      other.history.last <= meta.abandoned->last) {
     return {};
   }
   const serial fork = fork_point(self.history, other.history);
-  const serial claimed = is_settled ? other.history.replicated : other.history.acknowledged;
-  if (claimed > fork) {
+  const serial must_keep = is_final ? other.history.replicated : other.history.acknowledged;
+  if (must_keep > fork) {
     return fmt::format(
         "{} '{}' holds acknowledged changes up to {}; this replica has them only up to {}. Start '{}' as the master, "
         "or this one with --force, which discards the missing changes",
-        to_string(other.role), other.name, claimed, fork, other.name);
+        to_string(other.role), other.name, must_keep, fork, other.name);
   }
-  if (!is_settled && fork == self.history.last && other.history.last > fork) {
+  if (!is_final && fork == self.history.last && other.history.last > fork) {
     return fmt::format(
         "{} '{}' holds changes up to {}, some of which may be acknowledged; this replica ends at {}. Start '{}' as the "
         "master, or this one with --force, which discards the missing changes",
@@ -125,23 +125,23 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
         slave.name, slave.history.database, master.name, master.history.database, master.name, master.name, slave.name);
     return out;
   }
-  const term known = slave.history.terms.current();
-  const term offered = master.history.terms.current();
-  if (offered.number < known.number) {
+  const term slave_term = slave.history.terms.current();
+  const term master_term = master.history.terms.current();
+  if (master_term.number < slave_term.number) {
     out.refused = refusal::lower_term;
     out.message = fmt::format(
         "master '{}' has term {}, but slave '{}' knows term {}: another master has taken over. Restart '{}' as a slave",
-        master.name, offered, slave.name, known, master.name);
+        master.name, master_term, slave.name, slave_term, master.name);
     return out;
   }
-  if (offered.number == known.number && offered.id != known.id) {
+  if (master_term.number == slave_term.number && master_term.id != slave_term.id) {
     out.refused = refusal::split_brain;
     out.message = fmt::format(
         "master '{}' has term {} and slave '{}' knows term {}: two replicas were promoted to master independently. To "
         "keep the master's changes, start '{}' once with --initdb-from-replica {} (the changes that it drops are saved "
         "to a file), or restart '{}' with --force, which begins a term above both. To keep the other changes, start a "
         "replica that has them with --force",
-        master.name, offered, slave.name, known, slave.name, master.name, master.name);
+        master.name, master_term, slave.name, slave_term, slave.name, master.name, master.name);
     return out;
   }
   out.fork = fork_point(slave.history, master.history);
@@ -159,11 +159,11 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   return out;
 }
 
-start_verdict check_start(const self_description& self, const durable_meta& known,
+start_verdict check_start(const self_description& self, const durable_meta& meta,
                           const std::vector<self_description>& others, const options& options) {
   start_verdict out;
-  if (self.history.has_copy()) out.kind = known.last_role == role::master ? start_kind::restart : start_kind::promotion;
-  std::uint64_t highest = self.history.terms.current().number;
+  if (self.history.has_copy()) out.kind = meta.last_role == role::master ? start_kind::restart : start_kind::promotion;
+  std::uint64_t highest_term = self.history.terms.current().number;
   serial last_of_others{0};
   // Running masters come first, because their objections are more helpful than those of their slaves.
   std::vector<const self_description*> masters_first;
@@ -173,7 +173,7 @@ start_verdict check_start(const self_description& self, const durable_meta& know
   for (const auto* const next_other : masters_first) {
     const self_description& other = *next_other;
     const bool is_forced_read_only = options.read_only && options.force;
-    std::string reason = objection(self, known, other);
+    std::string reason = reason_not_to_start(self, meta, other);
     const bool other_steps_down = reason.empty() && is_predecessor(other, self);
     if (other.name == self.name && !is_forced_read_only && !other_steps_down) {
       // All masters have the same name, so a replaced master meets its successor here. In that case `reason` explains
@@ -189,7 +189,7 @@ start_verdict check_start(const self_description& self, const durable_meta& know
       return out;
     }
     if (!self.history.has_copy() || other.history.database == self.history.database) {
-      highest = std::max(highest, other.history.terms.current().number);
+      highest_term = std::max(highest_term, other.history.terms.current().number);
       last_of_others = std::max(last_of_others, other.history.last);
     }
     if (reason.empty()) continue;
@@ -206,8 +206,8 @@ start_verdict check_start(const self_description& self, const durable_meta& know
   if (out.kind == start_kind::fresh) {
     out.new_term_number = 1;
   } else if (out.kind == start_kind::promotion || options.force) {
-    out.new_term_number = highest + 1;
-    if (options.force) out.abandoned = abandoned_history{.term = highest, .last = last_of_others};
+    out.new_term_number = highest_term + 1;
+    if (options.force) out.abandoned = abandoned_history{.term = highest_term, .last = last_of_others};
   }
   return out;
 }
@@ -217,25 +217,25 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
       other.incarnation == self.incarnation) {
     return std::nullopt;
   }
-  const term own = self.history.terms.current();
-  const term theirs = other.history.terms.current();
+  const term own_term = self.history.terms.current();
+  const term other_term = other.history.terms.current();
   const bool is_starting =
       other.phase == phase::asking || other.phase == phase::beginning || other.phase == phase::read_only;
   if (other.role == role::master && is_starting) return std::nullopt;
-  if (theirs.number > own.number) {
+  if (other_term.number > own_term.number) {
     return fmt::format(
         "{} '{}' has term {}, but this master has only term {}: another master has taken over. This replica accepts no "
         "more changes; restart it as a slave",
-        to_string(other.role), other.name, theirs, own);
+        to_string(other.role), other.name, other_term, own_term);
   }
   const bool is_started_master =
       other.role == role::master && (other.phase == phase::serving || other.phase == phase::stepped_down);
-  if (is_started_master && theirs.number == own.number) {
-    if (theirs.id != own.id) return split_brain_sentence(self, other);
+  if (is_started_master && other_term.number == own_term.number) {
+    if (other_term.id != own_term.id) return split_brain_message(self, other);
     return fmt::format(
         "'{}' is also master of term {}: the same database was started twice. Neither accepts changes now. Stop one, "
         "and restart the other with --force",
-        other.name, theirs);
+        other.name, other_term);
   }
   return std::nullopt;
 }

@@ -48,9 +48,9 @@ enum class start_kind : std::uint8_t {
 
 struct start_verdict {
   start_kind kind{start_kind::fresh};
-  /// Set if the replica must not start. The sentence names the other replica and says what to do.
+  /// Set if the replica must not start. The text names the other replica and says what to do.
   std::optional<std::string> refused;
-  /// Set if --force overrode a refusal; the sentence gives its reason.
+  /// Set if --force overrode a refusal; the text gives its reason.
   std::optional<std::string> overridden;
   /// The element of `others` that caused `refused` or `overridden`.
   const self_description* conflicting_replica{nullptr};
@@ -71,7 +71,7 @@ struct start_verdict {
 /// Two kinds of changes on another replica do not prevent a restart, because the master gave them up when it began its
 /// term. The first kind are those that it gave up with --force. The second are those that only the master of a lower
 /// term has committed; they are ignored once the new term has a change or a slave.
-[[nodiscard]] start_verdict check_start(const self_description& self, const durable_meta& known,
+[[nodiscard]] start_verdict check_start(const self_description& self, const durable_meta& meta,
                                         const std::vector<self_description>& others, const options& options);
 
 /// Why the running master `self` must step down. It must do so if `other` has a higher term, or is a master with the

@@ -23,8 +23,8 @@ TEST(history_checks, for_a_start_beside_a_successor_of_the_same_name_names_the_h
   self_description successor = self;
   successor.phase = phase::serving;
   successor.history.terms.begin({2, uuid{{3}}}, serial{1});
-  durable_meta known{self.history, role::master, {}};
-  const auto verdict = check_start(self, known, {successor}, cluster::defaults("Master", role::master));
+  durable_meta meta{self.history, role::master, {}};
+  const auto verdict = check_start(self, meta, {successor}, cluster::defaults("Master", role::master));
   ASSERT_TRUE(verdict.refused);
   EXPECT_NE(verdict.refused->find("another master has taken over"), std::string::npos) << *verdict.refused;
   EXPECT_NE(verdict.refused->find("--force"), std::string::npos) << *verdict.refused;
@@ -34,27 +34,27 @@ TEST(history_checks, for_a_start_beside_a_predecessor_of_the_same_name_lets_the_
   self_description self = a_master();
   self_description predecessor = self;
   self.history.terms.begin({2, uuid{{3}}}, serial{1});
-  const durable_meta known{self.history, role::master, {}};
+  const durable_meta meta{self.history, role::master, {}};
   auto options = cluster::defaults("Master", role::master);
-  for (const auto still : {phase::stepped_down, phase::serving}) {
-    predecessor.phase = still;
+  for (const auto old_phase : {phase::stepped_down, phase::serving}) {
+    predecessor.phase = old_phase;
     options.force = false;
-    EXPECT_EQ(check_start(self, known, {predecessor}, options).refused.value_or("not refused"), "not refused");
+    EXPECT_EQ(check_start(self, meta, {predecessor}, options).refused.value_or("not refused"), "not refused");
     options.force = true;
-    EXPECT_EQ(check_start(self, known, {predecessor}, options).new_term_number, 3U);
+    EXPECT_EQ(check_start(self, meta, {predecessor}, options).new_term_number, 3U);
   }
 }
 
 TEST(history_checks, for_a_forced_start_beside_a_master_of_the_same_name_allows_only_read_only_mode) {
   self_description self = a_master();
-  self_description running = self;
-  running.phase = phase::serving;
+  self_description running_master = self;
+  running_master.phase = phase::serving;
   auto options = cluster::defaults("Master", role::master);
   options.force = true;
-  const durable_meta known{self.history, role::master, {}};
-  EXPECT_TRUE(check_start(self, known, {running}, options).refused);
+  const durable_meta meta{self.history, role::master, {}};
+  EXPECT_TRUE(check_start(self, meta, {running_master}, options).refused);
   options.read_only = true;
-  EXPECT_FALSE(check_start(self, known, {running}, options).refused);
+  EXPECT_FALSE(check_start(self, meta, {running_master}, options).refused);
 }
 
 }  // namespace

@@ -29,11 +29,11 @@ void journal::advance_replicated(serial upto, instant now) {
 }
 
 void journal::remember_replica(const replica_info& replica, instant now) {
-  auto& known = meta_.known_replicas;
-  if (std::ranges::find(known, replica) != known.end()) return;
-  std::erase_if(known, [&](const replica_info& other) { return other.name == replica.name; });
-  known.push_back(replica);
-  if (known.size() > options_.known_replicas_max) known.erase(known.begin());
+  auto& replicas = meta_.known_replicas;
+  if (std::ranges::find(replicas, replica) != replicas.end()) return;
+  std::erase_if(replicas, [&](const replica_info& other) { return other.name == replica.name; });
+  replicas.push_back(replica);
+  if (replicas.size() > options_.known_replicas_max) replicas.erase(replicas.begin());
   mark_dirty(now);
 }
 
@@ -51,18 +51,18 @@ instant journal::flush_due() const noexcept {
 commit journal::begin(commit out, durable_meta after, std::vector<log_entry> entries) {
   MUSTER_INVARIANT(!busy(), "the store gets one step at a time");
   MUSTER_INVARIANT(after.history.acknowledged <= after.history.last, "only durable changes can be acknowledged");
-  step begun;
-  begun.operation = out.operation;
+  step new_step;
+  new_step.operation = out.operation;
   if (out.operation != commit::kind::replacement_rows) {
     out.meta = encode(after);
     out.log_append = entries;
-    begun.was_dirty = flush_at_.has_value();
+    new_step.was_dirty = flush_at_.has_value();
     flush_at_.reset();
   }
-  begun.trim_below = out.log_trim_below;
-  begun.after = std::move(after);
-  begun.entries = std::move(entries);
-  pending_ = std::move(begun);
+  new_step.trim_below = out.log_trim_below;
+  new_step.after = std::move(after);
+  new_step.entries = std::move(entries);
+  pending_ = std::move(new_step);
   return out;
 }
 
@@ -71,8 +71,8 @@ commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_wr
   // If another replica is promoted to master, this one must drop the changes that only it holds (a `diverged_tail`).
   // The log keeps those changes, so that they can be saved to a file first. That is needless if no other replica has
   // ever held a change, because then no other replica can be promoted.
-  const serial held_by_others = after.history.replicated;
-  const bool may_have_tail = held_by_others > serial{0};
+  const serial replicated = after.history.replicated;
+  const bool may_have_tail = replicated > serial{0};
   commit out;
   out.operation = commit::kind::changes;
   out.rows = std::move(rows);
@@ -80,7 +80,7 @@ commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_wr
       log_.trim_point({.entries_max = options_.log_entries_max,
                        .bytes_max = options_.log_bytes_max,
                        .bytes_hard_max = options_.log_bytes_hard_max,
-                       .keep_after = may_have_tail ? std::min(log_read_after, held_by_others) : log_read_after,
+                       .keep_after = may_have_tail ? std::min(log_read_after, replicated) : log_read_after,
                        .always_keep_after = after.history.acknowledged},
                       entries);
   out.log_needed_from = next(after.history.acknowledged);
@@ -94,46 +94,45 @@ commit journal::begin_meta(durable_meta after) {
   return begin(std::move(out), std::move(after), {});
 }
 
-commit journal::begin_replacement_rows(bool first, std::vector<row_write> rows) {
+commit journal::begin_replacement_rows(bool is_first, std::vector<row_write> rows) {
   commit out;
   out.operation = commit::kind::replacement_rows;
-  out.replacement_begins = first;
+  out.replacement_begins = is_first;
   out.rows = std::move(rows);
   return begin(std::move(out), meta_, {});
 }
 
-commit journal::begin_replacement_swap(bool first, durable_meta after, std::vector<log_entry> recent) {
+commit journal::begin_replacement_swap(bool is_first, durable_meta after, std::vector<log_entry> recent) {
   commit out;
   out.operation = commit::kind::replacement_swap;
-  out.replacement_begins = first;
+  out.replacement_begins = is_first;
   return begin(std::move(out), std::move(after), std::move(recent));
 }
 
 void journal::succeed() {
   MUSTER_INVARIANT(busy(), "an outcome belongs to a step");
-  step done = *std::exchange(pending_, std::nullopt);
-  // The `note_` functions may have changed `meta_` while the store was writing. Their values are newer than those in
-  // `done.after`, so keep them.
+  step finished = *std::exchange(pending_, std::nullopt);
+  // `meta_` may have advanced while the store was writing, so keep the values that are newer than `finished.after`.
   const serial acknowledged = meta_.history.acknowledged;
   const serial replicated = meta_.history.replicated;
-  if (done.operation != commit::kind::replacement_rows) {
-    done.after.known_replicas = std::move(meta_.known_replicas);
-    meta_ = std::move(done.after);
+  if (finished.operation != commit::kind::replacement_rows) {
+    finished.after.known_replicas = std::move(meta_.known_replicas);
+    meta_ = std::move(finished.after);
   }
-  switch (done.operation) {
+  switch (finished.operation) {
     case commit::kind::changes: {
       meta_.history.acknowledged = std::max(meta_.history.acknowledged, acknowledged);
       meta_.history.replicated = std::max(meta_.history.replicated, replicated);
-      for (auto& entry : done.entries) {
+      for (auto& entry : finished.entries) {
         log_.append(std::move(entry));
       }
-      log_.trim_below(done.trim_below);
+      log_.trim_below(finished.trim_below);
       break;
     }
     case commit::kind::replacement_rows: break;
     case commit::kind::replacement_swap: {
-      log_ = change_log{serial{meta_.history.last.value() - done.entries.size()}};
-      for (auto& entry : done.entries) {
+      log_ = change_log{serial{meta_.history.last.value() - finished.entries.size()}};
+      for (auto& entry : finished.entries) {
         log_.append(std::move(entry));
       }
       break;

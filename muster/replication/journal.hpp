@@ -30,8 +30,8 @@ class journal {
   [[nodiscard]] const change_log& log() const noexcept { return log_; }
   /// The value that the acknowledged serial will have when the step in progress is durable.
   [[nodiscard]] serial pending_acknowledged() const noexcept {
-    const serial now = meta_.history.acknowledged;
-    return pending_ ? std::max(now, pending_->after.history.acknowledged) : now;
+    const serial current = meta_.history.acknowledged;
+    return pending_ ? std::max(current, pending_->after.history.acknowledged) : current;
   }
   /// A step is in progress, so no other one may begin.
   [[nodiscard]] bool busy() const noexcept { return pending_.has_value(); }
@@ -55,8 +55,8 @@ class journal {
   [[nodiscard]] commit begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
                                      serial log_read_after);
   [[nodiscard]] commit begin_meta(durable_meta after);
-  [[nodiscard]] commit begin_replacement_rows(bool first, std::vector<row_write> rows);
-  [[nodiscard]] commit begin_replacement_swap(bool first, durable_meta after, std::vector<log_entry> recent);
+  [[nodiscard]] commit begin_replacement_rows(bool is_first, std::vector<row_write> rows);
+  [[nodiscard]] commit begin_replacement_swap(bool is_first, durable_meta after, std::vector<log_entry> recent);
 
   /// These functions report the outcome of the step in progress.
   void succeed();

@@ -30,10 +30,10 @@ void leader::handle_proposal(ticket id, bytes change) {
                               shared_.options.name));
     return;
   }
-  const std::size_t active = slaves_.active_count();
-  if (active < shared_.options.active_slaves_min) {
+  const std::size_t active_slaves = slaves_.active_count();
+  if (active_slaves < shared_.options.active_slaves_min) {
     shared_.complete(id, fail(errc::unavailable, "changes need {} active slaves, and only {} are active now",
-                              shared_.options.active_slaves_min, active));
+                              shared_.options.active_slaves_min, active_slaves));
     return;
   }
   proposals_.add(id, std::move(change));
@@ -55,12 +55,12 @@ void leader::handle_barrier(ticket id, instant now) {
 
 void leader::verify_still_master(instant now) {
   if (shared_.phase != phase::serving) return;
-  look_for_others(now);
+  search_for_masters(now);
   is_verifying_ = true;
 }
 
-void leader::look_for_others(instant now) {
-  watched_ = now;
+void leader::search_for_masters(instant now) {
+  last_watch_time_ = now;
   watch_due_ = now + shared_.jittered(shared_.options.watch_interval);
   watch_.begin(shared_, now, shared_.options.discovery_timeout);
 }
@@ -75,7 +75,7 @@ instant leader::batch_due() const {
   if (proposals_.committed_count() > 0) {
     // New proposals wait for at most `batch_wait_max`, even if a slave does not answer. `log_shipper` has its own time
     // limits for dropping such a slave.
-    return shipped_ + shared_.options.batch_wait_max;
+    return batch_ship_time_ + shared_.options.batch_wait_max;
   }
   return proposals_.queued_count() < expected_after_answer_ ? gather_until_ : instant::min();
 }
@@ -88,7 +88,7 @@ void leader::begin_batch(instant now) {
       advance(now);
       continue;
     }
-    begun_ = now;
+    batch_start_time_ = now;
     durable_meta after = shared_.journal.meta();
     after.history.last = batch.entries.back().number;
     after.terms_before.reset();
@@ -121,50 +121,50 @@ void leader::handle_committed(const result<void>& outcome, instant now) {
   batch_changes_max_ = std::min(batch_changes_max_ * 2, shared_.options.batch_changes_max);
   proposals_.batch_succeeded();
   if (shared_.phase != phase::serving) {
-    const error unknown{errc::outcome_unknown, shared_.trouble};
-    proposals_.fail_all(unknown, unknown);
+    const error unknown_outcome{errc::outcome_unknown, shared_.trouble};
+    proposals_.fail_all(unknown_outcome, unknown_outcome);
     return;
   }
-  shipped_ = now;
+  batch_ship_time_ = now;
   slaves_.ship_all(now);
   advance(now);
 }
 
 void leader::advance(instant now) {
   if (!shared_.is_master_now()) return;
-  const std::size_t active = slaves_.active_count();
-  if (active < std::exchange(active_seen_, active)) {
+  const std::size_t active_slaves = slaves_.active_count();
+  if (active_slaves < std::exchange(last_active_count_, active_slaves)) {
     // A slave has left and may follow another master now, so search for other masters soon.
-    constexpr duration between_looks = std::chrono::seconds{1};
-    watch_due_ = std::min(watch_due_, std::max(now, watched_ + between_looks));
+    constexpr duration search_interval_min = std::chrono::seconds{1};
+    watch_due_ = std::min(watch_due_, std::max(now, last_watch_time_ + search_interval_min));
   }
   if (is_verifying_) return;
-  const serial held = slaves_.matched_by_all();
+  const serial matched = slaves_.matched_by_all();
   if (shared_.phase == phase::read_only) {
     // A master that was started with --readonly must not mark changes as acknowledged. It may run on the database of a
     // former slave, whose last changes may never have been acknowledged.
-    answer(now);
+    answer_callers(now);
     return;
   }
-  if (active >= shared_.options.active_slaves_min) {
-    shared_.journal.advance_acknowledged(held, now);
-    if (active > 0) shared_.journal.advance_replicated(held, now);
-    answer(now);
+  if (active_slaves >= shared_.options.active_slaves_min) {
+    shared_.journal.advance_acknowledged(matched, now);
+    if (active_slaves > 0) shared_.journal.advance_replicated(matched, now);
+    answer_callers(now);
     return;
   }
-  answer(now);
+  answer_callers(now);
   proposals_.release_failed(
-      held, {errc::outcome_unknown,
-             fmt::format("the change is stored here, but only {} of {} required slaves are active and have it", active,
-                         shared_.options.active_slaves_min)});
+      matched, {errc::outcome_unknown,
+                fmt::format("the change is stored here, but only {} of {} required slaves are active and have it",
+                            active_slaves, shared_.options.active_slaves_min)});
 }
 
-void leader::answer(instant now) {
-  if (const std::size_t answered = proposals_.release(shared_.position().acknowledged); answered > 0) {
+void leader::answer_callers(instant now) {
+  if (const std::size_t answered_count = proposals_.release(shared_.position().acknowledged); answered_count > 0) {
     // The next batch waits for further changes from the callers who were just answered, but at most half as long as the
     // last batch took. A caller that sends no further change then costs the others little time.
-    gather_until_ = now + std::min((now - begun_) / 2, shared_.options.gather_time_max);
-    expected_after_answer_ = answered + proposals_.queued_count();
+    gather_until_ = now + std::min((now - batch_start_time_) / 2, shared_.options.gather_time_max);
+    expected_after_answer_ = answered_count + proposals_.queued_count();
   }
 }
 
@@ -191,9 +191,9 @@ void leader::observe(const self_description& other, instant now) {
   }
 }
 
-void leader::report_other_master(const std::string& name, std::string sentence) {
+void leader::report_other_master(const std::string& name, std::string text) {
   if (std::exchange(reported_master_, name) != name) {
-    shared_.report(event_kind::other_master_seen, name, std::move(sentence));
+    shared_.report(event_kind::other_master_seen, name, std::move(text));
   }
 }
 
@@ -205,11 +205,11 @@ void leader::step_down(const self_description& other, const std::string& reason,
 
 void leader::stop(phase next, refusal reason, const error& uncommitted, instant now) {
   shared_.phase = next;
-  const error unknown{
+  const error unknown_outcome{
       errc::outcome_unknown,
       fmt::format("the change is stored here, but it is not known whether it will stay: {}", uncommitted.message)};
   slaves_.close_all(reason, uncommitted.message);
-  proposals_.fail_all(uncommitted, unknown);
+  proposals_.fail_all(uncommitted, unknown_outcome);
   shared_.set_replicas(false, {{shared_.options.name, shared_.options.endpoints}});
 }
 
@@ -219,14 +219,14 @@ void leader::handle_tick(instant now) {
     is_verifying_ = false;
     advance(now);
   }
-  if (now >= watch_due_ && !is_verifying_) look_for_others(now);
+  if (now >= watch_due_ && !is_verifying_) search_for_masters(now);
 }
 
 instant leader::next_deadline() const {
   if (!shared_.is_master_now()) return instant_never;
   if (is_verifying_) return watch_.deadline();
-  const bool batch_waits = proposals_.has_queued() && shared_.current_step_owner == step_owner::none;
-  return batch_waits ? std::min(watch_due_, batch_due()) : watch_due_;
+  const bool is_batch_waiting = proposals_.has_queued() && shared_.current_step_owner == step_owner::none;
+  return is_batch_waiting ? std::min(watch_due_, batch_due()) : watch_due_;
 }
 
 }  // namespace muster::replication

@@ -52,11 +52,11 @@ class leader {
   /// When to commit the queued proposals. A later input may change this time.
   [[nodiscard]] instant batch_due() const;
   /// Answers all callers whose changes are acknowledged.
-  void answer(instant now);
+  void answer_callers(instant now);
   void step_down(const self_description& other, const std::string& reason, instant now);
-  void look_for_others(instant now);
+  void search_for_masters(instant now);
   /// Reports another master once, not at each of its messages.
-  void report_other_master(const std::string& name, std::string sentence);
+  void report_other_master(const std::string& name, std::string text);
 
   shared_state& shared_;
   log_shipper& slaves_;
@@ -64,12 +64,12 @@ class leader {
   /// When to look for other masters again. The replicas' answers go to `observe`.
   instant watch_due_{instant_never};
   discovery watch_;
-  instant watched_{};
-  std::size_t active_seen_{0};
+  instant last_watch_time_{};
+  std::size_t last_active_count_{0};
   bool is_verifying_{false};  ///< `verify_still_master` was called, and the search in `watch_` is not over yet
   bool storage_failure_reported_{false};
-  instant shipped_{};  ///< when the newest batch was sent to the slaves
-  instant begun_{};    ///< when the newest batch began
+  instant batch_ship_time_{};   ///< when the newest batch was sent to the slaves
+  instant batch_start_time_{};  ///< when the newest batch began
   /// Callers that were just answered often propose another change. The next batch waits for them until this time, or
   /// until `expected_after_answer_` proposals are queued.
   instant gather_until_{};

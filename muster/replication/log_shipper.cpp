@@ -13,7 +13,7 @@ slave_session* log_shipper::find(session_id id, peer_id from) {
   return found != sessions_.end() && found->second.peer == from ? &found->second : nullptr;
 }
 
-void log_shipper::tell_unknown(peer_id from, session_id id) {
+void log_shipper::close_unknown_session(peer_id from, session_id id) {
   shared_.send(from,
                closed{.session = id,
                       .reason = refusal::asked_to_leave,
@@ -24,7 +24,7 @@ void log_shipper::tell_unknown(peer_id from, session_id id) {
 void log_shipper::handle_appended(peer_id from, const appended& received, instant now) {
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) {
-    tell_unknown(from, received.session);
+    close_unknown_session(from, received.session);
     return;
   }
   if (slave->stage == session_stage::copying ||
@@ -33,10 +33,10 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
   }
   if (received.last > shared_.position().last || received.last < slave->matched) {
     if (received.last > shared_.position().last) {
-      dismiss(*slave, refusal::cannot_apply,
-              fmt::format("the slave acknowledges change {}, but this master has only {}", received.last,
-                          shared_.position().last),
-              now);
+      close_session(*slave, refusal::cannot_apply,
+                    fmt::format("the slave acknowledges change {}, but this master has only {}", received.last,
+                                shared_.position().last),
+                    now);
     }
     return;
   }
@@ -58,7 +58,7 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
 void log_shipper::handle_snapshot_received(peer_id from, const snapshot_received& received, instant now) {
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) {
-    tell_unknown(from, received.session);
+    close_unknown_session(from, received.session);
     return;
   }
   if (slave->stage == session_stage::waiting && slave->plan == catch_up_plan::snapshot) start_snapshot(*slave, now);
@@ -107,24 +107,24 @@ bool log_shipper::handle_closed(peer_id from, const closed& received, instant no
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) return false;
   if (received.reason == refusal::storage || received.reason == refusal::cannot_apply) {
-    remember_trouble(slave->info.name, now);
+    delay_join(slave->info.name, now);
   }
-  forget(*slave, received.reason, received.message, now);
+  remove_session(*slave, received.reason, received.message, now);
   return true;
 }
 
 void log_shipper::handle_peer_gone(peer_id peer, instant now) {
-  for (auto at = sessions_.begin(); at != sessions_.end();) {
-    slave_session& slave = (at++)->second;
+  for (auto it = sessions_.begin(); it != sessions_.end();) {
+    slave_session& slave = (it++)->second;
     if (slave.peer == peer) {
-      forget(slave, std::nullopt, "its connection broke", now);
+      remove_session(slave, std::nullopt, "its connection broke", now);
     }
   }
 }
 
 void log_shipper::handle_tick(instant now) {
-  for (auto at = sessions_.begin(); at != sessions_.end();) {
-    slave_session& slave = (at++)->second;  // advances first, because the slave may be removed
+  for (auto it = sessions_.begin(); it != sessions_.end();) {
+    slave_session& slave = (it++)->second;  // advances first, because the slave may be removed
     if (now >= overdue_at(slave)) {
       handle_overdue(slave, now);
       continue;
@@ -133,7 +133,7 @@ void log_shipper::handle_tick(instant now) {
     if (slave.stage == session_stage::copying) {
       send_chunks(slave, now);
     } else if (slave.sent_through) {
-      send_again(slave, now);
+      resend(slave, now);
     } else {
       send_append(slave, {}, now);
     }
@@ -151,17 +151,17 @@ instant log_shipper::next_deadline() const {
 instant log_shipper::overdue_at(const slave_session& slave) const {
   instant out = slave.overdue_at(shared_.options);
   if (slave.stage == session_stage::active) {
-    const auto oldest = std::ranges::upper_bound(undelivered_, slave.matched, {}, &committed::through);
+    const auto oldest = std::ranges::upper_bound(undelivered_, slave.matched, {}, &durable_commit::through);
     if (oldest != undelivered_.end()) {
-      out = std::min(out, std::max(oldest->at, slave.active_since) + shared_.options.acknowledge_timeout);
+      out = std::min(out, std::max(oldest->durable_at, slave.active_since) + shared_.options.acknowledge_timeout);
     }
   }
   return out;
 }
 
 void log_shipper::forget_delivered_commits() {
-  const serial held = matched_by_all();
-  while (!undelivered_.empty() && undelivered_.front().through <= held) {
+  const serial matched = matched_by_all();
+  while (!undelivered_.empty() && undelivered_.front().through <= matched) {
     undelivered_.pop_front();
   }
 }
@@ -175,31 +175,31 @@ void log_shipper::handle_overdue(slave_session& slave, instant now) {
     return;
   }
   const bool is_responding = now < slave.overdue_at(shared_.options);
-  if (is_responding) remember_trouble(slave.info.name, now);
-  const auto bound =
+  if (is_responding) delay_join(slave.info.name, now);
+  const auto timeout =
       slave.stage == session_stage::active ? shared_.options.acknowledge_timeout : shared_.options.catch_up_timeout;
-  dismiss(slave, refusal::missed_bound,
-          fmt::format("the slave did not {} within {} ms", is_responding ? "store a change" : "answer",
-                      std::chrono::duration_cast<std::chrono::milliseconds>(bound).count()),
-          now);
+  close_session(slave, refusal::missed_bound,
+                fmt::format("the slave did not {} within {} ms", is_responding ? "store a change" : "answer",
+                            std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count()),
+                now);
 }
 
-void log_shipper::remember_trouble(const std::string& name, instant now) {
-  if (troubled_.size() >= shared_.options.sessions_max) troubled_.clear();
-  troubled_[name] = now + shared_.options.join_retry_delay;
+void log_shipper::delay_join(const std::string& name, instant now) {
+  if (join_not_before_.size() >= shared_.options.sessions_max) join_not_before_.clear();
+  join_not_before_[name] = now + shared_.options.join_retry_delay;
 }
 
 void log_shipper::ship_all(instant now) {
   undelivered_.push_back({shared_.position().last, now});
   forget_delivered_commits();
-  for (auto at = sessions_.begin(); at != sessions_.end();) {
-    ship((at++)->second, now);
+  for (auto it = sessions_.begin(); it != sessions_.end();) {
+    ship((it++)->second, now);
   }
 }
 
 void log_shipper::ship(slave_session& slave, instant now) {
   const change_log& log = shared_.journal.log();
-  if (!slave.reads_log() || slave.sent_through || slave.matched >= log.last() || !keeps_up(slave, now)) return;
+  if (!slave.reads_log() || slave.sent_through || slave.matched >= log.last() || !ensure_log_covers(slave, now)) return;
   std::vector<log_entry> entries;
   log.copy_after(slave.matched, shared_.options.message_bytes_max, entries, message_entries_max);
   slave.sent_through = entries.back().number;
@@ -210,18 +210,18 @@ void log_shipper::ship(slave_session& slave, instant now) {
   send_append(slave, std::move(entries), now);
 }
 
-void log_shipper::send_again(slave_session& slave, instant now) {
-  if (!keeps_up(slave, now)) return;
+void log_shipper::resend(slave_session& slave, instant now) {
+  if (!ensure_log_covers(slave, now)) return;
   std::vector<log_entry> entries;
   shared_.journal.log().copy_after(slave.matched, shared_.options.message_bytes_max, entries, message_entries_max);
   slave.sent_through = entries.back().number;
   send_append(slave, std::move(entries), now);
 }
 
-bool log_shipper::keeps_up(slave_session& slave, instant now) {
+bool log_shipper::ensure_log_covers(slave_session& slave, instant now) {
   if (shared_.journal.log().reaches_back_to(slave.matched)) return true;
-  dismiss(slave, refusal::log_overrun, "the slave fell behind the start of the log, and begins its catch-up again",
-          now);
+  close_session(slave, refusal::log_overrun,
+                "the slave fell behind the start of the log, and begins its catch-up again", now);
   return false;
 }
 
@@ -244,14 +244,15 @@ bool log_shipper::may_be_active(const slave_session& slave, instant now) const {
   // Normally a slave needs only the changes whose callers have been answered. A slave that recently failed to keep up
   // must also hold the changes whose callers still wait for other slaves. Otherwise these callers would immediately
   // wait for this slave too. A few such slaves could then take turns and make callers wait forever.
-  const serial answered = shared_.journal.pending_acknowledged();
-  return slave.matched >= (now < slave.join_not_before ? std::max(answered, shared_.position().last) : answered);
+  const serial acknowledged = shared_.journal.pending_acknowledged();
+  return slave.matched >=
+         (now < slave.join_not_before ? std::max(acknowledged, shared_.position().last) : acknowledged);
 }
 
 void log_shipper::become_active(slave_session& slave, instant now) {
   slave.stage = session_stage::active;
   slave.active_since = now;
-  troubled_.erase(slave.info.name);
+  join_not_before_.erase(slave.info.name);
   shared_.report(event_kind::slave_active, slave.info.name,
                  fmt::format("slave '{}' is active with all changes up to {}", slave.info.name, slave.matched));
   refresh_replica_set(now);
@@ -274,24 +275,24 @@ void log_shipper::refresh_replica_set(instant now) {
   }
 }
 
-void log_shipper::dismiss(slave_session& slave, refusal reason, const std::string& sentence, instant now) {
-  shared_.send(slave.peer, closed{.session = slave.id, .reason = reason, .message = sentence}, slave.version);
-  forget(slave, reason, sentence, now);
+void log_shipper::close_session(slave_session& slave, refusal reason, const std::string& text, instant now) {
+  shared_.send(slave.peer, closed{.session = slave.id, .reason = reason, .message = text}, slave.version);
+  remove_session(slave, reason, text, now);
 }
 
-void log_shipper::forget(slave_session& slave, std::optional<refusal> reason, const std::string& sentence,
-                         instant now) {
+void log_shipper::remove_session(slave_session& slave, std::optional<refusal> reason, const std::string& text,
+                                 instant now) {
   shared_.report(event_kind::slave_dropped, slave.info.name,
-                 fmt::format("the session of '{}' ends at change {}: {}", slave.info.name, slave.matched, sentence),
+                 fmt::format("the session of '{}' ends at change {}: {}", slave.info.name, slave.matched, text),
                  reason);
   const bool was_active = slave.stage == session_stage::active;
   sessions_.erase(slave.id);
   if (was_active) refresh_replica_set(now);
 }
 
-void log_shipper::close_all(refusal reason, const std::string& sentence) {
+void log_shipper::close_all(refusal reason, const std::string& text) {
   for (auto& [id, slave] : sessions_) {
-    shared_.send(slave.peer, closed{.session = id, .reason = reason, .message = sentence}, slave.version);
+    shared_.send(slave.peer, closed{.session = id, .reason = reason, .message = text}, slave.version);
   }
   sessions_.clear();
 }
@@ -316,8 +317,8 @@ std::size_t log_shipper::active_count() const {
 serial log_shipper::log_needed_after() const {
   serial out = shared_.position().last;
   for (const auto& [id, slave] : sessions_) {
-    const bool reads = slave.stage != session_stage::waiting || slave.plan == catch_up_plan::log;
-    if (reads && slave.purpose == open_purpose::follow) out = std::min(out, slave.matched);
+    const bool needs_log = slave.stage != session_stage::waiting || slave.plan == catch_up_plan::log;
+    if (needs_log && slave.purpose == open_purpose::follow) out = std::min(out, slave.matched);
   }
   return out;
 }

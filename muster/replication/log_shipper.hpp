@@ -40,7 +40,7 @@ class log_shipper {
   /// Updates the `replica_set`, the list of the master and its active slaves, and announces it. Called when this
   /// replica begins to serve as master, when its endpoints change, and when its active slaves change.
   void refresh_replica_set(instant now);
-  void close_all(refusal reason, const std::string& sentence);
+  void close_all(refusal reason, const std::string& text);
 
   /// The master answers the caller of a change only when its active and joining slaves (see `session_stage`) hold that
   /// change. Returns the last change that all these slaves hold, or this replica's last change if there are none.
@@ -63,18 +63,18 @@ class log_shipper {
   };
 
   /// Why this replica refuses the session; nothing if it accepts.
-  [[nodiscard]] std::optional<objection> reason_to_refuse(const open& received, const follow_verdict& histories) const;
+  [[nodiscard]] std::optional<objection> reason_to_refuse(const open& received, const follow_verdict& verdict) const;
   void refuse(peer_id from, const open& received, objection cause);
-  void admit(peer_id from, const open& received, const follow_verdict& histories, instant now);
+  void admit(peer_id from, const open& received, const follow_verdict& verdict, instant now);
 
   [[nodiscard]] slave_session* find(session_id id, peer_id from);
-  void tell_unknown(peer_id from, session_id id);
+  void close_unknown_session(peer_id from, session_id id);
   void start_snapshot(slave_session& slave, instant now);
   void send_chunks(slave_session& slave, instant now);
   void ship(slave_session& slave, instant now);
-  void send_again(slave_session& slave, instant now);
+  void resend(slave_session& slave, instant now);
   /// Whether the log still holds the changes that the slave needs. If not, drops the slave.
-  [[nodiscard]] bool keeps_up(slave_session& slave, instant now);
+  [[nodiscard]] bool ensure_log_covers(slave_session& slave, instant now);
   void send_append(slave_session& slave, std::vector<log_entry> entries, instant now);
   /// Whether the slave holds every change that was confirmed to a caller.
   [[nodiscard]] bool may_be_active(const slave_session& slave, instant now) const;
@@ -84,28 +84,28 @@ class log_shipper {
   /// message in time but still falls behind. Without it, callers could wait forever.
   [[nodiscard]] instant overdue_at(const slave_session& slave) const;
   void forget_delivered_commits();
-  void remember_trouble(const std::string& name, instant now);
+  void delay_join(const std::string& name, instant now);
   /// Called when the slave has exceeded its time limit. May remove the slave.
   void handle_overdue(slave_session& slave, instant now);
   void answer_open(slave_session& slave);
   /// Ends the session: sends the reason to the slave, and removes the slave.
-  void dismiss(slave_session& slave, refusal reason, const std::string& sentence, instant now);
+  void close_session(slave_session& slave, refusal reason, const std::string& text, instant now);
   /// Removes the slave. An empty `reason` means that its connection broke.
-  void forget(slave_session& slave, std::optional<refusal> reason, const std::string& sentence, instant now);
+  void remove_session(slave_session& slave, std::optional<refusal> reason, const std::string& text, instant now);
 
-  struct committed {
+  struct durable_commit {
     serial through;
-    instant at;
+    instant durable_at;
   };
 
   shared_state& shared_;
   sessions sessions_;
   /// Commits whose callers may still be waiting for a slave, with the time when each became durable here; the oldest
   /// first.
-  std::deque<committed> undelivered_;
+  std::deque<durable_commit> undelivered_;
   /// Slaves, by name, that recently could not store or apply changes. Until the given time, callers do not wait for
   /// such a slave while it catches up.
-  std::map<std::string, instant> troubled_;
+  std::map<std::string, instant> join_not_before_;
   /// The last reported refusal for each name. A refused slave keeps retrying, but each refusal is reported only once.
   std::map<std::string, std::string> reported_refusals_;
 };

@@ -132,7 +132,7 @@ enum class refusal : std::uint8_t {
   log_overrun,        ///< the slave fell behind the start of the log: open a new session
   stepped_down,       ///< this master has met another one and accepts no more changes
   asked_to_leave,     ///< the sender ends the session cleanly
-  storage,            ///< the sender's storage refused a change; the sentence says why
+  storage,            ///< the sender's storage refused a change; the message says why
   cannot_apply,       ///< the sender cannot apply a change or a snapshot
 };
 

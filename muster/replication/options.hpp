@@ -20,7 +20,7 @@ struct options {
   replication::role role{role::master};
   bytes endpoints;  ///< how others reach this replica, encoded by the registry
   /// Turns encoded endpoints into text. Log messages say where a replica runs, because its name is not enough: an old
-  /// master and its successor have the same name. If this function is not set, the messages omit the place.
+  /// master and its successor have the same name. If this function is not set, the messages omit the location.
   std::function<std::string(byte_view endpoints)> format_endpoints;
   /// --force: a master starts even if other replicas have a higher term or more changes. It begins a term above all
   /// known terms. A *term* is the numbered period in which one master writes the database.

@@ -9,16 +9,17 @@
 namespace muster::replication {
 
 result<lineage> lineage::from_steps(std::vector<lineage_step> steps) {
-  serial before{0};
-  std::uint64_t number_before = 0;
+  serial previous_first{0};
+  std::uint64_t previous_number = 0;
   for (const auto& step : steps) {
-    const bool first_step = number_before == 0;
-    if (step.term.number <= number_before || step.first <= before || (first_step && step.first != serial{1})) {
+    const bool is_first_step = previous_number == 0;
+    if (step.term.number <= previous_number || step.first <= previous_first ||
+        (is_first_step && step.first != serial{1})) {
       return fail(errc::corrupt, "a lineage is not in order: term {} begins at serial {}, after term {} at serial {}",
-                  step.term.number, step.first, number_before, before);
+                  step.term.number, step.first, previous_number, previous_first);
     }
-    before = step.first;
-    number_before = step.term.number;
+    previous_first = step.first;
+    previous_number = step.term.number;
   }
   lineage out;
   out.steps_ = std::move(steps);
@@ -30,23 +31,23 @@ term lineage::term_of(serial number) const noexcept {
   return after == steps_.begin() ? term{} : std::prev(after)->term;
 }
 
-void lineage::begin(const term& begun, serial first) {
-  MUSTER_INVARIANT(begun.number > current().number, "a new term has a higher number than all before it");
+void lineage::begin(const term& new_term, serial first) {
+  MUSTER_INVARIANT(new_term.number > current().number, "a new term has a higher number than all before it");
   MUSTER_INVARIANT(first.value() > 0, "serials are counted from one");
   std::erase_if(steps_, [&](const lineage_step& step) { return step.first >= first; });
   MUSTER_INVARIANT(!steps_.empty() || first == serial{1}, "the first term of a database writes its first change");
-  steps_.push_back({begun, first});
+  steps_.push_back({new_term, first});
 }
 
 serial fork_point(const history& left, const history& right) noexcept {
-  const auto& l = left.terms.steps();
-  const auto& r = right.terms.steps();
-  const auto [l_differs, r_differs] = std::ranges::mismatch(l, r);
+  const auto& left_steps = left.terms.steps();
+  const auto& right_steps = right.terms.steps();
+  const auto [left_mismatch, right_mismatch] = std::ranges::mismatch(left_steps, right_steps);
 
   // Both sides have the same changes until one of them enters a term that the other does not have.
   std::uint64_t common = std::numeric_limits<std::uint64_t>::max();
-  if (l_differs != l.end()) common = std::min(common, l_differs->first.value() - 1);
-  if (r_differs != r.end()) common = std::min(common, r_differs->first.value() - 1);
+  if (left_mismatch != left_steps.end()) common = std::min(common, left_mismatch->first.value() - 1);
+  if (right_mismatch != right_steps.end()) common = std::min(common, right_mismatch->first.value() - 1);
   return serial{std::min({common, left.last.value(), right.last.value()})};
 }
 
@@ -99,8 +100,8 @@ history decode_history(byte_reader& in) {
   out.last = serial{in.size()};
   out.acknowledged = serial{in.size()};
   out.replicated = serial{in.size()};
-  const bool nothing = out.terms.empty() && out.last == serial{0};
-  if (out.acknowledged > out.last || out.replicated > out.last || (out.has_copy() ? out.terms.empty() : !nothing)) {
+  const bool is_empty = out.terms.empty() && out.last == serial{0};
+  if (out.acknowledged > out.last || out.replicated > out.last || (out.has_copy() ? out.terms.empty() : !is_empty)) {
     in.set_failed();
   }
   return in.failed() ? history{} : out;

@@ -54,7 +54,7 @@ class lineage {
 
   /// Begins a new term, which writes from change `first` on. Its number must exceed the current one. Terms that begin
   /// at or after `first` are removed, because none of their changes is kept.
-  void begin(const term& begun, serial first);
+  void begin(const term& new_term, serial first);
 
   friend bool operator==(const lineage&, const lineage&) = default;
 

@@ -25,7 +25,7 @@ void proposals::add(ticket id, bytes change) {
     return;
   }
   held_bytes_ += change.size();
-  proposed_.push_back({.id = id, .change = std::move(change)});
+  queued_.push_back({.id = id, .change = std::move(change)});
 }
 
 void proposals::answer_after(ticket id, serial after, result<serial> outcome) {
@@ -37,10 +37,10 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
   batch out;
   serial last = shared_.position().last;
   std::size_t batch_bytes = 0;
-  while (!proposed_.empty() && out.entries.size() < changes_max &&
-         (out.entries.empty() || batch_bytes + proposed_.front().change.size() <= bytes_max)) {
-    proposal call = std::move(proposed_.front());
-    proposed_.pop_front();
+  while (!queued_.empty() && out.entries.size() < changes_max &&
+         (out.entries.empty() || batch_bytes + queued_.front().change.size() <= bytes_max)) {
+    proposal call = std::move(queued_.front());
+    queued_.pop_front();
     const std::size_t change_bytes = call.change.size();
     const std::size_t rows_before = out.rows.size();
     if (call.is_barrier) {
@@ -84,18 +84,18 @@ void proposals::batch_failed(const error& cause) {
   staged_.clear();
 }
 
-void proposals::finish(answer& done, result<serial> outcome) {
-  held_bytes_ -= done.change_bytes;
-  shared_.complete(done.id, std::move(outcome));
+void proposals::finish(answer& call, result<serial> outcome) {
+  held_bytes_ -= call.change_bytes;
+  shared_.complete(call.id, std::move(outcome));
 }
 
 std::size_t proposals::release(serial upto) {
-  std::size_t answered = 0;
-  for (; !waiting_.empty() && waiting_.front().after <= upto; ++answered) {
+  std::size_t answered_count = 0;
+  for (; !waiting_.empty() && waiting_.front().after <= upto; ++answered_count) {
     finish(waiting_.front(), std::move(waiting_.front().outcome));
     waiting_.pop_front();
   }
-  return answered;
+  return answered_count;
 }
 
 void proposals::release_failed(serial upto, const error& cause) {
@@ -107,10 +107,10 @@ void proposals::release_failed(serial upto, const error& cause) {
 }
 
 void proposals::fail_all(const error& uncommitted, const error& committed) {
-  for (auto& call : proposed_) {
+  for (auto& call : queued_) {
     shared_.complete(call.id, fail(uncommitted));
   }
-  proposed_.clear();
+  queued_.clear();
   for (auto& call : staged_) {
     shared_.complete(call.id, fail(committed));
   }

@@ -25,13 +25,13 @@ class proposals {
   void add(ticket id, bytes change);
   /// Queues a barrier: a call that changes nothing. It completes once all earlier changes are acknowledged, and its
   /// result is the serial of the last of them.
-  void add_barrier(ticket id) { proposed_.push_back({.id = id, .change = {}, .is_barrier = true}); }
+  void add_barrier(ticket id) { queued_.push_back({.id = id, .change = {}, .is_barrier = true}); }
   /// Completes call `id` with `outcome` once all changes up to `after` are acknowledged.
   void answer_after(ticket id, serial after, result<serial> outcome);
 
-  [[nodiscard]] bool has_queued() const noexcept { return !proposed_.empty(); }
+  [[nodiscard]] bool has_queued() const noexcept { return !queued_.empty(); }
   /// The number of proposals that wait for a batch.
-  [[nodiscard]] std::size_t queued_count() const noexcept { return proposed_.size(); }
+  [[nodiscard]] std::size_t queued_count() const noexcept { return queued_.size(); }
   /// The number of committed proposals that wait for slaves.
   [[nodiscard]] std::size_t committed_count() const noexcept { return waiting_.size(); }
 
@@ -55,7 +55,7 @@ class proposals {
   /// proposal that waits only for the slaves keeps its refusal.
   void fail_all(const error& uncommitted, const error& committed);
 
-  [[nodiscard]] std::size_t size() const noexcept { return proposed_.size() + staged_.size() + waiting_.size(); }
+  [[nodiscard]] std::size_t size() const noexcept { return queued_.size() + staged_.size() + waiting_.size(); }
 
  private:
   struct proposal {
@@ -70,10 +70,10 @@ class proposals {
     std::size_t change_bytes{0};
   };
 
-  void finish(answer& done, result<serial> outcome);
+  void finish(answer& call, result<serial> outcome);
 
   shared_state& shared_;
-  std::deque<proposal> proposed_;
+  std::deque<proposal> queued_;
   std::vector<answer> staged_;  // in the batch that is being committed
   std::deque<answer> waiting_;  // sorted by `after`
   std::size_t held_bytes_{0};

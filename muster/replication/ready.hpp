@@ -59,13 +59,13 @@ enum class event_kind : std::uint8_t {
   term_begun,          ///< a new term begins, after a promotion, with a new database or because of --force
   startup_unanswered,  ///< a known replica did not answer the starting master's question
   start_forced,        ///< the master starts only because of --force; `event::message` says what was overridden
-  start_refused,       ///< the process must end; the sentence says why and what to do
+  start_refused,       ///< the process must end; the message says why and what to do
   stepped_down,        ///< this master accepts no more changes
   other_master_seen,   ///< a master of another database answers, or any master while this one is read-only
-  slave_opened,        ///< a slave has a session; the sentence says how it catches up
+  slave_opened,        ///< a slave has a session; the message says how it catches up
   slave_active,        ///< a slave has caught up; the master waits for its acknowledgements
   slave_dropped,       ///< the session of a slave has ended; `reason` is set unless its connection broke
-  snapshot_sent,       ///< another replica has received a whole snapshot; the sentence gives its serial
+  snapshot_sent,       ///< another replica has received a whole snapshot; the message gives its serial
   slave_refused,       ///< a slave got no session
   // On a slave:
   no_master,           ///< no master answers; the slave serves its own copy, if it has one
@@ -76,7 +76,7 @@ enum class event_kind : std::uint8_t {
   refused_master,      ///< the slave refused a master: another database, a lower term, or a split brain
   snapshot_installed,  ///< the slave serves a new copy; serial = the snapshot's
   apply_failed,        ///< the slave cannot apply a change, and resynchronises
-  tail_saved,          ///< a diverged tail was saved; the sentence names the file
+  tail_saved,          ///< a diverged tail was saved; the message names the file
   tail_not_saved,      ///< a diverged tail was not saved: it is not in the log any more, or the file cannot be written
   // On both:
   storage_refused,  ///< a commit failed and changed nothing

@@ -16,7 +16,7 @@ namespace muster::replication {
 
 namespace {
 
-result<void> check(const options& options) {
+result<void> check_options(const options& options) {
   if (options.name.empty()) {
     return fail(errc::invalid_argument, "a replica needs a name: IceGrid.Registry.ReplicaName is empty");
   }
@@ -58,42 +58,43 @@ class replica::state {
 
   // --- inputs ---
 
-  void propose(ticket id, bytes change, instant now) {
-    notice(now);
-    if (auto refusal = why_no_changes()) {
+  void handle_proposal(ticket id, bytes change, instant now) {
+    detect_pause(now);
+    if (auto refusal = reason_to_refuse_changes()) {
       shared_.complete(id, fail(*std::move(refusal)));
       return;
     }
     leader_->handle_proposal(id, std::move(change));
   }
 
-  void barrier(ticket id, instant now) {
-    notice(now);
-    if (auto refusal = why_no_changes()) {
+  void handle_barrier(ticket id, instant now) {
+    detect_pause(now);
+    if (auto refusal = reason_to_refuse_changes()) {
       shared_.complete(id, fail(*std::move(refusal)));
       return;
     }
     leader_->handle_barrier(id, now);
   }
 
-  void message_from(peer_id from, message received, instant now) {
-    if (halted()) return;
-    notice(now);
-    std::visit([&](auto&& content) { take(from, std::forward<decltype(content)>(content), now); }, std::move(received));
+  void handle_message(peer_id from, message received, instant now) {
+    if (is_halted()) return;
+    detect_pause(now);
+    std::visit([&](auto&& content) { dispatch(from, std::forward<decltype(content)>(content), now); },
+               std::move(received));
     proceed(now);
   }
 
-  void peer_gone(peer_id peer, instant now) {
-    notice(now);
+  void handle_peer_gone(peer_id peer, instant now) {
+    detect_pause(now);
     shipper_.handle_peer_gone(peer, now);
     if (copier_) copier_->handle_peer_gone(peer, now);
     if (follower_) follower_->handle_peer_gone(peer, now);
     proceed(now);
   }
 
-  void committed(const result<void>& outcome, instant now) {
+  void handle_committed(const result<void>& outcome, instant now) {
     MUSTER_INVARIANT(shared_.current_step_owner != step_owner::none, "each outcome belongs to a step");
-    notice(now);
+    detect_pause(now);
     const step_owner owner = std::exchange(shared_.current_step_owner, step_owner::none);
     if (outcome) {
       shared_.journal.succeed();
@@ -115,7 +116,7 @@ class replica::state {
     proceed(now);
   }
 
-  void tail_saved(const result<std::string>& outcome, instant now) {
+  void handle_tail_saved(const result<std::string>& outcome, instant now) {
     if (copier_) {
       copier_->handle_tail_saved(outcome, now);
     } else if (follower_) {
@@ -124,8 +125,8 @@ class replica::state {
     proceed(now);
   }
 
-  void discovery_complete(std::uint64_t round, instant now) {
-    notice(now);
+  void handle_discovery_complete(std::uint64_t round, instant now) {
+    detect_pause(now);
     starter_.handle_discovery_complete(round);
     if (leader_) leader_->handle_discovery_complete(round);
     if (copier_) copier_->handle_discovery_complete(round, now);
@@ -133,17 +134,17 @@ class replica::state {
     tick(now);
   }
 
-  void endpoints(bytes changed, instant now) {
-    if (shared_.options.endpoints == changed) return;
-    shared_.options.endpoints = std::move(changed);
+  void handle_endpoints(bytes new_endpoints, instant now) {
+    if (shared_.options.endpoints == new_endpoints) return;
+    shared_.options.endpoints = std::move(new_endpoints);
     if (leader_) shipper_.refresh_replica_set(now);
     if (follower_) follower_->announce_endpoints(now);
     proceed(now);
   }
 
   void tick(instant now) {
-    if (halted()) return;
-    notice(now);
+    if (is_halted()) return;
+    detect_pause(now);
     starter_.handle_tick(now);
     if (copier_) copier_->handle_tick(now);
     if (follower_) follower_->handle_tick(now);
@@ -153,14 +154,14 @@ class replica::state {
   }
 
   void stop(instant now) {
-    if (halted()) return;
+    if (is_halted()) return;
     halt(refusal::asked_to_leave,
          {errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)}, now);
     // Store the values that the journal has recorded and that no commit has stored yet.
     if (shared_.current_step_owner == step_owner::none && shared_.journal.flush_due() != instant_never && !copier_) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
-    stopped_ = true;
+    is_stopped_ = true;
   }
 
   // --- effects ---
@@ -171,13 +172,13 @@ class replica::state {
   }
 
   [[nodiscard]] instant next_deadline() const {
-    if (halted()) return instant_never;
+    if (is_halted()) return instant_never;
     instant out = std::min(starter_.next_deadline(), shipper_.next_deadline());
     if (copier_) out = std::min(out, copier_->next_deadline());
     if (follower_) out = std::min(out, follower_->next_deadline());
     if (leader_) out = std::min(out, leader_->next_deadline());
-    if (may_be_replaced()) out = std::min(out, noticed_ + shared_.options.master_silence_timeout / 2);
-    return settled() ? std::min(out, shared_.journal.flush_due()) : out;
+    if (may_be_replaced()) out = std::min(out, last_input_time_ + shared_.options.master_silence_timeout / 2);
+    return has_started() ? std::min(out, shared_.journal.flush_due()) : out;
   }
 
   // --- state ---
@@ -223,96 +224,99 @@ class replica::state {
   /// Called before each input. A master that knows other replicas gets a tick at least twice per
   /// `master_silence_timeout`. So if it gets no input for that whole timeout, its process was paused or had no
   /// processor time, and another master may have taken over.
-  void notice(instant now) {
-    const bool was_paused = now - noticed_ > shared_.options.master_silence_timeout;
+  void detect_pause(instant now) {
+    const bool was_paused = now - last_input_time_ > shared_.options.master_silence_timeout;
     if (was_paused && may_be_replaced()) leader_->verify_still_master(now);
-    noticed_ = now;
+    last_input_time_ = now;
   }
 
   [[nodiscard]] bool may_be_replaced() const noexcept {
     return leader_ && !shared_.journal.meta().known_replicas.empty();
   }
 
-  [[nodiscard]] bool halted() const noexcept {
-    return stopped_ || shared_.phase == phase::start_refused || shared_.phase == phase::failed;
+  [[nodiscard]] bool is_halted() const noexcept {
+    return is_stopped_ || shared_.phase == phase::start_refused || shared_.phase == phase::failed;
   }
   /// The start is complete, and the leader or the follower exists.
-  [[nodiscard]] bool settled() const noexcept { return leader_.has_value() || follower_.has_value(); }
+  [[nodiscard]] bool has_started() const noexcept { return leader_.has_value() || follower_.has_value(); }
 
   /// Why this replica accepts no proposals; nothing on a serving master.
-  [[nodiscard]] std::optional<error> why_no_changes() const {
-    if (stopped_) return error{errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)};
+  [[nodiscard]] std::optional<error> reason_to_refuse_changes() const {
+    if (is_stopped_)
+      return error{errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)};
     if (shared_.is_master_now()) return std::nullopt;
     if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
     if (shared_.options.role == role::slave) {
       // The message begins with the same words as icegridregistry's, because users search for them.
       const auto master = current_master();
-      const std::string last = follower_ ? follower_->last_master() : std::string{};
+      const std::string last_master = follower_ ? follower_->last_master() : std::string{};
       return error{
           errc::not_master,
           fmt::format("this operation is not allowed on a slave or read-only master registry: '{}' is a slave, and {}",
                       shared_.options.name,
-                      master         ? fmt::format("its master is '{}'", master->name)
-                      : last.empty() ? std::string{"it has not reached a master since it started"}
-                                     : fmt::format("its last master, '{}', does not answer now", last))};
+                      master                ? fmt::format("its master is '{}'", master->name)
+                      : last_master.empty() ? std::string{"it has not reached a master since it started"}
+                                            : fmt::format("its last master, '{}', does not answer now", last_master))};
     }
     if (shared_.phase == phase::stepped_down) return error{errc::not_master, shared_.trouble};
     return error{errc::unavailable, fmt::format("master '{}' is starting: try again later", shared_.options.name)};
   }
 
-  void take(peer_id from, const describe& received, instant now) {
+  void dispatch(peer_id from, const describe& received, instant now) {
     shared_.send(from, description{.round = received.round, .from = shared_.describe_self()});
     observe(received.from, now);
   }
 
-  void take(peer_id from, const description& received, instant now) {
+  void dispatch(peer_id from, const description& received, instant now) {
     starter_.handle_description(from, received, now);
     if (copier_) copier_->handle_description(from, received, now);
     if (follower_) follower_->handle_description(from, received, now);
     observe(received.from, now);
   }
 
-  void take(peer_id from, const open& received, instant now) {
+  void dispatch(peer_id from, const open& received, instant now) {
     observe(received.from, now);
     shipper_.handle_open(from, received, now);
     advance(now);
   }
 
-  void take(peer_id from, const refused& received, instant now) {
+  void dispatch(peer_id from, const refused& received, instant now) {
     observe(received.from, now);
-    if (follower* receiving = receiver()) receiving->handle_refused(from, received, now);
+    if (follower* receiver = active_follower()) receiver->handle_refused(from, received, now);
   }
 
-  void take(peer_id from, const opened& received, instant now) {
-    if (follower* receiving = receiver()) receiving->handle_opened(from, received, now);
+  void dispatch(peer_id from, const opened& received, instant now) {
+    if (follower* receiver = active_follower()) receiver->handle_opened(from, received, now);
   }
 
-  void take(peer_id from, append received, instant now) {
-    if (follower* receiving = receiver()) receiving->handle_append(from, std::move(received), now);
+  void dispatch(peer_id from, append received, instant now) {
+    if (follower* receiver = active_follower()) receiver->handle_append(from, std::move(received), now);
   }
 
-  void take(peer_id from, snapshot_chunk received, instant now) {
-    if (follower* receiving = receiver()) receiving->handle_snapshot_chunk(from, std::move(received), now);
+  void dispatch(peer_id from, snapshot_chunk received, instant now) {
+    if (follower* receiver = active_follower()) receiver->handle_snapshot_chunk(from, std::move(received), now);
   }
 
-  void take(peer_id from, const appended& received, instant now) {
+  void dispatch(peer_id from, const appended& received, instant now) {
     shipper_.handle_appended(from, received, now);
     advance(now);
   }
 
-  void take(peer_id from, const snapshot_received& received, instant now) {
+  void dispatch(peer_id from, const snapshot_received& received, instant now) {
     shipper_.handle_snapshot_received(from, received, now);
     advance(now);
   }
 
-  void take(peer_id from, const closed& received, instant now) {
-    if (follower* receiving = receiver(); !shipper_.handle_closed(from, received, now) && receiving != nullptr) {
-      receiving->handle_closed(from, received, now);
+  void dispatch(peer_id from, const closed& received, instant now) {
+    if (follower* receiver = active_follower(); !shipper_.handle_closed(from, received, now) && receiver != nullptr) {
+      receiver->handle_closed(from, received, now);
     }
     advance(now);
   }
 
-  [[nodiscard]] follower* receiver() noexcept { return copier_ ? &*copier_ : (follower_ ? &*follower_ : nullptr); }
+  [[nodiscard]] follower* active_follower() noexcept {
+    return copier_ ? &*copier_ : (follower_ ? &*follower_ : nullptr);
+  }
 
   void advance(instant now) {
     if (leader_) leader_->advance(now);
@@ -326,7 +330,7 @@ class replica::state {
 
   /// Begins all work that the last input has made possible: the next phase, and the next write to the store.
   void proceed(instant now) {
-    if (halted()) return;
+    if (is_halted()) return;
     if (copier_ && copier_->copy_outcome() && shared_.current_step_owner == step_owner::none) {
       const result<void> outcome = *copier_->copy_outcome();
       copier_.reset();
@@ -337,7 +341,7 @@ class replica::state {
       starter_.start(now);
     }
     starter_.begin_steps();
-    if (starter_.done() && !settled()) {
+    if (starter_.done() && !has_started()) {
       if (shared_.options.role == role::master) {
         leader_.emplace(shared_, shipper_);
         leader_->start(now);
@@ -349,7 +353,7 @@ class replica::state {
     if (copier_) copier_->begin_steps(now);
     if (follower_) follower_->begin_steps(now);
     if (leader_) advance(now);
-    if (settled() && shared_.current_step_owner == step_owner::none && now >= shared_.journal.flush_due()) {
+    if (has_started() && shared_.current_step_owner == step_owner::none && now >= shared_.journal.flush_due()) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
   }
@@ -360,7 +364,7 @@ class replica::state {
     } else {
       shipper_.close_all(reason, cause.message);
     }
-    if (follower* receiving = receiver()) receiving->stop();
+    if (follower* receiver = active_follower()) receiver->stop();
   }
 
   void storage_failed(const error& cause, instant now) {
@@ -377,25 +381,25 @@ class replica::state {
   std::optional<follower> copier_;
   std::optional<leader> leader_;
   std::optional<follower> follower_;
-  instant noticed_{};  ///< the time of the last input
-  bool stopped_{false};
+  instant last_input_time_{};
+  bool is_stopped_{false};
 
  public:
   void begin_batch(instant now) {
-    if (leader_ && !halted()) leader_->begin_batch(now);
+    if (leader_ && !is_halted()) leader_->begin_batch(now);
   }
 };
 
-result<std::unique_ptr<replica>> replica::make(options options, stored_state from, state_machine& machine, prng& random,
-                                               instant now) {
-  if (auto valid = check(options); !valid) return fail(valid.error());
+result<std::unique_ptr<replica>> replica::make(options options, stored_state stored, state_machine& machine,
+                                               prng& random, instant now) {
+  if (auto valid = check_options(options); !valid) return fail(valid.error());
   durable_meta meta;
-  if (from.meta) {
-    auto read = decode_meta(*from.meta);
-    if (!read) return fail(read.error());
-    meta = *std::move(read);
+  if (stored.meta) {
+    auto decoded = decode_meta(*stored.meta);
+    if (!decoded) return fail(decoded.error());
+    meta = *std::move(decoded);
   }
-  auto log = change_log::from_entries(std::move(from.log), meta.history.last);
+  auto log = change_log::from_entries(std::move(stored.log), meta.history.last);
   if (!log) return fail(log.error());
   auto inner = std::make_unique<state>(std::move(options), std::move(meta), *std::move(log), machine, random);
   inner->start(now);
@@ -405,16 +409,22 @@ result<std::unique_ptr<replica>> replica::make(options options, stored_state fro
 replica::replica(std::unique_ptr<state> inner) noexcept : state_{std::move(inner)} {}
 replica::~replica() = default;
 
-void replica::handle_proposal(ticket id, bytes change, instant now) { state_->propose(id, std::move(change), now); }
-void replica::handle_barrier(ticket id, instant now) { state_->barrier(id, now); }
-void replica::handle_message(peer_id from, message received, instant now) {
-  state_->message_from(from, std::move(received), now);
+void replica::handle_proposal(ticket id, bytes change, instant now) {
+  state_->handle_proposal(id, std::move(change), now);
 }
-void replica::handle_peer_gone(peer_id peer, instant now) { state_->peer_gone(peer, now); }
-void replica::handle_committed(const result<void>& outcome, instant now) { state_->committed(outcome, now); }
-void replica::handle_tail_saved(const result<std::string>& outcome, instant now) { state_->tail_saved(outcome, now); }
-void replica::handle_discovery_complete(std::uint64_t round, instant now) { state_->discovery_complete(round, now); }
-void replica::handle_endpoints(bytes endpoints, instant now) { state_->endpoints(std::move(endpoints), now); }
+void replica::handle_barrier(ticket id, instant now) { state_->handle_barrier(id, now); }
+void replica::handle_message(peer_id from, message received, instant now) {
+  state_->handle_message(from, std::move(received), now);
+}
+void replica::handle_peer_gone(peer_id peer, instant now) { state_->handle_peer_gone(peer, now); }
+void replica::handle_committed(const result<void>& outcome, instant now) { state_->handle_committed(outcome, now); }
+void replica::handle_tail_saved(const result<std::string>& outcome, instant now) {
+  state_->handle_tail_saved(outcome, now);
+}
+void replica::handle_discovery_complete(std::uint64_t round, instant now) {
+  state_->handle_discovery_complete(round, now);
+}
+void replica::handle_endpoints(bytes endpoints, instant now) { state_->handle_endpoints(std::move(endpoints), now); }
 void replica::handle_tick(instant now) { state_->tick(now); }
 void replica::handle_stop(instant now) { state_->stop(now); }
 

@@ -53,10 +53,10 @@ struct stored_state {
 ///   operator asked for `initdb_from_replica`.
 class replica {
  public:
-  /// `machine` must hold the rows of the store that `from` was loaded from. `machine` and `random` must outlive the
-  /// replica. Errors: `corrupt` or `incompatible` if `from` cannot be read, `invalid_argument` for invalid options.
-  [[nodiscard]] static result<std::unique_ptr<replica>> make(options options, stored_state from, state_machine& machine,
-                                                             prng& random, instant now);
+  /// `machine` must hold the rows of the store that `stored` was loaded from. `machine` and `random` must outlive the
+  /// replica. Errors: `corrupt` or `incompatible` if `stored` cannot be read, `invalid_argument` for invalid options.
+  [[nodiscard]] static result<std::unique_ptr<replica>> make(options options, stored_state stored,
+                                                             state_machine& machine, prng& random, instant now);
   ~replica();
   replica(const replica&) = delete;
   replica& operator=(const replica&) = delete;

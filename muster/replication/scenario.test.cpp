@@ -16,29 +16,29 @@ namespace {
 using std::chrono::milliseconds;
 
 /// Replaces random ids with letters, in the order of their appearance, so that the output is readable and reproducible.
-class nicknames {
+class id_abbreviator {
  public:
-  std::string operator()(const std::string& sentence) {
-    return named(
-        named(sentence, 36, [](const std::string& word) { return uuid::parse(word).has_value(); }), 8,
+  std::string operator()(const std::string& input) {
+    return replace_ids(
+        replace_ids(input, 36, [](const std::string& word) { return uuid::parse(word).has_value(); }), 8,
         [&](const std::string& word) { return word.find_first_not_of("0123456789abcdef") == std::string::npos; });
   }
 
  private:
-  template <typename Test>
-  std::string named(const std::string& sentence, std::size_t length, const Test& is_id) {
+  template <typename Predicate>
+  std::string replace_ids(const std::string& input, std::size_t length, const Predicate& is_id) {
     std::string out;
-    for (std::size_t at = 0; at < sentence.size();) {
-      const std::string word = sentence.substr(at, length);
-      const bool begins = at == 0 || std::isalnum(static_cast<unsigned char>(sentence[at - 1])) == 0;
-      const bool ends =
-          at + length >= sentence.size() || std::isalnum(static_cast<unsigned char>(sentence[at + length])) == 0;
-      if (word.size() == length && begins && ends && is_id(word)) {
-        const auto known = letters_.try_emplace(word, std::string(1, static_cast<char>('A' + letters_.size()))).first;
-        out += known->second;
-        at += length;
+    for (std::size_t offset = 0; offset < input.size();) {
+      const std::string word = input.substr(offset, length);
+      const bool starts_word = offset == 0 || std::isalnum(static_cast<unsigned char>(input[offset - 1])) == 0;
+      const bool ends_word =
+          offset + length >= input.size() || std::isalnum(static_cast<unsigned char>(input[offset + length])) == 0;
+      if (word.size() == length && starts_word && ends_word && is_id(word)) {
+        const auto it = letters_.try_emplace(word, std::string(1, static_cast<char>('A' + letters_.size()))).first;
+        out += it->second;
+        offset += length;
       } else {
-        out += sentence[at++];
+        out += input[offset++];
       }
     }
     return out;
@@ -50,61 +50,64 @@ class nicknames {
 class script {
  public:
   script() {
-    g_.faults.delay_max = duration{1};  // a fixed delay, so that the order of messages is not random
-    g_.on_send = [this](const std::string& from, const std::string& to, const message& message) {
-      if (tracing_) out_ += fmt::format("  {} -> {}: {}\n", from, to, describe_message(message));
+    cluster_.faults.delay_max = duration{1};  // a fixed delay, so that the order of messages is not random
+    cluster_.on_send = [this](const std::string& from, const std::string& to, const message& message) {
+      if (is_tracing_) out_ += fmt::format("  {} -> {}: {}\n", from, to, describe_message(message));
     };
-    g_.on_answer = [this](cluster::node& node, const completion& done) {
+    cluster_.on_answer = [this](cluster::node& node, const completion& reply) {
       out_ += fmt::format(
-          "{} answers {}: {}\n", node.name, asked_[done.id.value()],
-          done.outcome ? fmt::format("done as {}", *done.outcome)
-                       : fmt::format("{} ({})", to_string(done.outcome.error().code), done.outcome.error().message));
+          "{} answers {}: {}\n", node.name, requests_[reply.id.value()],
+          reply.outcome ? fmt::format("done as {}", *reply.outcome)
+                        : fmt::format("{} ({})", to_string(reply.outcome.error().code), reply.outcome.error().message));
     };
-    g_.after_turn = [this](cluster::node& node) {
-      for (std::size_t& reported = events_shown_[node.name]; reported < node.events.size(); ++reported) {
-        out_ +=
-            fmt::format("{} {}: {}\n", node.name, to_string(node.events[reported].kind), node.events[reported].message);
+    cluster_.after_turn = [this](cluster::node& node) {
+      for (std::size_t& index = printed_events_[node.name]; index < node.events.size(); ++index) {
+        out_ += fmt::format("{} {}: {}\n", node.name, to_string(node.events[index].kind), node.events[index].message);
       }
     };
   }
 
   std::string run(const std::string& command) {
     out_.clear();
-    std::istringstream words{command};
-    std::vector<std::string> all;
-    for (std::string word; words >> word;) {
-      all.push_back(word);
+    std::istringstream stream{command};
+    std::vector<std::string> words;
+    for (std::string word; stream >> word;) {
+      words.push_back(word);
     }
-    execute(all);
-    return names_(out_);
+    execute(words);
+    return abbreviate_ids_(out_);
   }
 
  private:
   static std::string describe_message(const message& message) {
     struct visitor {
       std::string operator()(const describe&) { return "who are you?"; }
-      std::string operator()(const description& d) {
-        return fmt::format("{} {} at {}", to_string(d.from.role), to_string(d.from.phase), d.from.history.last);
+      std::string operator()(const description& content) {
+        return fmt::format("{} {} at {}", to_string(content.from.role), to_string(content.from.phase),
+                           content.from.history.last);
       }
-      std::string operator()(const open& o) {
-        return fmt::format("open to {} from {}", o.purpose == open_purpose::follow ? "follow" : "copy",
-                           o.from.history.last);
+      std::string operator()(const open& content) {
+        return fmt::format("open to {} from {}", content.purpose == open_purpose::follow ? "follow" : "copy",
+                           content.from.history.last);
       }
-      std::string operator()(const refused& r) { return fmt::format("refused, {}", to_string(r.reason)); }
-      std::string operator()(const opened& o) {
-        return fmt::format("opened, catch up by {}", o.plan == catch_up_plan::log ? "log" : "snapshot");
+      std::string operator()(const refused& content) { return fmt::format("refused, {}", to_string(content.reason)); }
+      std::string operator()(const opened& content) {
+        return fmt::format("opened, catch up by {}", content.plan == catch_up_plan::log ? "log" : "snapshot");
       }
-      std::string operator()(const append& a) {
-        return a.entries.empty() ? fmt::format("nothing after {}, acknowledged {}", a.previous, a.acknowledged)
-                                 : fmt::format("changes {} to {}, acknowledged {}", a.entries.front().number,
-                                               a.entries.back().number, a.acknowledged);
+      std::string operator()(const append& content) {
+        return content.entries.empty()
+                   ? fmt::format("nothing after {}, acknowledged {}", content.previous, content.acknowledged)
+                   : fmt::format("changes {} to {}, acknowledged {}", content.entries.front().number,
+                                 content.entries.back().number, content.acknowledged);
       }
-      std::string operator()(const appended& a) { return fmt::format("have {}", a.last); }
-      std::string operator()(const snapshot_chunk& c) {
-        return fmt::format("chunk {}{}", c.index, c.is_last ? ", the last" : "");
+      std::string operator()(const appended& content) { return fmt::format("have {}", content.last); }
+      std::string operator()(const snapshot_chunk& content) {
+        return fmt::format("chunk {}{}", content.index, content.is_last ? ", the last" : "");
       }
-      std::string operator()(const snapshot_received& r) { return fmt::format("have chunks below {}", r.next_index); }
-      std::string operator()(const closed& c) { return fmt::format("closed, {}", to_string(c.reason)); }
+      std::string operator()(const snapshot_received& content) {
+        return fmt::format("have chunks below {}", content.next_index);
+      }
+      std::string operator()(const closed& content) { return fmt::format("closed, {}", to_string(content.reason)); }
     };
     return std::visit(visitor{}, message);
   }
@@ -114,31 +117,32 @@ class script {
     if (verb == "start") {
       start(words);
     } else if (verb == "run") {
-      g_.run(milliseconds{std::stoi(words.at(1))});
+      cluster_.run(milliseconds{std::stoi(words.at(1))});
     } else if (verb == "until") {
-      const bool reached = g_.run_until([&] { return phase_of(words.at(1)) == words.at(2); }, milliseconds{60'000});
+      const bool reached =
+          cluster_.run_until([&] { return phase_of(words.at(1)) == words.at(2); }, milliseconds{60'000});
       out_ += reached ? "" : fmt::format("{} is {}\n", words.at(1), phase_of(words.at(1)));
     } else if (verb == "propose") {
       propose(words.at(1), {words.begin() + 2, words.end()});
     } else if (verb == "barrier") {
-      asked_[last_ticket_ + 1] = "barrier";
-      last_ticket_ = g_.barrier(words.at(1));
+      requests_[last_ticket_ + 1] = "barrier";
+      last_ticket_ = cluster_.barrier(words.at(1));
     } else if (verb == "kill") {
-      g_.crash(words.at(1));
+      cluster_.crash(words.at(1));
     } else if (verb == "stop") {
-      g_.stop(words.at(1));
+      cluster_.stop(words.at(1));
     } else if (verb == "pause") {
-      g_.pause(words.at(1));
+      cluster_.pause(words.at(1));
     } else if (verb == "resume") {
-      g_.resume(words.at(1));
+      cluster_.resume(words.at(1));
     } else if (verb == "cut") {
-      g_.cut(words.at(1), words.at(2));
+      cluster_.cut(words.at(1), words.at(2));
     } else if (verb == "mend") {
-      g_.heal_all();
+      cluster_.heal_all();
     } else if (verb == "disk") {
       set_disk(words.at(1), words.at(2));
     } else if (verb == "trace") {
-      tracing_ = words.at(1) == "on";
+      is_tracing_ = words.at(1) == "on";
     } else if (verb == "show") {
       show();
     } else {
@@ -166,19 +170,20 @@ class script {
         out_ += fmt::format("there is no option '{}'\n", words[i]);
       }
     }
-    events_shown_[options.name] = g_.nodes().contains(options.name) ? g_.at(options.name).events.size() : 0;
-    g_.start(options);
+    printed_events_[options.name] =
+        cluster_.nodes().contains(options.name) ? cluster_.at(options.name).events.size() : 0;
+    cluster_.start(options);
   }
 
   void propose(const std::string& name, const std::vector<std::string>& changes) {
     for (std::size_t i = 0; i < changes.size(); ++i) {
-      asked_[last_ticket_ + 1 + i] = changes[i];
+      requests_[last_ticket_ + 1 + i] = changes[i];
     }
-    last_ticket_ = g_.propose_together(name, changes).back();
+    last_ticket_ = cluster_.propose_together(name, changes).back();
   }
 
   void set_disk(const std::string& name, const std::string& state) {
-    auto& commit_error = g_.at(name).disk.commit_error;
+    auto& commit_error = cluster_.at(name).disk.commit_error;
     commit_error.reset();
     if (state == "full") {
       commit_error = error{errc::storage_full, "the disk is full"};
@@ -188,44 +193,44 @@ class script {
   }
 
   std::string phase_of(const std::string& name) {
-    const auto& node = g_.at(name);
+    const auto& node = cluster_.at(name);
     return node.replica ? std::string{to_string(node.replica->current_phase())} : "down";
   }
 
   void show() {
-    for (auto& [name, node] : g_.nodes()) {
+    for (auto& [name, node] : cluster_.nodes()) {
       if (!node.replica) {
         out_ += fmt::format("{}: down\n", name);
         continue;
       }
-      const history& own = node.replica->history();
+      const history& own_history = node.replica->history();
       std::string content;
       for (const auto& [key, value] : node.machine->published) {
         content += fmt::format(" {}={}", key, value.value);
       }
-      out_ +=
-          fmt::format("{}: {} {}, term {}, changes {}, acknowledged {}:{}\n", name, to_string(node.replica->own_role()),
-                      phase_of(name), own.terms.current().number, own.last, own.acknowledged, content);
+      out_ += fmt::format("{}: {} {}, term {}, changes {}, acknowledged {}:{}\n", name,
+                          to_string(node.replica->own_role()), phase_of(name), own_history.terms.current().number,
+                          own_history.last, own_history.acknowledged, content);
     }
   }
 
-  cluster g_;
-  nicknames names_;
+  cluster cluster_;
+  id_abbreviator abbreviate_ids_;
   std::string out_;
-  bool tracing_{false};
+  bool is_tracing_{false};
   std::uint64_t last_ticket_{0};
-  std::map<std::uint64_t, std::string> asked_;
-  std::map<std::string, std::size_t> events_shown_;
+  std::map<std::uint64_t, std::string> requests_;
+  std::map<std::string, std::size_t> printed_events_;
 };
 
 /// Runs a script. Returns its comments and commands, with the present output after each command.
-std::string played(std::istream& file) {
-  script stage;
+std::string run_script(std::istream& file) {
+  script runner;
   std::string out;
   bool in_output = false;
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with("> ")) {
-      out += line + "\n" + stage.run(line.substr(2));
+      out += line + "\n" + runner.run(line.substr(2));
       in_output = true;
     } else if (line.empty() || line.starts_with("#")) {
       out += line + "\n";
@@ -244,10 +249,10 @@ TEST(scenarios, produce_their_recorded_output) {
     if (entry.path().extension() != ".txt") continue;
     ++count;
     SCOPED_TRACE(entry.path().filename().string());
-    std::stringstream written;
-    written << std::ifstream{entry.path()}.rdbuf();
-    const std::string before = written.str();
-    const std::string after = played(written);
+    std::stringstream content;
+    content << std::ifstream{entry.path()}.rdbuf();
+    const std::string before = content.str();
+    const std::string after = run_script(content);
     if (rewrite) {
       std::ofstream{entry.path()} << after;
     } else {

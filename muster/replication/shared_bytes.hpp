@@ -23,9 +23,9 @@ class shared_bytes {
   [[nodiscard]] std::size_t size_bytes() const noexcept { return content_ ? content_->size() : 0; }
 
   friend bool operator==(const shared_bytes& left, const shared_bytes& right) noexcept {
-    const byte_view l = left.view();
-    const byte_view r = right.view();
-    return left.content_ == right.content_ || (l.size() == r.size() && std::equal(l.begin(), l.end(), r.begin()));
+    const byte_view a = left.view();
+    const byte_view b = right.view();
+    return left.content_ == right.content_ || (a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin()));
   }
 
  private:

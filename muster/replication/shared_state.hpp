@@ -67,10 +67,10 @@ struct shared_state {
             .endpoints = options.endpoints};
   }
 
-  /// " ('Master' is at tcp -h host -p 4061)", to be appended to a sentence about another replica.
+  /// " ('Master' is at tcp -h host -p 4061)", to be appended to a message about another replica.
   [[nodiscard]] std::string location_suffix(const self_description& other) const {
-    const std::string place = options.format_endpoints ? options.format_endpoints(other.endpoints) : std::string{};
-    return place.empty() ? place : fmt::format(" ('{}' is at {})", other.name, place);
+    const std::string location = options.format_endpoints ? options.format_endpoints(other.endpoints) : std::string{};
+    return location.empty() ? location : fmt::format(" ('{}' is at {})", other.name, location);
   }
 
   void send(peer_id to, message content, std::uint8_t version = handshake_version) {
@@ -79,8 +79,9 @@ struct shared_state {
 
   void complete(ticket id, result<serial> outcome) { effects.completions.push_back({id, std::move(outcome)}); }
 
-  void report(event_kind kind, std::string other, std::string sentence, std::optional<refusal> reason = std::nullopt) {
-    effects.events.push_back({kind, std::move(other), position().last, std::move(sentence), reason});
+  void report(event_kind kind, std::string replica_name, std::string text,
+              std::optional<refusal> reason = std::nullopt) {
+    effects.events.push_back({kind, std::move(replica_name), position().last, std::move(text), reason});
   }
 
   void begin_step(step_owner owner, commit step) {

@@ -10,13 +10,13 @@ bool snapshot_receiver::offer(snapshot_chunk&& chunk) {
   if (chunk.index < next_index_) return false;
   if (chunk.index < next_index_ + early_chunks_max) {
     const std::uint64_t index = chunk.index;
-    early_.try_emplace(index, std::move(chunk));
+    early_chunks_.try_emplace(index, std::move(chunk));
   }
   return true;
 }
 
 std::optional<snapshot_chunk> snapshot_receiver::take_next() {
-  auto found = early_.extract(next_index_);
+  auto found = early_chunks_.extract(next_index_);
   if (found.empty()) return std::nullopt;
   return std::move(found.mapped());
 }
@@ -28,10 +28,10 @@ result<std::vector<row_write>> snapshot_receiver::rows_of(const snapshot_chunk& 
 }
 
 result<void> snapshot_receiver::finish(const snapshot_chunk& last) {
-  const history& whole = last.history;
-  if (!whole.has_copy() || whole.last.value() - whole.acknowledged.value() != last.recent.size()) {
-    return fail(errc::corrupt, "the snapshot at {} is inconsistent: it includes {} changes after {}", whole.last,
-                last.recent.size(), whole.acknowledged);
+  const history& position = last.history;
+  if (!position.has_copy() || position.last.value() - position.acknowledged.value() != last.recent.size()) {
+    return fail(errc::corrupt, "the snapshot at {} is inconsistent: it includes {} changes after {}", position.last,
+                last.recent.size(), position.acknowledged);
   }
   return sink_->finish();
 }

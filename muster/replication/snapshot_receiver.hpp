@@ -26,7 +26,7 @@ class snapshot_receiver {
   [[nodiscard]] std::optional<snapshot_chunk> take_next();
   [[nodiscard]] std::uint64_t next_index() const noexcept { return next_index_; }
   /// Marks the chunk from the last `take_next` as stored.
-  void mark_stored() { early_.erase(next_index_++); }
+  void mark_stored() { early_chunks_.erase(next_index_++); }
 
   [[nodiscard]] result<std::vector<row_write>> rows_of(const snapshot_chunk& chunk);
   /// Checks that `last.history` agrees with `last.recent`, and then checks the new state as a whole. Fails with
@@ -36,7 +36,7 @@ class snapshot_receiver {
 
  private:
   std::unique_ptr<snapshot_sink> sink_;
-  std::map<std::uint64_t, snapshot_chunk> early_;
+  std::map<std::uint64_t, snapshot_chunk> early_chunks_;
   std::uint64_t next_index_{0};
 };
 

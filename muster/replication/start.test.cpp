@@ -11,444 +11,446 @@ using std::chrono::seconds;
 class start : public ::testing::Test {
  protected:
   bool serves(const std::string& name) {
-    return g_.run_until([&] { return g_.is(name, phase::serving); }, seconds{10});
+    return cluster_.run_until([&] { return cluster_.is(name, phase::serving); }, seconds{10});
   }
-  bool shows(const std::string& name) {
-    return g_.run_until([&] { return g_.is(name, phase::read_only); }, seconds{10});
+  bool serves_read_only(const std::string& name) {
+    return cluster_.run_until([&] { return cluster_.is(name, phase::read_only); }, seconds{10});
   }
-  bool refused(const std::string& name) {
-    return g_.run_until([&] { return g_.is(name, phase::start_refused); }, seconds{10});
+  bool is_refused(const std::string& name) {
+    return cluster_.run_until([&] { return cluster_.is(name, phase::start_refused); }, seconds{10});
   }
-  bool active(const std::string& name) {
-    return g_.run_until([&] { return g_.is(name, phase::active); }, seconds{30});
+  bool becomes_active(const std::string& name) {
+    return cluster_.run_until([&] { return cluster_.is(name, phase::active); }, seconds{30});
   }
-  void begin(const std::string& name, role as, bool force = false) {
-    auto options = cluster::defaults(name, as);
+  void start_replica(const std::string& name, role own_role, bool force = false) {
+    auto options = cluster::defaults(name, own_role);
     options.force = force;
-    g_.start(options);
+    cluster_.start(options);
   }
-  term term_of(const std::string& name) { return g_.at(name).replica->history().terms.current(); }
+  term term_of(const std::string& name) { return cluster_.at(name).replica->history().terms.current(); }
 
   /// A master M and a slave A with some acknowledged changes.
   void start_master_and_slave() {
-    begin("M", role::master);
+    start_replica("M", role::master);
     ASSERT_TRUE(serves("M"));
     join("A");
-    g_.propose("M", "a=1");
-    g_.propose("M", "b=1");
-    g_.run(seconds{2});
+    cluster_.propose("M", "a=1");
+    cluster_.propose("M", "b=1");
+    cluster_.run(seconds{2});
   }
 
   void join(const std::string& slave) {
-    begin(slave, role::slave);
-    ASSERT_TRUE(active(slave));
+    start_replica(slave, role::slave);
+    ASSERT_TRUE(becomes_active(slave));
   }
   /// Starts a replica as master for a moment, and stops it.
   void serve_briefly(const std::string& name) {
-    begin(name, role::master);
+    start_replica(name, role::master);
     ASSERT_TRUE(serves(name));
-    g_.crash(name);
+    cluster_.crash(name);
   }
   /// The master M commits a change while it has no slave, and dies.
   void leave_a_tail_behind() {
-    g_.run(seconds{5});
-    g_.propose("M", "alone=1");
-    g_.run(seconds{2});
-    g_.crash("M");
+    cluster_.run(seconds{5});
+    cluster_.propose("M", "alone=1");
+    cluster_.run(seconds{2});
+    cluster_.crash("M");
   }
 
-  cluster g_;
+  cluster cluster_;
 };
 
 TEST_F(start, of_a_fresh_master_begins_a_database_and_term_1) {
-  begin("M", role::master);
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
-  EXPECT_TRUE(g_.at("M").replica->has_copy());
+  EXPECT_TRUE(cluster_.at("M").replica->has_copy());
   EXPECT_EQ(term_of("M").number, 1U);
-  EXPECT_TRUE(g_.reported("M", event_kind::term_begun));
+  EXPECT_TRUE(cluster_.reported("M", event_kind::term_begun));
 }
 
 TEST_F(start, again_as_master_keeps_the_term) {
   start_master_and_slave();
   const term before = term_of("M");
-  g_.crash("M");
-  begin("M", role::master);
+  cluster_.crash("M");
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
   EXPECT_EQ(term_of("M"), before);
-  EXPECT_EQ(g_.at("M").machine->published.size(), 2U);
-  g_.propose("M", "c=1");
-  EXPECT_TRUE(g_.run_until([&] { return g_.at("A").replica->history().last == serial{3}; }, seconds{10}));
+  EXPECT_EQ(cluster_.at("M").machine->published.size(), 2U);
+  cluster_.propose("M", "c=1");
+  EXPECT_TRUE(cluster_.run_until([&] { return cluster_.at("A").replica->history().last == serial{3}; }, seconds{10}));
 }
 
 TEST_F(start, of_a_slaves_database_as_master_begins_the_next_term_before_it_serves) {
   start_master_and_slave();
   const term before = term_of("M");
-  g_.crash("M");
-  g_.crash("A");
-  begin("A", role::master);
+  cluster_.crash("M");
+  cluster_.crash("A");
+  start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
   EXPECT_EQ(term_of("A").number, before.number + 1);
   EXPECT_NE(term_of("A").id, before.id);
-  EXPECT_EQ(decode_meta(*g_.at("A").disk.present.meta)->history.terms.current(), term_of("A"));
-  g_.crash("A");
-  const auto again = decode_meta(*g_.at("A").disk.present.meta)->history.terms;
-  begin("A", role::master);
+  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.present.meta)->history.terms.current(), term_of("A"));
+  cluster_.crash("A");
+  const auto stored_terms = decode_meta(*cluster_.at("A").disk.present.meta)->history.terms;
+  start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
-  EXPECT_EQ(g_.at("A").replica->history().terms, again);
+  EXPECT_EQ(cluster_.at("A").replica->history().terms, stored_terms);
 }
 
 TEST_F(start, of_a_slaves_database_as_read_only_master_keeps_its_stored_role) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.crash("A");
-  const auto before = g_.at("A").disk.present.meta;
+  cluster_.crash("M");
+  cluster_.crash("A");
+  const auto before = cluster_.at("A").disk.present.meta;
   for (const bool force : {false, true}) {
     auto options = cluster::defaults("A", role::master);
     options.read_only = true;
     options.force = force;
-    g_.start(options);
-    ASSERT_TRUE(shows("A"));
-    EXPECT_EQ(g_.at("A").machine->published.size(), 2U);
-    g_.run(seconds{5});
-    g_.stop("A");
-    EXPECT_EQ(g_.at("A").disk.present.meta, before) << force;
+    cluster_.start(options);
+    ASSERT_TRUE(serves_read_only("A"));
+    EXPECT_EQ(cluster_.at("A").machine->published.size(), 2U);
+    cluster_.run(seconds{5});
+    cluster_.stop("A");
+    EXPECT_EQ(cluster_.at("A").disk.present.meta, before) << force;
   }
   // The database is still a slave's, so the next start as master is a promotion.
   const auto term = decode_meta(*before)->history.terms.current();
-  begin("A", role::master);
+  start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
   EXPECT_EQ(term_of("A").number, term.number + 1);
 }
 
 TEST_F(start, as_read_only_master_does_not_mark_unacknowledged_changes_as_acknowledged) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.crash("A");
-  auto alone = *decode_meta(*g_.at("A").disk.present.meta);
-  alone.history.acknowledged = serial{1};
-  g_.at("A").disk.present.meta = encode(alone);
+  cluster_.crash("M");
+  cluster_.crash("A");
+  auto meta = *decode_meta(*cluster_.at("A").disk.present.meta);
+  meta.history.acknowledged = serial{1};
+  cluster_.at("A").disk.present.meta = encode(meta);
   auto options = cluster::defaults("A", role::master);
   options.read_only = true;
-  g_.start(options);
-  ASSERT_TRUE(shows("A"));
-  g_.run(seconds{5});
-  g_.stop("A");
-  EXPECT_EQ(decode_meta(*g_.at("A").disk.present.meta)->history.acknowledged, serial{1});
+  cluster_.start(options);
+  ASSERT_TRUE(serves_read_only("A"));
+  cluster_.run(seconds{5});
+  cluster_.stop("A");
+  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.present.meta)->history.acknowledged, serial{1});
 }
 
 TEST_F(start, as_read_only_master_does_not_disturb_the_real_master_when_they_meet) {
   start_master_and_slave();
   join("B");
-  g_.crash("A");
-  g_.cut("A", "M");
+  cluster_.crash("A");
+  cluster_.cut("A", "M");
   auto options = cluster::defaults("A", role::master);
   options.read_only = true;
-  g_.start(options);
-  ASSERT_TRUE(shows("A"));
-  g_.propose("M", "c=1");
-  g_.heal_all();
-  ASSERT_TRUE(g_.run_until([&] { return g_.reported("A", event_kind::other_master_seen); }, seconds{60}));
-  EXPECT_NE(g_.last_event_message("A", event_kind::other_master_seen).find("'M' is the master of this database"),
+  cluster_.start(options);
+  ASSERT_TRUE(serves_read_only("A"));
+  cluster_.propose("M", "c=1");
+  cluster_.heal_all();
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.reported("A", event_kind::other_master_seen); }, seconds{60}));
+  EXPECT_NE(cluster_.last_event_message("A", event_kind::other_master_seen).find("'M' is the master of this database"),
             std::string::npos);
-  EXPECT_TRUE(g_.is("M", phase::serving));
-  EXPECT_TRUE(g_.is("A", phase::read_only));
-  const auto ticket = g_.propose("M", "d=1");
-  ASSERT_TRUE(g_.run_until([&] { return g_.answer("M", ticket) != nullptr; }, seconds{5}));
-  EXPECT_TRUE(g_.answer("M", ticket)->has_value());
+  EXPECT_TRUE(cluster_.is("M", phase::serving));
+  EXPECT_TRUE(cluster_.is("A", phase::read_only));
+  const auto ticket = cluster_.propose("M", "d=1");
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.answer("M", ticket) != nullptr; }, seconds{5}));
+  EXPECT_TRUE(cluster_.answer("M", ticket)->has_value());
 
   // The read-only master does not disturb the real master's slaves either.
-  g_.crash("B");
+  cluster_.crash("B");
   join("B");
-  EXPECT_EQ(g_.at("B").replica->current_master()->name, "M");
-  EXPECT_FALSE(g_.reported("B", event_kind::refused_by_master));
+  EXPECT_EQ(cluster_.at("B").replica->current_master()->name, "M");
+  EXPECT_FALSE(cluster_.reported("B", event_kind::refused_by_master));
 }
 
 TEST_F(start, beside_a_read_only_master_is_allowed) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.crash("A");
+  cluster_.crash("M");
+  cluster_.crash("A");
   auto options = cluster::defaults("A", role::master);
   options.read_only = true;
-  g_.start(options);
-  ASSERT_TRUE(shows("A"));
-  begin("M", role::master);
+  cluster_.start(options);
+  ASSERT_TRUE(serves_read_only("A"));
+  start_replica("M", role::master);
   EXPECT_TRUE(serves("M"));
 }
 
 TEST_F(start, of_a_slave_asks_no_other_replica_and_serves_its_copy_without_the_master) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.crash("A");
-  begin("A", role::slave);
-  EXPECT_TRUE(g_.at("A").replica->has_copy());
-  EXPECT_EQ(g_.at("A").machine->published.size(), 2U);
-  g_.run(seconds{30});
-  EXPECT_TRUE(g_.is("A", phase::searching));
+  cluster_.crash("M");
+  cluster_.crash("A");
+  start_replica("A", role::slave);
+  EXPECT_TRUE(cluster_.at("A").replica->has_copy());
+  EXPECT_EQ(cluster_.at("A").machine->published.size(), 2U);
+  cluster_.run(seconds{30});
+  EXPECT_TRUE(cluster_.is("A", phase::searching));
 }
 
 TEST_F(start, is_logged_and_continues_when_known_replicas_are_silent) {
   start_master_and_slave();
-  g_.crash("A");
-  g_.crash("M");
-  begin("M", role::master);
+  cluster_.crash("A");
+  cluster_.crash("M");
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
-  EXPECT_NE(g_.last_event_message("M", event_kind::startup_unanswered).find("'A'"), std::string::npos);
+  EXPECT_NE(cluster_.last_event_message("M", event_kind::startup_unanswered).find("'A'"), std::string::npos);
 }
 
 TEST_F(start, as_master_waits_only_a_limited_time_for_the_answers_of_other_replicas) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.pause("A");
-  const instant before = g_.now();
-  begin("M", role::master);
+  cluster_.crash("M");
+  cluster_.pause("A");
+  const instant start_time = cluster_.now();
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
-  EXPECT_LE(g_.now() - before, seconds{2} + milliseconds{1});
+  EXPECT_LE(cluster_.now() - start_time, seconds{2} + milliseconds{1});
 }
 
 TEST_F(start, of_the_old_master_is_refused_once_a_higher_term_exists) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.crash("A");
-  begin("A", role::master);
+  cluster_.crash("M");
+  cluster_.crash("A");
+  start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
-  begin("M", role::master);
-  ASSERT_TRUE(refused("M"));
-  const std::string sentence = g_.last_event_message("M", event_kind::start_refused);
-  EXPECT_NE(sentence.find("'A'"), std::string::npos);
-  EXPECT_NE(sentence.find("--force"), std::string::npos);
-  EXPECT_TRUE(g_.is("A", phase::serving));
-  begin("M", role::slave);
-  EXPECT_TRUE(active("M"));
+  start_replica("M", role::master);
+  ASSERT_TRUE(is_refused("M"));
+  const std::string event_text = cluster_.last_event_message("M", event_kind::start_refused);
+  EXPECT_NE(event_text.find("'A'"), std::string::npos);
+  EXPECT_NE(event_text.find("--force"), std::string::npos);
+  EXPECT_TRUE(cluster_.is("A", phase::serving));
+  start_replica("M", role::slave);
+  EXPECT_TRUE(becomes_active("M"));
 }
 
 TEST_F(start, of_a_replica_with_less_acknowledged_history_is_refused) {
   start_master_and_slave();
   join("B");
-  g_.crash("B");
-  g_.propose("M", "c=1");
-  g_.run(seconds{2});
-  g_.crash("M");
-  begin("B", role::master);
-  ASSERT_TRUE(refused("B"));
-  EXPECT_NE(g_.last_event_message("B", event_kind::start_refused).find("'A' holds acknowledged changes up to 3"),
+  cluster_.crash("B");
+  cluster_.propose("M", "c=1");
+  cluster_.run(seconds{2});
+  cluster_.crash("M");
+  start_replica("B", role::master);
+  ASSERT_TRUE(is_refused("B"));
+  EXPECT_NE(cluster_.last_event_message("B", event_kind::start_refused).find("'A' holds acknowledged changes up to 3"),
             std::string::npos);
-  begin("B", role::master, true);
+  start_replica("B", role::master, true);
   ASSERT_TRUE(serves("B"));
-  EXPECT_TRUE(g_.reported("B", event_kind::start_forced));
+  EXPECT_TRUE(cluster_.reported("B", event_kind::start_forced));
   // A knows that change 3 was acknowledged, so A does not follow a master that lacks this change.
-  g_.run(seconds{5});
-  EXPECT_TRUE(g_.is("A", phase::refused));
-  EXPECT_NE(g_.at("A").replica->status().trouble.find("--initdb-from-replica B"), std::string::npos);
-  EXPECT_EQ(g_.at("A").machine->published.size(), 3U);
+  cluster_.run(seconds{5});
+  EXPECT_TRUE(cluster_.is("A", phase::refused));
+  EXPECT_NE(cluster_.at("A").replica->status().trouble.find("--initdb-from-replica B"), std::string::npos);
+  EXPECT_EQ(cluster_.at("A").machine->published.size(), 3U);
 }
 
 TEST_F(start, as_master_by_mistake_does_not_depose_the_master_later) {
   start_master_and_slave();
   join("B");
-  for (const char* each : {"M", "A", "B"}) {
-    g_.crash(each);
+  for (const char* name : {"M", "A", "B"}) {
+    cluster_.crash(name);
   }
   serve_briefly("A");
-  begin("M", role::master);
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
   join("B");
-  g_.propose("M", "c=1");
-  g_.run(seconds{1});
+  cluster_.propose("M", "c=1");
+  cluster_.run(seconds{1});
 
   // The same mistake again: the start is refused, and M is not affected.
-  begin("A", role::master);
-  ASSERT_TRUE(refused("A"));
-  EXPECT_NE(g_.last_event_message("A", event_kind::start_refused).find("'M' is running as the master"),
+  start_replica("A", role::master);
+  ASSERT_TRUE(is_refused("A"));
+  EXPECT_NE(cluster_.last_event_message("A", event_kind::start_refused).find("'M' is running as the master"),
             std::string::npos);
   join("A");
-  EXPECT_TRUE(g_.is("M", phase::serving));
-  EXPECT_EQ(g_.at("A").machine->published.size(), 3U);
+  EXPECT_TRUE(cluster_.is("M", phase::serving));
+  EXPECT_EQ(cluster_.at("A").machine->published.size(), 3U);
 
-  g_.crash("M");
-  g_.crash("B");
-  begin("A", role::master);
+  cluster_.crash("M");
+  cluster_.crash("B");
+  start_replica("A", role::master);
   EXPECT_TRUE(serves("A"));
 }
 
 TEST_F(start, as_master_by_mistake_in_a_grid_without_changes_does_not_depose_the_master_later) {
-  begin("M", role::master);
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
   join("A");
-  g_.crash("M");
-  g_.crash("A");
+  cluster_.crash("M");
+  cluster_.crash("A");
   serve_briefly("A");
-  begin("M", role::master);
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
-  begin("A", role::slave);
-  EXPECT_TRUE(active("A"));
-  EXPECT_TRUE(g_.is("M", phase::serving));
+  start_replica("A", role::slave);
+  EXPECT_TRUE(becomes_active("A"));
+  EXPECT_TRUE(cluster_.is("M", phase::serving));
 }
 
 TEST_F(start, as_master_by_mistake_forgets_no_term_that_was_known_before) {
   start_master_and_slave();
   join("B");
-  g_.crash("M");
-  begin("A", role::master);
-  ASSERT_TRUE(serves("A") && active("B"));
-  g_.run(seconds{1});
-  const term known = term_of("B");
-  g_.crash("B");
-  g_.crash("A");
+  cluster_.crash("M");
+  start_replica("A", role::master);
+  ASSERT_TRUE(serves("A") && becomes_active("B"));
+  cluster_.run(seconds{1});
+  const term known_term = term_of("B");
+  cluster_.crash("B");
+  cluster_.crash("A");
   serve_briefly("B");
-  begin("B", role::slave);
-  g_.run(seconds{1});
-  EXPECT_EQ(term_of("B"), known);
-  begin("M", role::master);
-  EXPECT_TRUE(refused("M")) << "B still knows the term of the master that took over";
+  start_replica("B", role::slave);
+  cluster_.run(seconds{1});
+  EXPECT_EQ(term_of("B"), known_term);
+  start_replica("M", role::master);
+  EXPECT_TRUE(is_refused("M")) << "B still knows the term of the master that took over";
 }
 
 TEST_F(start, as_slave_keeps_the_term_that_it_began_as_master_if_a_slave_has_followed_that_term) {
   start_master_and_slave();
-  for (const char* each : {"B", "C"}) {
-    join(each);
+  for (const char* name : {"B", "C"}) {
+    join(name);
   }
-  g_.crash("M");
-  g_.crash("C");
-  begin("A", role::master);
-  ASSERT_TRUE(serves("A") && active("B"));
-  g_.run(seconds{1});
-  g_.crash("A");
-  g_.crash("B");
-  begin("A", role::slave);
-  begin("C", role::master);
-  ASSERT_TRUE(refused("C"));
-  begin("C", role::master, true);
+  cluster_.crash("M");
+  cluster_.crash("C");
+  start_replica("A", role::master);
+  ASSERT_TRUE(serves("A") && becomes_active("B"));
+  cluster_.run(seconds{1});
+  cluster_.crash("A");
+  cluster_.crash("B");
+  start_replica("A", role::slave);
+  start_replica("C", role::master);
+  ASSERT_TRUE(is_refused("C"));
+  start_replica("C", role::master, true);
   ASSERT_TRUE(serves("C"));
   EXPECT_EQ(term_of("C").number, 3U);
-  begin("B", role::slave);
-  EXPECT_TRUE(active("B"));
+  start_replica("B", role::slave);
+  EXPECT_TRUE(becomes_active("B"));
 }
 
 TEST_F(start, as_third_master_is_not_refused_for_changes_that_the_first_master_committed_alone) {
   start_master_and_slave();
   join("B");
-  g_.crash("A");
-  g_.crash("B");
+  cluster_.crash("A");
+  cluster_.crash("B");
   leave_a_tail_behind();
-  begin("A", role::master);
+  start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
   join("B");
-  g_.crash("A");
-  begin("M", role::slave);
-  begin("B", role::master);
-  ASSERT_TRUE(serves("B")) << g_.last_event_message("B", event_kind::start_refused);
-  ASSERT_TRUE(active("M"));
-  EXPECT_EQ(g_.at("M").tails.size(), 1U);
+  cluster_.crash("A");
+  start_replica("M", role::slave);
+  start_replica("B", role::master);
+  ASSERT_TRUE(serves("B")) << cluster_.last_event_message("B", event_kind::start_refused);
+  ASSERT_TRUE(becomes_active("M"));
+  EXPECT_EQ(cluster_.at("M").tails.size(), 1U);
 }
 
 TEST_F(start, that_is_refused_or_read_only_deposes_no_master) {
   for (const bool has_written : {false, true}) {
     SCOPED_TRACE(has_written);
-    g_ = cluster{};
+    cluster_ = cluster{};
     start_master_and_slave();
     join("B");
-    g_.crash("A");
-    g_.cut("A", "M");
-    g_.cut("A", "B");
-    begin("A", role::master);
+    cluster_.crash("A");
+    cluster_.cut("A", "M");
+    cluster_.cut("A", "B");
+    start_replica("A", role::master);
     ASSERT_TRUE(serves("A"));
-    if (has_written) g_.propose("A", "apart=1");
-    g_.run(seconds{1});
-    g_.crash("A");
-    g_.heal_all();
-    g_.propose("M", "c=1");
-    g_.run(seconds{1});
-    begin("A", role::master);
-    ASSERT_TRUE(refused("A"));
-    EXPECT_NE(g_.last_event_message("A", event_kind::start_refused).find("'M'"), std::string::npos)
+    if (has_written) cluster_.propose("A", "apart=1");
+    cluster_.run(seconds{1});
+    cluster_.crash("A");
+    cluster_.heal_all();
+    cluster_.propose("M", "c=1");
+    cluster_.run(seconds{1});
+    start_replica("A", role::master);
+    ASSERT_TRUE(is_refused("A"));
+    EXPECT_NE(cluster_.last_event_message("A", event_kind::start_refused).find("'M'"), std::string::npos)
         << "it names M, not its slave";
     auto options = cluster::defaults("A", role::master);
     options.read_only = options.force = true;
-    g_.start(options);
-    ASSERT_TRUE(shows("A"));
-    g_.run(seconds{30});
-    EXPECT_TRUE(g_.is("M", phase::serving));
+    cluster_.start(options);
+    ASSERT_TRUE(serves_read_only("A"));
+    cluster_.run(seconds{30});
+    EXPECT_TRUE(cluster_.is("M", phase::serving));
   }
 }
 
 TEST_F(start, again_after_force_is_refused_when_the_others_have_newer_changes) {
   start_master_and_slave();
   join("B");
-  g_.crash("B");
-  g_.cut("B", "M");
-  g_.cut("B", "A");
-  begin("B", role::master, true);
+  cluster_.crash("B");
+  cluster_.cut("B", "M");
+  cluster_.cut("B", "A");
+  start_replica("B", role::master, true);
   ASSERT_TRUE(serves("B"));
-  g_.propose("B", "apart=1");
-  g_.run(seconds{1});
-  g_.crash("B");
-  g_.heal_all();
-  g_.propose("M", "c=1");
-  g_.run(seconds{2});
-  begin("B", role::master);
-  EXPECT_TRUE(refused("B"));
-  EXPECT_TRUE(g_.is("M", phase::serving));
+  cluster_.propose("B", "apart=1");
+  cluster_.run(seconds{1});
+  cluster_.crash("B");
+  cluster_.heal_all();
+  cluster_.propose("M", "c=1");
+  cluster_.run(seconds{2});
+  start_replica("B", role::master);
+  EXPECT_TRUE(is_refused("B"));
+  EXPECT_TRUE(cluster_.is("M", phase::serving));
 }
 
 TEST_F(start, again_after_force_needs_no_force_when_the_others_have_made_no_changes_since) {
   start_master_and_slave();
   join("B");
-  g_.crash("B");
-  g_.propose("M", "c=1");
-  g_.run(seconds{2});
-  g_.crash("M");
-  begin("B", role::master, true);
+  cluster_.crash("B");
+  cluster_.propose("M", "c=1");
+  cluster_.run(seconds{2});
+  cluster_.crash("M");
+  start_replica("B", role::master, true);
   ASSERT_TRUE(serves("B"));
-  g_.run(seconds{5});
-  ASSERT_TRUE(g_.is("A", phase::refused));
-  const term decided = term_of("B");
-  g_.crash("B");
-  begin("B", role::master);
+  cluster_.run(seconds{5});
+  ASSERT_TRUE(cluster_.is("A", phase::refused));
+  const term forced_term = term_of("B");
+  cluster_.crash("B");
+  start_replica("B", role::master);
   ASSERT_TRUE(serves("B"));
-  EXPECT_EQ(term_of("B"), decided);
+  EXPECT_EQ(term_of("B"), forced_term);
 }
 
 TEST_F(start, again_of_a_promoted_master_is_not_refused_for_changes_that_the_old_master_committed_alone) {
   start_master_and_slave();
-  g_.crash("A");
+  cluster_.crash("A");
   leave_a_tail_behind();
-  begin("A", role::master);
+  start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
-  g_.propose("A", "new=1");
-  g_.run(seconds{2});
-  g_.crash("A");
-  begin("M", role::slave);
-  begin("A", role::master);
+  cluster_.propose("A", "new=1");
+  cluster_.run(seconds{2});
+  cluster_.crash("A");
+  start_replica("M", role::slave);
+  start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
-  ASSERT_TRUE(active("M"));
-  EXPECT_EQ(g_.at("M").tails.size(), 1U);
+  ASSERT_TRUE(becomes_active("M"));
+  EXPECT_EQ(cluster_.at("M").tails.size(), 1U);
 }
 
 TEST_F(start, by_force_in_read_only_mode_serves_an_old_database_beside_the_running_master) {
   start_master_and_slave();
-  g_.nodes()["copy"].disk = g_.at("A").disk;
-  g_.propose("M", "c=1");
-  g_.run(seconds{2});
+  cluster_.nodes()["copy"].disk = cluster_.at("A").disk;
+  cluster_.propose("M", "c=1");
+  cluster_.run(seconds{2});
   auto options = cluster::defaults("copy", role::master);
   options.read_only = true;
-  g_.start(options);
-  ASSERT_TRUE(refused("copy"));
-  EXPECT_NE(g_.last_event_message("copy", event_kind::start_refused).find("--readonly and --force"), std::string::npos);
+  cluster_.start(options);
+  ASSERT_TRUE(is_refused("copy"));
+  EXPECT_NE(cluster_.last_event_message("copy", event_kind::start_refused).find("--readonly and --force"),
+            std::string::npos);
   options.force = true;
-  g_.start(options);
-  ASSERT_TRUE(shows("copy"));
-  g_.run(seconds{30});
-  EXPECT_TRUE(g_.is("M", phase::serving));
-  EXPECT_TRUE(g_.is("A", phase::active));
+  cluster_.start(options);
+  ASSERT_TRUE(serves_read_only("copy"));
+  cluster_.run(seconds{30});
+  EXPECT_TRUE(cluster_.is("M", phase::serving));
+  EXPECT_TRUE(cluster_.is("A", phase::active));
 }
 
 TEST_F(start, is_refused_while_the_master_of_the_term_is_running) {
   start_master_and_slave();
-  g_.crash("A");
-  begin("A", role::master);
-  ASSERT_TRUE(refused("A"));
-  EXPECT_NE(g_.last_event_message("A", event_kind::start_refused).find("running as the master"), std::string::npos);
-  EXPECT_TRUE(g_.is("M", phase::serving));
+  cluster_.crash("A");
+  start_replica("A", role::master);
+  ASSERT_TRUE(is_refused("A"));
+  EXPECT_NE(cluster_.last_event_message("A", event_kind::start_refused).find("running as the master"),
+            std::string::npos);
+  EXPECT_TRUE(cluster_.is("M", phase::serving));
 }
 
 TEST_F(start, is_refused_while_a_replica_with_its_name_runs_even_with_force) {
@@ -456,101 +458,102 @@ TEST_F(start, is_refused_while_a_replica_with_its_name_runs_even_with_force) {
   options.force = true;
   prng random{7};
   key_value_machine machine;
-  auto made = replica::make(options, {}, machine, random, g_.now());
-  ASSERT_TRUE(made);
-  ready effects = (*made)->poll_ready(g_.now());
+  auto created = replica::make(options, {}, machine, random, cluster_.now());
+  ASSERT_TRUE(created);
+  ready effects = (*created)->poll_ready(cluster_.now());
   ASSERT_TRUE(effects.ask);
   self_description other;
   other.name = "A";
   other.incarnation = uuid::random(random);
-  (*made)->handle_message(peer_id{1}, description{effects.ask->question.round, other}, g_.now());
-  (*made)->handle_discovery_complete(effects.ask->question.round, g_.now());
-  EXPECT_EQ((*made)->current_phase(), phase::start_refused);
+  (*created)->handle_message(peer_id{1}, description{effects.ask->question.round, other}, cluster_.now());
+  (*created)->handle_discovery_complete(effects.ask->question.round, cluster_.now());
+  EXPECT_EQ((*created)->current_phase(), phase::start_refused);
 }
 
 TEST_F(start, of_a_promoted_slave_under_its_masters_name_reports_that_the_old_master_does_not_answer) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.crash("A");
-  g_.nodes()["M"].disk = g_.at("A").disk;
-  begin("M", role::master);
+  cluster_.crash("M");
+  cluster_.crash("A");
+  cluster_.nodes()["M"].disk = cluster_.at("A").disk;
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
-  EXPECT_NE(g_.last_event_message("M", event_kind::startup_unanswered).find("'M'"), std::string::npos);
+  EXPECT_NE(cluster_.last_event_message("M", event_kind::startup_unanswered).find("'M'"), std::string::npos);
 }
 
 TEST_F(start, of_a_fresh_master_beside_replicas_with_data_is_refused) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.at("M").disk.present = {};  // its disk was lost
-  begin("M", role::master);
-  ASSERT_TRUE(refused("M"));
-  EXPECT_NE(g_.last_event_message("M", event_kind::start_refused).find("--initdb-from-replica A"), std::string::npos);
+  cluster_.crash("M");
+  cluster_.at("M").disk.present = {};  // its disk was lost
+  start_replica("M", role::master);
+  ASSERT_TRUE(is_refused("M"));
+  EXPECT_NE(cluster_.last_event_message("M", event_kind::start_refused).find("--initdb-from-replica A"),
+            std::string::npos);
 }
 
 TEST_F(start, by_force_begins_a_term_above_all_others_and_the_running_master_steps_down) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.crash("A");
-  begin("A", role::master);
+  cluster_.crash("M");
+  cluster_.crash("A");
+  start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
-  begin("M", role::master, true);
+  start_replica("M", role::master, true);
   ASSERT_TRUE(serves("M"));
   EXPECT_EQ(term_of("M").number, 3U);
-  ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::stepped_down); }, seconds{30}));
-  const auto ticket = g_.propose("A", "x=1");
-  EXPECT_EQ(g_.answer("A", ticket)->error().code, errc::not_master);
-  begin("A", role::slave);
-  EXPECT_TRUE(active("A"));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::stepped_down); }, seconds{30}));
+  const auto ticket = cluster_.propose("A", "x=1");
+  EXPECT_EQ(cluster_.answer("A", ticket)->error().code, errc::not_master);
+  start_replica("A", role::slave);
+  EXPECT_TRUE(becomes_active("A"));
 }
 
 TEST_F(start, of_a_restored_database_begins_a_new_term) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.crash("A");
-  auto& meta = *g_.at("M").disk.present.meta;
+  cluster_.crash("M");
+  cluster_.crash("A");
+  auto& meta = *cluster_.at("M").disk.present.meta;
   meta = *mark_restored(meta);
-  begin("M", role::master);
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
   EXPECT_EQ(term_of("M").number, 2U);
 }
 
 TEST_F(start, as_master_begins_a_new_term_if_the_former_master_ran_as_slave_in_between) {
   start_master_and_slave();
-  g_.crash("A");
-  g_.crash("M");
-  begin("M", role::slave);
-  g_.run(seconds{1});
-  g_.crash("M");
-  begin("M", role::master);
+  cluster_.crash("A");
+  cluster_.crash("M");
+  start_replica("M", role::slave);
+  cluster_.run(seconds{1});
+  cluster_.crash("M");
+  start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
   EXPECT_EQ(term_of("M").number, 2U);
 }
 
 TEST_F(start, is_refused_when_the_storage_is_full) {
-  g_.start(cluster::defaults("M", role::slave));
-  g_.crash("M");
-  g_.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
-  begin("M", role::master);
-  ASSERT_TRUE(refused("M"));
-  EXPECT_NE(g_.last_event_message("M", event_kind::start_refused).find("the disk is full"), std::string::npos);
+  cluster_.start(cluster::defaults("M", role::slave));
+  cluster_.crash("M");
+  cluster_.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
+  start_replica("M", role::master);
+  ASSERT_TRUE(is_refused("M"));
+  EXPECT_NE(cluster_.last_event_message("M", event_kind::start_refused).find("the disk is full"), std::string::npos);
 }
 
 TEST_F(start, of_a_former_master_as_slave_continues_when_the_storage_is_full) {
   start_master_and_slave();
-  g_.crash("M");
-  g_.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
-  begin("M", role::slave);
-  g_.run(seconds{1});
-  EXPECT_TRUE(g_.is("M", phase::searching));
-  EXPECT_EQ(g_.at("M").machine->published.size(), 2U);
+  cluster_.crash("M");
+  cluster_.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
+  start_replica("M", role::slave);
+  cluster_.run(seconds{1});
+  EXPECT_TRUE(cluster_.is("M", phase::searching));
+  EXPECT_EQ(cluster_.at("M").machine->published.size(), 2U);
 }
 
 TEST_F(start, with_invalid_options_fails) {
   options nameless = cluster::defaults("", role::master);
-  EXPECT_FALSE(g_.start(nameless));
+  EXPECT_FALSE(cluster_.start(nameless));
   options versions = cluster::defaults("M", role::master);
   versions.versions = {3, 2};
-  EXPECT_FALSE(g_.start(versions));
+  EXPECT_FALSE(cluster_.start(versions));
 }
 
 }  // namespace

@@ -11,7 +11,7 @@
 namespace muster::replication {
 
 void starter::start(instant now) {
-  after_ = shared_.journal.meta();
+  new_meta_ = shared_.journal.meta();
   if (shared_.options.role == role::master) {
     shared_.phase = phase::asking;
     step_ = step::asking;
@@ -21,17 +21,17 @@ void starter::start(instant now) {
   shared_.phase = phase::beginning;
   // From now on this is a slave's database, so a later start as master must begin a new term. A slave that has no data
   // yet stores no role.
-  if (after_.history.has_copy()) {
-    if (after_.last_role == role::master && after_.terms_before) {
+  if (new_meta_.history.has_copy()) {
+    if (new_meta_.last_role == role::master && new_meta_.terms_before) {
       // This replica began a term as master, but no other replica knows that term yet, so remove it. Otherwise the
       // master of the earlier term would see a higher term and step down.
-      after_.history.terms = *std::move(after_.terms_before);
+      new_meta_.history.terms = *std::move(new_meta_.terms_before);
     }
-    after_.terms_before.reset();
-    after_.abandoned.reset();
-    after_.last_role = role::slave;
+    new_meta_.terms_before.reset();
+    new_meta_.abandoned.reset();
+    new_meta_.last_role = role::slave;
   }
-  step_ = after_ == shared_.journal.meta() ? step::done : step::ready_to_persist;
+  step_ = new_meta_ == shared_.journal.meta() ? step::done : step::ready_to_persist;
 }
 
 void starter::handle_description(peer_id from, const description& received, instant now) {
@@ -51,19 +51,19 @@ instant starter::next_deadline() const noexcept { return step_ == step::asking ?
 
 void starter::decide() {
   const auto others = round_.descriptions();
-  std::vector<std::string> silent;
+  std::vector<std::string> silent_names;
   // A promoted slave takes the master's name. A known replica with that name is then the old master, not this one.
   const bool had_this_name = shared_.journal.meta().last_role == role::master;
-  for (const auto& known : shared_.journal.meta().known_replicas) {
-    if ((known.name != shared_.options.name || !had_this_name) &&
-        std::ranges::find(others, known.name, &self_description::name) == others.end()) {
-      silent.push_back(fmt::format("'{}'", known.name));
+  for (const auto& replica : shared_.journal.meta().known_replicas) {
+    if ((replica.name != shared_.options.name || !had_this_name) &&
+        std::ranges::find(others, replica.name, &self_description::name) == others.end()) {
+      silent_names.push_back(fmt::format("'{}'", replica.name));
     }
   }
-  if (!silent.empty()) {
+  if (!silent_names.empty()) {
     shared_.report(event_kind::startup_unanswered, shared_.options.name,
                    fmt::format("these known replicas do not answer, and one of them may have newer data: {}",
-                               fmt::join(silent, ", ")));
+                               fmt::join(silent_names, ", ")));
   }
 
   const self_description self = shared_.describe_self();
@@ -89,29 +89,29 @@ void starter::decide() {
     return;
   }
   if (verdict.kind == start_kind::fresh) {
-    after_.history = {};
-    after_.history.database = uuid::random(shared_.random);
+    new_meta_.history = {};
+    new_meta_.history.database = uuid::random(shared_.random);
   }
   if (verdict.new_term_number) {
-    if (!after_.terms_before && verdict.kind != start_kind::fresh) after_.terms_before = after_.history.terms;
-    const term begun{.number = *verdict.new_term_number, .id = uuid::random(shared_.random)};
-    after_.history.terms.begin(begun, next(after_.history.last));
-    after_.abandoned = verdict.abandoned;
+    if (!new_meta_.terms_before && verdict.kind != start_kind::fresh) new_meta_.terms_before = new_meta_.history.terms;
+    const term new_term{.number = *verdict.new_term_number, .id = uuid::random(shared_.random)};
+    new_meta_.history.terms.begin(new_term, next(new_meta_.history.last));
+    new_meta_.abandoned = verdict.abandoned;
     const char* cause = verdict.kind == start_kind::fresh     ? "the database is new"
                         : verdict.kind == start_kind::restart ? "the start was forced"
-                        : after_.last_role                    ? "a slave's database was started as master"
+                        : new_meta_.last_role                 ? "a slave's database was started as master"
                                                               : "a restored database was started as master";
-    term_begun_sentence_ = fmt::format("term {} begins after change {}: {}", begun, after_.history.last, cause);
+    term_begun_message_ = fmt::format("term {} begins after change {}: {}", new_term, new_meta_.history.last, cause);
   }
-  after_.last_role = role::master;
+  new_meta_.last_role = role::master;
   shared_.phase = phase::beginning;
-  step_ = after_ == shared_.journal.meta() ? step::done : step::ready_to_persist;
+  step_ = new_meta_ == shared_.journal.meta() ? step::done : step::ready_to_persist;
 }
 
 void starter::begin_steps() {
   if (step_ == step::ready_to_persist && shared_.current_step_owner == step_owner::none) {
     step_ = step::persisting;
-    shared_.begin_step(step_owner::starter, shared_.journal.begin_meta(after_));
+    shared_.begin_step(step_owner::starter, shared_.journal.begin_meta(new_meta_));
   }
 }
 
@@ -130,14 +130,14 @@ void starter::handle_committed(const result<void>& outcome) {
     return;
   }
   step_ = step::done;
-  if (!term_begun_sentence_.empty()) shared_.report(event_kind::term_begun, shared_.options.name, term_begun_sentence_);
+  if (!term_begun_message_.empty()) shared_.report(event_kind::term_begun, shared_.options.name, term_begun_message_);
 }
 
-void starter::refuse(const std::string& sentence) {
+void starter::refuse(const std::string& text) {
   step_ = step::refused;
   shared_.phase = phase::start_refused;
-  shared_.trouble = sentence;
-  shared_.report(event_kind::start_refused, shared_.options.name, sentence);
+  shared_.trouble = text;
+  shared_.report(event_kind::start_refused, shared_.options.name, text);
 }
 
 }  // namespace muster::replication

@@ -26,7 +26,7 @@ class starter {
   /// Whether the start is complete, so that the replica may begin to work as master or slave.
   [[nodiscard]] bool done() const noexcept { return step_ == step::done; }
   /// Refuses the start; the process must end.
-  void refuse(const std::string& sentence);
+  void refuse(const std::string& text);
 
  private:
   enum class step { idle, asking, ready_to_persist, persisting, done, refused };
@@ -36,8 +36,8 @@ class starter {
   shared_state& shared_;
   step step_{step::idle};
   discovery round_;
-  durable_meta after_;
-  std::string term_begun_sentence_;
+  durable_meta new_meta_;
+  std::string term_begun_message_;
 };
 
 }  // namespace muster::replication

@@ -63,10 +63,10 @@ class cluster {
   [[nodiscard]] node& at(const std::string& name) { return nodes_.at(name); }
   [[nodiscard]] std::map<std::string, node>& nodes() noexcept { return nodes_; }
 
-  [[nodiscard]] static options defaults(std::string name, role as) {
+  [[nodiscard]] static options defaults(std::string name, role own_role) {
     options out;
     out.name = std::move(name);
-    out.role = as;
+    out.role = own_role;
     out.endpoints = text("at-" + out.name);
     return out;
   }
@@ -77,30 +77,30 @@ class cluster {
     target.name = options.name;
     crash(target.name);
     target.machine = std::make_unique<key_value_machine>();
-    stored_state from;
+    stored_state stored;
     struct visitor final : load_visitor {
-      stored_state& into;
+      stored_state& state;
       key_value_machine& machine;
-      visitor(stored_state& i, key_value_machine& m) : into{i}, machine{m} {}
+      visitor(stored_state& destination, key_value_machine& row_loader) : state{destination}, machine{row_loader} {}
       result<void> meta(byte_view content) override {
-        into.meta = bytes{content.begin(), content.end()};
+        state.meta = bytes{content.begin(), content.end()};
         return {};
       }
       result<void> row(std::uint8_t, std::uint64_t key, byte_view value) override {
         return machine.load_row(key, value);
       }
       result<void> log(serial number, byte_view change) override {
-        into.log.push_back({number, shared_bytes{change}});
+        state.log.push_back({number, shared_bytes{change}});
         return {};
       }
-    } reading{from, *target.machine};
-    if (!target.disk.load(reading)) return false;
+    } loader{stored, *target.machine};
+    if (!target.disk.load(loader)) return false;
     target.random = std::make_unique<prng>(random_());
-    auto made = replica::make(std::move(options), std::move(from), *target.machine, *target.random, now_);
-    if (!made) return false;
-    target.replica = *std::move(made);
+    auto created = replica::make(std::move(options), std::move(stored), *target.machine, *target.random, now_);
+    if (!created) return false;
+    target.replica = *std::move(created);
     target.process = peer_id{++last_process_};
-    by_process_[*target.process] = target.name;
+    names_by_process_[*target.process] = target.name;
     pump(target);
     return true;
   }
@@ -112,13 +112,13 @@ class cluster {
     if (target.storing && random_.chance(1, 2)) (void)target.disk.commit(*std::move(target.storing));
     target.storing.reset();
     target.replica.reset();
-    const peer_id gone = *std::exchange(target.process, std::nullopt);
-    by_process_.erase(gone);
+    const peer_id dead_process = *std::exchange(target.process, std::nullopt);
+    names_by_process_.erase(dead_process);
     target.paused = false;
     target.missed.clear();
     if (connections_break) {
       for (auto& [other, peer] : nodes_) {
-        deliver(peer, [this, gone, &peer = peer] { peer.replica->handle_peer_gone(gone, now_); });
+        deliver(peer, [this, dead_process, &peer = peer] { peer.replica->handle_peer_gone(dead_process, now_); });
       }
     }
   }
@@ -171,9 +171,9 @@ class cluster {
     return number;
   }
   [[nodiscard]] const result<serial>* answer(const std::string& name, std::uint64_t number) {
-    const auto& all = nodes_.at(name).answers;
-    const auto found = all.find(number);
-    return found == all.end() ? nullptr : &found->second;
+    const auto& answers = nodes_.at(name).answers;
+    const auto found = answers.find(number);
+    return found == answers.end() ? nullptr : &found->second;
   }
 
   /// Passes a message to a replica as if it came from `from`.
@@ -184,13 +184,13 @@ class cluster {
   /// The messages to peer ids that belong to no running replica, such as an id that a test has passed to `inject`.
   std::vector<outgoing> sent_to_unknown_peers;
 
-  void run(duration how_long) {
-    run_until([] { return false; }, how_long);
+  void run(duration length) {
+    run_until([] { return false; }, length);
   }
 
-  /// Returns true as soon as `condition` holds, or false after `bound` of virtual time.
-  bool run_until(const std::function<bool()>& condition, duration bound) {
-    const instant end = now_ + bound;
+  /// Returns true as soon as `condition` holds, or false after `timeout` of virtual time.
+  bool run_until(const std::function<bool()>& condition, duration timeout) {
+    const instant end = now_ + timeout;
     while (!condition()) {
       const instant due = next_due();
       if (due > end) {
@@ -198,13 +198,13 @@ class cluster {
         return condition();
       }
       now_ = std::max(now_, due);
-      turn();
+      run_due();
     }
     return true;
   }
 
-  [[nodiscard]] bool is(const std::string& name, phase wanted) {
-    return nodes_.at(name).replica && nodes_.at(name).replica->current_phase() == wanted;
+  [[nodiscard]] bool is(const std::string& name, phase expected) {
+    return nodes_.at(name).replica && nodes_.at(name).replica->current_phase() == expected;
   }
   [[nodiscard]] bool reported(const std::string& name, event_kind kind) {
     return std::ranges::any_of(nodes_.at(name).events, [&](const event& event) { return event.kind == kind; });
@@ -224,9 +224,9 @@ class cluster {
   std::function<void(node&, const completion&)> on_answer;
 
  private:
-  struct flight {
+  struct packet {
     instant due;
-    std::uint64_t order;
+    std::uint64_t sequence;
     peer_id from;
     peer_id to;
     bytes frame;
@@ -249,9 +249,9 @@ class cluster {
       for (auto& message : effects.messages) {
         send(target, message);
       }
-      for (auto& done : effects.completions) {
-        if (on_answer) on_answer(target, done);
-        target.answers.insert_or_assign(done.id.value(), std::move(done.outcome));
+      for (auto& reply : effects.completions) {
+        if (on_answer) on_answer(target, reply);
+        target.answers.insert_or_assign(reply.id.value(), std::move(reply.outcome));
       }
       for (auto& event : effects.events) {
         target.events.push_back(std::move(event));
@@ -287,7 +287,7 @@ class cluster {
     if (faults.lost_percent == 0 && cuts_.empty() && all_reachable) {
       // In production, the transport tells the replica when all other replicas have answered. Imitate that with a
       // timer: all answers arrive within twice the maximum delay.
-      later_.emplace_back(
+      timers_.emplace_back(
           now_ + 2 * faults.delay_max + std::chrono::microseconds{1}, [this, &target, round = ask.question.round] {
             deliver(target, [this, &target, round] { target.replica->handle_discovery_complete(round, now_); });
           });
@@ -295,8 +295,8 @@ class cluster {
   }
 
   void send(node& from, const outgoing& message) {
-    const auto to = by_process_.find(message.to);
-    if (to == by_process_.end()) {
+    const auto to = names_by_process_.find(message.to);
+    if (to == names_by_process_.end()) {
       sent_to_unknown_peers.push_back(message);
       return;
     }
@@ -319,7 +319,7 @@ class cluster {
     for (const auto& message : in_flight_) {
       out = std::min(out, message.due);
     }
-    for (const auto& [due, call] : later_) {
+    for (const auto& [due, call] : timers_) {
       out = std::min(out, due);
     }
     for (auto& [name, target] : nodes_) {
@@ -331,20 +331,20 @@ class cluster {
   }
 
   /// Handles all messages, calls and timers whose time has come, in a fixed order.
-  void turn() {
-    std::vector<flight> due;
-    std::ranges::copy_if(in_flight_, std::back_inserter(due), [&](const flight& f) { return f.due <= now_; });
-    std::erase_if(in_flight_, [&](const flight& f) { return f.due <= now_; });
-    std::ranges::sort(due, {}, [](const flight& f) { return std::pair{f.due, f.order}; });
+  void run_due() {
+    std::vector<packet> due;
+    std::ranges::copy_if(in_flight_, std::back_inserter(due), [&](const packet& entry) { return entry.due <= now_; });
+    std::erase_if(in_flight_, [&](const packet& entry) { return entry.due <= now_; });
+    std::ranges::sort(due, {}, [](const packet& entry) { return std::pair{entry.due, entry.sequence}; });
     for (auto& message : due) {
-      arrive(message);
+      receive(message);
     }
-    auto calls = std::exchange(later_, {});
-    for (auto& [when, call] : calls) {
-      if (when <= now_) {
+    auto timers = std::exchange(timers_, {});
+    for (auto& [due_time, call] : timers) {
+      if (due_time <= now_) {
         call();
       } else {
-        later_.emplace_back(when, std::move(call));
+        timers_.emplace_back(due_time, std::move(call));
       }
     }
     for (auto& [name, target] : nodes_) {
@@ -361,15 +361,15 @@ class cluster {
     }
   }
 
-  void arrive(const flight& arriving) {
-    const auto to = by_process_.find(arriving.to);
-    if (to == by_process_.end()) return;
+  void receive(const packet& incoming) {
+    const auto to = names_by_process_.find(incoming.to);
+    if (to == names_by_process_.end()) return;
     node& target = nodes_.at(to->second);
-    auto whole = assemblies_[{arriving.from, arriving.to}].add(arriving.frame);
-    if (!whole || !*whole) return;
-    auto decoded = decode(**whole);
+    auto encoded = assemblies_[{incoming.from, incoming.to}].add(incoming.frame);
+    if (!encoded || !*encoded) return;
+    auto decoded = decode(**encoded);
     if (!decoded) return;
-    deliver(target, [this, &target, from = arriving.from, message = *std::move(decoded)] {
+    deliver(target, [this, &target, from = incoming.from, message = *std::move(decoded)] {
       target.replica->handle_message(from, message, now_);
     });
   }
@@ -377,11 +377,11 @@ class cluster {
   prng random_;
   instant now_{std::chrono::seconds{1}};
   std::map<std::string, node> nodes_;
-  std::map<peer_id, std::string> by_process_;
+  std::map<peer_id, std::string> names_by_process_;
   std::map<std::pair<peer_id, peer_id>, frame_assembly> assemblies_;
   std::set<std::pair<std::string, std::string>> cuts_;
-  std::vector<flight> in_flight_;
-  std::vector<std::pair<instant, std::function<void()>>> later_;
+  std::vector<packet> in_flight_;
+  std::vector<std::pair<instant, std::function<void()>>> timers_;
   std::uint64_t last_process_{0};
   std::uint64_t last_message_{0};
   std::uint64_t last_ticket_{0};

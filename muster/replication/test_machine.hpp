@@ -45,13 +45,13 @@ class key_value_machine final : public state_machine {
   int installs{0};
 
   result<void> stage(serial number, byte_view change, std::vector<row_write>& rows) override {
-    const std::string all = text(change);
-    const std::size_t sign = all.find('=');
-    if (sign == std::string::npos || sign == 0 || (!poisoned.empty() && all == poisoned)) {
-      return fail(errc::invalid_argument, "'{}' is no change", all);
+    const std::string assignment = text(change);
+    const std::size_t equals_sign = assignment.find('=');
+    if (equals_sign == std::string::npos || equals_sign == 0 || (!poisoned.empty() && assignment == poisoned)) {
+      return fail(errc::invalid_argument, "'{}' is no change", assignment);
     }
-    const std::string key = all.substr(0, sign);
-    std::string value = all.substr(sign + 1);
+    const std::string key = assignment.substr(0, equals_sign);
+    std::string value = assignment.substr(equals_sign + 1);
     const auto old = staged.find(key);
     if (value.empty() && old == staged.end()) return fail(errc::not_found, "there is no '{}'", key);
     if (old != staged.end() && old->second.value == value) return {};
@@ -69,8 +69,8 @@ class key_value_machine final : public state_machine {
 
   std::unique_ptr<snapshot_source> capture() const override { return std::make_unique<source>(published); }
   std::unique_ptr<snapshot_sink> begin_install() override { return std::make_unique<sink>(); }
-  void install(std::unique_ptr<snapshot_sink> from) override {
-    published = dynamic_cast<sink&>(*from).built;
+  void install(std::unique_ptr<snapshot_sink> filled_sink) override {
+    published = dynamic_cast<sink&>(*filled_sink).built;
     staged = published;
     ++installs;
   }
@@ -86,22 +86,23 @@ class key_value_machine final : public state_machine {
  private:
   class source final : public snapshot_source {
    public:
-    explicit source(key_values all) : all_{std::move(all)}, at_{all_.begin()} {}
+    explicit source(key_values values) : values_{std::move(values)}, position_{values_.begin()} {}
     std::optional<bytes> next_chunk(std::size_t bytes_max) override {
       byte_writer out;
-      while (at_ != all_.end() && (out.written_bytes() == 0 || out.written_bytes() + at_->first.size() < bytes_max)) {
-        out.size(at_->second.written_at.value());
-        out.string(at_->first);
-        out.string(at_->second.value);
-        ++at_;
+      while (position_ != values_.end() &&
+             (out.written_bytes() == 0 || out.written_bytes() + position_->first.size() < bytes_max)) {
+        out.size(position_->second.written_at.value());
+        out.string(position_->first);
+        out.string(position_->second.value);
+        ++position_;
       }
       if (out.written_bytes() == 0) return std::nullopt;
       return std::move(out).take();
     }
 
    private:
-    key_values all_;
-    key_values::const_iterator at_;
+    key_values values_;
+    key_values::const_iterator position_;
   };
 
   class sink final : public snapshot_sink {
@@ -168,12 +169,12 @@ class memory_store final : public store {
   result<void> load(load_visitor& visitor) override {
     replacement.reset();
     if (!present.meta) return {};
-    if (auto done = visitor.meta(*present.meta); !done) return done;
+    if (auto visited = visitor.meta(*present.meta); !visited) return visited;
     for (const auto& [key, value] : present.rows) {
-      if (auto done = visitor.row(key.first, key.second, value); !done) return done;
+      if (auto visited = visitor.row(key.first, key.second, value); !visited) return visited;
     }
     for (const auto& [number, change] : present.log) {
-      if (auto done = visitor.log(number, change.view()); !done) return done;
+      if (auto visited = visitor.log(number, change.view()); !visited) return visited;
     }
     return {};
   }

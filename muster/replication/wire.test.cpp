@@ -151,9 +151,9 @@ TEST(replication_golden_file, holds_the_durable_meta) {
 
 RC_GTEST_PROP(message_codec, round_trips_every_message, ()) {
   const message sent = some_message();
-  const auto read = decode(encode(sent, 1));
-  RC_ASSERT(read.has_value());
-  RC_ASSERT(*read == sent);
+  const auto decoded = decode(encode(sent, 1));
+  RC_ASSERT(decoded.has_value());
+  RC_ASSERT(*decoded == sent);
 }
 
 RC_GTEST_PROP(message_codec, refuses_every_message_that_was_cut_short, ()) {
@@ -183,11 +183,11 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
 }
 
 TEST(message_codec, refuses_more_replicas_than_a_master_can_have) {
-  append some;
-  some.replicas = replica_set{1, true, std::vector<replica_info>(1'001)};
-  EXPECT_TRUE(decode(encode(some, 1)));
-  some.replicas->replicas.resize(100'000);
-  EXPECT_FALSE(decode(encode(some, 1)));
+  append heartbeat;
+  heartbeat.replicas = replica_set{1, true, std::vector<replica_info>(1'001)};
+  EXPECT_TRUE(decode(encode(heartbeat, 1)));
+  heartbeat.replicas->replicas.resize(100'000);
+  EXPECT_FALSE(decode(encode(heartbeat, 1)));
 }
 
 TEST(version, is_the_highest_that_both_replicas_support) {
@@ -207,16 +207,16 @@ RC_GTEST_PROP(framing, reassembles_messages_from_frames_in_any_order, ()) {
       if (*rc::gen::inRange(0, 4) == 0) frames.push_back(frame);
     }
   }
-  prng order{*rc::gen::arbitrary<std::uint64_t>()};
+  prng random{*rc::gen::arbitrary<std::uint64_t>()};
   for (std::size_t i = frames.size(); i > 1; --i) {
-    std::swap(frames[i - 1], frames[order.below(i)]);
+    std::swap(frames[i - 1], frames[random.below(i)]);
   }
   frame_assembly assembly;
   std::vector<bytes> arrived;
   for (const auto& frame : frames) {
-    auto whole = assembly.add(frame);
-    RC_ASSERT(whole.has_value());
-    if (*whole) arrived.push_back(**whole);
+    auto assembled = assembly.add(frame);
+    RC_ASSERT(assembled.has_value());
+    if (*assembled) arrived.push_back(**assembled);
   }
   for (const auto& message : sent) {
     RC_ASSERT(std::ranges::count(arrived, message) >= 1);
@@ -232,25 +232,25 @@ TEST(framing, sends_a_chunk_of_the_usual_size_as_one_frame) {
 TEST(framing, limits_the_memory_of_incomplete_messages) {
   frame_assembly assembly{1000};
   const auto frames = to_frames(bytes(3000, 1), 1, 400);
-  bool refused = false;
+  bool is_refused = false;
   for (const auto& frame : frames) {
-    auto whole = assembly.add(frame);
-    refused = refused || !whole;
-    EXPECT_FALSE(whole && *whole);
+    auto assembled = assembly.add(frame);
+    is_refused = is_refused || !assembled;
+    EXPECT_FALSE(assembled && *assembled);
   }
-  EXPECT_TRUE(refused);
+  EXPECT_TRUE(is_refused);
 }
 
 TEST(framing, drops_the_oldest_of_many_incomplete_messages) {
   frame_assembly assembly;
-  std::vector<std::vector<bytes>> all;
+  std::vector<std::vector<bytes>> frames_by_message;
   for (std::uint64_t number = 1; number <= 20; ++number) {
-    all.push_back(to_frames(bytes(20, static_cast<std::uint8_t>(number)), number, 10));
-    ASSERT_EQ(all.back().size(), 2U);
-    EXPECT_FALSE(*assembly.add(all.back()[0]));
+    frames_by_message.push_back(to_frames(bytes(20, static_cast<std::uint8_t>(number)), number, 10));
+    ASSERT_EQ(frames_by_message.back().size(), 2U);
+    EXPECT_FALSE(*assembly.add(frames_by_message.back()[0]));
   }
-  EXPECT_FALSE(*assembly.add(all.front()[1])) << "its first part was dropped";
-  EXPECT_TRUE(*assembly.add(all.back()[1]));
+  EXPECT_FALSE(*assembly.add(frames_by_message.front()[1])) << "its first part was dropped";
+  EXPECT_TRUE(*assembly.add(frames_by_message.back()[1]));
 }
 
 TEST(durable_meta, round_trips_and_rejects_a_later_format) {
@@ -258,14 +258,14 @@ TEST(durable_meta, round_trips_and_rejects_a_later_format) {
   meta.last_role = role::slave;
   meta.known_replicas = {{"Master", {1, 2}}, {"odd / name ☃", {}}};
   EXPECT_EQ(*decode_meta(encode(meta)), meta);
-  bytes later = encode(meta);
+  bytes later_format = encode(meta);
   meta.terms_before = a_slave().history.terms;
   EXPECT_EQ(*decode_meta(encode(meta)), meta);
   meta.abandoned = abandoned_history{.term = 7, .last = serial{300}};
   meta.terms_before.reset();
   EXPECT_EQ(*decode_meta(encode(meta)), meta);
-  later[0] = 9;
-  EXPECT_EQ(decode_meta(later).error().code, errc::incompatible);
+  later_format[0] = 9;
+  EXPECT_EQ(decode_meta(later_format).error().code, errc::incompatible);
   EXPECT_FALSE(decode_meta(bytes{}));
 }
 
