@@ -10,9 +10,9 @@
 
 namespace muster::gossip {
 
-bool replicator::state::admits(const origin_id& from, const origin_id& origin, version at) {
+bool replicator::state::admits(const origin_id& from, const origin_id& origin, version peer_version) {
   if (is_self(origin.node)) {
-    check_own_identity(from, origin, at, false);
+    check_own_identity(from, origin, peer_version, false);
     return false;
   }
   if (members_.contains(origin)) return true;
@@ -20,29 +20,29 @@ bool replicator::state::admits(const origin_id& from, const origin_id& origin, v
   return false;
 }
 
-void replicator::state::check_own_identity(const origin_id& from, const origin_id& mentioned, version at,
+void replicator::state::check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version,
                                            bool is_forgotten) {
   std::optional<forgotten_reason> reason;
   if (is_forgotten) {
     if (mentioned.incarnation >= self_.incarnation) reason = forgotten_reason::forgotten;
   } else if (mentioned.incarnation > self_.incarnation) {
     reason = forgotten_reason::superseded;
-  } else if (mentioned.incarnation == self_.incarnation && at > version_of(self_)) {
+  } else if (mentioned.incarnation == self_.incarnation && peer_version > version_of(self_)) {
     reason = forgotten_reason::impostor;
   }
-  if (!reason || mentioned.incarnation <= refused_above_) return;
-  refused_above_ = mentioned.incarnation;
-  forgotten_self_ = gossip::forgotten_self{*reason, from, refused_above_};
+  if (!reason || mentioned.incarnation <= highest_refused_) return;
+  highest_refused_ = mentioned.incarnation;
+  forgotten_self_ = gossip::forgotten_self{*reason, from, highest_refused_};
   events_.push_back({event_kind::forgotten_self, self_,
                      fmt::format("{} rejects {} (reason: {}): this node needs an incarnation above {}", from, mentioned,
-                                 to_string(*reason), refused_above_)});
+                                 to_string(*reason), highest_refused_)});
 }
 
 void replicator::state::supersede(const origin_id& older, const origin_id& newer, instant now) {
-  const origin_record* const known = table_.find(older.node);
+  const origin_record* const record = table_.find(older.node);
   report(event_kind::origin_superseded, older,
          fmt::format("{} replaced {}, whose {} registrations were dropped", newer, older,
-                     known == nullptr ? 0 : known->stored.count),
+                     record == nullptr ? 0 : record->stored.count),
          now);
   drop_origin(older.node);
 }
@@ -53,8 +53,8 @@ void replicator::state::stop_reminding(const origin_id& origin) {
 }
 
 void replicator::state::remind_refused_members(instant now) {
-  for (const auto& [node, life] : std::map{refused_members_}) {
-    const origin_id origin{node, life};
+  for (const auto& [node, refused_incarnation] : std::map{refused_members_}) {
+    const origin_id origin{node, refused_incarnation};
     if (members_.is_forgotten(origin)) {
       send(origin, forgotten{members_.forgotten_of(node)});
     } else {
@@ -66,30 +66,30 @@ void replicator::state::remind_refused_members(instant now) {
 
 void replicator::state::drop_origin(const node_id& node) {
   table_.drop(node);
-  frozen_.drop(node);
-  assemblies_.drop(node);
+  snapshot_sender_.drop(node);
+  snapshot_receiver_.drop(node);
   request_deadlines_.erase(node);
   std::erase_if(to_relay_, [&](const pending_relay& pending) { return pending.part.origin.node == node; });
 }
 
 version replicator::state::version_of(const origin_id& origin) const {
-  const origin_record* const known = table_.find(origin.node);
-  return known != nullptr && known->id == origin ? known->current.version : version{0};
+  const origin_record* const record = table_.find(origin.node);
+  return record != nullptr && record->id == origin ? record->current.version : version{0};
 }
 
-void replicator::state::report(event_kind kind, const origin_id& about, std::string sentence, instant now) {
-  constexpr duration quiet{std::chrono::minutes{1}};
+void replicator::state::report(event_kind kind, const origin_id& origin, std::string text, instant now) {
+  constexpr duration quiet_period{std::chrono::minutes{1}};
   constexpr std::size_t remembered_max = 1024;
   if (reported_at_.size() >= remembered_max) {
-    std::erase_if(reported_at_, [&](const auto& entry) { return entry.second + quiet <= now; });
+    std::erase_if(reported_at_, [&](const auto& entry) { return entry.second + quiet_period <= now; });
   }
-  const auto [last, is_first] = reported_at_.try_emplace(std::pair{kind, about.node}, now);
-  if (!is_first && last->second + quiet > now) return;
+  const auto [last, is_first] = reported_at_.try_emplace(std::pair{kind, origin.node}, now);
+  if (!is_first && last->second + quiet_period > now) return;
   last->second = now;
-  events_.push_back({kind, about, std::move(sentence)});
+  events_.push_back({kind, origin, std::move(text)});
 }
 
-void replicator::state::malformed(const origin_id& from, std::string_view text, instant now) {
+void replicator::state::report_malformed(const origin_id& from, std::string_view text, instant now) {
   ++counters_.messages_dropped;
   report(event_kind::malformed, from, fmt::format("{} sent {}; it was dropped", from, text), now);
 }

@@ -14,17 +14,17 @@ using std::chrono::seconds;
 
 class bounds : public ::testing::Test {
  protected:
-  void start(const std::string& name, const std::function<void(options&)>& change = {}) {
+  void start(const std::string& name, const std::function<void(options&)>& configure = {}) {
     const options before = net_.settings;
-    if (change) change(net_.settings);
+    if (configure) configure(net_.settings);
     net_.start(name);
     net_.settings = before;
   }
   /// Counts the messages of each kind sent in an idle period.
-  [[nodiscard]] std::map<std::size_t, std::size_t> kinds_sent_in(duration how_long) {
+  [[nodiscard]] std::map<std::size_t, std::size_t> kinds_sent_in(duration period) {
     std::map<std::size_t, std::size_t> out;
     net_.on_send = [&](const origin_id&, const origin_id&, const message& content) { ++out[content.index()]; };
-    net_.run(how_long);
+    net_.run(period);
     net_.on_send = nullptr;
     return out;
   }
@@ -57,8 +57,8 @@ TEST_F(bounds, a_local_change_over_a_bound_is_refused_with_the_name_of_the_bound
             "the message type of a registration of A#1 has 5 bytes; at most 4 are allowed");
   EXPECT_EQ(a.add("", some_entry("/x")).error().code, errc::invalid_argument);
   EXPECT_EQ(a.add("k", some_entry("")).error().code, errc::invalid_argument);
-  for (std::uint64_t life = 1; life <= 3; ++life) {
-    EXPECT_EQ(refusal("k", some_entry("/x", life, "t")), "");
+  for (std::uint64_t incarnation_number = 1; incarnation_number <= 3; ++incarnation_number) {
+    EXPECT_EQ(refusal("k", some_entry("/x", incarnation_number, "t")), "");
   }
   EXPECT_EQ(refusal("k", some_entry("/x", 4, "t")), "A#1 has more than 3 registrations (registrations_per_origin_max)");
   EXPECT_EQ(a.add("k", some_entry("/x", 4, "t")).error().code, errc::limit_exceeded);
@@ -194,9 +194,9 @@ TEST_F(bounds, an_origin_whose_checksums_never_match_is_requested_again_only_rar
   // The test plays A, and keeps sending the same inconsistent update.
   const origin_id faulty = make_origin("A", 1);
   net_.gossip("B").handle_member_up(faulty, net_.now());
-  std::size_t asked = 0;
+  std::size_t request_count = 0;
   net_.on_send = [&](const origin_id&, const origin_id& to, const message& content) {
-    asked += to == faulty && std::holds_alternative<want>(content) ? 1U : 0U;
+    request_count += to == faulty && std::holds_alternative<want>(content) ? 1U : 0U;
   };
   const update inconsistent{
       0, {{faulty, true, version{0}, {{{shared_text{"k"}, some_entry("/x")}, false}}, {version{5}, 3, 3}, 0}}};
@@ -204,7 +204,7 @@ TEST_F(bounds, an_origin_whose_checksums_never_match_is_requested_again_only_rar
     net_.inject("B", faulty, inconsistent);
     net_.run(seconds{1});
   }
-  EXPECT_LE(asked, 4U);
+  EXPECT_LE(request_count, 4U);
   EXPECT_LE(net_.event_count("B", event_kind::diverged), 4U);
 }
 
@@ -244,12 +244,12 @@ TEST_F(bounds, a_request_for_many_origins_with_long_names_does_not_exceed_the_me
     net_.gossip("B").handle_member_up(origin, net_.now());
     offered.lines.push_back({origin, version{1}, false});
   }
-  std::size_t asked = 0;
+  std::size_t requested_origins = 0;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
-    if (const auto* const question = std::get_if<want>(&content)) asked += question->lines.size();
+    if (const auto* const request = std::get_if<want>(&content)) requested_origins += request->lines.size();
   };
   net_.inject("B", net_.at("A").id, offered);
-  EXPECT_EQ(asked, offered.lines.size());
+  EXPECT_EQ(requested_origins, offered.lines.size());
   EXPECT_LE(net_.at("B").longest_message, net_.settings.message_bytes_max);
 }
 

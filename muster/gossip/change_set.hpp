@@ -21,7 +21,7 @@ class change_set {
   /// `hash` is the result of `hash_of` for the changed registration.
   void record(change change, std::uint64_t hash);
 
-  [[nodiscard]] bool empty() const noexcept { return noted_.empty(); }
+  [[nodiscard]] bool empty() const noexcept { return pending_.empty(); }
   /// Returns the changes in the order in which they happened.
   [[nodiscard]] std::vector<change> take();
 
@@ -31,32 +31,32 @@ class change_set {
     std::uint64_t hash;
     bool cancelled{false};
   };
-  /// A lookup key for the index, which itself stores only positions in `noted_`.
+  /// A lookup key for the index, which itself stores only positions in `pending_`.
   struct probe {
     const gossip::change& change;
     std::uint64_t hash;
   };
-  struct number_hash {
+  struct position_hash {
     using is_transparent = void;
-    const std::vector<pending_change>* all;
-    std::size_t operator()(std::uint32_t number) const noexcept { return (*all)[number].hash; }
+    const std::vector<pending_change>* changes;
+    std::size_t operator()(std::uint32_t position) const noexcept { return (*changes)[position].hash; }
     std::size_t operator()(const probe& lookup_key) const noexcept { return lookup_key.hash; }
   };
-  struct number_equal {
+  struct position_equal {
     using is_transparent = void;
-    const std::vector<pending_change>* all;
+    const std::vector<pending_change>* changes;
     bool operator()(std::uint32_t left, std::uint32_t right) const noexcept { return left == right; }
     bool operator()(const probe& left, std::uint32_t right) const noexcept;
     bool operator()(std::uint32_t left, const probe& right) const noexcept { return (*this)(right, left); }
   };
 
-  std::vector<pending_change> noted_;
-  std::size_t vanished_{0};
+  std::vector<pending_change> pending_;
+  std::size_t removal_count_{0};
   /// The index is built only when a change may cancel another. Between two calls of `take`, there are usually only
   /// additions.
   bool is_indexed_{false};
-  boost::unordered_flat_set<std::uint32_t, number_hash, number_equal> index_{0, number_hash{&noted_},
-                                                                             number_equal{&noted_}};
+  boost::unordered_flat_set<std::uint32_t, position_hash, position_equal> index_{0, position_hash{&pending_},
+                                                                                 position_equal{&pending_}};
 };
 
 }  // namespace muster::gossip

@@ -58,16 +58,16 @@ class random_faults {
         if (name != other) net_.introduce(name, other);
       }
     }
-    const bool settled = net_.run_until(
+    const bool has_converged = net_.run_until(
         [&] {
           reincarnate_refused();
-          return net_.all_equal() && net_.view(names_.front()) == truth();
+          return net_.all_equal() && net_.view(names_.front()) == expected_view();
         },
         seconds{90});
-    if (failure_.empty() && !settled) return "the nodes did not converge to the true registrations";
+    if (failure_.empty() && !has_converged) return "the nodes did not converge to the true registrations";
     // The converged state must be stable.
     net_.run(seconds{5});
-    return failure_.empty() && net_.view(names_.front()) != truth() ? "the converged state changed" : failure_;
+    return failure_.empty() && net_.view(names_.front()) != expected_view() ? "the converged state changed" : failure_;
   }
 
  private:
@@ -90,7 +90,7 @@ class random_faults {
         break;
       case 3: net_.heal_all(); break;
       case 4: restart(name); break;
-      case 5: remove_somewhere(name); break;
+      case 5: forget_on_some_nodes(name); break;
       case 6:
         net_.gossip(other).handle_member_unreachable(net_.at(name).id);
         net_.pump(net_.at(other));
@@ -98,31 +98,31 @@ class random_faults {
       case 7:
         if (name != other) net_.introduce(other, name);
         break;
-      case 8: many(name); break;
-      default: change(name); break;
+      case 8: add_many(name); break;
+      default: add_or_remove(name); break;
     }
   }
 
-  void change(const std::string& name) {
+  void add_or_remove(const std::string& name) {
     const std::string key = fmt::format("k{}", random_.below(6));
-    const std::uint64_t life = 1 + random_.below(3);
+    const std::uint64_t incarnation_number = 1 + random_.below(3);
     if (random_.chance(3, 5)) {
-      registered_[net_.at(name).id].insert({key, life});
-      if (truth_[name].insert({key, life}).second) net_.add(name, key, life);
+      registered_[net_.at(name).id].insert({key, incarnation_number});
+      if (expected_[name].insert({key, incarnation_number}).second) net_.add(name, key, incarnation_number);
     } else {
-      truth_[name].erase({key, life});
-      net_.remove(name, key, life);
+      expected_[name].erase({key, incarnation_number});
+      net_.remove(name, key, incarnation_number);
     }
   }
 
   /// Adds enough registrations in one turn to fill several messages and chunks.
-  void many(const std::string& name) {
-    const std::uint64_t life = 100 + random_.below(1000);
+  void add_many(const std::string& name) {
+    const std::uint64_t incarnation_number = 100 + random_.below(1000);
     for (int i = 0; i < 300; ++i) {
       const std::string key = fmt::format("many-{}", i);
-      registered_[net_.at(name).id].insert({key, life});
-      truth_[name].insert({key, life});
-      (void)*net_.gossip(name).add(key, network::entry_for(key, life));
+      registered_[net_.at(name).id].insert({key, incarnation_number});
+      expected_[name].insert({key, incarnation_number});
+      (void)*net_.gossip(name).add(key, network::entry_for(key, incarnation_number));
     }
     net_.pump(net_.at(name));
   }
@@ -130,8 +130,8 @@ class random_faults {
   void restart(const std::string& name) {
     net_.crash(name);
     start(name);
-    truth_[name].clear();
-    seen_versions_.erase(name);
+    expected_[name].clear();
+    last_versions_.erase(name);
     refused_.erase(name);
     for (const std::string& other : names_) {
       if (other != name && random_.chance(1, 2)) net_.introduce(other, name);
@@ -140,7 +140,7 @@ class random_faults {
   }
 
   /// Some nodes remove this node although it is alive.
-  void remove_somewhere(const std::string& name) {
+  void forget_on_some_nodes(const std::string& name) {
     const origin_id origin = net_.at(name).id;
     for (const std::string& other : names_) {
       if (other != name && random_.chance(1, 2)) {
@@ -158,10 +158,10 @@ class random_faults {
       if (!node.forgotten_self || node.paused) continue;
       last_incarnation_ = std::max(last_incarnation_, node.forgotten_self->above.value()) + 1;
       node.forgotten_self.reset();
-      const bool is_taken = node.gossip->reincarnate(incarnation{last_incarnation_}).has_value();
-      RC_ASSERT(is_taken);
+      const bool is_reincarnated = node.gossip->reincarnate(incarnation{last_incarnation_}).has_value();
+      RC_ASSERT(is_reincarnated);
       refused_.erase(name);  // with a new incarnation, a node accepts the nodes that it had removed
-      registered_[make_origin(name, last_incarnation_)] = truth_[name];
+      registered_[make_origin(name, last_incarnation_)] = expected_[name];
       node.id = make_origin(name, last_incarnation_);
       for (const std::string& other : names_) {
         if (other != name) net_.introduce(other, name);
@@ -172,39 +172,41 @@ class random_faults {
 
   void check(network::node& node) {
     const std::string node_name{node.id.node.view()};
-    const auto fails = [&](std::string text) { failure_ = failure_.empty() ? text + " on " + node_name : failure_; };
+    const auto record_failure = [&](std::string text) {
+      failure_ = failure_.empty() ? text + " on " + node_name : failure_;
+    };
     if (net_.inconsistent || net_.undecodable) {
-      fails(net_.inconsistent ? "an impossible change" : "a message that cannot be read");
+      record_failure(net_.inconsistent ? "an impossible change" : "a message that cannot be read");
     }
-    std::size_t visible = 0;
+    std::size_t visible_count = 0;
     node.gossip->for_each_key([&](const shared_text& key, std::size_t count) {
-      visible += count;
+      visible_count += count;
       node.gossip->for_each_entry(key.view(), [&](const origin_id& origin, const entry& entry) {
         if (!registered_[origin].contains({std::string{key.view()}, entry.incarnation})) {
-          fails(fmt::format("{} of {}, which it never registered,", key, origin));
+          record_failure(fmt::format("{} of {}, which it never registered,", key, origin));
         }
-        if (refused_[node_name].contains(origin)) fails(fmt::format("{} of the forgotten {}", key, origin));
+        if (refused_[node_name].contains(origin)) record_failure(fmt::format("{} of the forgotten {}", key, origin));
         if (!node.shown.contains({std::string{key.view()}, origin, entry})) {
-          fails(fmt::format("{} of {}, which no change reported,", key, origin));
+          record_failure(fmt::format("{} of {}, which no change reported,", key, origin));
         }
       });
     });
-    if (visible != node.shown.size() || visible != node.gossip->registration_count()) {
-      fails("changes that do not add up to what is visible");
+    if (visible_count != node.shown.size() || visible_count != node.gossip->registration_count()) {
+      record_failure("changes that do not add up to what is visible");
     }
     node.gossip->for_each_origin([&](const origin_status& status) {
-      auto& last = seen_versions_[node_name][status.origin];
-      if (status.version < last) fails(fmt::format("a version of {} that decreased", status.origin));
+      auto& last = last_versions_[node_name][status.origin];
+      if (status.version < last) record_failure(fmt::format("a version of {} that decreased", status.origin));
       last = status.version;
-      if (!status.complete) fails(fmt::format("{} at {}, incomplete,", status.origin, status.version));
+      if (!status.complete) record_failure(fmt::format("{} at {}, incomplete,", status.origin, status.version));
     });
   }
 
-  [[nodiscard]] std::multiset<visible_registration> truth() {
+  [[nodiscard]] std::multiset<visible_registration> expected_view() {
     std::multiset<visible_registration> out;
     for (const std::string& name : names_) {
-      for (const auto& [key, life] : truth_[name]) {
-        out.emplace(key, fmt::format("{}", net_.at(name).id), life);
+      for (const auto& [key, incarnation_number] : expected_[name]) {
+        out.emplace(key, fmt::format("{}", net_.at(name).id), incarnation_number);
       }
     }
     return out;
@@ -215,10 +217,10 @@ class random_faults {
   std::vector<std::string> names_;
   std::uint64_t last_incarnation_{0};
   std::uint64_t trust_mode_{0};
-  std::map<std::string, std::set<std::pair<std::string, std::uint64_t>>> truth_;
+  std::map<std::string, std::set<std::pair<std::string, std::uint64_t>>> expected_;
   std::map<origin_id, std::set<std::pair<std::string, std::uint64_t>>> registered_;  ///< all registrations ever made
   std::map<std::string, std::set<origin_id>> refused_;
-  std::map<std::string, std::map<origin_id, version>> seen_versions_;
+  std::map<std::string, std::map<origin_id, version>> last_versions_;
   std::string failure_;
 };
 
@@ -226,9 +228,9 @@ RC_GTEST_PROP(gossip_chaos, converges_and_never_shows_an_impossible_state, ()) {
   const auto seed = *rc::gen::resize(1000, rc::gen::arbitrary<std::uint64_t>());
   random_faults run{seed};
   run.run_faults(*rc::gen::inRange(10, tests::sanitized ? 40 : 120));
-  const std::string wrong = run.converge();
-  RC_LOG() << "seed " << seed << ": " << wrong;
-  RC_ASSERT(wrong.empty());
+  const std::string failure = run.converge();
+  RC_LOG() << "seed " << seed << ": " << failure;
+  RC_ASSERT(failure.empty());
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ using std::chrono::seconds;
 
 class incarnations : public ::testing::Test {
  protected:
-  [[nodiscard]] update news_of(const origin_id& origin, std::string_view key) {
+  [[nodiscard]] update update_adding(const origin_id& origin, std::string_view key) {
     const registration registration{shared_text{key}, some_entry("/user/x")};
     return {
         0,
@@ -31,24 +31,25 @@ TEST_F(incarnations, the_registrations_of_a_removed_member_are_dropped_and_the_o
   net_.add("A", "stays");
   net_.add("C", "goes");
   net_.settle();
-  const origin_id gone = net_.at("C").id;
+  const origin_id removed = net_.at("C").id;
   net_.crash("C");
-  net_.forget_everywhere(gone);
+  net_.forget_everywhere(removed);
   EXPECT_FALSE(net_.shows("A", "goes"));
   EXPECT_FALSE(net_.shows("B", "goes"));
   EXPECT_TRUE(net_.shows("B", "stays"));
   EXPECT_EQ(net_.event_count("A", event_kind::origin_forgotten), 1U);
-  EXPECT_FALSE(net_.gossip("A").status_of(gone.node));
+  EXPECT_FALSE(net_.gossip("A").status_of(removed.node));
   EXPECT_TRUE(net_.all_equal());
 }
 
 TEST_F(incarnations, a_late_message_about_a_forgotten_incarnation_changes_nothing) {
   net_.start_all(3);
-  const origin_id gone = net_.at("C").id;
-  net_.gossip("A").forget(gone, net_.now());
-  net_.inject("A", net_.at("B").id, news_of(gone, "late"));
-  net_.inject("A", net_.at("B").id, chunk{gone, {version{1}, 1, 0}, 0, 1, {{shared_text{"late"}, some_entry("/x")}}});
-  net_.inject("A", gone, news_of(gone, "late"));
+  const origin_id removed = net_.at("C").id;
+  net_.gossip("A").forget(removed, net_.now());
+  net_.inject("A", net_.at("B").id, update_adding(removed, "late"));
+  net_.inject("A", net_.at("B").id,
+              chunk{removed, {version{1}, 1, 0}, 0, 1, {{shared_text{"late"}, some_entry("/x")}}});
+  net_.inject("A", removed, update_adding(removed, "late"));
   EXPECT_FALSE(net_.shows("A", "late"));
   EXPECT_EQ(net_.gossip("A").counters().origins_refused, 2U);
 }
@@ -57,20 +58,20 @@ TEST_F(incarnations, a_peer_that_missed_the_removal_does_not_resend_the_entries)
   net_.start_all(3);
   net_.add("C", "goes");
   net_.settle();
-  const origin_id gone = net_.at("C").id;
+  const origin_id removed = net_.at("C").id;
   net_.crash("C");
-  net_.gossip("A").forget(gone, net_.now());
-  std::size_t about_gone = 0;
+  net_.gossip("A").forget(removed, net_.now());
+  std::size_t parts_about_removed = 0;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
     if (const auto* const item = std::get_if<update>(&content)) {
-      about_gone += static_cast<std::size_t>(std::ranges::count(item->parts, gone, &origin_update::origin));
+      parts_about_removed += static_cast<std::size_t>(std::ranges::count(item->parts, removed, &origin_update::origin));
     }
   };
   net_.run(seconds{30});
   EXPECT_FALSE(net_.shows("A", "goes"));
   EXPECT_TRUE(net_.shows("B", "goes")) << "B has not been told to forget the origin";
-  EXPECT_EQ(about_gone, 0U);
-  net_.gossip("B").forget(gone, net_.now());
+  EXPECT_EQ(parts_about_removed, 0U);
+  net_.gossip("B").forget(removed, net_.now());
   net_.run(seconds{1});
   EXPECT_TRUE(net_.all_equal());
 }
@@ -80,9 +81,9 @@ TEST_F(incarnations, a_forgotten_origin_that_still_runs_is_notified_and_returns_
   net_.add("C", "one");
   net_.add("C", "two");
   net_.settle();
-  const origin_id old = net_.at("C").id;
-  net_.gossip("A").forget(old, net_.now());
-  net_.gossip("B").forget(old, net_.now());
+  const origin_id old_origin = net_.at("C").id;
+  net_.gossip("A").forget(old_origin, net_.now());
+  net_.gossip("B").forget(old_origin, net_.now());
   ASSERT_TRUE(net_.run_until([&] { return net_.at("C").forgotten_self.has_value(); }, seconds{5}));
   EXPECT_EQ(net_.at("C").forgotten_self->reason, forgotten_reason::forgotten);
   EXPECT_EQ(net_.at("C").forgotten_self->above, incarnation{1});
@@ -119,8 +120,8 @@ TEST_F(incarnations, being_forgotten_is_reported_once) {
 
 TEST_F(incarnations, a_member_that_returns_with_a_forgotten_incarnation_is_refused_and_notified) {
   net_.start_all(2);
-  const origin_id gone = net_.at("B").id;
-  net_.gossip("A").forget(gone, net_.now());
+  const origin_id removed = net_.at("B").id;
+  net_.gossip("A").forget(removed, net_.now());
   net_.introduce("A", "B");
   net_.settle();
   EXPECT_TRUE(net_.at("B").forgotten_self);
@@ -152,9 +153,9 @@ TEST_F(incarnations, two_nodes_that_forgot_each_other_both_learn_it_though_messa
   EXPECT_FALSE(net_.at("A").forgotten_self || net_.at("B").forgotten_self);
   net_.heal_all();
   EXPECT_TRUE(net_.run_until([&] { return net_.at("A").forgotten_self && net_.at("B").forgotten_self; }, seconds{3}));
-  const auto sent = net_.at("A").messages_sent;
+  const auto sent_before = net_.at("A").messages_sent;
   net_.run(seconds{10});
-  EXPECT_LE(net_.at("A").messages_sent - sent, 12U) << "a refusal is not answered by a refusal";
+  EXPECT_LE(net_.at("A").messages_sent - sent_before, 12U) << "a refusal is not answered by a refusal";
 }
 
 TEST_F(incarnations, a_returning_node_accepts_the_nodes_that_it_had_forgotten) {
@@ -190,23 +191,23 @@ TEST_F(incarnations, a_member_that_was_dropped_but_not_forgotten_may_return) {
 
 TEST_F(incarnations, a_refusal_is_not_resent_once_the_refused_member_is_unreachable) {
   net_.start_all(2);
-  const origin_id gone = net_.at("B").id;
-  net_.gossip("A").forget(gone, net_.now());
+  const origin_id removed = net_.at("B").id;
+  net_.gossip("A").forget(removed, net_.now());
   net_.introduce("A", "B");
-  net_.gossip("A").handle_member_unreachable(gone);
+  net_.gossip("A").handle_member_unreachable(removed);
   net_.crash("B");
-  const auto sent = net_.at("A").messages_sent;
+  const auto sent_before = net_.at("A").messages_sent;
   net_.run(seconds{10});
-  EXPECT_EQ(net_.at("A").messages_sent, sent);
+  EXPECT_EQ(net_.at("A").messages_sent, sent_before);
 }
 
 TEST_F(incarnations, a_member_that_was_refused_is_accepted_when_the_horizon_has_passed) {
   net_.settings.forgotten_horizon = minutes{1};
   net_.start_all(2);
-  const origin_id gone = net_.at("B").id;
+  const origin_id removed = net_.at("B").id;
   net_.add("B", "again");
   net_.run(seconds{1});
-  net_.gossip("A").forget(gone, net_.now());
+  net_.gossip("A").forget(removed, net_.now());
   net_.introduce("A", "B");
   EXPECT_FALSE(net_.shows("A", "again"));
   EXPECT_TRUE(net_.run_until([&] { return net_.shows("A", "again"); }, minutes{2}));
@@ -215,8 +216,8 @@ TEST_F(incarnations, a_member_that_was_refused_is_accepted_when_the_horizon_has_
 TEST_F(incarnations, after_the_horizon_a_forgotten_incarnation_may_be_a_member_again) {
   net_.settings.forgotten_horizon = hours{1};
   net_.start_all(2);
-  const origin_id gone = net_.at("B").id;
-  net_.gossip("A").forget(gone, net_.now());
+  const origin_id removed = net_.at("B").id;
+  net_.gossip("A").forget(removed, net_.now());
   net_.pause("B");
   net_.run(minutes{61});
   net_.introduce("A", "B");
@@ -252,26 +253,26 @@ TEST_F(incarnations, an_earlier_incarnation_changes_nothing_once_a_later_one_is_
   net_.introduce("A", "C");
   net_.gossip("A").handle_member_up(make_origin("C", 4), net_.now());
   net_.gossip("A").forget(make_origin("C", 4), net_.now());
-  net_.inject("A", net_.at("B").id, news_of(make_origin("C", 4), "stale"));
-  net_.inject("A", net_.at("B").id, news_of(make_origin("C", 5), "right"));
+  net_.inject("A", net_.at("B").id, update_adding(make_origin("C", 4), "stale"));
+  net_.inject("A", net_.at("B").id, update_adding(make_origin("C", 5), "right"));
   EXPECT_FALSE(net_.shows("A", "stale"));
   EXPECT_TRUE(net_.shows("A", "right"));
 }
 
 TEST_F(incarnations, updates_about_unknown_origins_are_refused) {
   net_.start_all(2);
-  net_.inject("A", net_.at("B").id, news_of(make_origin("stranger", 1), "x"));
+  net_.inject("A", net_.at("B").id, update_adding(make_origin("stranger", 1), "x"));
   EXPECT_FALSE(net_.shows("A", "x"));
-  net_.inject("A", make_origin("stranger", 1), news_of(make_origin("stranger", 1), "x"));
+  net_.inject("A", make_origin("stranger", 1), update_adding(make_origin("stranger", 1), "x"));
   EXPECT_FALSE(net_.shows("A", "x"));
-  net_.inject("A", net_.at("B").id, news_of(make_origin("B", 2), "x"));
+  net_.inject("A", net_.at("B").id, update_adding(make_origin("B", 2), "x"));
   EXPECT_FALSE(net_.shows("A", "x")) << "membership has not announced this incarnation";
   EXPECT_EQ(net_.gossip("A").registration_count(), 0U);
 }
 
 TEST_F(incarnations, a_node_that_sees_a_later_incarnation_of_itself_must_exceed_it) {
   net_.start_all(2);
-  net_.inject("A", net_.at("B").id, news_of(make_origin("A", 7), "other"));
+  net_.inject("A", net_.at("B").id, update_adding(make_origin("A", 7), "other"));
   ASSERT_TRUE(net_.at("A").forgotten_self);
   EXPECT_EQ(net_.at("A").forgotten_self->reason, forgotten_reason::superseded);
   EXPECT_EQ(net_.at("A").forgotten_self->above, incarnation{7});
@@ -280,7 +281,7 @@ TEST_F(incarnations, a_node_that_sees_a_later_incarnation_of_itself_must_exceed_
 
 TEST_F(incarnations, a_node_detects_an_impostor_from_changes_that_it_never_made) {
   net_.start_all(2);
-  net_.inject("A", net_.at("B").id, news_of(net_.at("A").id, "forged"));
+  net_.inject("A", net_.at("B").id, update_adding(net_.at("A").id, "forged"));
   ASSERT_TRUE(net_.at("A").forgotten_self);
   EXPECT_EQ(net_.at("A").forgotten_self->reason, forgotten_reason::impostor);
   EXPECT_FALSE(net_.shows("A", "forged"));

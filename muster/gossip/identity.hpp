@@ -46,8 +46,8 @@ struct origin_id {
   friend auto operator<=>(const origin_id&, const origin_id&) = default;
 };
 
-[[nodiscard]] inline origin_id make_origin(std::string_view node, std::uint64_t life) {
-  return {node_id{node}, incarnation{life}};
+[[nodiscard]] inline origin_id make_origin(std::string_view node, std::uint64_t incarnation_number) {
+  return {node_id{node}, incarnation{incarnation_number}};
 }
 
 /// The registered actor. Opaque here; entries are equal if all three fields are.

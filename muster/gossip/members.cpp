@@ -8,29 +8,29 @@
 
 namespace muster::gossip {
 
-members::place members::place_of(const node_id& node) const {
+members::position members::position_of(const node_id& node) const {
   const auto found = by_node_.find(node);
   return found == by_node_.end() ? none : *found;
 }
 
 bool members::contains(const origin_id& origin) const {
-  const place at = place_of(origin.node);
-  return at != none && all_[at].incarnation == origin.incarnation;
+  const position index = position_of(origin.node);
+  return index != none && members_[index].incarnation == origin.incarnation;
 }
 
 std::optional<incarnation> members::incarnation_of(const node_id& node) const {
-  const place at = place_of(node);
-  return at == none ? std::nullopt : std::optional{all_[at].incarnation};
+  const position index = position_of(node);
+  return index == none ? std::nullopt : std::optional{members_[index].incarnation};
 }
 
 bool members::is_up(const origin_id& origin) const {
-  const place at = place_of(origin.node);
-  return at < up_count_ && all_[at].incarnation == origin.incarnation;
+  const position index = position_of(origin.node);
+  return index < up_count_ && members_[index].incarnation == origin.incarnation;
 }
 
-std::vector<origin_id> members::pick(std::size_t count, prng& random, const origin_id& not_this,
-                                     const origin_id& nor_this) const {
-  const auto is_allowed = [&](const origin_id& origin) { return origin != not_this && origin != nor_this; };
+std::vector<origin_id> members::pick(std::size_t count, prng& random, const origin_id& excluded,
+                                     const origin_id& also_excluded) const {
+  const auto is_allowed = [&](const origin_id& origin) { return origin != excluded && origin != also_excluded; };
   const std::span<const origin_id> up = this->up();
   std::vector<origin_id> out;
   if (up.size() <= 2 * count + 2) {
@@ -50,61 +50,62 @@ std::vector<origin_id> members::pick(std::size_t count, prng& random, const orig
   return out;
 }
 
-void members::swap_places(place left, place right) {
+void members::swap_positions(position left, position right) {
   if (left == right) return;
-  // `by_node_` holds positions in `all_`, and hashes each by the member stored there. So a swap must reinsert both
+  // `by_node_` holds positions in `members_`, and hashes each by the member stored there. So a swap must reinsert both
   // positions.
   by_node_.erase(left);
   by_node_.erase(right);
-  std::swap(all_[left], all_[right]);
+  std::swap(members_[left], members_[right]);
   by_node_.insert(left);
   by_node_.insert(right);
 }
 
-members::place members::take_from_up(place index) {
+members::position members::remove_from_up(position index) {
   if (index >= up_count_) return index;
   --up_count_;
-  const auto last = static_cast<place>(up_count_);
-  swap_places(index, last);
+  const auto last = static_cast<position>(up_count_);
+  swap_positions(index, last);
   return last;
 }
 
 void members::set_up(const origin_id& origin) {
-  place at = place_of(origin.node);
-  if (at == none) {
-    at = static_cast<place>(all_.size());
-    reserve_one_more(all_);
-    all_.push_back(origin);
-    by_node_.insert(at);
+  position index = position_of(origin.node);
+  if (index == none) {
+    index = static_cast<position>(members_.size());
+    reserve_one_more(members_);
+    members_.push_back(origin);
+    by_node_.insert(index);
   }
-  all_[at].incarnation = origin.incarnation;
-  if (at >= up_count_) {
-    swap_places(at, static_cast<place>(up_count_));
+  members_[index].incarnation = origin.incarnation;
+  if (index >= up_count_) {
+    swap_positions(index, static_cast<position>(up_count_));
     ++up_count_;
   }
 }
 
 void members::set_unreachable(const origin_id& origin) {
-  if (const place at = place_of(origin.node); at != none && all_[at].incarnation == origin.incarnation) {
-    take_from_up(at);
+  if (const position index = position_of(origin.node);
+      index != none && members_[index].incarnation == origin.incarnation) {
+    remove_from_up(index);
   }
 }
 
 void members::remove(const node_id& node) {
-  const place at = place_of(node);
-  if (at == none) return;
-  const auto last = static_cast<place>(all_.size() - 1);
-  swap_places(take_from_up(at), last);
+  const position index = position_of(node);
+  if (index == none) return;
+  const auto last = static_cast<position>(members_.size() - 1);
+  swap_positions(remove_from_up(index), last);
   by_node_.erase(last);
-  all_.pop_back();
+  members_.pop_back();
 }
 
-void members::forget(const origin_id& origin, instant now, instant until, std::size_t most) {
-  refused& refusal = forgotten_[origin.node];
+void members::forget(const origin_id& origin, instant now, instant until, std::size_t nodes_max) {
+  refusal_entry& refusal = forgotten_[origin.node];
   refusal.incarnation = std::max(refusal.incarnation, origin.incarnation);
   refusal.until = std::max(refusal.until, until);
   by_age_.push_back({origin, now, until});
-  while (forgotten_.size() > most || by_age_.size() > 2 * most) {
+  while (forgotten_.size() > nodes_max || by_age_.size() > 2 * nodes_max) {
     drop_oldest_forgotten();
   }
 }
@@ -140,7 +141,7 @@ void members::expire(instant now) {
 }
 
 void members::for_each_forgotten(instant since, const std::function<void(const origin_id&)>& visit) const {
-  for (auto item = by_age_.rbegin(); item != by_age_.rend() && item->at >= since; ++item) {
+  for (auto item = by_age_.rbegin(); item != by_age_.rend() && item->forgotten_at >= since; ++item) {
     const auto found = forgotten_.find(item->origin.node);
     if (found != forgotten_.end() && found->second.incarnation == item->origin.incarnation) visit(item->origin);
   }

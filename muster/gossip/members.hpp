@@ -35,18 +35,18 @@ class members {
   [[nodiscard]] bool is_up(const origin_id& origin) const;
   [[nodiscard]] std::size_t up_count() const noexcept { return up_count_; }
   /// The members that are up, in no particular order.
-  [[nodiscard]] std::span<const origin_id> up() const noexcept { return {all_.data(), up_count_}; }
+  [[nodiscard]] std::span<const origin_id> up() const noexcept { return {members_.data(), up_count_}; }
   /// Picks up to `count` distinct random members that are up, excluding the two given ones.
-  [[nodiscard]] std::vector<origin_id> pick(std::size_t count, prng& random, const origin_id& not_this,
-                                            const origin_id& nor_this) const;
+  [[nodiscard]] std::vector<origin_id> pick(std::size_t count, prng& random, const origin_id& excluded,
+                                            const origin_id& also_excluded) const;
 
   /// Replaces any other incarnation of the node.
   void set_up(const origin_id& origin);
   void set_unreachable(const origin_id& origin);
   void remove(const node_id& node);
 
-  /// Refuses this and earlier incarnations until `until`. Remembers at most `most` nodes and drops the oldest entries.
-  void forget(const origin_id& origin, instant now, instant until, std::size_t most);
+  /// Refuses this and earlier incarnations until `until`. Beyond `nodes_max` nodes, drops the oldest entries.
+  void forget(const origin_id& origin, instant now, instant until, std::size_t nodes_max);
   [[nodiscard]] bool is_forgotten(const origin_id& origin) const;
   /// The highest refused incarnation of the node. The node needs a higher one to return.
   [[nodiscard]] origin_id forgotten_of(const node_id& node) const;
@@ -58,44 +58,45 @@ class members {
   void for_each_forgotten(instant since, const std::function<void(const origin_id&)>& visit) const;
 
  private:
-  using place = std::uint32_t;
-  static constexpr place none = 0xffff'ffffU;
+  using position = std::uint32_t;
+  static constexpr position none = 0xffff'ffffU;
 
-  struct place_hash {
+  struct position_hash {
     using is_transparent = void;
     using is_avalanching = void;
-    const members* all;
+    const members* owner;
     std::size_t operator()(const node_id& node) const noexcept { return text_hash{}(node); }
-    std::size_t operator()(place at) const noexcept { return (*this)(all->all_[at].node); }
+    std::size_t operator()(position index) const noexcept { return (*this)(owner->members_[index].node); }
   };
-  struct place_equal {
+  struct position_equal {
     using is_transparent = void;
-    const members* all;
-    bool operator()(place left, place right) const noexcept { return left == right; }
-    bool operator()(const node_id& left, place right) const noexcept { return left == all->all_[right].node; }
-    bool operator()(place left, const node_id& right) const noexcept { return (*this)(right, left); }
+    const members* owner;
+    bool operator()(position left, position right) const noexcept { return left == right; }
+    bool operator()(const node_id& left, position right) const noexcept { return left == owner->members_[right].node; }
+    bool operator()(position left, const node_id& right) const noexcept { return (*this)(right, left); }
   };
 
-  struct refused {
+  struct refusal_entry {
     gossip::incarnation incarnation;
     instant until;
   };
   struct forgotten_entry {
     origin_id origin;
-    instant at;
+    instant forgotten_at;
     instant until;
   };
 
-  [[nodiscard]] place place_of(const node_id& node) const;
-  void swap_places(place left, place right);
+  [[nodiscard]] position position_of(const node_id& node) const;
+  void swap_positions(position left, position right);
   /// Returns the member's new position.
-  place take_from_up(place index);
+  position remove_from_up(position index);
   void drop_oldest_forgotten();
 
-  std::vector<origin_id> all_;  ///< the members that are up come first
+  std::vector<origin_id> members_;  ///< the members that are up come first
   std::size_t up_count_{0};
-  boost::unordered_flat_set<place, place_hash, place_equal> by_node_{0, place_hash{this}, place_equal{this}};
-  boost::unordered_flat_map<node_id, refused, text_hash> forgotten_;
+  boost::unordered_flat_set<position, position_hash, position_equal> by_node_{0, position_hash{this},
+                                                                              position_equal{this}};
+  boost::unordered_flat_map<node_id, refusal_entry, text_hash> forgotten_;
   std::deque<forgotten_entry> by_age_;  ///< has stale entries for nodes that were forgotten again
 };
 

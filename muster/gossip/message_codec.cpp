@@ -64,9 +64,9 @@ class registration_writer {
 
   void put(const registration& registration, bool removes) {
     const entry& current = registration.entry;
-    const bool same_path = current.path == before_.path;
-    const bool same_incarnation = current.incarnation == before_.incarnation;
-    const bool same_type = current.type == before_.type;
+    const bool same_path = current.path == previous_.path;
+    const bool same_incarnation = current.incarnation == previous_.incarnation;
+    const bool same_type = current.type == previous_.type;
     out_.u8(static_cast<std::uint8_t>((removes ? flag_removes : 0U) | (same_path ? flag_same_path : 0U) |
                                       (same_incarnation ? flag_same_incarnation : 0U) |
                                       (same_type ? flag_same_type : 0U)));
@@ -74,12 +74,12 @@ class registration_writer {
     if (!same_path) out_.string(current.path.view());
     if (!same_incarnation) out_.size(current.incarnation);
     if (!same_type) out_.string(current.type.view());
-    before_ = current;
+    previous_ = current;
   }
 
  private:
   byte_writer& out_;
-  entry before_;
+  entry previous_;
 };
 
 class registration_reader {
@@ -92,16 +92,16 @@ class registration_reader {
     operation out;
     out.removes = (flags & flag_removes) != 0;
     out.registration.key = get_text(in_);
-    if ((flags & flag_same_path) == 0) before_.path = get_text(in_);
-    if ((flags & flag_same_incarnation) == 0) before_.incarnation = in_.size();
-    if ((flags & flag_same_type) == 0) before_.type = get_text(in_);
-    out.registration.entry = before_;
+    if ((flags & flag_same_path) == 0) previous_.path = get_text(in_);
+    if ((flags & flag_same_incarnation) == 0) previous_.incarnation = in_.size();
+    if ((flags & flag_same_type) == 0) previous_.type = get_text(in_);
+    out.registration.entry = previous_;
     return out;
   }
 
  private:
   byte_reader& in_;
-  entry before_;
+  entry previous_;
 };
 
 void put(byte_writer& out, const origin_update& part) {
@@ -124,16 +124,16 @@ origin_update get_origin_update(byte_reader& in) {
   origin_update out;
   out.origin = get_origin(in);
   out.is_snapshot = get_bool(in);
-  const std::uint64_t number = in.size();
+  const std::uint64_t encoded_version = in.size();
   out.after.count = in.size();
   out.after.checksum = in.u64();
   out.remaining = in.size();
   const std::size_t count = in.count(operation_bytes_min);
   if (!out.is_snapshot) {
-    out.base = version{number};
-    if (number > std::numeric_limits<std::uint64_t>::max() - count) in.set_failed();
+    out.base = version{encoded_version};
+    if (encoded_version > std::numeric_limits<std::uint64_t>::max() - count) in.set_failed();
   }
-  out.after.version = version{out.is_snapshot ? number : number + count};
+  out.after.version = version{out.is_snapshot ? encoded_version : encoded_version + count};
   registration_reader reader{in};
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     out.operations.push_back(reader.get());
@@ -307,7 +307,7 @@ result<message> decode(byte_view input) {
                 wire_version);
   }
   message out;
-  if (!get_alternative(in, kind, out, [](byte_reader& from, auto& alternative) { get(from, alternative); })) {
+  if (!get_alternative(in, kind, out, [](byte_reader& reader, auto& alternative) { get(reader, alternative); })) {
     return fail(errc::incompatible, "a gossip message has the unknown kind {}", kind);
   }
   if (in.failed() || !in.at_end()) {

@@ -31,7 +31,7 @@ struct operation {
   friend bool operator==(const operation&, const operation&) = default;
 };
 
-/// News of one origin: operations `base`+1 to `after.version`, or all its registrations at `after.version`.
+/// An update of one origin: operations `base`+1 to `after.version`, or all its registrations at `after.version`.
 struct origin_update {
   origin_id origin;
   bool is_snapshot{false};  ///< the operations are additions that replace the origin's content; `base` is 0

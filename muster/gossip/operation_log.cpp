@@ -13,20 +13,20 @@ std::size_t operation_log::bytes_of(const operation& operation) noexcept {
 
 operation_log::position operation_log::append(operation operation, const mark& after, position previous) {
   bytes_ += bytes_of(operation);
-  kept_.push_back({std::move(operation), after, previous});
-  const position at = first_ + kept_.size() - 1;
-  while (!kept_.empty() && (kept_.size() > operations_max_ || bytes_ > bytes_max_)) {
-    bytes_ -= bytes_of(kept_.front().operation);
-    kept_.pop_front();
+  records_.push_back({std::move(operation), after, previous});
+  const position new_position = first_ + records_.size() - 1;
+  while (!records_.empty() && (records_.size() > operations_max_ || bytes_ > bytes_max_)) {
+    bytes_ -= bytes_of(records_.front().operation);
+    records_.pop_front();
     ++first_;
   }
-  return at;
+  return new_position;
 }
 
 std::optional<std::vector<const operation_log::record*>> operation_log::since(position last, version base) const {
   std::vector<const record*> out;
-  while (last >= first_ && last < first_ + kept_.size()) {
-    const record& entry = kept_[last - first_];
+  while (last >= first_ && last < first_ + records_.size()) {
+    const record& entry = records_[last - first_];
     if (entry.after.version <= base) break;
     out.push_back(&entry);
     if (entry.after.version.value() == base.value() + 1) {

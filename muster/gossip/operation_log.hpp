@@ -33,7 +33,7 @@ class operation_log {
   /// Returns nothing if the log does not reach back that far. The pointers are valid until the next `append`.
   [[nodiscard]] std::optional<std::vector<const record*>> since(position last, version base) const;
 
-  [[nodiscard]] std::size_t size() const noexcept { return kept_.size(); }
+  [[nodiscard]] std::size_t size() const noexcept { return records_.size(); }
   [[nodiscard]] std::size_t size_bytes() const noexcept { return bytes_; }
 
  private:
@@ -41,8 +41,8 @@ class operation_log {
 
   std::size_t operations_max_;
   std::size_t bytes_max_;
-  std::deque<record> kept_;
-  position first_{1};  ///< of `kept_.front()`
+  std::deque<record> records_;
+  position first_{1};  ///< of `records_.front()`
   std::size_t bytes_{0};
 };
 

@@ -12,7 +12,7 @@ namespace muster::gossip {
 /// From whom this node accepts another node's registrations. The node that made a registration is its *origin*.
 enum class news_source : std::uint8_t {
   any_member,   ///< members relay each other's registrations, so any peer can repair a loss
-  origin_only,  ///< only from the origin; news from other members only triggers a request to the origin
+  origin_only,  ///< only from the origin; an update from another member only triggers a request to the origin
 };
 
 /// The timing and limits of gossip on one node. Size limits should be equal on all nodes; docs/protocols/gossip.md
@@ -20,7 +20,7 @@ enum class news_source : std::uint8_t {
 struct options {
   // Timing.
   duration gossip_interval{std::chrono::seconds{1}};  ///< the time between comparisons with a random peer
-  /// After an incarnation (one run of a node) has been removed, news about it is refused for this long. Must exceed the
+  /// After an incarnation (one run of a node) has been removed, its updates are refused for this long. Must exceed the
   /// lifetime of stale messages and state, which includes process pauses and partitions.
   duration forgotten_horizon{std::chrono::hours{24}};
   duration want_timeout{std::chrono::milliseconds{500}};  ///< time until an unanswered request is repeated

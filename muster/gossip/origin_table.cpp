@@ -14,10 +14,11 @@ namespace muster::gossip {
 origin_table::origin_table(const options& options)
     : options_{options}, log_{options.log_operations_max, options.log_bytes_max} {}
 
-std::vector<origin_table::place_entry>::const_iterator origin_table::position_of(place at, const node_id& node) const {
-  return std::lower_bound(by_place_.begin(), by_place_.end(), std::tie(at, node),
+std::vector<origin_table::place_entry>::const_iterator origin_table::position_of(place name_hash,
+                                                                                 const node_id& node) const {
+  return std::lower_bound(by_place_.begin(), by_place_.end(), std::tie(name_hash, node),
                           [this](const place_entry& entry, auto& key) {
-                            return std::tie(entry.at, records_[entry.number]->id.node) < key;
+                            return std::tie(entry.name_hash, records_[entry.number]->id.node) < key;
                           });
 }
 
@@ -38,12 +39,12 @@ origin_record& origin_table::open(const origin_id& origin) {
   }
   const auto number = free_numbers_.back();
   free_numbers_.pop_back();
-  const place at = place_of(origin.node);
-  by_place_.insert(position_of(at, origin.node), place_entry{at, number});
+  const place name_hash = place_of(origin.node);
+  by_place_.insert(position_of(name_hash, origin.node), place_entry{name_hash, number});
   records_[number] = std::make_unique<origin_record>();
   origin_record& out = *records_[number];
   out.id = origin;
-  out.place = at;
+  out.place = name_hash;
   out.number = number;
   return out;
 }
@@ -51,7 +52,7 @@ origin_record& origin_table::open(const origin_id& origin) {
 void origin_table::drop(const node_id& node) {
   origin_record* const origin = find(node);
   if (origin == nullptr) return;
-  take_all_out(*origin);
+  remove_all(*origin);
   toggle_digest(*origin);
   by_place_.erase(position_of(origin->place, node));
   free_numbers_.push_back(origin->number);
@@ -66,23 +67,24 @@ void origin_table::toggle_digest(const origin_record& origin) {
   buckets_[bucket_of(origin.place)] ^= hash;
 }
 
-void origin_table::move_to(origin_record& origin, const mark& at) {
-  MUSTER_INVARIANT(at.version >= origin.current.version, "the version of an origin never decreases");
+void origin_table::set_current(origin_record& origin, const mark& new_mark) {
+  MUSTER_INVARIANT(new_mark.version >= origin.current.version, "the version of an origin never decreases");
   toggle_digest(origin);
-  origin.current = at;
+  origin.current = new_mark;
   toggle_digest(origin);
 }
 
 std::string origin_table::rejection_reason(const origin_record& origin, std::string_view key,
                                            const entry& entry) const {
-  const auto too_long = [&](std::string_view part, std::size_t size, std::size_t most) {
-    return fmt::format("the {} of a registration of {} has {} bytes; at most {} are allowed", part, origin.id, size,
-                       most);
+  const auto too_long_reason = [&](std::string_view field_name, std::size_t size, std::size_t size_max) {
+    return fmt::format("the {} of a registration of {} has {} bytes; at most {} are allowed", field_name, origin.id,
+                       size, size_max);
   };
-  if (key.size() > options_.key_bytes_max) return too_long("key", key.size(), options_.key_bytes_max);
-  if (entry.path.size() > options_.path_bytes_max) return too_long("path", entry.path.size(), options_.path_bytes_max);
+  if (key.size() > options_.key_bytes_max) return too_long_reason("key", key.size(), options_.key_bytes_max);
+  if (entry.path.size() > options_.path_bytes_max)
+    return too_long_reason("path", entry.path.size(), options_.path_bytes_max);
   if (entry.type.size() > options_.type_bytes_max) {
-    return too_long("message type", entry.type.size(), options_.type_bytes_max);
+    return too_long_reason("message type", entry.type.size(), options_.type_bytes_max);
   }
   if (origin.stored.count >= options_.registrations_per_origin_max) {
     return fmt::format("{} has more than {} registrations (registrations_per_origin_max)", origin.id,
@@ -99,16 +101,15 @@ std::string origin_table::rejection_reason(const origin_record& origin, std::str
   return {};
 }
 
-bool origin_table::admit(origin_record& origin, const registration& registration, std::uint64_t hash) {
-  if (std::string objection = rejection_reason(origin, registration.key.view(), registration.entry);
-      !objection.empty()) {
+bool origin_table::try_add(origin_record& origin, const registration& registration, std::uint64_t hash) {
+  if (std::string reason = rejection_reason(origin, registration.key.view(), registration.entry); !reason.empty()) {
     // A registration that is too long will never fit, so fetching it again is useless.
     const bool is_too_long = registration.key.size() > options_.key_bytes_max ||
                              registration.entry.path.size() > options_.path_bytes_max ||
                              registration.entry.type.size() > options_.type_bytes_max;
     origin.may_heal = (origin.complete || origin.may_heal) && !is_too_long;
     origin.complete = false;
-    last_rejection_ = std::move(objection);
+    last_rejection_ = std::move(reason);
     ++left_out_total_;
     return false;
   }
@@ -120,17 +121,17 @@ bool origin_table::admit(origin_record& origin, const registration& registration
   return true;
 }
 
-void origin_table::take_out(origin_record& origin, registration_table::slot_number index, std::uint64_t hash) {
+void origin_table::remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash) {
   const registration_table::slot& slot = registrations_.at(index);
   changes_.record({slot.key, origin.id, slot.entry, true}, hash);
   origin.checksum -= hash;
   registrations_.remove(index, origin.stored);
 }
 
-void origin_table::take_all_out(origin_record& origin) {
+void origin_table::remove_all(origin_record& origin) {
   while (origin.stored.first != registration_table::none) {
     const registration_table::slot& slot = registrations_.at(origin.stored.first);
-    take_out(origin, origin.stored.first, hash_of(slot.key.view(), slot.entry));
+    remove_slot(origin, origin.stored.first, hash_of(slot.key.view(), slot.entry));
   }
 }
 
@@ -141,14 +142,14 @@ bool origin_table::contains(const origin_record& origin, std::string_view key, c
 const mark& origin_table::apply_local(origin_record& own, operation operation) {
   const std::uint64_t hash = hash_of(operation.registration.key.view(), operation.registration.entry);
   if (operation.removes) {
-    take_out(own,
-             registrations_.find(own.number, operation.registration.key.view(), operation.registration.entry, hash),
-             hash);
+    remove_slot(own,
+                registrations_.find(own.number, operation.registration.key.view(), operation.registration.entry, hash),
+                hash);
   } else {
-    const bool is_taken = admit(own, operation.registration, hash);
-    MUSTER_INVARIANT(is_taken, "a local operation has passed the bounds check");
+    const bool is_added = try_add(own, operation.registration, hash);
+    MUSTER_INVARIANT(is_added, "a local operation has passed the bounds check");
   }
-  move_to(own, {version{own.current.version.value() + 1}, own.stored.count, own.checksum});
+  set_current(own, {version{own.current.version.value() + 1}, own.stored.count, own.checksum});
   own.last_logged = log_.append(std::move(operation), own.current, own.last_logged);
   return own.current;
 }
@@ -157,26 +158,26 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
                                           const mark& after) {
   const bool was_complete = origin.complete;
   const std::uint64_t left_out_before = left_out_total_;
-  mark running = origin.current;
+  mark running_mark = origin.current;
   for (const operation& operation : operations) {
     const std::uint64_t hash = hash_of(operation.registration.key.view(), operation.registration.entry);
     const auto index =
         registrations_.find(origin.number, operation.registration.key.view(), operation.registration.entry, hash);
     if (operation.removes && index != registration_table::none) {
-      take_out(origin, index, hash);
+      remove_slot(origin, index, hash);
     } else if (!operation.removes && index == registration_table::none) {
-      (void)admit(origin, operation.registration, hash);
+      (void)try_add(origin, operation.registration, hash);
     }
-    running = {version{running.version.value() + 1}, origin.stored.count, origin.checksum};
+    running_mark = {version{running_mark.version.value() + 1}, origin.stored.count, origin.checksum};
     // Each log entry holds the count and checksum of the origin's registrations after the operation. If this node lacks
     // some of the registrations, it cannot compute these values, so it logs nothing for peers.
-    if (origin.complete) origin.last_logged = log_.append(operation, running, origin.last_logged);
+    if (origin.complete) origin.last_logged = log_.append(operation, running_mark, origin.last_logged);
   }
-  move_to(origin, after);
+  set_current(origin, after);
   auto out = outcome::done;
   if (left_out_total_ != left_out_before) {
     out = outcome::left_out;
-  } else if (was_complete && running != after) {
+  } else if (was_complete && running_mark != after) {
     origin.complete = false;
     origin.may_heal = true;
     out = outcome::diverged;
@@ -189,8 +190,8 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
 }
 
 origin_table::outcome origin_table::install(origin_record& origin, std::span<const registration> content,
-                                            const mark& at) {
-  take_all_out(origin);
+                                            const mark& snapshot_mark) {
+  remove_all(origin);
   const bool was_complete = origin.complete;
   const std::uint64_t left_out_before = left_out_total_;
   origin.complete = true;
@@ -200,12 +201,12 @@ origin_table::outcome origin_table::install(origin_record& origin, std::span<con
     const std::uint64_t hash = hash_of(registration.key.view(), registration.entry);
     if (registrations_.find(origin.number, registration.key.view(), registration.entry, hash) ==
         registration_table::none) {
-      (void)admit(origin, registration, hash);
+      (void)try_add(origin, registration, hash);
     }
   }
-  move_to(origin, at);
+  set_current(origin, snapshot_mark);
   if (left_out_total_ != left_out_before) return outcome::left_out;
-  if (origin.stored.count != at.count || origin.checksum != at.checksum) {
+  if (origin.stored.count != snapshot_mark.count || origin.checksum != snapshot_mark.checksum) {
     origin.complete = false;
     origin.may_heal = true;
     return outcome::diverged;
@@ -214,8 +215,8 @@ origin_table::outcome origin_table::install(origin_record& origin, std::span<con
 }
 
 std::vector<const origin_record*> origin_table::between(place first, place last) const {
-  const auto begin = std::ranges::lower_bound(by_place_, first, {}, &place_entry::at);
-  const auto end = std::ranges::upper_bound(by_place_, last, {}, &place_entry::at);
+  const auto begin = std::ranges::lower_bound(by_place_, first, {}, &place_entry::name_hash);
+  const auto end = std::ranges::upper_bound(by_place_, last, {}, &place_entry::name_hash);
   std::vector<const origin_record*> out;
   for (auto i = begin; i != end; ++i) {
     out.push_back(records_[i->number].get());

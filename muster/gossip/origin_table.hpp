@@ -70,8 +70,9 @@ class origin_table {
   [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const mark& after);
   /// Applies a local operation that has passed the bounds check. Returns the updated `own.current`.
   const mark& apply_local(origin_record& own, operation operation);
-  /// Replaces the origin's registrations with its full content at `at`.
-  [[nodiscard]] outcome install(origin_record& origin, std::span<const registration> content, const mark& at);
+  /// Replaces the origin's registrations with a snapshot.
+  [[nodiscard]] outcome install(origin_record& origin, std::span<const registration> content,
+                                const mark& snapshot_mark);
 
   [[nodiscard]] bool contains(const origin_record& origin, std::string_view key, const entry& entry) const;
   /// The reason for the last `left_out`.
@@ -93,16 +94,16 @@ class origin_table {
 
  private:
   struct place_entry {
-    place at;
+    place name_hash;
     registration_table::owner number;
   };
 
-  [[nodiscard]] std::vector<place_entry>::const_iterator position_of(place at, const node_id& node) const;
+  [[nodiscard]] std::vector<place_entry>::const_iterator position_of(place name_hash, const node_id& node) const;
   /// True if it was added; false if it was left out.
-  bool admit(origin_record& origin, const registration& registration, std::uint64_t hash);
-  void take_out(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
-  void take_all_out(origin_record& origin);
-  void move_to(origin_record& origin, const mark& at);
+  bool try_add(origin_record& origin, const registration& registration, std::uint64_t hash);
+  void remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
+  void remove_all(origin_record& origin);
+  void set_current(origin_record& origin, const mark& new_mark);
   void toggle_digest(const origin_record& origin);
 
   const options& options_;

@@ -107,26 +107,26 @@ TEST_F(push, a_registration_from_before_joining_reaches_the_peers) {
 }
 
 TEST_F(push, a_registration_made_while_joining_arrives_whichever_node_learns_of_the_other_first) {
-  for (const bool newcomer_first : {true, false}) {
-    network g;
-    g.start("A");
-    g.start("B");
-    g.add("B", "fresh");
-    g.introduce(newcomer_first ? "B" : "A", newcomer_first ? "A" : "B");
-    g.settle();  // the other node drops messages from a non-member
-    g.add("B", "more");
-    g.introduce(newcomer_first ? "A" : "B", newcomer_first ? "B" : "A");
-    g.settle();
-    EXPECT_TRUE(g.shows("A", "fresh")) << newcomer_first;
-    EXPECT_TRUE(g.shows("A", "more")) << newcomer_first;
+  for (const bool is_newcomer_first : {true, false}) {
+    network net;
+    net.start("A");
+    net.start("B");
+    net.add("B", "fresh");
+    net.introduce(is_newcomer_first ? "B" : "A", is_newcomer_first ? "A" : "B");
+    net.settle();  // the other node drops messages from a non-member
+    net.add("B", "more");
+    net.introduce(is_newcomer_first ? "A" : "B", is_newcomer_first ? "B" : "A");
+    net.settle();
+    EXPECT_TRUE(net.shows("A", "fresh")) << is_newcomer_first;
+    EXPECT_TRUE(net.shows("A", "more")) << is_newcomer_first;
   }
 }
 
 TEST_F(push, many_entries_under_one_key_from_many_nodes_are_all_read) {
   net_.start_all(5);
   for (auto& [name, node_entry] : net_.nodes()) {
-    for (std::uint64_t life = 1; life <= 3; ++life) {
-      net_.add(name, "workers", life);
+    for (std::uint64_t incarnation_number = 1; incarnation_number <= 3; ++incarnation_number) {
+      net_.add(name, "workers", incarnation_number);
     }
   }
   net_.settle();
@@ -135,9 +135,9 @@ TEST_F(push, many_entries_under_one_key_from_many_nodes_are_all_read) {
   net_.gossip("C").for_each_entry("workers", [&](const origin_id& origin, const entry&) { ++by_origin[origin]; });
   EXPECT_EQ(by_origin.size(), 5U);
   EXPECT_EQ(by_origin[make_origin("A", 1)], 3);
-  std::size_t of_one = 0;
-  net_.gossip("C").for_each_registration(node_id{"B"}, [&](const shared_text&, const entry&) { ++of_one; });
-  EXPECT_EQ(of_one, 3U);
+  std::size_t count_from_b = 0;
+  net_.gossip("C").for_each_registration(node_id{"B"}, [&](const shared_text&, const entry&) { ++count_from_b; });
+  EXPECT_EQ(count_from_b, 3U);
 }
 
 TEST_F(push, a_registration_after_a_deregistration_is_not_held_back) {
@@ -171,9 +171,9 @@ TEST_F(push, a_deregistration_is_not_lost_among_changes_of_others_or_while_a_pee
 
 TEST_F(push, an_entry_that_was_removed_never_comes_back_through_late_updates) {
   net_.start_all(3);
-  std::vector<update> all;
+  std::vector<update> updates;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
-    if (const auto* const item = std::get_if<update>(&content)) all.push_back(*item);
+    if (const auto* const item = std::get_if<update>(&content)) updates.push_back(*item);
   };
   for (int i = 0; i < 10; ++i) {
     net_.add("A", "flips");
@@ -183,11 +183,11 @@ TEST_F(push, an_entry_that_was_removed_never_comes_back_through_late_updates) {
   net_.on_send = nullptr;
   const std::size_t changes = net_.at("B").changes;
   for (int round = 0; round < 2; ++round) {
-    for (const update& old : all) {
-      net_.inject("B", net_.at("C").id, old);
+    for (const update& stale : updates) {
+      net_.inject("B", net_.at("C").id, stale);
       EXPECT_FALSE(net_.shows("B", "flips"));
     }
-    std::ranges::reverse(all);
+    std::ranges::reverse(updates);
   }
   EXPECT_EQ(net_.at("B").changes, changes);
 }
@@ -199,13 +199,13 @@ TEST_F(push, a_silent_unreachable_peer_gets_nothing_and_keeps_its_registrations)
   net_.gossip("A").handle_member_unreachable(net_.at("C").id);
   net_.gossip("C").handle_member_unreachable(net_.at("A").id);  // otherwise C sends messages that A answers
   net_.cut("B", "C");                                           // otherwise C learns A's change from B
-  std::size_t to_c = 0;
+  std::size_t messages_to_c = 0;
   net_.on_send = [&](const origin_id& from, const origin_id& to, const message&) {
-    to_c += from == net_.at("A").id && to == net_.at("C").id ? 1U : 0U;
+    messages_to_c += from == net_.at("A").id && to == net_.at("C").id ? 1U : 0U;
   };
   net_.add("A", "new");
   net_.run(seconds{10});
-  EXPECT_EQ(to_c, 0U);
+  EXPECT_EQ(messages_to_c, 0U);
   EXPECT_TRUE(net_.shows("A", "stays"));
   EXPECT_FALSE(net_.shows("C", "new"));
   net_.introduce("A", "C");
@@ -225,7 +225,7 @@ class infection : public ::testing::Test {
     net_.on_send = [this](const origin_id& from, const origin_id& to, const message& content) {
       if (std::holds_alternative<update>(content)) {
         ++updates_[from];
-        to_origin_ += to.node.view() == "A" ? 1U : 0U;
+        updates_to_origin_ += to.node.view() == "A" ? 1U : 0U;
       }
     };
   }
@@ -236,18 +236,18 @@ class infection : public ::testing::Test {
 
   network net_;
   std::map<origin_id, std::size_t> updates_;
-  std::size_t to_origin_{0};
+  std::size_t updates_to_origin_{0};
 };
 
 TEST_F(infection, reaches_nearly_all_nodes_without_a_timer_and_then_stops) {
   net_.add("A", "news");
   net_.settle();
   EXPECT_GE(nodes_with("news"), nodes * 9 / 10);
-  for (const auto& [origin, sent] : updates_) {
-    EXPECT_LE(sent, origin.node.view() == "A" ? net_.settings.push_fan_out : net_.settings.relay_fan_out)
+  for (const auto& [origin, update_count] : updates_) {
+    EXPECT_LE(update_count, origin.node.view() == "A" ? net_.settings.push_fan_out : net_.settings.relay_fan_out)
         << fmt::format("{}", origin);
   }
-  EXPECT_EQ(to_origin_, 0U) << "updates are not relayed to their origin";
+  EXPECT_EQ(updates_to_origin_, 0U) << "updates are not relayed to their origin";
 }
 
 TEST_F(infection, reaches_all_nodes_through_periodic_state_comparisons_when_messages_are_lost) {
@@ -257,16 +257,17 @@ TEST_F(infection, reaches_all_nodes_through_periodic_state_comparisons_when_mess
 }
 
 TEST_F(infection, a_hop_count_from_a_peer_is_capped) {
-  update wild{255, {{make_origin("A", 1), false, version{0}, {{{shared_text{"k"}, some_entry("/x")}, false}}, {}, 0}}};
-  wild.parts[0].after = {version{1}, 1, 0};
-  std::uint8_t most = 0;
+  update excessive{255,
+                   {{make_origin("A", 1), false, version{0}, {{{shared_text{"k"}, some_entry("/x")}, false}}, {}, 0}}};
+  excessive.parts[0].after = {version{1}, 1, 0};
+  std::uint8_t hops_max = 0;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
-    if (const auto* const passed = std::get_if<update>(&content)) most = std::max(most, passed->hops);
+    if (const auto* const relayed = std::get_if<update>(&content)) hops_max = std::max(hops_max, relayed->hops);
   };
-  net_.inject("B", make_origin("A", 1), wild);
+  net_.inject("B", make_origin("A", 1), excessive);
   net_.settle();
-  EXPECT_GT(most, 0);
-  EXPECT_LT(most, 10);
+  EXPECT_GT(hops_max, 0);
+  EXPECT_LT(hops_max, 10);
 }
 
 }  // namespace

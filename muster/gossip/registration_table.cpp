@@ -26,7 +26,7 @@ registration_table::slot_number registration_table::find(owner owner_number, std
   return found == index_.end() ? none : *found;
 }
 
-registration_table::slot_number registration_table::take_slot() {
+registration_table::slot_number registration_table::allocate_slot() {
   if (free_ == none) {
     const auto first = static_cast<slot_number>(pages_.size() * page_slots);
     pages_.push_back(std::make_unique<page>());
@@ -40,19 +40,19 @@ registration_table::slot_number registration_table::take_slot() {
   return out;
 }
 
-const shared_text& registration_table::recent(const shared_text& text) {
-  shared_text& kept = recent_[hash_text(text.view()) % recent_.size()];
-  if (kept != text) kept = text;
-  return kept;
+const shared_text& registration_table::intern(const shared_text& text) {
+  shared_text& cached = text_cache_[hash_text(text.view()) % text_cache_.size()];
+  if (cached != text) cached = text;
+  return cached;
 }
 
-registration_table::slot_number registration_table::add(owner owner_number, chain& owned,
+registration_table::slot_number registration_table::add(owner owner_number, chain& owner_chain,
                                                         const registration& registration, std::uint64_t hash) {
-  const slot_number out = take_slot();
+  const slot_number out = allocate_slot();
   const auto list = keys_.try_emplace(registration.key).first;
   slot& slot = slot_at(out);
   slot.key = list->first;
-  slot.entry = {recent(registration.entry.path), registration.entry.incarnation, recent(registration.entry.type)};
+  slot.entry = {intern(registration.entry.path), registration.entry.incarnation, intern(registration.entry.type)};
   slot.owner_number = owner_number;
   slot.hash = index_hash(hash, owner_number);
 
@@ -63,17 +63,17 @@ registration_table::slot_number registration_table::add(owner owner_number, chai
   ++list->second.count;
 
   slot.next_of_owner = none;
-  slot.previous_of_owner = owned.last;
-  (owned.last == none ? owned.first : slot_at(owned.last).next_of_owner) = out;
-  owned.last = out;
-  ++owned.count;
+  slot.previous_of_owner = owner_chain.last;
+  (owner_chain.last == none ? owner_chain.first : slot_at(owner_chain.last).next_of_owner) = out;
+  owner_chain.last = out;
+  ++owner_chain.count;
 
   const bool is_new = index_.insert(out).second;
   MUSTER_INVARIANT(is_new, "a slot that is in use is not handed out again");
   return out;
 }
 
-void registration_table::remove(slot_number index, chain& owned) {
+void registration_table::remove(slot_number index, chain& owner_chain) {
   slot& removed = slot_at(index);
   index_.erase(index);
 
@@ -84,11 +84,11 @@ void registration_table::remove(slot_number index, chain& owned) {
       removed.next_of_key;
   if (--list->second.count == 0) keys_.erase(list);
 
-  (removed.previous_of_owner == none ? owned.first : slot_at(removed.previous_of_owner).next_of_owner) =
+  (removed.previous_of_owner == none ? owner_chain.first : slot_at(removed.previous_of_owner).next_of_owner) =
       removed.next_of_owner;
-  (removed.next_of_owner == none ? owned.last : slot_at(removed.next_of_owner).previous_of_owner) =
+  (removed.next_of_owner == none ? owner_chain.last : slot_at(removed.next_of_owner).previous_of_owner) =
       removed.previous_of_owner;
-  --owned.count;
+  --owner_chain.count;
 
   removed = slot{};
   removed.next_of_key = free_;
@@ -96,9 +96,9 @@ void registration_table::remove(slot_number index, chain& owned) {
 }
 
 void registration_table::shrink() {
-  constexpr std::size_t small = 1024;
-  if (index_.bucket_count() > small && index_.size() < index_.bucket_count() / 8) index_.rehash(0);
-  if (keys_.bucket_count() > small && keys_.size() < keys_.bucket_count() / 8) keys_.rehash(0);
+  constexpr std::size_t small_bucket_count = 1024;
+  if (index_.bucket_count() > small_bucket_count && index_.size() < index_.bucket_count() / 8) index_.rehash(0);
+  if (keys_.bucket_count() > small_bucket_count && keys_.size() < keys_.bucket_count() / 8) keys_.rehash(0);
   if (index_.empty()) {
     pages_.clear();
     pages_.shrink_to_fit();

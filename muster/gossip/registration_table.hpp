@@ -51,8 +51,8 @@ class registration_table {
   [[nodiscard]] slot_number find(owner owner_number, std::string_view key, const entry& entry,
                                  std::uint64_t hash) const;
   /// The registration must not exist yet.
-  slot_number add(owner owner_number, chain& owned, const registration& registration, std::uint64_t hash);
-  void remove(slot_number index, chain& owned);
+  slot_number add(owner owner_number, chain& owner_chain, const registration& registration, std::uint64_t hash);
+  void remove(slot_number index, chain& owner_chain);
   /// Frees excess memory after many removals.
   void shrink();
 
@@ -72,8 +72,8 @@ class registration_table {
     }
   }
   template <typename Visit>
-  void for_each_of(const chain& owned, Visit&& visit) const {
-    for (slot_number i = owned.first; i != none; i = at(i).next_of_owner) {
+  void for_each_of(const chain& owner_chain, Visit&& visit) const {
+    for (slot_number i = owner_chain.first; i != none; i = at(i).next_of_owner) {
       visit(at(i));
     }
   }
@@ -114,15 +114,15 @@ class registration_table {
   };
 
   [[nodiscard]] slot& slot_at(slot_number index) noexcept { return (*pages_[index / page_slots])[index % page_slots]; }
-  [[nodiscard]] slot_number take_slot();
+  [[nodiscard]] slot_number allocate_slot();
   /// Returns an equal text from a small cache, so that repeated paths and types share memory.
-  [[nodiscard]] const shared_text& recent(const shared_text& text);
+  [[nodiscard]] const shared_text& intern(const shared_text& text);
 
   std::vector<std::unique_ptr<page>> pages_;
   slot_number free_{none};  ///< the free list, linked by `next_of_key`
   boost::unordered_flat_map<shared_text, key_list, text_hash, text_equal> keys_;
   boost::unordered_flat_set<slot_number, slot_hash, slot_equal> index_{0, slot_hash{this}, slot_equal{this}};
-  std::array<shared_text, 64> recent_;
+  std::array<shared_text, 64> text_cache_;
 };
 
 }  // namespace muster::gossip

@@ -20,7 +20,7 @@ constexpr std::size_t origins_without_buckets_max = 64;
 
 /// How long digests list the incarnation of a removed node as forgotten, for peers that have not learned of the removal
 /// yet.
-constexpr duration forgotten_listed_for{std::chrono::minutes{1}};
+constexpr duration forgotten_listing_period{std::chrono::minutes{1}};
 
 constexpr place last_place{~std::uint64_t{0}};
 
@@ -68,25 +68,25 @@ void replicator::state::send_digests(const origin_id& to, place first, place las
       lines.push_back({record->place, {record->id, record->current.version, false}});
     }
   }
-  members_.for_each_forgotten(now - forgotten_listed_for, [&](const origin_id& origin) {
-    const place at = place_of(origin.node);
-    if (first <= at && at <= last && !members_.incarnation_of(origin.node)) {
-      lines.push_back({at, {origin, version{0}, true}});
+  members_.for_each_forgotten(now - forgotten_listing_period, [&](const origin_id& origin) {
+    const place name_hash = place_of(origin.node);
+    if (first <= name_hash && name_hash <= last && !members_.incarnation_of(origin.node)) {
+      lines.push_back({name_hash, {origin, version{0}, true}});
     }
   });
   std::ranges::sort(lines, {}, [](const auto& line) { return std::tie(line.first, line.second.origin); });
 
   digest part{first, last, {}};
-  std::size_t filled = message_overhead_bytes;
+  std::size_t used_bytes = message_overhead_bytes;
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    const auto& [at, line] = lines[i];
-    filled += encoded_bytes_max(line.origin) + 10;
+    const auto& [name_hash, line] = lines[i];
+    used_bytes += encoded_bytes_max(line.origin) + 10;
     // Never split the digest between two origins with the same `place` (the hash of the node's name). Both parts would
     // cover that place, and each would seem to lack one of the origins.
-    if (filled > options_.message_bytes_max && i > 0 && at != lines[i - 1].first) {
-      part.last = place{at.value() - 1};
-      send(to, std::exchange(part, digest{at, last, {}}));
-      filled = message_overhead_bytes + encoded_bytes_max(line.origin) + 10;
+    if (used_bytes > options_.message_bytes_max && i > 0 && name_hash != lines[i - 1].first) {
+      part.last = place{name_hash.value() - 1};
+      send(to, std::exchange(part, digest{name_hash, last, {}}));
+      used_bytes = message_overhead_bytes + encoded_bytes_max(line.origin) + 10;
     }
     part.lines.push_back(line);
   }
@@ -95,45 +95,47 @@ void replicator::state::send_digests(const origin_id& to, place first, place las
 
 void replicator::state::handle(const origin_id& from, const digest& digest, instant now) {
   if (digest.first > digest.last) {
-    malformed(from, "a digest with an empty range", now);
+    report_malformed(from, "a digest with an empty range", now);
     return;
   }
   std::size_t budget_bytes = options_.reply_bytes_max;
-  boost::unordered_flat_map<node_id, incarnation, text_hash> mentioned;
+  boost::unordered_flat_map<node_id, incarnation, text_hash> listed_incarnations;
   for (const digest_line& line : digest.lines) {
-    const place at = place_of(line.origin.node);
-    if (at < digest.first || at > digest.last) {
-      malformed(from, "a digest line outside the digest's range", now);
+    const place name_hash = place_of(line.origin.node);
+    if (name_hash < digest.first || name_hash > digest.last) {
+      report_malformed(from, "a digest line outside the digest's range", now);
       continue;
     }
-    const origin_record* const known = table_.find(line.origin.node);
+    const origin_record* const local_copy = table_.find(line.origin.node);
     if (is_self(line.origin.node)) check_own_identity(from, line.origin, line.version, line.is_forgotten);
     if (line.is_forgotten) {
-      mentioned[line.origin.node] = line.origin.incarnation;
+      listed_incarnations[line.origin.node] = line.origin.incarnation;
       continue;
     }
-    if (known != nullptr && line.origin.incarnation < known->id.incarnation) {
+    if (local_copy != nullptr && line.origin.incarnation < local_copy->id.incarnation) {
       continue;  // the peer knows only an earlier incarnation, so the loop below offers it the later one
     }
-    mentioned[line.origin.node] = line.origin.incarnation;
-    if (known != nullptr && known->id == line.origin && line.version < known->current.version) {
-      offer(from, *known, line.version, budget_bytes, now);
+    listed_incarnations[line.origin.node] = line.origin.incarnation;
+    if (local_copy != nullptr && local_copy->id == line.origin && line.version < local_copy->current.version) {
+      offer(from, *local_copy, line.version, budget_bytes, now);
     } else if (!is_self(line.origin.node) && line.version > version_of(line.origin) &&
                admits(from, line.origin, line.version)) {
       request_if_newer(from, line.origin, line.version, now);
     }
   }
   for (const origin_record* const record : table_.between(digest.first, digest.last)) {
-    const auto found = mentioned.find(record->id.node);
-    if (record->current.version > version{0} && (found == mentioned.end() || found->second < record->id.incarnation)) {
+    const auto found = listed_incarnations.find(record->id.node);
+    if (record->current.version > version{0} &&
+        (found == listed_incarnations.end() || found->second < record->id.incarnation)) {
       offer(from, *record, version{0}, budget_bytes, now);
     }
   }
 }
 
 void replicator::state::handle(const origin_id& from, const greeting& message, instant now) {
-  const version have = version_of(from);
-  if (message.own.version > have && admits(from, from, message.own.version)) ask(from, from, have, now);
+  const version local_version = version_of(from);
+  if (message.own.version > local_version && admits(from, from, message.own.version))
+    request_operations(from, from, local_version, now);
   if (message.wants_reply) {
     const origin_record* const own = table_.find(self_.node);
     send(from, greeting{own == nullptr ? mark{} : own->current, false});
@@ -143,9 +145,9 @@ void replicator::state::handle(const origin_id& from, const greeting& message, i
 void replicator::state::handle(const origin_id& from, const want& message, instant now) {
   std::size_t budget_bytes = options_.reply_bytes_max;
   for (const want_line& line : message.lines) {
-    const origin_record* const known = table_.find(line.origin.node);
-    if (known != nullptr && known->id == line.origin && known->current.version > line.have) {
-      send_missing(from, *known, line.have, budget_bytes, now);
+    const origin_record* const record = table_.find(line.origin.node);
+    if (record != nullptr && record->id == line.origin && record->current.version > line.have) {
+      send_missing(from, *record, line.have, budget_bytes, now);
     }
   }
 }
@@ -154,24 +156,27 @@ void replicator::state::handle(const origin_id& from, const forgotten& message, 
   if (is_self(message.origin.node)) check_own_identity(from, message.origin, version{0}, true);
 }
 
-void replicator::state::ask(const origin_id& from, const origin_id& origin, version have, instant now) {
-  if (assemblies_.is_receiving(origin.node)) return;
-  const auto [until, is_first] = request_deadlines_.try_emplace(origin.node, now + options_.want_timeout);
-  if (!is_first && until->second > now) return;
-  until->second = now + options_.want_timeout;
-  wants_[from].push_back({origin, have});
+void replicator::state::request_operations(const origin_id& from, const origin_id& origin, version local_version,
+                                           instant now) {
+  if (snapshot_receiver_.is_receiving(origin.node)) return;
+  const auto [deadline, is_first] = request_deadlines_.try_emplace(origin.node, now + options_.want_timeout);
+  if (!is_first && deadline->second > now) return;
+  deadline->second = now + options_.want_timeout;
+  wants_[from].push_back({origin, local_version});
 }
 
-void replicator::state::request_if_newer(const origin_id& from, const origin_id& origin, version at, instant now) {
-  const version have = version_of(origin);
+void replicator::state::request_if_newer(const origin_id& from, const origin_id& origin, version peer_version,
+                                         instant now) {
+  const version local_version = version_of(origin);
   const origin_id& source = is_trusted_source(from, origin) ? from : origin;
-  if (at > have && (source == from || members_.is_up(source))) ask(source, origin, have, now);
+  if (peer_version > local_version && (source == from || members_.is_up(source)))
+    request_operations(source, origin, local_version, now);
 }
 
-void replicator::state::offer(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes,
-                              instant now) {
+void replicator::state::offer(const origin_id& to, const origin_record& origin, version peer_version,
+                              std::size_t& budget_bytes, instant now) {
   if (is_trusted_source(self_, origin.id)) {
-    send_missing(to, origin, have, budget_bytes, now);
+    send_missing(to, origin, peer_version, budget_bytes, now);
     return;
   }
   // Peers accept this origin's registrations only from the origin itself. So send an update that has only the version
@@ -179,36 +184,37 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
   const std::size_t size = message_overhead_bytes + encoded_bytes_max(origin.id);
   if (size <= budget_bytes) {
     budget_bytes -= size;
-    answer(to, {.origin = origin.id, .base = origin.current.version, .operations = {}, .after = origin.current}, size);
+    send_answer(to, {.origin = origin.id, .base = origin.current.version, .operations = {}, .after = origin.current},
+                size);
   }
 }
 
-void replicator::state::send_missing(const origin_id& to, const origin_record& origin, version have,
+void replicator::state::send_missing(const origin_id& to, const origin_record& origin, version peer_version,
                                      std::size_t& budget_bytes, instant now) {
   if (!origin.complete) {
     return;  // the peer can get a complete copy elsewhere
   }
   const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
-  const auto missing = have == version{0} ? std::nullopt : table_.log().since(origin.last_logged, have);
+  const auto missing = peer_version == version{0} ? std::nullopt : table_.log().since(origin.last_logged, peer_version);
   if (missing && missing->size() <= 2 * std::size_t{origin.stored.count} + 64) {
     for (std::size_t i = 0; i < missing->size();) {
       if (budget_bytes < options_.message_bytes_max) return;
       origin_update part;
       part.origin = origin.id;
       part.base = version{(*missing)[i]->after.version.value() - 1};
-      std::size_t filled = overhead;
+      std::size_t used_bytes = overhead;
       for (; i < missing->size(); ++i) {
         const std::size_t size = encoded_bytes_max((*missing)[i]->operation.registration);
-        if (filled + size > options_.message_bytes_max && !part.operations.empty()) break;
-        filled += size;
+        if (used_bytes + size > options_.message_bytes_max && !part.operations.empty()) break;
+        used_bytes += size;
         part.operations.push_back((*missing)[i]->operation);
         part.after = (*missing)[i]->after;
       }
-      budget_bytes -= std::min(budget_bytes, filled);
+      budget_bytes -= std::min(budget_bytes, used_bytes);
       // The receiver requests the rest after this part arrives, which paces the transfer.
       part.remaining =
           budget_bytes < options_.message_bytes_max ? origin.current.version.value() - part.after.version.value() : 0;
-      answer(to, std::move(part), filled);
+      send_answer(to, std::move(part), used_bytes);
     }
     return;
   }
@@ -216,7 +222,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
   if (std::min(size, options_.message_bytes_max) > budget_bytes) return;
   budget_bytes -= std::min(size, options_.message_bytes_max);
   if (size > options_.message_bytes_max) {
-    send(to, frozen_.first_chunk(table_, origin, version{have.value() + 1}, now));
+    send(to, snapshot_sender_.first_chunk(table_, origin, version{peer_version.value() + 1}, now));
     return;
   }
   origin_update part;
@@ -226,13 +232,13 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
   table_.registrations().for_each_of(origin.stored, [&](const registration_table::slot& slot) {
     part.operations.push_back({{slot.key, slot.entry}, false});
   });
-  answer(to, std::move(part), size);
+  send_answer(to, std::move(part), size);
 }
 
-void replicator::state::answer(const origin_id& to, origin_update part, std::size_t part_bytes) {
+void replicator::state::send_answer(const origin_id& to, origin_update part, std::size_t part_bytes) {
   // Combine small answers to one peer into one message.
-  const bool is_open = open_answer_bytes_ > 0 && !sent_.empty() && sent_.back().to.front() == to;
-  if (auto* const last = is_open ? std::get_if<update>(&sent_.back().message) : nullptr;
+  const bool is_open = open_answer_bytes_ > 0 && !outbox_.empty() && outbox_.back().to.front() == to;
+  if (auto* const last = is_open ? std::get_if<update>(&outbox_.back().message) : nullptr;
       last != nullptr && open_answer_bytes_ + part_bytes <= options_.message_bytes_max) {
     last->parts.push_back(std::move(part));
     open_answer_bytes_ += part_bytes;
@@ -251,12 +257,12 @@ void replicator::state::heal(instant now) {
       continue;
     }
     instant& not_before = (i++)->second;
-    const std::size_t lacking =
+    const std::size_t missing_count =
         record->current.count - std::min<std::uint64_t>(record->current.count, record->stored.count);
     if (not_before > now || request_deadlines_.contains(record->id.node) ||
         record->current.count > options_.registrations_per_origin_max ||
-        table_.registrations().size() + lacking > options_.registrations_max ||
-        table_.registrations().key_count() + lacking > options_.keys_max) {
+        table_.registrations().size() + missing_count > options_.registrations_max ||
+        table_.registrations().key_count() + missing_count > options_.keys_max) {
       continue;
     }
     // Prefer to ask the origin itself. `retry_delay` limits the traffic if the registrations of an origin never match
@@ -264,7 +270,7 @@ void replicator::state::heal(instant now) {
     const auto others = members_.pick(1, random_, self_, record->id);
     if (members_.is_up(record->id) || (!others.empty() && is_trusted_source(others.front(), record->id))) {
       not_before = now + retry_delay;
-      ask(members_.is_up(record->id) ? record->id : others.front(), record->id, version{0}, now);
+      request_operations(members_.is_up(record->id) ? record->id : others.front(), record->id, version{0}, now);
     }
   }
 }

@@ -25,12 +25,12 @@ class repair : public ::testing::Test {
     net_.link_faults.lost_percent = percent;
   }
   template <typename Kind>
-  void count(std::size_t& into) {
-    net_.on_send = [&into](const origin_id&, const origin_id&, const message& content) {
-      into += std::holds_alternative<Kind>(content) ? 1U : 0U;
+  void count_sent(std::size_t& counter) {
+    net_.on_send = [&counter](const origin_id&, const origin_id&, const message& content) {
+      counter += std::holds_alternative<Kind>(content) ? 1U : 0U;
     };
   }
-  [[nodiscard]] std::size_t known(const std::string& name) { return net_.gossip(name).registration_count(); }
+  [[nodiscard]] std::size_t count_on(const std::string& name) { return net_.gossip(name).registration_count(); }
 
   network net_;
 };
@@ -38,19 +38,19 @@ class repair : public ::testing::Test {
 TEST_F(repair, equal_states_cost_the_same_few_bytes_for_any_number_of_registrations) {
   std::set<std::size_t> bytes_per_round;
   for (const auto& [nodes, registrations] : {std::pair{2, 10}, {2, 3000}, {8, 10}, {8, 3000}}) {
-    network g;
-    g.start_all(static_cast<std::size_t>(nodes));
+    network net;
+    net.start_all(static_cast<std::size_t>(nodes));
     for (int i = 0; i < registrations; ++i) {
-      g.add("A", fmt::format("key-{}", i));
+      net.add("A", fmt::format("key-{}", i));
     }
-    g.run(seconds{3});
-    ASSERT_TRUE(g.all_equal());
-    const std::size_t bytes_before = g.at("B").bytes_sent;
-    const std::size_t messages_before = g.at("B").messages_sent;
-    g.run(seconds{20});
-    const std::size_t rounds = g.at("B").messages_sent - messages_before;
+    net.run(seconds{3});
+    ASSERT_TRUE(net.all_equal());
+    const std::size_t bytes_before = net.at("B").bytes_sent;
+    const std::size_t messages_before = net.at("B").messages_sent;
+    net.run(seconds{20});
+    const std::size_t rounds = net.at("B").messages_sent - messages_before;
     EXPECT_NEAR(static_cast<double>(rounds), 20.0, 3.0);
-    bytes_per_round.insert((g.at("B").bytes_sent - bytes_before) / rounds);
+    bytes_per_round.insert((net.at("B").bytes_sent - bytes_before) / rounds);
   }
   EXPECT_EQ(bytes_per_round, std::set<std::size_t>{10});
 }
@@ -76,10 +76,10 @@ TEST_F(repair, a_gap_is_filled_immediately_by_the_sender) {
 
 TEST_F(repair, operations_that_arrive_a_second_time_are_applied_once) {
   net_.start_all(2);
-  std::vector<operation> all;
+  std::vector<operation> operations;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
     if (const auto* const item = std::get_if<update>(&content)) {
-      all.insert(all.end(), item->parts[0].operations.begin(), item->parts[0].operations.end());
+      operations.insert(operations.end(), item->parts[0].operations.begin(), item->parts[0].operations.end());
     }
   };
   net_.add("A", "a");
@@ -90,13 +90,13 @@ TEST_F(repair, operations_that_arrive_a_second_time_are_applied_once) {
   net_.link_faults.lost_percent = 100;
   net_.add("A", "c");
   net_.link_faults.lost_percent = 0;
-  ASSERT_EQ(all.size(), 4U);
+  ASSERT_EQ(operations.size(), 4U);
   const std::size_t changes = net_.at("B").changes;
-  update late{0, {{net_.at("A").id, false, version{0}, all, {version{4}, 2, 0}, 0}}};
-  for (const operation& operation : {all[2], all[3]}) {
-    late.parts[0].after.checksum += hash_of(operation.registration.key.view(), operation.registration.entry);
+  update late_update{0, {{net_.at("A").id, false, version{0}, operations, {version{4}, 2, 0}, 0}}};
+  for (const operation& operation : {operations[2], operations[3]}) {
+    late_update.parts[0].after.checksum += hash_of(operation.registration.key.view(), operation.registration.entry);
   }
-  net_.inject("B", net_.at("A").id, late);
+  net_.inject("B", net_.at("A").id, late_update);
   EXPECT_EQ(net_.at("B").changes, changes + 1);
   EXPECT_EQ(net_.event_count("B", event_kind::diverged), 0U);
   EXPECT_TRUE(net_.all_equal());
@@ -122,7 +122,7 @@ TEST_F(repair, a_gap_longer_than_the_log_is_filled_by_sending_all_registrations_
   net_.settings.log_operations_max = 10;
   net_.start_all(2);
   add_silently("A", 0, 50);
-  ASSERT_TRUE(net_.run_until([&] { return known("B") == 50; }, seconds{4}));
+  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 50; }, seconds{4}));
   EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 1U);
 }
 
@@ -133,10 +133,10 @@ TEST_F(repair, a_short_gap_is_filled_from_the_log) {
   }
   net_.settle();
   add_silently("A", 0, 5);
-  std::size_t bytes = net_.at("A").bytes_sent;
-  ASSERT_TRUE(net_.run_until([&] { return known("B") == 505; }, seconds{4}));
-  bytes = net_.at("A").bytes_sent - bytes;
-  EXPECT_LT(bytes, 600U);
+  std::size_t bytes_sent = net_.at("A").bytes_sent;
+  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 505; }, seconds{4}));
+  bytes_sent = net_.at("A").bytes_sent - bytes_sent;
+  EXPECT_LT(bytes_sent, 600U);
   EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
 }
 
@@ -152,7 +152,7 @@ TEST_F(repair, a_transfer_of_all_registrations_applies_removals_that_the_log_has
     net_.remove("A", fmt::format("k{}", i));
   }
   net_.link_faults.lost_percent = 0;
-  ASSERT_TRUE(net_.run_until([&] { return known("B") == 10; }, seconds{4}));
+  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 10; }, seconds{4}));
   EXPECT_EQ(net_.at("B").changes, 30U) << "20 appeared, 10 vanished; the others were not reported again";
 }
 
@@ -171,15 +171,15 @@ TEST_F(in_chunks, a_large_origin_arrives_in_bounded_messages_and_appears_atomica
   }
   net_.pump(net_.at("A"));
   net_.start("B");
-  std::set<std::size_t> seen;
+  std::set<std::size_t> observed_counts;
   net_.after_turn = [&](network::node& node) {
-    if (node.id.node.view() == "B") seen.insert(node.gossip->registration_count());
+    if (node.id.node.view() == "B") observed_counts.insert(node.gossip->registration_count());
   };
   std::size_t chunks = 0;
-  count<chunk>(chunks);
+  count_sent<chunk>(chunks);
   net_.join_all();
   net_.settle();
-  EXPECT_EQ(seen, (std::set<std::size_t>{0, 3000}));
+  EXPECT_EQ(observed_counts, (std::set<std::size_t>{0, 3000}));
   EXPECT_GT(chunks, 10U);
   EXPECT_LE(net_.at("A").longest_message, 8192U);
   EXPECT_TRUE(net_.all_equal());
@@ -199,8 +199,8 @@ TEST_F(in_chunks, an_origin_that_changes_during_the_transfer_appears_consistentl
     ASSERT_TRUE(net_.gossip("A").remove(fmt::format("key-{}", i), some_entry("/user/a")));
     ASSERT_TRUE(net_.gossip("A").add(fmt::format("late-{}", i), some_entry("/user/a")));
     net_.pump(net_.at("A"));
-    const std::size_t shown = known("B");
-    EXPECT_TRUE(shown == 0 || shown == 3000) << shown;
+    const std::size_t visible_count = count_on("B");
+    EXPECT_TRUE(visible_count == 0 || visible_count == 3000) << visible_count;
   }
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{5}));
 }
@@ -211,13 +211,13 @@ TEST_F(in_chunks, a_transfer_survives_loss_duplication_and_reordering) {
   net_.start("B");
   net_.link_faults = {.lost_percent = 20, .duplicated_percent = 20, .delay_max = milliseconds{20}, .in_order = false};
   net_.join_all();
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal() && known("B") == 3000; }, seconds{60}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal() && count_on("B") == 3000; }, seconds{60}));
 }
 
 TEST_F(in_chunks, another_peer_takes_over_a_stalled_transfer) {
   net_.start_all(3);
   add_silently("A", 0, 3000);
-  ASSERT_TRUE(net_.run_until([&] { return known("B") == 3000 && known("C") == 3000; }, seconds{10}));
+  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 3000 && count_on("C") == 3000; }, seconds{10}));
   net_.start("D");
   net_.introduce("D", "A");
   net_.introduce("A", "D");
@@ -225,8 +225,8 @@ TEST_F(in_chunks, another_peer_takes_over_a_stalled_transfer) {
   net_.pause("A");
   net_.introduce("D", "B");
   net_.introduce("B", "D");
-  EXPECT_EQ(known("D"), 0U);
-  EXPECT_TRUE(net_.run_until([&] { return known("D") == 3000; }, seconds{30}));
+  EXPECT_EQ(count_on("D"), 0U);
+  EXPECT_TRUE(net_.run_until([&] { return count_on("D") == 3000; }, seconds{30}));
   net_.resume("A");
   net_.run(seconds{5});
   EXPECT_TRUE(net_.all_equal());
@@ -244,7 +244,7 @@ TEST_F(in_chunks, a_transfer_restarts_after_its_snapshot_expired) {
   net_.run(seconds{10});
   add_silently("A", 3000, 3100);
   net_.resume("B");
-  EXPECT_TRUE(net_.run_until([&] { return known("B") == 3100; }, seconds{60}));
+  EXPECT_TRUE(net_.run_until([&] { return count_on("B") == 3100; }, seconds{60}));
 }
 
 TEST_F(in_chunks, one_snapshot_serves_all_receivers) {
@@ -263,7 +263,7 @@ TEST_F(in_chunks, one_snapshot_serves_all_receivers) {
   }
   net_.run(seconds{3});
   for (const char* const name : {"B", "C", "D"}) {
-    EXPECT_EQ(known(name), 3003U);
+    EXPECT_EQ(count_on(name), 3003U);
   }
   EXPECT_EQ(versions.size(), 1U);
 }
@@ -275,7 +275,7 @@ TEST_F(in_chunks, a_receiver_ahead_of_the_old_snapshot_gets_a_new_one) {
   add_silently("A", 0, 3000);
   net_.start("B");
   net_.join_all();
-  ASSERT_TRUE(net_.run_until([&] { return known("B") == 3000; }, seconds{10}));
+  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 3000; }, seconds{10}));
   net_.add("A", "beyond");
   net_.settle();
   ASSERT_TRUE(net_.shows("B", "beyond"));
@@ -299,7 +299,7 @@ TEST_F(in_chunks, chunks_with_a_wrong_count_or_checksum_are_dropped_and_fetched_
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
   net_.run(seconds{3});
   EXPECT_FALSE(net_.shows("B", "forged"));
-  EXPECT_EQ(known("B"), 300U);
+  EXPECT_EQ(count_on("B"), 300U);
 }
 
 TEST_F(repair, a_large_answer_is_given_in_bounded_pieces) {
@@ -311,15 +311,15 @@ TEST_F(repair, a_large_answer_is_given_in_bounded_pieces) {
   add_silently("A", 0, 3000);
   // The gap triggers a request.
   net_.add("A", "last");
-  std::size_t in_a_turn = 0;
-  std::size_t most = 0;
+  std::size_t turn_bytes = 0;
+  std::size_t turn_bytes_max = 0;
   net_.on_send = [&](const origin_id& from, const origin_id&, const message& content) {
-    in_a_turn += from == net_.at("A").id ? encode(content).size() : 0;
+    turn_bytes += from == net_.at("A").id ? encode(content).size() : 0;
   };
-  net_.after_turn = [&](network::node&) { most = std::max(most, std::exchange(in_a_turn, 0)); };
+  net_.after_turn = [&](network::node&) { turn_bytes_max = std::max(turn_bytes_max, std::exchange(turn_bytes, 0)); };
   net_.settle();
-  EXPECT_EQ(known("B"), 3002U);
-  EXPECT_LE(most, 16'384U);
+  EXPECT_EQ(count_on("B"), 3002U);
+  EXPECT_LE(turn_bytes_max, 16'384U);
   EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
 }
 
@@ -344,7 +344,7 @@ TEST_F(repair, a_long_partition_heals) {
   EXPECT_FALSE(net_.all_equal());
   net_.heal_all();
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{20}));
-  EXPECT_EQ(known("B"), 200U);
+  EXPECT_EQ(count_on("B"), 200U);
 }
 
 TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_listed) {
@@ -356,15 +356,15 @@ TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_listed) {
   net_.run(seconds{2});
   ASSERT_TRUE(net_.all_equal());
   add_silently("A", 0, 1);
-  std::size_t lines = 0;
+  std::size_t lines_max = 0;
   std::size_t bucket_messages = 0;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
-    if (const auto* const item = std::get_if<digest>(&content)) lines = std::max(lines, item->lines.size());
+    if (const auto* const item = std::get_if<digest>(&content)) lines_max = std::max(lines_max, item->lines.size());
     bucket_messages += std::holds_alternative<buckets>(content) ? 1U : 0U;
   };
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{30}));
   EXPECT_GT(bucket_messages, 0U);
-  EXPECT_LT(lines, 8U);
+  EXPECT_LT(lines_max, 8U);
 }
 
 TEST_F(repair, digests_of_origins_with_long_names_are_split_and_still_cover_all_origins) {
@@ -387,7 +387,7 @@ TEST_F(repair, digests_of_origins_with_long_names_are_split_and_still_cover_all_
   (void)net_.gossip("B").poll_ready();
   net_.introduce("A", "B");
   net_.introduce("B", "A");
-  EXPECT_TRUE(net_.run_until([&] { return known("B") == 60; }, seconds{30}));
+  EXPECT_TRUE(net_.run_until([&] { return count_on("B") == 60; }, seconds{30}));
   for (auto& [name, node_entry] : net_.nodes()) {
     EXPECT_LE(node_entry.longest_message, 8192U) << name;
   }
@@ -401,10 +401,10 @@ TEST_F(repair, a_digest_is_answered_with_missing_updates_and_a_request_for_newer
   net_.link_faults.lost_percent = 0;
   std::vector<std::pair<bool, origin_id>> answers;  // true for an `update`, false for a `want`
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
-    if (const auto* const news = std::get_if<update>(&content)) {
-      answers.emplace_back(true, news->parts.at(0).origin);
-    } else if (const auto* const question = std::get_if<want>(&content)) {
-      answers.emplace_back(false, question->lines.at(0).origin);
+    if (const auto* const reply = std::get_if<update>(&content)) {
+      answers.emplace_back(true, reply->parts.at(0).origin);
+    } else if (const auto* const request = std::get_if<want>(&content)) {
+      answers.emplace_back(false, request->lines.at(0).origin);
     }
   };
   const place last{~std::uint64_t{0}};

@@ -15,8 +15,8 @@ replicator::state::state(const options& options, origin_id self, prng& random, i
       self_{std::move(self)},
       random_{random},
       table_{options_},
-      frozen_{options_},
-      assemblies_{options_} {
+      snapshot_sender_{options_},
+      snapshot_receiver_{options_} {
   table_.open(self_);
   // A random offset keeps nodes that start together from comparing their registrations with peers at the same time.
   next_comparison_ =
@@ -33,27 +33,27 @@ result<bool> replicator::state::add(const shared_text& key, const entry& entry) 
   }
   origin_record& own = *table_.find(self_.node);
   if (table_.contains(own, key.view(), entry)) return false;
-  if (std::string objection = table_.rejection_reason(own, key.view(), entry); !objection.empty()) {
-    return fail(errc::limit_exceeded, "{}", objection);
+  if (std::string reason = table_.rejection_reason(own, key.view(), entry); !reason.empty()) {
+    return fail(errc::limit_exceeded, "{}", reason);
   }
-  operation change{{key, entry}, false};
-  const mark& after = table_.apply_local(own, change);
-  own_news_.push_back({std::move(change), after});
+  operation local_operation{{key, entry}, false};
+  const mark& after = table_.apply_local(own, local_operation);
+  to_push_.push_back({std::move(local_operation), after});
   return true;
 }
 
 bool replicator::state::remove(const shared_text& key, const entry& entry) {
   origin_record& own = *table_.find(self_.node);
   if (!table_.contains(own, key.view(), entry)) return false;
-  operation change{{key, entry}, true};
-  const mark& after = table_.apply_local(own, change);
-  own_news_.push_back({std::move(change), after});
+  operation local_operation{{key, entry}, true};
+  const mark& after = table_.apply_local(own, local_operation);
+  to_push_.push_back({std::move(local_operation), after});
   return true;
 }
 
-std::size_t replicator::state::remove_oldest(std::size_t most) {
+std::size_t replicator::state::remove_oldest(std::size_t count_max) {
   const origin_record& own = *table_.find(self_.node);
-  for (; most > 0 && own.stored.count > 0; --most) {
+  for (; count_max > 0 && own.stored.count > 0; --count_max) {
     const registration_table::slot& oldest = table_.registrations().at(own.stored.first);
     (void)remove(shared_text{oldest.key}, entry{oldest.entry});
   }
@@ -61,28 +61,28 @@ std::size_t replicator::state::remove_oldest(std::size_t most) {
 }
 
 result<void> replicator::state::reincarnate(incarnation next) {
-  const incarnation above = std::max(self_.incarnation, refused_above_);
+  const incarnation above = std::max(self_.incarnation, highest_refused_);
   if (next <= above) {
     return fail(errc::invalid_argument, "the next incarnation of {} is {}; it must be above {}", self_.node, next,
                 above);
   }
-  std::vector<registration> kept;
+  std::vector<registration> own_registrations;
   table_.registrations().for_each_of(table_.find(self_.node)->stored, [&](const registration_table::slot& slot) {
-    kept.push_back({slot.key, slot.entry});
+    own_registrations.push_back({slot.key, slot.entry});
   });
   drop_origin(self_.node);
   self_.incarnation = next;
-  own_news_.clear();
+  to_push_.clear();
   forgotten_self_.reset();
   // Stop refusing the incarnations that this node has removed. During a long split it may have removed all other nodes,
   // and refusing them would force each of them to rejoin too.
   members_.clear_forgotten();
   refused_members_.clear();
   origin_record& own = table_.open(self_);
-  for (registration& registration : kept) {
-    operation change{std::move(registration), false};
-    const mark& after = table_.apply_local(own, change);
-    own_news_.push_back({std::move(change), after});
+  for (registration& registration : own_registrations) {
+    operation local_operation{std::move(registration), false};
+    const mark& after = table_.apply_local(own, local_operation);
+    to_push_.push_back({std::move(local_operation), after});
   }
   return {};
 }
@@ -105,12 +105,12 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
     return;
   }
   refused_members_.erase(origin.node);
-  const std::optional<incarnation> present = members_.incarnation_of(origin.node);
-  if (present && *present > origin.incarnation) return;
-  if (present && *present < origin.incarnation) {
-    const origin_id older{origin.node, *present};
+  const std::optional<incarnation> current = members_.incarnation_of(origin.node);
+  if (current && *current > origin.incarnation) return;
+  if (current && *current < origin.incarnation) {
+    const origin_id older{origin.node, *current};
     supersede(older, origin, now);
-    assemblies_.drop_from(older);
+    snapshot_receiver_.drop_from(older);
     members_.forget(older, now, now + options_.forgotten_horizon, options_.forgotten_max);
   }
   const bool was_up = members_.is_up(origin);
@@ -127,7 +127,7 @@ void replicator::state::greet(const origin_id& origin) {
 void replicator::state::handle_member_unreachable(const origin_id& origin) {
   members_.set_unreachable(origin);
   stop_reminding(origin);
-  assemblies_.drop_from(origin);
+  snapshot_receiver_.drop_from(origin);
 }
 
 void replicator::state::forget(const origin_id& origin, instant now) {
@@ -137,15 +137,15 @@ void replicator::state::forget(const origin_id& origin, instant now) {
   }
   members_.forget(origin, now, now + options_.forgotten_horizon, options_.forgotten_max);
   stop_reminding(origin);
-  const std::optional<incarnation> present = members_.incarnation_of(origin.node);
-  if (!present || *present > origin.incarnation) return;
-  const origin_record* const known = table_.find(origin.node);
+  const std::optional<incarnation> current = members_.incarnation_of(origin.node);
+  if (!current || *current > origin.incarnation) return;
+  const origin_record* const record = table_.find(origin.node);
   report(event_kind::origin_forgotten, origin,
          fmt::format("{} was removed, and its {} registrations were dropped", origin,
-                     known == nullptr ? 0 : known->stored.count),
+                     record == nullptr ? 0 : record->stored.count),
          now);
   drop_origin(origin.node);
-  assemblies_.drop_from({origin.node, *present});
+  snapshot_receiver_.drop_from({origin.node, *current});
   members_.remove(origin.node);
 }
 
@@ -153,7 +153,7 @@ void replicator::state::drop_member(const origin_id& origin) {
   stop_reminding(origin);
   if (members_.contains(origin)) {
     drop_origin(origin.node);
-    assemblies_.drop_from(origin);
+    snapshot_receiver_.drop_from(origin);
     members_.remove(origin.node);
   }
 }
@@ -166,8 +166,8 @@ void replicator::state::handle_message(const origin_id& from, const message& con
     // A `forgotten` message says that its sender has removed this node's incarnation. Accept it even from a non-member,
     // because two nodes may have removed each other. Answering it with another `forgotten` would loop, and ignoring it
     // would keep the nodes apart.
-    if (const auto* const refused = std::get_if<forgotten>(&content)) {
-      handle(from, *refused, now);
+    if (const auto* const refusal = std::get_if<forgotten>(&content)) {
+      handle(from, *refusal, now);
       return;
     }
     ++counters_.messages_dropped;
@@ -184,18 +184,18 @@ void replicator::state::handle_message(const origin_id& from, const message& con
 }
 
 void replicator::state::handle_tick(instant now) {
-  std::vector<snapshot_receiver::failed_transfer> given_up;
-  for (snapshot_receiver::request& request : assemblies_.retry_stalled(now, given_up)) {
+  std::vector<snapshot_receiver::failed_transfer> failed_transfers;
+  for (snapshot_receiver::request& request : snapshot_receiver_.retry_stalled(now, failed_transfers)) {
     send(request.to, std::move(request.message));
   }
-  for (const snapshot_receiver::failed_transfer& transfer : given_up) {
+  for (const snapshot_receiver::failed_transfer& transfer : failed_transfers) {
     report(event_kind::transfer_failed, transfer.origin,
            fmt::format("the transfer of the registrations of {} from {} has stalled", transfer.origin, transfer.source),
            now);
   }
   if (now < next_comparison_) return;
   members_.expire(now);
-  frozen_.expire(now);
+  snapshot_sender_.expire(now);
   std::erase_if(request_deadlines_, [&](const auto& entry) { return entry.second <= now; });
   remind_refused_members(now);
   heal(now);
@@ -211,7 +211,9 @@ void replicator::state::set_gossip_interval(duration interval, instant now) {
   next_comparison_ = std::min(next_comparison_, now + interval);
 }
 
-instant replicator::state::next_deadline() const { return std::min(next_comparison_, assemblies_.next_deadline()); }
+instant replicator::state::next_deadline() const {
+  return std::min(next_comparison_, snapshot_receiver_.next_deadline());
+}
 
 ready replicator::state::poll_ready() {
   ready out;
@@ -220,17 +222,17 @@ ready replicator::state::poll_ready() {
   // updates that are already on their way.
   push_own(out);
   relay(out);
-  std::ranges::move(std::exchange(sent_, {}), std::back_inserter(out.messages));
+  std::ranges::move(std::exchange(outbox_, {}), std::back_inserter(out.messages));
   open_answer_bytes_ = 0;
   for (auto& [to, lines] : std::exchange(wants_, {})) {
     constexpr std::size_t lines_in_a_message_max = 256;
     constexpr std::size_t version_bytes_max = 10;
     for (std::size_t i = 0; i < lines.size();) {
       want part;
-      std::size_t filled = message_overhead_bytes;
+      std::size_t used_bytes = message_overhead_bytes;
       for (; i < lines.size() && part.lines.size() < lines_in_a_message_max; ++i) {
-        filled += encoded_bytes_max(lines[i].origin) + version_bytes_max;
-        if (filled > options_.message_bytes_max && !part.lines.empty()) break;
+        used_bytes += encoded_bytes_max(lines[i].origin) + version_bytes_max;
+        if (used_bytes > options_.message_bytes_max && !part.lines.empty()) break;
         part.lines.push_back(std::move(lines[i]));
       }
       out.messages.push_back({{to}, std::move(part)});
@@ -262,12 +264,12 @@ result<std::unique_ptr<replicator>> replicator::make(const options& options, ori
   return std::unique_ptr<replicator>{new replicator{std::make_unique<state>(options, std::move(self), random, now)}};
 }
 
-replicator::replicator(std::unique_ptr<state> inner) noexcept : state_{std::move(inner)} {}
+replicator::replicator(std::unique_ptr<state> impl) noexcept : state_{std::move(impl)} {}
 replicator::~replicator() = default;
 
 result<bool> replicator::add(const shared_text& key, const entry& entry) { return state_->add(key, entry); }
 bool replicator::remove(const shared_text& key, const entry& entry) { return state_->remove(key, entry); }
-std::size_t replicator::remove_oldest(std::size_t most) { return state_->remove_oldest(most); }
+std::size_t replicator::remove_oldest(std::size_t count_max) { return state_->remove_oldest(count_max); }
 result<void> replicator::reincarnate(incarnation next) { return state_->reincarnate(next); }
 
 void replicator::handle_member_up(const origin_id& origin, instant now) { state_->handle_member_up(origin, now); }

@@ -76,8 +76,8 @@ class replicator {
   /// Returns false if the registration does not exist.
   bool remove(const shared_text& key, const entry& entry);
   bool remove(std::string_view key, const entry& entry) { return remove(shared_text{key}, entry); }
-  /// Removes up to `most` of the oldest registrations. Returns how many are left.
-  std::size_t remove_oldest(std::size_t most);
+  /// Removes up to `count_max` of the oldest registrations. Returns how many are left.
+  std::size_t remove_oldest(std::size_t count_max);
   /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Call it
   /// when the cluster no longer accepts the current incarnation. This node may then have been wrong to remove others,
   /// so it also stops refusing the members that were passed to `forget`. Fails with `invalid_argument` unless `next`
@@ -130,7 +130,7 @@ class replicator {
 
  private:
   class state;
-  explicit replicator(std::unique_ptr<state> inner) noexcept;
+  explicit replicator(std::unique_ptr<state> impl) noexcept;
 
   std::unique_ptr<state> state_;
 };

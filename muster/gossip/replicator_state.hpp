@@ -28,7 +28,7 @@ class replicator::state {
   // replicator.cpp: own registrations, members, effects
   result<bool> add(const shared_text& key, const entry& entry);
   bool remove(const shared_text& key, const entry& entry);
-  std::size_t remove_oldest(std::size_t most);
+  std::size_t remove_oldest(std::size_t count_max);
   result<void> reincarnate(incarnation next);
   void handle_member_up(const origin_id& origin, instant now);
   void greet(const origin_id& origin);
@@ -51,8 +51,8 @@ class replicator::state {
   void handle(const origin_id& from, const update& update, instant now);
   void handle(const origin_id& from, const chunk& chunk, instant now);
   void handle(const origin_id& from, const want_chunks& message, instant now);
-  void take(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
-  void install_snapshot(const origin_id& from, const origin_id& origin, const mark& at,
+  void handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
+  void install_snapshot(const origin_id& from, const origin_id& origin, const mark& snapshot_mark,
                         const std::vector<registration>& content, instant now);
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
@@ -70,17 +70,18 @@ class replicator::state {
   void handle(const origin_id& from, const forgotten& message, instant now);
   void compare_with(const origin_id& peer);
   void send_digests(const origin_id& to, place first, place last, instant now);
-  /// Requests the origin's operations after `have`, unless a recent request is pending.
-  void ask(const origin_id& from, const origin_id& origin, version have, instant now);
+  /// Requests the origin's operations after `local_version`, unless a recent request is pending.
+  void request_operations(const origin_id& from, const origin_id& origin, version local_version, instant now);
   /// `from` knows this version of the origin. If it is newer than ours, requests it from a trusted source.
-  void request_if_newer(const origin_id& from, const origin_id& origin, version at, instant now);
+  void request_if_newer(const origin_id& from, const origin_id& origin, version peer_version, instant now);
   /// Sends `to` the operations that it lacks, within the budget. With `news_source::origin_only` a node may not pass on
   /// the operations of other nodes, so for those it sends only the version.
-  void offer(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes, instant now);
-  /// Sends the operations after `have`, or else all registrations of the origin, within the budget.
-  void send_missing(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes,
+  void offer(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
+             instant now);
+  /// Sends the operations after `peer_version`, or else all registrations of the origin, within the budget.
+  void send_missing(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
                     instant now);
-  void answer(const origin_id& to, origin_update part, std::size_t part_bytes);
+  void send_answer(const origin_id& to, origin_update part, std::size_t part_bytes);
   /// If this node's copy of an origin's registrations is incomplete, requests them again once they fit within the
   /// limits on registrations and keys.
   void heal(instant now);
@@ -88,13 +89,13 @@ class replicator::state {
   // admission.cpp: which updates are accepted
   //
   // Whether to accept updates about this origin. An update about this node itself goes to `check_own_identity`.
-  [[nodiscard]] bool admits(const origin_id& from, const origin_id& origin, version at);
+  [[nodiscard]] bool admits(const origin_id& from, const origin_id& origin, version peer_version);
   /// Whether `from` is a trusted source for this origin's registrations.
   [[nodiscard]] bool is_trusted_source(const origin_id& from, const origin_id& origin) const {
     return options_.taken_from == news_source::any_member || from == origin;
   }
   /// A peer mentioned this node's name. Reports `forgotten_self` if this incarnation can no longer be used.
-  void check_own_identity(const origin_id& from, const origin_id& mentioned, version at, bool is_forgotten);
+  void check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version, bool is_forgotten);
   void supersede(const origin_id& older, const origin_id& newer, instant now);
   /// Sends `forgotten` again to `refused_members_`. Accepts a member once `options::forgotten_horizon` has passed.
   void remind_refused_members(instant now);
@@ -104,11 +105,11 @@ class replicator::state {
   [[nodiscard]] bool is_self(const node_id& node) const noexcept { return node == self_.node; }
   [[nodiscard]] version version_of(const origin_id& origin) const;
   /// Reports an event, at most once a minute per kind and origin.
-  void report(event_kind kind, const origin_id& about, std::string sentence, instant now);
-  void malformed(const origin_id& from, std::string_view text, instant now);
+  void report(event_kind kind, const origin_id& origin, std::string text, instant now);
+  void report_malformed(const origin_id& from, std::string_view text, instant now);
 
   void send(const origin_id& to, message content) {
-    sent_.push_back({{to}, std::move(content)});
+    outbox_.push_back({{to}, std::move(content)});
     open_answer_bytes_ = 0;
   }
 
@@ -117,10 +118,10 @@ class replicator::state {
   prng& random_;
   members members_;
   origin_table table_;
-  snapshot_sender frozen_;
-  snapshot_receiver assemblies_;
+  snapshot_sender snapshot_sender_;
+  snapshot_receiver snapshot_receiver_;
   gossip::counters counters_;
-  incarnation refused_above_{};  ///< this node's next incarnation must exceed it
+  incarnation highest_refused_{};  ///< this node's next incarnation must exceed it
   instant next_comparison_;
   /// Members that are reported as up, although this node still refuses their incarnation after `forget`. They get
   /// another `forgotten` message at each gossip interval, because the first may be lost and two nodes that forgot each
@@ -141,11 +142,11 @@ class replicator::state {
     std::uint8_t hops;
     origin_id from;
   };
-  std::vector<own_operation> own_news_;
+  std::vector<own_operation> to_push_;
   std::vector<pending_relay> to_relay_;
   std::map<origin_id, std::vector<want_line>> wants_;
-  std::vector<outgoing> sent_;
-  std::size_t open_answer_bytes_{0};  ///< size of the last message in `sent_` if more parts may be added to it
+  std::vector<outgoing> outbox_;
+  std::size_t open_answer_bytes_{0};  ///< size of the last message in `outbox_` if more parts may be added to it
   std::optional<gossip::forgotten_self> forgotten_self_;
   std::vector<event> events_;
 };

@@ -16,8 +16,8 @@ shared_text::shared_text(std::string_view text) {
   std::memcpy(static_cast<char*>(memory) + sizeof(block), text.data(), text.size());
 }
 
-void shared_text::drop() noexcept {
-  if (block_ != nullptr && block_->holders.fetch_sub(1, std::memory_order_acq_rel) == 1) {
+void shared_text::release() noexcept {
+  if (block_ != nullptr && block_->ref_count.fetch_sub(1, std::memory_order_acq_rel) == 1) {
     block_->~block();
     ::operator delete(block_);
   }

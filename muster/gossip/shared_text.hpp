@@ -21,7 +21,7 @@ class shared_text {
  public:
   shared_text() noexcept = default;
   explicit shared_text(std::string_view text);
-  shared_text(const shared_text& other) noexcept : block_{other.block_} { hold(); }
+  shared_text(const shared_text& other) noexcept : block_{other.block_} { add_ref(); }
   shared_text(shared_text&& other) noexcept : block_{std::exchange(other.block_, nullptr)} {}
   shared_text& operator=(const shared_text& other) noexcept {
     shared_text copy{other};
@@ -32,7 +32,7 @@ class shared_text {
     std::swap(block_, other.block_);
     return *this;
   }
-  ~shared_text() { drop(); }
+  ~shared_text() { release(); }
 
   [[nodiscard]] std::string_view view() const noexcept;
   [[nodiscard]] std::size_t size() const noexcept;
@@ -50,14 +50,14 @@ class shared_text {
  private:
   /// The header of an allocation. The characters follow it.
   struct block {
-    std::atomic<std::uint32_t> holders;
+    std::atomic<std::uint32_t> ref_count;
     std::uint32_t size;
   };
 
-  void hold() const noexcept {
-    if (block_ != nullptr) block_->holders.fetch_add(1, std::memory_order_relaxed);
+  void add_ref() const noexcept {
+    if (block_ != nullptr) block_->ref_count.fetch_add(1, std::memory_order_relaxed);
   }
-  void drop() noexcept;
+  void release() noexcept;
 
   block* block_{nullptr};
 };

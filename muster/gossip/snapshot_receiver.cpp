@@ -9,65 +9,65 @@
 namespace muster::gossip {
 
 snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chunk chunk, instant now) {
-  auto found = assemblies_.find(chunk.origin.node);
-  const bool is_new = found == assemblies_.end();
-  if (is_new && assemblies_.size() >= options_.transfers_max) return {};
+  auto found = transfers_.find(chunk.origin.node);
+  const bool is_new = found == transfers_.end();
+  if (is_new && transfers_.size() >= options_.transfers_max) return {};
   if (!is_new) {
-    const assembly& present = found->second;
-    const bool is_same = present.source == from && present.origin == chunk.origin && present.mark == chunk.mark &&
-                         present.count == chunk.count;
-    const bool is_newer = present.source == from && std::pair{present.origin.incarnation, present.mark.version} <
-                                                        std::pair{chunk.origin.incarnation, chunk.mark.version};
+    const incoming_transfer& existing = found->second;
+    const bool is_same = existing.source == from && existing.origin == chunk.origin && existing.mark == chunk.mark &&
+                         existing.count == chunk.count;
+    const bool is_newer = existing.source == from && std::pair{existing.origin.incarnation, existing.mark.version} <
+                                                         std::pair{chunk.origin.incarnation, chunk.mark.version};
     if (!is_same && !is_newer) return {};
-    if (is_newer) assemblies_.erase(found);
+    if (is_newer) transfers_.erase(found);
   }
-  found = assemblies_.try_emplace(chunk.origin.node).first;
-  assembly& transfer = found->second;
+  found = transfers_.try_emplace(chunk.origin.node).first;
+  incoming_transfer& transfer = found->second;
   if (transfer.count == 0) {
     transfer.origin = chunk.origin;
     transfer.source = from;
     transfer.mark = chunk.mark;
     transfer.count = chunk.count;
-    transfer.due = now + options_.transfer_timeout;
-    transfer.next_to_ask = chunk.index == 0 ? 1 : 0;
+    transfer.deadline = now + options_.transfer_timeout;
+    transfer.next_to_request = chunk.index == 0 ? 1 : 0;
   }
-  const auto [kept_at, is_first] = transfer.chunks.try_emplace(chunk.index);
+  const auto [stored_chunk, is_first] = transfer.chunks.try_emplace(chunk.index);
   if (!is_first) return {};
-  transfer.due = now + options_.transfer_timeout;
+  transfer.deadline = now + options_.transfer_timeout;
   transfer.retries = 0;
-  transfer.registrations += chunk.content.size();
+  transfer.received_count += chunk.content.size();
   for (const registration& registration : chunk.content) {
     transfer.checksum += hash_of(registration.key.view(), registration.entry);
   }
   // If the transfer has too many registrations, keep one more than the limit, so that `origin_table::install` notices
   // the excess.
-  const std::size_t room = options_.registrations_per_origin_max + 1 - transfer.kept;
+  const std::size_t room = options_.registrations_per_origin_max + 1 - transfer.stored_count;
   chunk.content.resize(std::min(chunk.content.size(), room));
-  transfer.kept += chunk.content.size();
-  kept_at->second = std::move(chunk.content);
+  transfer.stored_count += chunk.content.size();
+  stored_chunk->second = std::move(chunk.content);
 
   add_result out;
   if (transfer.chunks.size() == transfer.count) {
-    out.completed = join(std::move(transfer));
-    assemblies_.erase(found);
+    out.completed = assemble(std::move(transfer));
+    transfers_.erase(found);
     return out;
   }
   // After the first chunk, request a full window. After each later chunk, request one more.
-  const std::size_t wanted = transfer.chunks.size() == 1 ? options_.transfer_window_chunks : 1;
+  const std::size_t request_count = transfer.chunks.size() == 1 ? options_.transfer_window_chunks : 1;
   want_chunks next{transfer.origin, transfer.mark.version, {}};
-  while (next.indexes.size() < wanted && transfer.next_to_ask < transfer.count) {
-    next.indexes.push_back(transfer.next_to_ask++);
+  while (next.indexes.size() < request_count && transfer.next_to_request < transfer.count) {
+    next.indexes.push_back(transfer.next_to_request++);
   }
   if (!next.indexes.empty()) out.next = request{transfer.source, std::move(next)};
   return out;
 }
 
-snapshot_receiver::completed_transfer snapshot_receiver::join(assembly&& transfer) {
+snapshot_receiver::completed_transfer snapshot_receiver::assemble(incoming_transfer&& transfer) {
   completed_transfer out{transfer.origin,
                          transfer.mark,
                          {},
-                         transfer.registrations == transfer.mark.count && transfer.checksum == transfer.mark.checksum};
-  out.content.reserve(transfer.kept);
+                         transfer.received_count == transfer.mark.count && transfer.checksum == transfer.mark.checksum};
+  out.content.reserve(transfer.stored_count);
   for (auto& [index, content] : transfer.chunks) {
     std::ranges::move(content, std::back_inserter(out.content));
   }
@@ -75,30 +75,30 @@ snapshot_receiver::completed_transfer snapshot_receiver::join(assembly&& transfe
 }
 
 void snapshot_receiver::drop_from(const origin_id& source) {
-  std::erase_if(assemblies_, [&](const auto& entry) { return entry.second.source == source; });
+  std::erase_if(transfers_, [&](const auto& entry) { return entry.second.source == source; });
 }
 
 std::vector<snapshot_receiver::request> snapshot_receiver::retry_stalled(instant now,
-                                                                         std::vector<failed_transfer>& lost) {
+                                                                         std::vector<failed_transfer>& failed) {
   std::vector<request> out;
-  for (auto i = assemblies_.begin(); i != assemblies_.end();) {
-    assembly& transfer = i->second;
-    if (transfer.due > now) {
+  for (auto i = transfers_.begin(); i != transfers_.end();) {
+    incoming_transfer& transfer = i->second;
+    if (transfer.deadline > now) {
       ++i;
       continue;
     }
     if (++transfer.retries > retries_max) {
-      lost.push_back({transfer.origin, transfer.source});
-      i = assemblies_.erase(i);
+      failed.push_back({transfer.origin, transfer.source});
+      i = transfers_.erase(i);
       continue;
     }
-    transfer.due = now + options_.transfer_timeout;
+    transfer.deadline = now + options_.transfer_timeout;
     want_chunks missing{transfer.origin, transfer.mark.version, {}};
     for (std::uint32_t index = 0; index < transfer.count && missing.indexes.size() < options_.transfer_window_chunks;
          ++index) {
       if (!transfer.chunks.contains(index)) {
         missing.indexes.push_back(index);
-        transfer.next_to_ask = std::max(transfer.next_to_ask, index + 1);
+        transfer.next_to_request = std::max(transfer.next_to_request, index + 1);
       }
     }
     out.push_back({transfer.source, std::move(missing)});
@@ -109,8 +109,8 @@ std::vector<snapshot_receiver::request> snapshot_receiver::retry_stalled(instant
 
 instant snapshot_receiver::next_deadline() const {
   instant out = instant_never;
-  for (const auto& [node, entry] : assemblies_) {
-    out = std::min(out, entry.due);
+  for (const auto& [node, entry] : transfers_) {
+    out = std::min(out, entry.deadline);
   }
   return out;
 }

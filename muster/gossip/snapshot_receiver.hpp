@@ -47,37 +47,37 @@ class snapshot_receiver {
   /// sender of the running transfer sends a newer version. Chunks of any other transfer are ignored.
   [[nodiscard]] add_result add(const origin_id& from, chunk chunk, instant now);
 
-  [[nodiscard]] bool is_receiving(const node_id& node) const { return assemblies_.contains(node); }
-  void drop(const node_id& node) { assemblies_.erase(node); }
+  [[nodiscard]] bool is_receiving(const node_id& node) const { return transfers_.contains(node); }
+  void drop(const node_id& node) { transfers_.erase(node); }
   /// Cancels the transfers from this member.
   void drop_from(const origin_id& source);
-  [[nodiscard]] std::size_t size() const noexcept { return assemblies_.size(); }
+  [[nodiscard]] std::size_t size() const noexcept { return transfers_.size(); }
 
-  /// Repeats the requests of stalled transfers. Transfers that are out of retries are appended to `lost`.
-  [[nodiscard]] std::vector<request> retry_stalled(instant now, std::vector<failed_transfer>& lost);
+  /// Repeats the requests of stalled transfers. Transfers that are out of retries are appended to `failed`.
+  [[nodiscard]] std::vector<request> retry_stalled(instant now, std::vector<failed_transfer>& failed);
   [[nodiscard]] instant next_deadline() const;
 
  private:
   static constexpr unsigned retries_max = 3;
 
-  struct assembly {
+  struct incoming_transfer {
     origin_id origin;
     origin_id source;
     gossip::mark mark;
     std::uint32_t count{0};
     std::map<std::uint32_t, std::vector<registration>> chunks;
-    std::uint32_t next_to_ask{0};
-    std::uint64_t registrations{0};  ///< received, including those beyond `registrations_per_origin_max`
-    std::uint64_t checksum{0};       ///< of all received registrations
-    std::size_t kept{0};
-    instant due;
+    std::uint32_t next_to_request{0};
+    std::uint64_t received_count{0};  ///< registrations, including those beyond `registrations_per_origin_max`
+    std::uint64_t checksum{0};        ///< of all received registrations
+    std::size_t stored_count{0};
+    instant deadline;
     unsigned retries{0};
   };
 
-  [[nodiscard]] static completed_transfer join(assembly&& transfer);
+  [[nodiscard]] static completed_transfer assemble(incoming_transfer&& transfer);
 
   const options& options_;
-  std::map<node_id, assembly> assemblies_;
+  std::map<node_id, incoming_transfer> transfers_;
 };
 
 }  // namespace muster::gossip

@@ -7,68 +7,72 @@
 
 namespace muster::gossip {
 
-std::size_t snapshot_bytes(const origin_table& table, const origin_record& origin, std::size_t enough) {
+std::size_t snapshot_bytes(const origin_table& table, const origin_record& origin, std::size_t limit_bytes) {
   std::size_t out = message_overhead_bytes + encoded_bytes_max(origin.id);
-  const registration_table& all = table.registrations();
-  for (auto i = origin.stored.first; i != registration_table::none && out <= enough; i = all.at(i).next_of_owner) {
-    out += encoded_bytes_max({all.at(i).key, all.at(i).entry});
+  const registration_table& registrations = table.registrations();
+  for (auto i = origin.stored.first; i != registration_table::none && out <= limit_bytes;
+       i = registrations.at(i).next_of_owner) {
+    out += encoded_bytes_max({registrations.at(i).key, registrations.at(i).entry});
   }
   return out;
 }
 
-chunk snapshot_sender::first_chunk(const origin_table& table, const origin_record& origin, version at_least,
+chunk snapshot_sender::first_chunk(const origin_table& table, const origin_record& origin, version version_min,
                                    instant now) {
-  auto found = std::ranges::find(frozen_, origin.id, &stored_snapshot::origin);
-  if (found != frozen_.end() && found->mark.version >= std::min(at_least, origin.current.version) &&
+  auto found = std::ranges::find(snapshots_, origin.id, &stored_snapshot::origin);
+  if (found != snapshots_.end() && found->mark.version >= std::min(version_min, origin.current.version) &&
       (found->mark.version == origin.current.version || table.log().since(origin.last_logged, found->mark.version))) {
     found->last_used = now;
-    return cut(*found, 0);
+    return make_chunk(*found, 0);
   }
-  if (found == frozen_.end()) {
-    if (frozen_.size() >= options_.transfers_max) {
-      frozen_.erase(std::ranges::min_element(frozen_, {}, &stored_snapshot::last_used));
+  if (found == snapshots_.end()) {
+    if (snapshots_.size() >= options_.transfers_max) {
+      snapshots_.erase(std::ranges::min_element(snapshots_, {}, &stored_snapshot::last_used));
     }
-    frozen_.emplace_back();
-    found = std::prev(frozen_.end());
+    snapshots_.emplace_back();
+    found = std::prev(snapshots_.end());
   }
   *found = stored_snapshot{origin.id, origin.current, {}, {0}, now};
-  found->all.reserve(origin.stored.count);
+  found->registrations.reserve(origin.stored.count);
   const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
-  std::size_t filled = overhead;
+  std::size_t used_bytes = overhead;
   table.registrations().for_each_of(origin.stored, [&](const registration_table::slot& slot) {
     registration registration{slot.key, slot.entry};
     const std::size_t size = encoded_bytes_max(registration);
-    if (filled + size > options_.message_bytes_max && filled > overhead) {
-      found->starts.push_back(found->all.size());
-      filled = overhead;
+    if (used_bytes + size > options_.message_bytes_max && used_bytes > overhead) {
+      found->chunk_starts.push_back(found->registrations.size());
+      used_bytes = overhead;
     }
-    filled += size;
-    found->all.push_back(std::move(registration));
+    used_bytes += size;
+    found->registrations.push_back(std::move(registration));
   });
-  return cut(*found, 0);
+  return make_chunk(*found, 0);
 }
 
-std::optional<chunk> snapshot_sender::chunk_of(const origin_id& origin, version at, std::uint32_t index, instant now) {
-  const auto found = std::ranges::find(frozen_, origin, &stored_snapshot::origin);
-  if (found == frozen_.end() || found->mark.version != at || index >= found->starts.size()) return std::nullopt;
+std::optional<chunk> snapshot_sender::chunk_of(const origin_id& origin, version snapshot_version, std::uint32_t index,
+                                               instant now) {
+  const auto found = std::ranges::find(snapshots_, origin, &stored_snapshot::origin);
+  if (found == snapshots_.end() || found->mark.version != snapshot_version || index >= found->chunk_starts.size())
+    return std::nullopt;
   found->last_used = now;
-  return cut(*found, index);
+  return make_chunk(*found, index);
 }
 
-chunk snapshot_sender::cut(const stored_snapshot& from, std::uint32_t index) {
-  const auto begin = from.all.begin() + static_cast<std::ptrdiff_t>(from.starts[index]);
-  const auto end = index + 1 < from.starts.size()
-                       ? from.all.begin() + static_cast<std::ptrdiff_t>(from.starts[index + 1])
-                       : from.all.end();
-  return {from.origin, from.mark, index, static_cast<std::uint32_t>(from.starts.size()), {begin, end}};
+chunk snapshot_sender::make_chunk(const stored_snapshot& snapshot, std::uint32_t index) {
+  const auto begin = snapshot.registrations.begin() + static_cast<std::ptrdiff_t>(snapshot.chunk_starts[index]);
+  const auto end = index + 1 < snapshot.chunk_starts.size()
+                       ? snapshot.registrations.begin() + static_cast<std::ptrdiff_t>(snapshot.chunk_starts[index + 1])
+                       : snapshot.registrations.end();
+  return {
+      snapshot.origin, snapshot.mark, index, static_cast<std::uint32_t>(snapshot.chunk_starts.size()), {begin, end}};
 }
 
 void snapshot_sender::drop(const node_id& node) {
-  std::erase_if(frozen_, [&](const stored_snapshot& snapshot) { return snapshot.origin.node == node; });
+  std::erase_if(snapshots_, [&](const stored_snapshot& snapshot) { return snapshot.origin.node == node; });
 }
 
 void snapshot_sender::expire(instant now) {
-  std::erase_if(frozen_,
+  std::erase_if(snapshots_,
                 [&](const stored_snapshot& snapshot) { return snapshot.last_used + options_.frozen_timeout <= now; });
 }
 

@@ -21,35 +21,37 @@ class snapshot_sender {
  public:
   explicit snapshot_sender(const options& options) noexcept : options_{options} {}
 
-  /// Returns the first chunk of a snapshot. An existing snapshot is reused if it has version `at_least` or later and
+  /// Returns the first chunk of a snapshot. An existing snapshot is reused if it has version `version_min` or later and
   /// the table's log still has all operations since the snapshot. (The receiver would drop an older snapshot.) At
   /// `transfers_max` snapshots, the least recently used one is evicted.
-  [[nodiscard]] chunk first_chunk(const origin_table& table, const origin_record& origin, version at_least,
+  [[nodiscard]] chunk first_chunk(const origin_table& table, const origin_record& origin, version version_min,
                                   instant now);
   /// Empty if there is no snapshot of that version, or if it has no such chunk.
-  [[nodiscard]] std::optional<chunk> chunk_of(const origin_id& origin, version at, std::uint32_t index, instant now);
+  [[nodiscard]] std::optional<chunk> chunk_of(const origin_id& origin, version snapshot_version, std::uint32_t index,
+                                              instant now);
 
   void drop(const node_id& node);
   /// Drops the snapshots that have been unused for `frozen_timeout`.
   void expire(instant now);
-  [[nodiscard]] std::size_t size() const noexcept { return frozen_.size(); }
+  [[nodiscard]] std::size_t size() const noexcept { return snapshots_.size(); }
 
  private:
   struct stored_snapshot {
     origin_id origin;
     gossip::mark mark;
-    std::vector<registration> all;
-    std::vector<std::size_t> starts;  ///< the index in `all` at which each chunk starts
+    std::vector<registration> registrations;
+    std::vector<std::size_t> chunk_starts;  ///< the index in `registrations` at which each chunk starts
     instant last_used;
   };
 
-  [[nodiscard]] static chunk cut(const stored_snapshot& from, std::uint32_t index);
+  [[nodiscard]] static chunk make_chunk(const stored_snapshot& snapshot, std::uint32_t index);
 
   const options& options_;
-  std::vector<stored_snapshot> frozen_;
+  std::vector<stored_snapshot> snapshots_;
 };
 
-/// Estimates the encoded size of all registrations of the origin. Stops counting once it exceeds `enough`.
-[[nodiscard]] std::size_t snapshot_bytes(const origin_table& table, const origin_record& origin, std::size_t enough);
+/// Estimates the encoded size of all registrations of the origin. Stops counting once it exceeds `limit_bytes`.
+[[nodiscard]] std::size_t snapshot_bytes(const origin_table& table, const origin_record& origin,
+                                         std::size_t limit_bytes);
 
 }  // namespace muster::gossip

@@ -40,9 +40,9 @@ std::uint64_t hash_of(std::string_view key, const entry& entry) noexcept {
 
 place place_of(const node_id& node) noexcept { return place{hash_text(node.view())}; }
 
-std::uint64_t digest_of(place where, incarnation life, version at) noexcept {
-  if (at == version{0}) return 0;
-  return mixed(mixed(where.value() + step * life.value()) + step * at.value());
+std::uint64_t digest_of(place name_hash, incarnation origin_incarnation, version origin_version) noexcept {
+  if (origin_version == version{0}) return 0;
+  return mixed(mixed(name_hash.value() + step * origin_incarnation.value()) + step * origin_version.value());
 }
 
 }  // namespace muster::gossip

@@ -33,13 +33,13 @@ inline constexpr std::size_t bucket_count = 256;
 
 [[nodiscard]] place place_of(const node_id& node) noexcept;
 
-/// The share of one incarnation of a node, with its registrations at version `at`, in the hash of its bucket and in
-/// the hash over all nodes (docs/protocols/gossip.md). Zero at version 0.
-[[nodiscard]] std::uint64_t digest_of(place where, incarnation life, version at) noexcept;
+/// What one incarnation of a node, at this version, contributes to the hash of its bucket and to the hash over all
+/// nodes (docs/protocols/gossip.md). Zero at version 0.
+[[nodiscard]] std::uint64_t digest_of(place name_hash, incarnation origin_incarnation, version origin_version) noexcept;
 
-[[nodiscard]] constexpr std::size_t bucket_of(place where) noexcept {
+[[nodiscard]] constexpr std::size_t bucket_of(place name_hash) noexcept {
   static_assert(bucket_count == 256);
-  return static_cast<std::size_t>(where.value() >> 56U);
+  return static_cast<std::size_t>(name_hash.value() >> 56U);
 }
 
 /// A transparent hash for tables with text keys.

@@ -18,8 +18,9 @@
 namespace muster::gossip {
 namespace {
 
-registration some(std::string_view key, std::string_view path = "/user/a", std::uint64_t life = 1) {
-  return {shared_text{key}, {shared_text{path}, life, shared_text{"t"}}};
+registration make_registration(std::string_view key, std::string_view path = "/user/a",
+                               std::uint64_t incarnation_number = 1) {
+  return {shared_text{key}, {shared_text{path}, incarnation_number, shared_text{"t"}}};
 }
 
 std::uint64_t hash(const registration& registration) { return hash_of(registration.key.view(), registration.entry); }
@@ -54,9 +55,9 @@ RC_GTEST_PROP(registration_table, agrees_with_a_simple_model, ()) {
   std::set<std::pair<registration_table::owner, registration>> model;
   for (int step = *rc::gen::inRange(0, 200); step > 0; --step) {
     const auto owner_number = static_cast<registration_table::owner>(*rc::gen::inRange(0, 3));
-    const registration registration =
-        some(*rc::gen::element<std::string>("a", "b", "c"), *rc::gen::element<std::string>("/user/x", "/user/y"),
-             static_cast<std::uint64_t>(*rc::gen::inRange(1, 4)));
+    const registration registration = make_registration(*rc::gen::element<std::string>("a", "b", "c"),
+                                                        *rc::gen::element<std::string>("/user/x", "/user/y"),
+                                                        static_cast<std::uint64_t>(*rc::gen::inRange(1, 4)));
     const auto found = table.find(owner_number, registration.key.view(), registration.entry, hash(registration));
     RC_ASSERT((found != registration_table::none) == model.contains({owner_number, registration}));
     if (found == registration_table::none) {
@@ -72,24 +73,24 @@ RC_GTEST_PROP(registration_table, agrees_with_a_simple_model, ()) {
   std::set<std::string> keys;
   table.for_each_key([&](const shared_text& key, std::size_t count) {
     keys.emplace(key.view());
-    std::size_t seen = 0;
+    std::size_t visit_count = 0;
     table.for_each_of_key(key.view(), [&](const registration_table::slot& slot) {
       by_key.insert({slot.owner_number, {slot.key, slot.entry}});
-      ++seen;
+      ++visit_count;
     });
-    RC_ASSERT(seen == count);
+    RC_ASSERT(visit_count == count);
     RC_ASSERT(table.count_of(key.view()) == count);
   });
   RC_ASSERT(by_key == model);
   RC_ASSERT(keys.size() == table.key_count());
   std::set<std::pair<registration_table::owner, registration>> by_owner;
   for (const auto& [owner_number, chain] : chains) {
-    std::size_t seen = 0;
+    std::size_t visit_count = 0;
     table.for_each_of(chain, [&](const registration_table::slot& slot) {
       by_owner.insert({slot.owner_number, {slot.key, slot.entry}});
-      ++seen;
+      ++visit_count;
     });
-    RC_ASSERT(seen == chain.count);
+    RC_ASSERT(visit_count == chain.count);
   }
   RC_ASSERT(by_owner == model);
   RC_ASSERT(table.size() == model.size());
@@ -99,10 +100,10 @@ TEST(registration_table, keeps_the_registrations_of_a_node_in_the_order_of_their
   registration_table table;
   registration_table::chain chain;
   for (const char* const key : {"c", "a", "b"}) {
-    table.add(0, chain, some(key), hash(some(key)));
+    table.add(0, chain, make_registration(key), hash(make_registration(key)));
   }
-  table.remove(table.find(0, "a", some("a").entry, hash(some("a"))), chain);
-  table.add(0, chain, some("d"), hash(some("d")));
+  table.remove(table.find(0, "a", make_registration("a").entry, hash(make_registration("a"))), chain);
+  table.add(0, chain, make_registration("d"), hash(make_registration("d")));
   std::string order;
   table.for_each_of(chain, [&](const registration_table::slot& slot) { order += slot.key.view(); });
   EXPECT_EQ(order, "cbd");
@@ -111,13 +112,13 @@ TEST(registration_table, keeps_the_registrations_of_a_node_in_the_order_of_their
 TEST(registration_table, shares_repeated_paths_and_types) {
   registration_table table;
   registration_table::chain chain;
-  const auto first = table.add(0, chain, some("a"), hash(some("a")));
-  const auto second = table.add(0, chain, some("b"), hash(some("b")));
+  const auto first = table.add(0, chain, make_registration("a"), hash(make_registration("a")));
+  const auto second = table.add(0, chain, make_registration("b"), hash(make_registration("b")));
   EXPECT_TRUE(table.at(first).entry.path.is_same_block(table.at(second).entry.path));
   EXPECT_TRUE(table.at(first).entry.type.is_same_block(table.at(second).entry.type));
 }
 
-change shown(const registration& registration, bool vanished) {
+change make_change(const registration& registration, bool vanished) {
   return {registration.key, make_origin("A", 1), registration.entry, vanished};
 }
 
@@ -125,44 +126,44 @@ RC_GTEST_PROP(change_set, reports_exactly_the_net_changes, ()) {
   change_set changes;
   std::set<registration> before;
   for (int turn = 0; turn < 4; ++turn) {
-    std::set<registration> now = before;
+    std::set<registration> current = before;
     for (int step = *rc::gen::inRange(0, 30); step > 0; --step) {
-      const registration registration = some(*rc::gen::element<std::string>("a", "b", "c", "d"));
-      const bool was_there = now.contains(registration);
-      changes.record(shown(registration, was_there), hash(registration));
-      was_there ? static_cast<void>(now.erase(registration)) : static_cast<void>(now.insert(registration));
+      const registration registration = make_registration(*rc::gen::element<std::string>("a", "b", "c", "d"));
+      const bool was_registered = current.contains(registration);
+      changes.record(make_change(registration, was_registered), hash(registration));
+      was_registered ? static_cast<void>(current.erase(registration)) : static_cast<void>(current.insert(registration));
     }
     std::set<registration> appeared;
     std::set<registration> vanished;
     for (const change& change : changes.take()) {
       RC_ASSERT((change.vanished ? vanished : appeared).insert({change.key, change.entry}).second);
     }
-    std::set<registration> expected_new;
-    std::set<registration> expected_gone;
-    std::ranges::set_difference(now, before, std::inserter(expected_new, expected_new.end()));
-    std::ranges::set_difference(before, now, std::inserter(expected_gone, expected_gone.end()));
-    RC_ASSERT(appeared == expected_new);
-    RC_ASSERT(vanished == expected_gone);
-    before = now;
+    std::set<registration> expected_appeared;
+    std::set<registration> expected_vanished;
+    std::ranges::set_difference(current, before, std::inserter(expected_appeared, expected_appeared.end()));
+    std::ranges::set_difference(before, current, std::inserter(expected_vanished, expected_vanished.end()));
+    RC_ASSERT(appeared == expected_appeared);
+    RC_ASSERT(vanished == expected_vanished);
+    before = current;
   }
 }
 
 TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
   operation_log log{100, 1'000'000};
-  operation_log::position mine = 0;
-  operation_log::position other = 0;
+  operation_log::position last_of_a = 0;
+  operation_log::position last_of_b = 0;
   for (std::uint64_t i = 1; i <= 20; ++i) {
-    mine = log.append({some("a"), i % 2 == 0}, {version{i}, 0, 0}, mine);
-    other = log.append({some("b"), false}, {version{i + 50}, 0, 0}, other);
+    last_of_a = log.append({make_registration("a"), i % 2 == 0}, {version{i}, 0, 0}, last_of_a);
+    last_of_b = log.append({make_registration("b"), false}, {version{i + 50}, 0, 0}, last_of_b);
   }
-  const auto missing = log.since(mine, version{17});
+  const auto missing = log.since(last_of_a, version{17});
   ASSERT_TRUE(missing);
   ASSERT_EQ(missing->size(), 3U);
   EXPECT_EQ(missing->front()->after.version, version{18});
   EXPECT_EQ(missing->back()->after.version, version{20});
   EXPECT_EQ(missing->back()->operation.registration.key.view(), "a");
-  EXPECT_TRUE(log.since(mine, version{0}));
-  EXPECT_FALSE(log.since(other, version{49})) << "operation 50 was never logged";
+  EXPECT_TRUE(log.since(last_of_a, version{0}));
+  EXPECT_FALSE(log.since(last_of_b, version{49})) << "operation 50 was never logged";
   EXPECT_FALSE(log.since(0, version{0}));
 }
 
@@ -172,28 +173,28 @@ TEST(operation_log, drops_the_oldest_operations_at_its_bounds) {
   for (operation_log* const log : {&by_count, &by_bytes}) {
     operation_log::position last = 0;
     for (std::uint64_t i = 1; i <= 50; ++i) {
-      last = log->append({some("a"), false}, {version{i}, 0, 0}, last);
+      last = log->append({make_registration("a"), false}, {version{i}, 0, 0}, last);
     }
     EXPECT_EQ(log->size(), 10U);
     EXPECT_TRUE(log->since(last, version{40}));
     EXPECT_FALSE(log->since(last, version{39}));
   }
-  operation_log none{0, 0};
-  const auto last = none.append({some("a"), false}, {version{1}, 0, 0}, 0);
-  EXPECT_FALSE(none.since(last, version{0}));
-  EXPECT_EQ(none.size_bytes(), 0U);
+  operation_log disabled_log{0, 0};
+  const auto last = disabled_log.append({make_registration("a"), false}, {version{1}, 0, 0}, 0);
+  EXPECT_FALSE(disabled_log.since(last, version{0}));
+  EXPECT_EQ(disabled_log.size_bytes(), 0U);
 }
 
 TEST(members, picks_distinct_peers_and_never_the_excluded_ones) {
-  members all;
+  members table;
   prng random{5};
   for (int i = 0; i < 20; ++i) {
-    all.set_up(make_origin(fmt::format("n{}", i), 1));
+    table.set_up(make_origin(fmt::format("n{}", i), 1));
   }
   const origin_id a = make_origin("n3", 1);
   const origin_id b = make_origin("n4", 1);
   for (std::size_t count = 0; count < 25; ++count) {
-    const auto picked = all.pick(count, random, a, b);
+    const auto picked = table.pick(count, random, a, b);
     const std::set<origin_id> distinct{picked.begin(), picked.end()};
     EXPECT_EQ(distinct.size(), std::min<std::size_t>(count, 18));
     EXPECT_EQ(picked.size(), distinct.size());
@@ -202,77 +203,77 @@ TEST(members, picks_distinct_peers_and_never_the_excluded_ones) {
 }
 
 TEST(members, picks_every_member_in_the_long_run) {
-  members all;
+  members table;
   prng random{5};
   for (int i = 0; i < 20; ++i) {
-    all.set_up(make_origin(fmt::format("n{}", i), 1));
+    table.set_up(make_origin(fmt::format("n{}", i), 1));
   }
-  std::map<origin_id, int> times;
+  std::map<origin_id, int> pick_counts;
   for (int i = 0; i < 4000; ++i) {
-    ++times[all.pick(1, random, make_origin("me", 1), make_origin("me", 1)).at(0)];
+    ++pick_counts[table.pick(1, random, make_origin("me", 1), make_origin("me", 1)).at(0)];
   }
-  ASSERT_EQ(times.size(), 20U);
-  for (const auto& [origin, count] : times) {
+  ASSERT_EQ(pick_counts.size(), 20U);
+  for (const auto& [origin, count] : pick_counts) {
     EXPECT_GT(count, 100) << fmt::format("{}", origin);
   }
 }
 
 RC_GTEST_PROP(members, tracks_which_members_are_up_after_any_changes, ()) {
-  members all;
+  members table;
   std::map<std::string, std::pair<std::uint64_t, bool>> model;
   for (int step = *rc::gen::inRange(0, 100); step > 0; --step) {
     const std::string name = *rc::gen::element<std::string>("a", "b", "c", "d");
-    const auto life = static_cast<std::uint64_t>(*rc::gen::inRange(1, 4));
+    const auto incarnation_number = static_cast<std::uint64_t>(*rc::gen::inRange(1, 4));
     switch (*rc::gen::inRange(0, 3)) {
       case 0:
-        all.set_up(make_origin(name, life));
-        model[name] = {life, true};
+        table.set_up(make_origin(name, incarnation_number));
+        model[name] = {incarnation_number, true};
         break;
       case 1:
-        all.set_unreachable(make_origin(name, life));
-        if (model.contains(name) && model[name].first == life) model[name].second = false;
+        table.set_unreachable(make_origin(name, incarnation_number));
+        if (model.contains(name) && model[name].first == incarnation_number) model[name].second = false;
         break;
-      default: all.remove(node_id{name}); model.erase(name);
+      default: table.remove(node_id{name}); model.erase(name);
     }
   }
   std::set<origin_id> up;
   for (const auto& [name, entry] : model) {
-    RC_ASSERT(all.contains(make_origin(name, entry.first)));
-    RC_ASSERT(all.is_up(make_origin(name, entry.first)) == entry.second);
+    RC_ASSERT(table.contains(make_origin(name, entry.first)));
+    RC_ASSERT(table.is_up(make_origin(name, entry.first)) == entry.second);
     if (entry.second) up.insert(make_origin(name, entry.first));
   }
-  RC_ASSERT(std::set<origin_id>(all.up().begin(), all.up().end()) == up);
-  RC_ASSERT(all.up_count() == up.size());
+  RC_ASSERT(std::set<origin_id>(table.up().begin(), table.up().end()) == up);
+  RC_ASSERT(table.up_count() == up.size());
 }
 
 TEST(members, refuses_a_forgotten_incarnation_and_earlier_ones_until_the_given_time) {
-  members all;
+  members table;
   const instant now{std::chrono::seconds{1}};
-  all.forget(make_origin("a", 5), now, now + std::chrono::hours{1}, 10);
-  EXPECT_TRUE(all.is_forgotten(make_origin("a", 5)));
-  EXPECT_TRUE(all.is_forgotten(make_origin("a", 4)));
-  EXPECT_FALSE(all.is_forgotten(make_origin("a", 6)));
-  all.expire(now + std::chrono::minutes{59});
-  EXPECT_TRUE(all.is_forgotten(make_origin("a", 5)));
+  table.forget(make_origin("a", 5), now, now + std::chrono::hours{1}, 10);
+  EXPECT_TRUE(table.is_forgotten(make_origin("a", 5)));
+  EXPECT_TRUE(table.is_forgotten(make_origin("a", 4)));
+  EXPECT_FALSE(table.is_forgotten(make_origin("a", 6)));
+  table.expire(now + std::chrono::minutes{59});
+  EXPECT_TRUE(table.is_forgotten(make_origin("a", 5)));
   // Forgetting it again extends the time for which it is refused.
-  all.forget(make_origin("a", 5), now, now + std::chrono::hours{2}, 10);
-  all.expire(now + std::chrono::hours{1});
-  EXPECT_TRUE(all.is_forgotten(make_origin("a", 5)));
-  all.expire(now + std::chrono::hours{2});
-  EXPECT_FALSE(all.is_forgotten(make_origin("a", 5)));
+  table.forget(make_origin("a", 5), now, now + std::chrono::hours{2}, 10);
+  table.expire(now + std::chrono::hours{1});
+  EXPECT_TRUE(table.is_forgotten(make_origin("a", 5)));
+  table.expire(now + std::chrono::hours{2});
+  EXPECT_FALSE(table.is_forgotten(make_origin("a", 5)));
 }
 
 TEST(members, keeps_no_more_forgotten_nodes_than_the_limit) {
-  members all;
+  members table;
   const instant now{std::chrono::seconds{1}};
   for (int i = 0; i < 100; ++i) {
-    all.forget(make_origin(fmt::format("n{}", i), 1), now, now + std::chrono::hours{1}, 10);
-    all.forget(make_origin("often", static_cast<std::uint64_t>(i + 1)), now, now + std::chrono::hours{1}, 10);
+    table.forget(make_origin(fmt::format("n{}", i), 1), now, now + std::chrono::hours{1}, 10);
+    table.forget(make_origin("often", static_cast<std::uint64_t>(i + 1)), now, now + std::chrono::hours{1}, 10);
   }
-  EXPECT_LE(all.forgotten_count(), 10U);
-  EXPECT_TRUE(all.is_forgotten(make_origin("often", 100)));
-  EXPECT_TRUE(all.is_forgotten(make_origin("n99", 1)));
-  EXPECT_FALSE(all.is_forgotten(make_origin("n1", 1)));
+  EXPECT_LE(table.forgotten_count(), 10U);
+  EXPECT_TRUE(table.is_forgotten(make_origin("often", 100)));
+  EXPECT_TRUE(table.is_forgotten(make_origin("n99", 1)));
+  EXPECT_FALSE(table.is_forgotten(make_origin("n1", 1)));
 }
 
 TEST(gossip_options, errors_name_the_option_its_value_and_the_allowed_range) {

@@ -22,8 +22,9 @@
 
 namespace muster::gossip::testing {
 
-[[nodiscard]] inline entry some_entry(std::string_view path, std::uint64_t life = 1, std::string_view type = "api") {
-  return {shared_text{path}, life, shared_text{type}};
+[[nodiscard]] inline entry some_entry(std::string_view path, std::uint64_t incarnation_number = 1,
+                                      std::string_view type = "api") {
+  return {shared_text{path}, incarnation_number, shared_text{type}};
 }
 
 /// One visible registration, to be compared with others: its key, the node that made it, and the actor's incarnation.
@@ -68,10 +69,10 @@ class network {
   [[nodiscard]] std::map<std::string, node>& nodes() noexcept { return nodes_; }
 
   /// Starts a process that no peer knows yet, replacing any process with this name.
-  node& start(const std::string& name, std::uint64_t life = 1) {
+  node& start(const std::string& name, std::uint64_t incarnation_number = 1) {
     node& peer = nodes_[name];
     peer = node{};
-    peer.id = make_origin(name, life);
+    peer.id = make_origin(name, incarnation_number);
     peer.random = std::make_unique<prng>(random_());
     peer.gossip = *replicator::make(settings, peer.id, *peer.random, now_);
     return peer;
@@ -86,7 +87,7 @@ class network {
   }
   void join_all() {
     for (auto& [name, node_entry] : nodes_) {
-      for (auto& [other, ignored] : nodes_) {
+      for (auto& [other, other_entry] : nodes_) {
         if (name != other) introduce(name, other);
       }
     }
@@ -111,18 +112,18 @@ class network {
     }
   }
 
-  void add(const std::string& name, std::string_view key, std::uint64_t life = 1) {
+  void add(const std::string& name, std::string_view key, std::uint64_t incarnation_number = 1) {
     node& node = nodes_.at(name);
-    (void)*node.gossip->add(key, entry_for(key, life));
+    (void)*node.gossip->add(key, entry_for(key, incarnation_number));
     pump(node);
   }
-  void remove(const std::string& name, std::string_view key, std::uint64_t life = 1) {
+  void remove(const std::string& name, std::string_view key, std::uint64_t incarnation_number = 1) {
     node& node = nodes_.at(name);
-    node.gossip->remove(key, entry_for(key, life));
+    node.gossip->remove(key, entry_for(key, incarnation_number));
     pump(node);
   }
-  [[nodiscard]] static entry entry_for(std::string_view key, std::uint64_t life) {
-    return some_entry(fmt::format("/user/{}", key), life);
+  [[nodiscard]] static entry entry_for(std::string_view key, std::uint64_t incarnation_number) {
+    return some_entry(fmt::format("/user/{}", key), incarnation_number);
   }
 
   /// Carries out the effects from the node's `poll_ready`, such as sending messages. This class calls it after each
@@ -133,8 +134,8 @@ class network {
     for (change& change : effects.changes) {
       ++node.changes;
       auto item = std::tuple{std::string{change.key.view()}, change.origin, change.entry};
-      const bool fits = change.vanished ? node.shown.erase(item) == 1 : node.shown.insert(item).second;
-      inconsistent = inconsistent || !fits;
+      const bool is_consistent = change.vanished ? node.shown.erase(item) == 1 : node.shown.insert(item).second;
+      inconsistent = inconsistent || !is_consistent;
     }
     for (outgoing& effect : effects.messages) {
       const bytes content = encode(effect.message);
@@ -171,12 +172,12 @@ class network {
     deliver(nodes_.at(to), from, encode(content));
   }
 
-  void run(duration how_long) {
-    run_until([] { return false; }, how_long);
+  void run(duration period) {
+    run_until([] { return false; }, period);
   }
-  /// Returns true as soon as `condition` holds, or false after `bound` of virtual time.
-  bool run_until(const std::function<bool()>& condition, duration bound) {
-    const instant end = now_ + bound;
+  /// Returns true as soon as `condition` holds, or false after `timeout` of virtual time.
+  bool run_until(const std::function<bool()>& condition, duration timeout) {
+    const instant end = now_ + timeout;
     while (!condition()) {
       const instant due = next_due();
       if (due > end) {
@@ -184,7 +185,7 @@ class network {
         return condition();
       }
       now_ = std::max(now_, due);
-      turn();
+      step();
     }
     return true;
   }
@@ -192,16 +193,16 @@ class network {
   void settle() {
     while (!in_flight_.empty()) {
       now_ = std::max(now_, in_flight_.begin()->first.first);
-      arrive();
+      deliver_next();
     }
   }
 
   /// The node's visible registrations.
   [[nodiscard]] std::multiset<visible_registration> view(const std::string& name) {
     std::multiset<visible_registration> out;
-    replicator& from = gossip(name);
-    from.for_each_key([&](const shared_text& key, std::size_t) {
-      from.for_each_entry(key.view(), [&](const origin_id& origin, const entry& entry) {
+    replicator& source = gossip(name);
+    source.for_each_key([&](const shared_text& key, std::size_t) {
+      source.for_each_entry(key.view(), [&](const origin_id& origin, const entry& entry) {
         out.emplace(key.view(), fmt::format("{}", origin), entry.incarnation);
       });
     });
@@ -225,7 +226,7 @@ class network {
   bool undecodable{false};   ///< a node sent an undecodable message
 
  private:
-  struct flight {
+  struct packet {
     origin_id from;
     origin_id to;
     bytes content;
@@ -243,7 +244,7 @@ class network {
         instant& last = last_due_[{from, to}];
         last = due = std::max(due, last);
       }
-      in_flight_.emplace(std::pair{due, ++last_message_}, flight{from, to, content});
+      in_flight_.emplace(std::pair{due, ++last_message_}, packet{from, to, content});
     }
   }
 
@@ -255,9 +256,9 @@ class network {
     return out;
   }
 
-  void turn() {
+  void step() {
     if (!in_flight_.empty() && in_flight_.begin()->first.first <= now_) {
-      arrive();
+      deliver_next();
       return;
     }
     for (auto& [name, node_entry] : nodes_) {
@@ -268,11 +269,11 @@ class network {
     }
   }
 
-  void arrive() {
-    const flight flight = std::move(in_flight_.extract(in_flight_.begin()).mapped());
-    const auto to = nodes_.find(std::string{flight.to.node.view()});
+  void deliver_next() {
+    const packet arrived = std::move(in_flight_.extract(in_flight_.begin()).mapped());
+    const auto to = nodes_.find(std::string{arrived.to.node.view()});
     // A message reaches only the incarnation that it was sent to.
-    if (to != nodes_.end() && to->second.id == flight.to) deliver(to->second, flight.from, flight.content);
+    if (to != nodes_.end() && to->second.id == arrived.to) deliver(to->second, arrived.from, arrived.content);
   }
 
   void deliver(node& to, const origin_id& from, const bytes& content) {
@@ -293,7 +294,7 @@ class network {
   instant now_{std::chrono::seconds{1}};
   std::map<std::string, node> nodes_;
   std::set<std::pair<std::string, std::string>> cuts_;
-  std::map<std::pair<instant, std::uint64_t>, flight> in_flight_;
+  std::map<std::pair<instant, std::uint64_t>, packet> in_flight_;
   std::map<std::pair<origin_id, origin_id>, instant> last_due_;
   std::uint64_t last_message_{0};
 };

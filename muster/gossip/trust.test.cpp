@@ -16,17 +16,19 @@ class trust : public ::testing::Test {
  protected:
   trust() {
     net_.settings.taken_from = news_source::origin_only;
-    net_.on_send = [this](const origin_id& from, const origin_id&, const message& content) { note(from, content); };
+    net_.on_send = [this](const origin_id& from, const origin_id&, const message& content) {
+      count_message(from, content);
+    };
   }
 
-  void note(const origin_id& from, const message& content) {
-    if (const auto* const news = std::get_if<update>(&content)) {
-      for (const origin_update& part : news->parts) {
-        passed_on_ += part.origin != from && !part.operations.empty() ? 1U : 0U;
+  void count_message(const origin_id& from, const message& content) {
+    if (const auto* const sent_update = std::get_if<update>(&content)) {
+      for (const origin_update& part : sent_update->parts) {
+        relayed_ += part.origin != from && !part.operations.empty() ? 1U : 0U;
       }
-    } else if (const auto* const piece = std::get_if<chunk>(&content)) {
+    } else if (const auto* const sent_chunk = std::get_if<chunk>(&content)) {
       ++chunks_;
-      passed_on_ += piece->origin != from ? 1U : 0U;
+      relayed_ += sent_chunk->origin != from ? 1U : 0U;
     }
   }
   /// Registers locally and loses the messages that announce it. Peers learn it when they next compare their
@@ -39,10 +41,10 @@ class trust : public ::testing::Test {
     net_.pump(net_.at(name));
     net_.link_faults.lost_percent = 0;
   }
-  [[nodiscard]] std::size_t known(const std::string& name) { return net_.gossip(name).registration_count(); }
+  [[nodiscard]] std::size_t count_on(const std::string& name) { return net_.gossip(name).registration_count(); }
 
   network net_;
-  std::size_t passed_on_{0};  ///< messages that relayed another origin's registrations
+  std::size_t relayed_{0};  ///< messages that relayed another origin's registrations
   std::size_t chunks_{0};
 };
 
@@ -54,13 +56,13 @@ TEST_F(trust, forged_registrations_are_not_shown) {
   const origin_id a = net_.at("A").id;
   const origin_id c = net_.at("C").id;
   const registration forged{shared_text{"forged"}, some_entry("/user/forged")};
-  const registration truth{shared_text{"true"}, network::entry_for("true", 1)};
+  const registration genuine{shared_text{"true"}, network::entry_for("true", 1)};
   const std::uint64_t forged_hash = hash_of("forged", forged.entry);
-  const std::uint64_t true_hash = hash_of("true", truth.entry);
+  const std::uint64_t genuine_hash = hash_of("true", genuine.entry);
 
   net_.inject("B", c,
-              update{3, {{a, false, version{1}, {{forged, false}}, {version{2}, 2, true_hash + forged_hash}, 0}}});
-  net_.inject("B", c, update{0, {{a, false, version{1}, {{truth, true}}, {version{2}, 0, 0}, 0}}});
+              update{3, {{a, false, version{1}, {{forged, false}}, {version{2}, 2, genuine_hash + forged_hash}, 0}}});
+  net_.inject("B", c, update{0, {{a, false, version{1}, {{genuine, true}}, {version{2}, 0, 0}, 0}}});
   net_.inject("B", c, update{0, {{a, true, version{0}, {{forged, false}}, {version{9}, 1, forged_hash}, 0}}});
   net_.inject("B", c, chunk{a, {version{9}, 1, forged_hash}, 0, 1, {forged}});
   net_.inject("B", c, digest{place{0}, place{~std::uint64_t{0}}, {{a, version{9}, false}}});
@@ -101,7 +103,7 @@ TEST_F(trust, a_lost_change_is_fetched_only_from_its_origin) {
   EXPECT_FALSE(net_.shows("D", "api"));
   net_.heal_all();
   EXPECT_TRUE(net_.run_until([&] { return net_.shows("D", "api"); }, seconds{4}));
-  EXPECT_EQ(passed_on_, 0U);
+  EXPECT_EQ(relayed_, 0U);
 }
 
 TEST_F(trust, many_registrations_of_one_node_come_in_chunks_and_only_from_that_node) {
@@ -109,9 +111,9 @@ TEST_F(trust, many_registrations_of_one_node_come_in_chunks_and_only_from_that_n
   net_.settings.log_operations_max = 10;
   net_.start_all(3);
   add_silently("A", 3000);
-  ASSERT_TRUE(net_.run_until([&] { return known("B") == 3000 && known("C") == 3000; }, seconds{10}));
+  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 3000 && count_on("C") == 3000; }, seconds{10}));
   EXPECT_GT(chunks_, 10U);
-  EXPECT_EQ(passed_on_, 0U);
+  EXPECT_EQ(relayed_, 0U);
   EXPECT_TRUE(net_.all_equal());
 }
 
@@ -141,8 +143,8 @@ TEST_F(trust, a_newcomer_to_a_large_cluster_learns_from_the_first_comparison_whi
   for (auto& [name, node_entry] : net_.nodes()) {
     if (name != "late") net_.introduce("late", name);
   }
-  EXPECT_TRUE(net_.run_until([&] { return known("late") == 80; }, seconds{3}));
-  EXPECT_EQ(passed_on_, 0U);
+  EXPECT_TRUE(net_.run_until([&] { return count_on("late") == 80; }, seconds{3}));
+  EXPECT_EQ(relayed_, 0U);
 }
 
 TEST_F(trust, nodes_with_different_trust_settings_converge) {

@@ -25,13 +25,13 @@ update update_of(origin_update part, std::uint8_t hops) {
 void replicator::state::handle(const origin_id& from, const update& update, instant now) {
   const std::uint8_t hops = std::min(update.hops, hops_needed());
   for (const origin_update& part : update.parts) {
-    take(from, part, hops, now);
+    handle_part(from, part, hops, now);
   }
 }
 
-void replicator::state::take(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now) {
+void replicator::state::handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now) {
   if (!admits(from, part.origin, part.after.version)) return;
-  const version have = version_of(part.origin);
+  const version local_version = version_of(part.origin);
   if (!is_trusted_source(from, part.origin)) {
     request_if_newer(from, part.origin, part.after.version, now);
     return;
@@ -42,35 +42,35 @@ void replicator::state::take(const origin_id& from, const origin_update& part, s
     std::ranges::transform(part.operations, std::back_inserter(content), &operation::registration);
     install_snapshot(from, part.origin, part.after, content, now);
   } else {
-    if (part.after.version <= have) return;
-    if (part.base > have) {
+    if (part.after.version <= local_version) return;
+    if (part.base > local_version) {
       ++counters_.gaps_seen;
-      ask(from, part.origin, have, now);
+      request_operations(from, part.origin, local_version, now);
       return;
     }
     origin_record* origin = table_.find(part.origin.node);
     if (origin == nullptr) origin = &table_.open(part.origin);
     // Skip the operations that were already applied. Operation n is the same from every sender.
-    const auto news = std::span{part.operations}.subspan(have.value() - part.base.value());
-    counters_.operations_applied += news.size();
-    report_outcome(from, *origin, table_.apply(*origin, news, part.after), now);
+    const auto new_operations = std::span{part.operations}.subspan(local_version.value() - part.base.value());
+    counters_.operations_applied += new_operations.size();
+    report_outcome(from, *origin, table_.apply(*origin, new_operations, part.after), now);
   }
-  if (version_of(part.origin) == have) return;
+  if (version_of(part.origin) == local_version) return;
   request_deadlines_.erase(part.origin.node);
-  if (part.remaining > 0) ask(from, part.origin, version_of(part.origin), now);
+  if (part.remaining > 0) request_operations(from, part.origin, version_of(part.origin), now);
   if (hops > 0) to_relay_.push_back({part, static_cast<std::uint8_t>(hops - 1), from});
 }
 
-void replicator::state::install_snapshot(const origin_id& from, const origin_id& origin, const mark& at,
+void replicator::state::install_snapshot(const origin_id& from, const origin_id& origin, const mark& snapshot_mark,
                                          const std::vector<registration>& content, instant now) {
-  origin_record* known = table_.find(origin.node);
-  const version have = known == nullptr ? version{0} : known->current.version;
-  const bool heals = known != nullptr && !known->complete && at.version == have;
-  if (at.version <= have && !heals) return;
-  if (known == nullptr) known = &table_.open(origin);
-  assemblies_.drop(origin.node);
+  origin_record* record = table_.find(origin.node);
+  const version local_version = record == nullptr ? version{0} : record->current.version;
+  const bool is_repair = record != nullptr && !record->complete && snapshot_mark.version == local_version;
+  if (snapshot_mark.version <= local_version && !is_repair) return;
+  if (record == nullptr) record = &table_.open(origin);
+  snapshot_receiver_.drop(origin.node);
   ++counters_.full_copies_installed;
-  report_outcome(from, *known, table_.install(*known, content, at), now);
+  report_outcome(from, *record, table_.install(*record, content, snapshot_mark), now);
 }
 
 void replicator::state::report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome,
@@ -98,28 +98,29 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
 
 void replicator::state::handle(const origin_id& from, const chunk& chunk, instant now) {
   if (!admits(from, chunk.origin, chunk.mark.version)) return;
-  const origin_record* const known = table_.find(chunk.origin.node);
-  const version have = known == nullptr ? version{0} : known->current.version;
+  const origin_record* const record = table_.find(chunk.origin.node);
+  const version local_version = record == nullptr ? version{0} : record->current.version;
   if (!is_trusted_source(from, chunk.origin)) {
     request_if_newer(from, chunk.origin, chunk.mark.version, now);
     return;
   }
-  if (chunk.mark.version < have || (chunk.mark.version == have && (known == nullptr || known->complete))) {
-    assemblies_.drop(chunk.origin.node);
+  if (chunk.mark.version < local_version ||
+      (chunk.mark.version == local_version && (record == nullptr || record->complete))) {
+    snapshot_receiver_.drop(chunk.origin.node);
     return;
   }
-  snapshot_receiver::add_result taken = assemblies_.add(from, chunk, now);
-  if (taken.next) send(taken.next->to, std::move(taken.next->message));
-  if (!taken.completed) return;
-  snapshot_receiver::completed_transfer& whole = *taken.completed;
-  if (!whole.matches_mark) {
-    malformed(from, fmt::format("all chunks of {}, which do not match its checksum", whole.origin), now);
+  snapshot_receiver::add_result progress = snapshot_receiver_.add(from, chunk, now);
+  if (progress.next) send(progress.next->to, std::move(progress.next->message));
+  if (!progress.completed) return;
+  snapshot_receiver::completed_transfer& transfer = *progress.completed;
+  if (!transfer.matches_mark) {
+    report_malformed(from, fmt::format("all chunks of {}, which do not match its checksum", transfer.origin), now);
     return;
   }
-  install_snapshot(from, whole.origin, whole.mark, whole.content, now);
+  install_snapshot(from, transfer.origin, transfer.mark, transfer.content, now);
   // The origin's registrations have probably changed since the snapshot, so ask for the later operations.
-  request_deadlines_.erase(whole.origin.node);
-  ask(from, whole.origin, whole.mark.version, now);
+  request_deadlines_.erase(transfer.origin.node);
+  request_operations(from, transfer.origin, transfer.mark.version, now);
 }
 
 void replicator::state::handle(const origin_id& from, const want_chunks& message, instant now) {
@@ -127,16 +128,16 @@ void replicator::state::handle(const origin_id& from, const want_chunks& message
   for (const std::uint32_t index : message.indexes) {
     if (budget_bytes < options_.message_bytes_max) return;
     budget_bytes -= options_.message_bytes_max;
-    std::optional<chunk> found = frozen_.chunk_of(message.origin, message.version, index, now);
-    if (!found) {
+    std::optional<chunk> requested_chunk = snapshot_sender_.chunk_of(message.origin, message.version, index, now);
+    if (!requested_chunk) {
       // The snapshot has expired or the request is wrong. Either way, restart the transfer.
       const origin_record* const origin = table_.find(message.origin.node);
       if (origin != nullptr && origin->id == message.origin && origin->complete) {
-        send(from, frozen_.first_chunk(table_, *origin, message.version, now));
+        send(from, snapshot_sender_.first_chunk(table_, *origin, message.version, now));
       }
       return;
     }
-    send(from, *std::move(found));
+    send(from, *std::move(requested_chunk));
   }
 }
 
@@ -150,8 +151,8 @@ std::uint8_t replicator::state::hops_needed() const {
 }
 
 void replicator::state::push_own(ready& out) {
-  const std::vector<own_operation> news = std::exchange(own_news_, {});
-  if (news.empty() || members_.up_count() == 0) return;
+  const std::vector<own_operation> pending = std::exchange(to_push_, {});
+  if (pending.empty() || members_.up_count() == 0) return;
   // With `origin_only` relayed updates are not trusted, so send to every peer directly.
   const bool sends_to_all =
       members_.up_count() <= options_.push_peers_max || options_.taken_from == news_source::origin_only;
@@ -159,15 +160,15 @@ void replicator::state::push_own(ready& out) {
   const std::vector<origin_id> to = sends_to_all ? std::vector(members_.up().begin(), members_.up().end())
                                                  : members_.pick(options_.push_fan_out, random_, self_, self_);
   const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(self_);
-  for (std::size_t i = 0; i < news.size();) {
+  for (std::size_t i = 0; i < pending.size();) {
     origin_update part;
     part.origin = self_;
-    part.base = version{news[i].after.version.value() - 1};
-    for (std::size_t filled = overhead; i < news.size(); ++i) {
-      filled += encoded_bytes_max(news[i].operation.registration);
-      if (filled > options_.message_bytes_max && !part.operations.empty()) break;
-      part.operations.push_back(news[i].operation);
-      part.after = news[i].after;
+    part.base = version{pending[i].after.version.value() - 1};
+    for (std::size_t used_bytes = overhead; i < pending.size(); ++i) {
+      used_bytes += encoded_bytes_max(pending[i].operation.registration);
+      if (used_bytes > options_.message_bytes_max && !part.operations.empty()) break;
+      part.operations.push_back(pending[i].operation);
+      part.after = pending[i].after;
     }
     out.messages.push_back({to, update_of(std::move(part), hops)});
   }

@@ -9,13 +9,13 @@
 namespace muster::gossip {
 namespace {
 
-std::uint64_t number() { return *rc::gen::arbitrary<std::uint64_t>(); }
+std::uint64_t some_number() { return *rc::gen::arbitrary<std::uint64_t>(); }
 
 shared_text some_text() { return shared_text{*rc::gen::arbitrary<std::string>()}; }
 
-origin_id some_origin() { return {node_id{some_text()}, incarnation{number()}}; }
+origin_id some_origin() { return {node_id{some_text()}, incarnation{some_number()}}; }
 
-mark some_mark() { return {version{number()}, number(), number()}; }
+mark some_mark() { return {version{some_number()}, some_number(), some_number()}; }
 
 /// Draws from few values, so that consecutive registrations often have equal fields.
 registration some_registration() {
@@ -34,60 +34,60 @@ origin_update some_part() {
   }
   out.after = some_mark();
   if (!out.is_snapshot) {
-    out.base = version{number() / 2};
+    out.base = version{some_number() / 2};
     out.after.version = version{out.base.value() + out.operations.size()};
   }
-  out.remaining = number();
+  out.remaining = some_number();
   return out;
 }
 
 message some_message() {
-  const auto few = [] { return *rc::gen::inRange(0, 5); };
+  const auto small_count = [] { return *rc::gen::inRange(0, 5); };
   switch (*rc::gen::inRange(0, 9)) {
     case 0: {
       update out{*rc::gen::arbitrary<std::uint8_t>(), {}};
-      for (int i = few(); i > 0; --i) {
+      for (int i = small_count(); i > 0; --i) {
         out.parts.push_back(some_part());
       }
       return out;
     }
-    case 1: return root{number()};
+    case 1: return root{some_number()};
     case 2: {
       buckets out;
       for (auto& hash : out.hashes) {
         hash = 3;
       }
-      out.hashes[static_cast<std::size_t>(*rc::gen::inRange(0, 256))] = number();
+      out.hashes[static_cast<std::size_t>(*rc::gen::inRange(0, 256))] = some_number();
       return out;
     }
     case 3: {
-      digest out{place{number()}, place{number()}, {}};
-      for (int i = few(); i > 0; --i) {
+      digest out{place{some_number()}, place{some_number()}, {}};
+      for (int i = small_count(); i > 0; --i) {
         const bool is_forgotten = *rc::gen::arbitrary<bool>();
-        out.lines.push_back({some_origin(), version{is_forgotten ? 0 : number() / 2 + 1}, is_forgotten});
+        out.lines.push_back({some_origin(), version{is_forgotten ? 0 : some_number() / 2 + 1}, is_forgotten});
       }
       return out;
     }
     case 4: return greeting{some_mark(), *rc::gen::arbitrary<bool>()};
     case 5: {
       want out;
-      for (int i = few(); i > 0; --i) {
-        out.lines.push_back({some_origin(), version{number()}});
+      for (int i = small_count(); i > 0; --i) {
+        out.lines.push_back({some_origin(), version{some_number()}});
       }
       return out;
     }
     case 6: {
-      const auto count = static_cast<std::uint32_t>(1 + few());
-      chunk out{some_origin(), some_mark(), static_cast<std::uint32_t>(number() % count), count, {}};
-      for (int i = few(); i > 0; --i) {
+      const auto count = static_cast<std::uint32_t>(1 + small_count());
+      chunk out{some_origin(), some_mark(), static_cast<std::uint32_t>(some_number() % count), count, {}};
+      for (int i = small_count(); i > 0; --i) {
         out.content.push_back(some_registration());
       }
       return out;
     }
     case 7: {
-      want_chunks out{some_origin(), version{number()}, {}};
-      for (int i = few(); i > 0; --i) {
-        out.indexes.push_back(static_cast<std::uint32_t>(number() % wire_chunks_max));
+      want_chunks out{some_origin(), version{some_number()}, {}};
+      for (int i = small_count(); i > 0; --i) {
+        out.indexes.push_back(static_cast<std::uint32_t>(some_number() % wire_chunks_max));
       }
       return out;
     }
@@ -97,9 +97,9 @@ message some_message() {
 
 RC_GTEST_PROP(gossip_codec, round_trips_every_message, ()) {
   const message sent = some_message();
-  const auto read = decode(encode(sent));
-  RC_ASSERT(read.has_value());
-  RC_ASSERT(*read == sent);
+  const auto decoded = decode(encode(sent));
+  RC_ASSERT(decoded.has_value());
+  RC_ASSERT(*decoded == sent);
 }
 
 RC_GTEST_PROP(gossip_codec, refuses_every_message_that_was_cut_short_or_made_longer, ()) {
@@ -114,21 +114,21 @@ RC_GTEST_PROP(gossip_codec, refuses_every_message_that_was_cut_short_or_made_lon
 RC_GTEST_PROP(gossip_codec, rejects_or_round_trips_corrupted_bytes, ()) {
   bytes content = encode(some_message());
   for (int i = *rc::gen::inRange(1, 4); i > 0; --i) {
-    content[static_cast<std::size_t>(number()) % content.size()] = *rc::gen::arbitrary<std::uint8_t>();
+    content[static_cast<std::size_t>(some_number()) % content.size()] = *rc::gen::arbitrary<std::uint8_t>();
   }
-  if (const auto read = decode(content)) {
-    const auto again = decode(encode(*read));
-    RC_ASSERT(again.has_value());
-    RC_ASSERT(*again == *read);
+  if (const auto decoded = decode(content)) {
+    const auto decoded_again = decode(encode(*decoded));
+    RC_ASSERT(decoded_again.has_value());
+    RC_ASSERT(*decoded_again == *decoded);
   }
 }
 
 RC_GTEST_PROP(gossip_codec, encoded_bytes_max_bounds_the_size_of_a_registration, ()) {
   update update{0, {{}}};
-  const std::size_t empty = encode(update).size();
+  const std::size_t empty_bytes = encode(update).size();
   const registration registration = some_registration();
   update.parts[0].operations.push_back({registration, true});
-  RC_ASSERT(encode(update).size() - empty <= encoded_bytes_max(registration));
+  RC_ASSERT(encode(update).size() - empty_bytes <= encoded_bytes_max(registration));
 }
 
 TEST(gossip_codec, refuses_versions_and_kinds_that_it_does_not_know) {
@@ -163,8 +163,8 @@ TEST(gossip_codec, shares_the_text_of_consecutive_operations) {
     sent.parts[0].operations.push_back({{shared_text{key}, {shared_text{"/user/x"}, 1, shared_text{"api"}}}, false});
   }
   sent.parts[0].after.version = version{2};
-  const auto read = decode(encode(sent));
-  const auto& operations = std::get<update>(*read).parts.at(0).operations;
+  const auto decoded = decode(encode(sent));
+  const auto& operations = std::get<update>(*decoded).parts.at(0).operations;
   EXPECT_TRUE(operations[0].registration.entry.path.is_same_block(operations[1].registration.entry.path));
   EXPECT_TRUE(operations[0].registration.entry.type.is_same_block(operations[1].registration.entry.type));
 }
