@@ -39,7 +39,7 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
 
   [[nodiscard]] result<void> subscribe(const topic_id& id, const any_ref& subscriber, const relay_factory& make_relay);
   void unsubscribe(const topic_id& id, const any_ref& subscriber);
-  /// These two return null for a topic without local subscribers.
+  /// Both return null for a topic without local subscribers.
   [[nodiscard]] subscriber_list subscribers(const topic_id& id);
   [[nodiscard]] any_ref relay(const topic_id& id) const;
 

@@ -18,7 +18,7 @@
 namespace muster::routing {
 namespace {
 
-constexpr duration question_retry = std::chrono::milliseconds{500};
+constexpr duration question_retry_delay = std::chrono::milliseconds{500};
 
 struct local_routee_changed {
   static constexpr bool dies_with_actor = true;
@@ -32,8 +32,8 @@ using follower_message =
 /// Drives a `routee_table`. It runs no user code.
 class follower_actor final : public actor<follower_message> {
  public:
-  follower_actor(std::shared_ptr<cluster::node> joined, routee_table table, path_follower::listener on_change)
-      : node_{std::move(joined)}, table_{std::move(table)}, on_change_{std::move(on_change)} {}
+  follower_actor(std::shared_ptr<cluster::node> cluster_node, routee_table table, path_follower::listener on_change)
+      : node_{std::move(cluster_node)}, table_{std::move(table)}, on_change_{std::move(on_change)} {}
 
   void on_start(context& self) override {
     observation_.emplace(self.here().kernel, table_.path(),
@@ -43,9 +43,9 @@ class follower_actor final : public actor<follower_message> {
   }
 
   void receive(context& self, follower_message input) override {
-    if (const auto* news = std::get_if<cluster::member_news>(&input)) {
+    if (const auto* membership_update = std::get_if<cluster::member_news>(&input)) {
       is_subscribed_ = true;
-      table_.handle_members(*news);
+      table_.handle_members(*membership_update);
     } else if (const auto* answer = std::get_if<cluster::path_answer>(&input)) {
       table_.handle_answer(answer->address);
     } else if (std::holds_alternative<retry_questions>(input)) {
@@ -66,7 +66,7 @@ class follower_actor final : public actor<follower_message> {
     const bool is_settled = table_.is_settled();
     on_change_(table_.routees(), is_settled);
     if (is_settled && is_subscribed_) return;
-    if (!std::exchange(is_retry_pending_, true)) self.after(question_retry, retry_questions{});
+    if (!std::exchange(is_retry_pending_, true)) self.after(question_retry_delay, retry_questions{});
   }
 
   void on_stop(context&) override { on_change_({}, true); }
@@ -74,9 +74,9 @@ class follower_actor final : public actor<follower_message> {
  private:
   static actor_ref<cluster::path_question> ref_to(const context& self, const actor_address& address) {
     using cluster::path_question;
-    using target = actor_kernel::remote_endpoint<path_question, cluster::path_codec<path_question>>;
-    return actor_kernel::refs::typed<path_question>(new target{self.here().kernel, address},
-                                                    &target::accept<path_question>);
+    using question_endpoint = actor_kernel::remote_endpoint<path_question, cluster::path_codec<path_question>>;
+    return actor_kernel::refs::typed<path_question>(new question_endpoint{self.here().kernel, address},
+                                                    &question_endpoint::accept<path_question>);
   }
 
   void apply_effects(context& self) {
@@ -114,21 +114,21 @@ result<void> check_routee_path(std::string_view path) {
 
 }  // namespace
 
-path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster::node>& joined, std::string path,
+path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, std::string path,
                              std::string role, listener on_change)
     : kernel_{system.kernel()}, path_{std::move(path)}, role_{std::move(role)} {
   result<void> valid = check_routee_path(path_);
   if (valid && !role_.empty()) valid = cluster::check_role(role_);
   if (!valid) throw refused{valid.error()};
-  if (joined == nullptr) {
+  if (cluster_node == nullptr) {
     throw refused{{errc::invalid_argument, fmt::format("the router to {} needs the node from cluster::join", path_)}};
   }
-  routee_table table{path_, role_, joined->members()};
+  routee_table table{path_, role_, cluster_node->members()};
   on_change(table.routees(), table.is_settled());
   // A system actor with `is_brief` runs before user actors. Otherwise busy user actors could delay the removal of a
   // leaving member from the routees.
   actor_ = system.spawn_system<follower_actor>(
-      spawn_options{.name = fmt::format("routers/{}", kernel_->next_number()), .is_brief = true}, joined,
+      spawn_options{.name = fmt::format("routers/{}", kernel_->next_number()), .is_brief = true}, cluster_node,
       std::move(table), std::move(on_change));
 }
 

@@ -22,8 +22,8 @@ class path_follower {
   using listener = std::function<void(std::span<const actor_address> routees, bool is_settled)>;
 
   /// Throws `refused` for a null node, an invalid path or role, or a system that is stopping.
-  path_follower(actor_system& system, const std::shared_ptr<cluster::node>& joined, std::string path, std::string role,
-                listener on_change);
+  path_follower(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, std::string path,
+                std::string role, listener on_change);
   path_follower(const path_follower&) = delete;
   path_follower& operator=(const path_follower&) = delete;
   ~path_follower();

@@ -59,14 +59,15 @@ class path_router : public router<T, path_router<T>> {
 
   /// An empty role stands for all members. Throws `refused` for a null node, an invalid path or role, or a system that
   /// is stopping.
-  path_router(actor_system& system, const std::shared_ptr<cluster::node>& joined, const well_known_path<T>& path,
+  path_router(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, const well_known_path<T>& path,
               std::string role = {}, typename base::choice strategy = base::round_robin())
       : base{std::move(strategy)},
         follower_{std::make_shared<routing::path_follower>(
-            system, joined, path.text(), std::move(role),
-            [kernel = system.kernel(), shared = routees_](std::span<const actor_address> addresses, bool is_settled) {
+            system, cluster_node, path.text(), std::move(role),
+            [kernel = system.kernel(), shared_routees = routees_](std::span<const actor_address> addresses,
+                                                                  bool is_settled) {
               routee_list next{resolve(kernel, addresses), is_settled};
-              shared->with([&](routee_list& current) { std::swap(current, next); });
+              shared_routees->with([&](routee_list& current) { std::swap(current, next); });
             })} {}
 
   /// Returns the actors from which the router currently chooses.

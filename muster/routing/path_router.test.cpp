@@ -10,12 +10,12 @@ namespace muster::routing::testing {
 namespace {
 
 const well_known_path<text_message> worker_path{"/user/worker"};
-using word_router = path_router<text_message>;
+using text_router = path_router<text_message>;
 
 class path_routing : public routing_test {
  protected:
-  word_router router_on(const std::string& name, std::string role = {},
-                        word_router::choice strategy = word_router::round_robin()) {
+  text_router router_on(const std::string& name, std::string role = {},
+                        text_router::choice strategy = text_router::round_robin()) {
     return {c.system(name), c.at(name).handle, worker_path, std::move(role), std::move(strategy)};
   }
   probe<text_message>& worker_on(const std::string& name) { return nodes.actor(name, "worker"); }
@@ -24,7 +24,7 @@ class path_routing : public routing_test {
     for (const std::string& name : c.running()) worker_on(name);
   }
   /// Runs until the routees are on exactly these nodes, such as "AC".
-  bool settles_on(const word_router& workers, std::string_view expected) {
+  bool settles_on(const text_router& workers, std::string_view expected) {
     return c.run_until(
         [&] {
           const auto current = workers.routees();
@@ -98,7 +98,7 @@ TEST_F(path_routing, loses_no_message_when_a_member_leaves_and_does_not_delay_th
   nodes.start_all(2);
   const std::vector probes{&worker_on("A"), &worker_on("B")};
   const auto workers = router_on("A");
-  const auto own = router_on("B");
+  const auto router_on_b = router_on("B");
   // B becomes idle and has no registrations. When it leaves, it must still wait for the messages on their way to it.
   c.run(seconds{5});
   c.network.link_faults.delay_min = c.network.link_faults.delay_max = std::chrono::milliseconds{10};
@@ -109,16 +109,16 @@ TEST_F(path_routing, loses_no_message_when_a_member_leaves_and_does_not_delay_th
   }
   EXPECT_TRUE(c.system("B").has_stopped());
   EXPECT_EQ(probes[0]->messages().size() + probes[1]->messages().size(), 1000U);
-  EXPECT_FALSE(own.pick({}));
+  EXPECT_FALSE(router_on_b.pick({}));
 }
 
 TEST_F(path_routing, skips_members_that_are_cut_off_or_killed_until_they_return) {
   start_workers(3);
   const auto workers = router_on("A");
-  for (const duration apart : {seconds{0}, seconds{30}}) {  // shorter and longer than the removal timeout
+  for (const duration split_duration : {seconds{0}, seconds{30}}) {  // shorter and longer than the removal timeout
     c.split({"C"});
     EXPECT_TRUE(settles_on(workers, "AB"));
-    c.run(apart);
+    c.run(split_duration);
     c.network.heal_all();
     EXPECT_TRUE(settles_on(workers, "ABC"));
   }
@@ -130,32 +130,33 @@ TEST_F(path_routing, has_no_routees_without_a_majority_and_resumes_when_the_node
   c.settings.membership.keep_majority = true;
   c.settings.membership.majority_delay = seconds{3};
   start_workers(3);
-  const auto earlier = router_on("C");
+  const auto earlier_router = router_on("C");
   c.split({"C"});
-  EXPECT_TRUE(settles_on(earlier, ""));
+  EXPECT_TRUE(settles_on(earlier_router, ""));
   c.run(seconds{30});
-  const auto later = router_on("C");
+  const auto later_router = router_on("C");
   c.run(seconds{1});
   c.network.heal_all();
   c.join_again("C", {"A"});
-  EXPECT_TRUE(settles_on(earlier, "ABC"));
-  EXPECT_TRUE(settles_on(later, "ABC"));
+  EXPECT_TRUE(settles_on(earlier_router, "ABC"));
+  EXPECT_TRUE(settles_on(later_router, "ABC"));
 }
 
 TEST_F(path_routing, chooses_by_hash_identically_on_all_nodes_and_can_choose_by_load) {
   start_workers(3);
-  const auto by_text = word_router::by_hash([](const text_message& job) { return job.text; });
-  const auto settled = router_on("A", {}, by_text);
-  ASSERT_TRUE(settles_on(settled, "ABC"));
-  const auto fresh = router_on("B", {}, by_text);
-  std::set<actor_node> used;
+  const auto by_text = text_router::by_hash([](const text_message& job) { return job.text; });
+  const auto settled_router = router_on("A", {}, by_text);
+  ASSERT_TRUE(settles_on(settled_router, "ABC"));
+  const auto fresh_router = router_on("B", {}, by_text);
+  std::set<actor_node> picked_nodes;
   for (int key = 0; key < 50; ++key) {
     const text_message job{std::to_string(key)};
-    EXPECT_EQ(*used.insert(settled.pick(job).address().node).first, fresh.pick(job).address().node);
+    EXPECT_EQ(*picked_nodes.insert(settled_router.pick(job).address().node).first,
+              fresh_router.pick(job).address().node);
   }
-  EXPECT_EQ(used.size(), 3U);
-  const auto busy = settled.pick_least_in_flight();
-  for (int i = 0; i < 5; ++i) EXPECT_NE(settled.pick_least_in_flight().first, busy.first);
+  EXPECT_EQ(picked_nodes.size(), 3U);
+  const auto busy_pick = settled_router.pick_least_in_flight();
+  for (int i = 0; i < 5; ++i) EXPECT_NE(settled_router.pick_least_in_flight().first, busy_pick.first);
 }
 
 TEST_F(path_routing, limits_its_questions_when_watches_are_refused) {
@@ -168,10 +169,10 @@ TEST_F(path_routing, limits_its_questions_when_watches_are_refused) {
 
 TEST_F(path_routing, removes_its_actor_and_its_watches_when_destroyed) {
   start_workers(2);
-  const std::size_t actors = c.system("A").actor_count();
+  const std::size_t actors_before = c.system("A").actor_count();
   ASSERT_TRUE(settles_on(router_on("A"), "AB"));
   c.run(seconds{1});
-  EXPECT_EQ(c.system("A").actor_count(), actors);
+  EXPECT_EQ(c.system("A").actor_count(), actors_before);
   const std::size_t before = frames_to("A");
   c.system("B").stop(c.system("B").find(worker_path.text()));
   c.run(seconds{1});
@@ -180,7 +181,7 @@ TEST_F(path_routing, removes_its_actor_and_its_watches_when_destroyed) {
 
 TEST_F(path_routing, destroying_routers_just_before_shutdown_makes_no_dead_letter) {
   start_workers(2);
-  std::vector<word_router> routers;
+  std::vector<text_router> routers;
   while (routers.size() < 50) routers.push_back(router_on("A"));
   c.run(seconds{1});
   routers.clear();
@@ -197,17 +198,17 @@ TEST_F(path_routing, reports_missing_routees_and_invalid_arguments) {
   workers.tell({});
   EXPECT_EQ(dead_letters_of("A"), 1U);
   for (const char* path : {"worker", "/user/", "/user/a//b", "/user/a b", "/system/cluster/node"}) {
-    EXPECT_THROW(word_router(c.system("A"), c.at("A").handle, well_known_path<text_message>{path}), refused) << path;
+    EXPECT_THROW(text_router(c.system("A"), c.at("A").handle, well_known_path<text_message>{path}), refused) << path;
   }
   EXPECT_THROW(router_on("A", "a,b"), refused);
-  EXPECT_THROW(word_router(c.system("A"), nullptr, worker_path), refused);
+  EXPECT_THROW(text_router(c.system("A"), nullptr, worker_path), refused);
 }
 
 template <typename Message>
 void expect_golden_content(const Message& sample) {
-  byte_writer into;
-  cluster::path_codec<Message>::write(sample, into);
-  EXPECT_EQ(std::move(into).take(), tests::golden("paths-1").at(std::string{Message::message_name}));
+  byte_writer out;
+  cluster::path_codec<Message>::write(sample, out);
+  EXPECT_EQ(std::move(out).take(), tests::golden("paths-1").at(std::string{Message::message_name}));
 }
 
 TEST(path_messages, keep_their_names_and_bytes) {

@@ -13,32 +13,33 @@ actor_address node_actor_of(const actor_node& node) { return {node, std::string{
 
 }  // namespace
 
-routee_table::routee_table(std::string path, std::string role, std::shared_ptr<const cluster::member_snapshot> present)
+routee_table::routee_table(std::string path, std::string role,
+                           std::shared_ptr<const cluster::member_snapshot> initial_members)
     : path_{std::move(path)}, role_{std::move(role)} {
-  handle_members({std::move(present), {}});
+  handle_members({std::move(initial_members), {}});
   for (auto& [node, entry] : candidates_) {
-    if (is_awaited(node, entry)) entry.reached = stage::presumed;
+    if (is_awaited(node, entry)) entry.stage = query_stage::presumed;
   }
 }
 
-void routee_table::handle_members(const cluster::member_news& news) {
-  members_ = news.now;
-  for (const cluster::member_event& change : news.events) {
+void routee_table::handle_members(const cluster::member_news& update) {
+  members_ = update.now;
+  for (const cluster::member_event& change : update.events) {
     // While a member was unreachable, the watches on it may have ended, or they may end soon. So forget the member and
     // ask it again.
     if (change.kind == cluster::member_event_kind::up || change.kind == cluster::member_event_kind::reachable) {
       forget(change.node);
     }
   }
-  std::vector<actor_node> gone;
+  std::vector<actor_node> departed;
   for (const auto& [node, entry] : candidates_) {
-    if (members_->find(node) == nullptr) gone.push_back(node);
+    if (members_->find(node) == nullptr) departed.push_back(node);
   }
-  for (const actor_node& node : gone) forget(node);
+  for (const actor_node& node : departed) forget(node);
 
   for (const cluster::member& peer : members_->members) {
     if (peer.node == members_->self || !peer.has_role(role_) || !candidates_.try_emplace(peer.node).second) continue;
-    out_.watches.push_back({node_actor_of(peer.node), true});
+    effects_.watches.push_back({node_actor_of(peer.node), true});
     ask(peer.node);
   }
 }
@@ -51,18 +52,18 @@ void routee_table::handle_answer(const actor_address& answer) {
   // and then the next question gets the same answer. Ignore that answer until the next retry, or questions and watches
   // would alternate in a tight loop.
   if (found->second.last_answer == answer.incarnation) return;
-  found->second = {stage::answered, answer.incarnation};
-  out_.watches.push_back({watched_answer(answer.node, answer.incarnation), true});
+  found->second = {query_stage::answered, answer.incarnation};
+  effects_.watches.push_back({watched_answer(answer.node, answer.incarnation), true});
 }
 
 void routee_table::handle_watch_ended(const actor_address& target) {
   const auto found = candidates_.find(target.node);
   if (found == candidates_.end()) return;
-  stage& reached = found->second.reached;
+  query_stage& stage = found->second.stage;
   if (target == node_actor_of(target.node)) {
-    reached = stage::unsupported;
-  } else if (reached == stage::answered) {
-    reached = stage::asked;
+    stage = query_stage::unsupported;
+  } else if (stage == query_stage::answered) {
+    stage = query_stage::asked;
     ask(target.node);
   }
 }
@@ -77,20 +78,20 @@ void routee_table::handle_retry() {
 
 std::vector<actor_address> routee_table::routees() const {
   if (!members_->serves || members_->phase == cluster::phase::ended) return {};
-  std::vector<actor_address> found;
+  std::vector<actor_address> out;
   for (const cluster::member& peer : members_->members) {
     if (!peer.is_reachable || !peer.has_role(role_)) continue;
     if (peer.node == members_->self) {
-      if (members_->phase != cluster::phase::leaving) found.push_back({peer.node, path_, any_incarnation});
+      if (members_->phase != cluster::phase::leaving) out.push_back({peer.node, path_, any_incarnation});
       continue;
     }
     const candidate& entry = candidates_.at(peer.node);
-    if (entry.reached == stage::presumed ||
-        (entry.reached == stage::answered && entry.last_answer != cluster::no_actor)) {
-      found.push_back({peer.node, path_, entry.last_answer.value_or(any_incarnation)});
+    if (entry.stage == query_stage::presumed ||
+        (entry.stage == query_stage::answered && entry.last_answer != cluster::no_actor)) {
+      out.push_back({peer.node, path_, entry.last_answer.value_or(any_incarnation)});
     }
   }
-  return found;
+  return out;
 }
 
 bool routee_table::is_settled() const {
@@ -98,20 +99,22 @@ bool routee_table::is_settled() const {
 }
 
 bool routee_table::is_awaited(const actor_node& node, const candidate& entry) const {
-  return (entry.reached == stage::presumed || entry.reached == stage::asked) && members_->find(node)->is_reachable;
+  return (entry.stage == query_stage::presumed || entry.stage == query_stage::asked) &&
+         members_->find(node)->is_reachable;
 }
 
 actor_address routee_table::watched_answer(const actor_node& node, actor_incarnation answer) const {
   return {node, fmt::format("{}{}", cluster::answer_prefix, path_), answer};
 }
 
-void routee_table::ask(const actor_node& node) { out_.questions.push_back({node, path_, any_incarnation}); }
+void routee_table::ask(const actor_node& node) { effects_.questions.push_back({node, path_, any_incarnation}); }
 
 void routee_table::forget(const actor_node& node) {
   const auto entry = candidates_.extract(node);
   if (entry.empty()) return;
-  out_.watches.push_back({node_actor_of(node), false});
-  if (const auto answer = entry.mapped().last_answer) out_.watches.push_back({watched_answer(node, *answer), false});
+  effects_.watches.push_back({node_actor_of(node), false});
+  if (const auto answer = entry.mapped().last_answer)
+    effects_.watches.push_back({watched_answer(node, *answer), false});
 }
 
 }  // namespace muster::routing

@@ -29,14 +29,14 @@ class routee_table {
 
   /// The current members count as routees even before they answer, so that a new router can be used immediately. Later
   /// members count only after their answer, because a node usually joins before it has spawned its actors.
-  routee_table(std::string path, std::string role, std::shared_ptr<const cluster::member_snapshot> present);
+  routee_table(std::string path, std::string role, std::shared_ptr<const cluster::member_snapshot> initial_members);
 
-  void handle_members(const cluster::member_news& news);
+  void handle_members(const cluster::member_news& update);
   void handle_answer(const actor_address& answer);
   void handle_watch_ended(const actor_address& target);
   /// Repeats the unanswered questions. Call it periodically until `is_settled` is true.
   void handle_retry();
-  [[nodiscard]] effects poll_effects() { return std::exchange(out_, {}); }
+  [[nodiscard]] effects poll_effects() { return std::exchange(effects_, {}); }
 
   /// Returns the routees, sorted by node. The addresses for this node and for members that have not answered yet have
   /// `any_incarnation`.
@@ -46,14 +46,14 @@ class routee_table {
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
 
  private:
-  enum class stage : std::uint8_t {
+  enum class query_stage : std::uint8_t {
     presumed,  ///< was asked, and counts as a routee until it answers
     asked,
     answered,
     unsupported,  ///< the member's version of the library does not support path routers
   };
   struct candidate {
-    stage reached{stage::asked};
+    query_stage stage{query_stage::asked};
     std::optional<actor_incarnation> last_answer{};
   };
 
@@ -66,7 +66,7 @@ class routee_table {
   std::string role_;
   std::shared_ptr<const cluster::member_snapshot> members_;
   std::map<actor_node, candidate> candidates_;  // the other members that have the role
-  effects out_;
+  effects effects_;
 };
 
 }  // namespace muster::routing

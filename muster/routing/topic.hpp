@@ -29,7 +29,7 @@ class topic {
   topic(const receptionist::handle& services, std::string_view name)
       : key_{routing::relay_key(name)},
         id_{std::string{name}, message_name<T>},
-        local_{routing::local_topics::for_receptionist(services)} {
+        topics_{routing::local_topics::for_receptionist(services)} {
     message::require_sendable<T>();
     static_assert(named_message<T>, "the type of a topic needs a muster::message_name, even if it is a variant");
   }
@@ -50,10 +50,10 @@ class topic {
   /// - `invalid_argument`: the ref is null, stopped or remote.
   /// - `unavailable`: the actor system is stopping.
   [[nodiscard]] result<void> subscribe(const actor_ref<T>& subscriber) const {
-    return local_->subscribe(id_, subscriber, [this](const spawn_options& options) { return spawn_relay(options); });
+    return topics_->subscribe(id_, subscriber, [this](const spawn_options& options) { return spawn_relay(options); });
   }
   /// A message that was already published may still arrive.
-  void unsubscribe(const any_ref& subscriber) const { local_->unsubscribe(id_, subscriber); }
+  void unsubscribe(const any_ref& subscriber) const { topics_->unsubscribe(id_, subscriber); }
 
   [[nodiscard]] const std::string& name() const noexcept { return id_.name; }
 
@@ -61,15 +61,15 @@ class topic {
   template <typename Visit>
   std::size_t for_each_relay(const Visit& visit) const {
     std::size_t count = 0;
-    const auto listed = local_->services().lookup(key_).refs;
-    for (const actor_ref<T>& relay : listed) {
+    const auto listed_relays = topics_->services().lookup(key_).refs;
+    for (const actor_ref<T>& relay : listed_relays) {
       if (!relay.is_remote()) continue;
       visit(relay);
       ++count;
     }
     // A relay is the actor that copies messages to the subscribers on its node. Look up this node's relay directly,
     // because the receptionist lists it only some time after `subscribe`.
-    if (const auto relay = receptionist::ref_for<T>(local_->relay(id_))) {
+    if (const auto relay = receptionist::ref_for<T>(topics_->relay(id_))) {
       visit(relay);
       ++count;
     }
@@ -77,8 +77,8 @@ class topic {
   }
 
   [[nodiscard]] result<receptionist::register_> spawn_relay(const spawn_options& options) const {
-    auto relay = local_->try_spawn<T>(options, [local = local_, id = id_](const T& content) {
-      const routing::subscriber_list subscribers = local->subscribers(id);
+    auto relay = topics_->try_spawn<T>(options, [topics = topics_, id = id_](const T& content) {
+      const routing::subscriber_list subscribers = topics->subscribers(id);
       if (!subscribers) return;
       for (const any_ref& subscriber : *subscribers) {
         if (!subscriber.is_stopped()) receptionist::ref_for<T>(subscriber).tell(content);
@@ -90,7 +90,7 @@ class topic {
 
   service_key<T> key_;
   routing::topic_id id_;
-  std::shared_ptr<routing::local_topics> local_;
+  std::shared_ptr<routing::local_topics> topics_;
 };
 
 }  // namespace muster

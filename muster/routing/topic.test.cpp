@@ -35,14 +35,14 @@ namespace {
 
 class publishing : public routing_test {
  protected:
-  topic<text_message> news_on(const std::string& name) { return {nodes.at(name), "news"}; }
+  topic<text_message> topic_on(const std::string& name) { return {nodes.at(name), "news"}; }
   probe<text_message> subscriber_on(const std::string& name, const spawn_options& options = {}) {
     probe<text_message> subscriber{c.system(name), options};
-    EXPECT_TRUE(news_on(name).subscribe(subscriber.ref()));
+    EXPECT_TRUE(topic_on(name).subscribe(subscriber.ref()));
     return subscriber;
   }
   bool sees_nodes(const std::string& name, std::size_t count) {
-    return c.run_until([&] { return news_on(name).node_count() == count; }, seconds{30});
+    return c.run_until([&] { return topic_on(name).node_count() == count; }, seconds{30});
   }
 };
 
@@ -52,7 +52,7 @@ TEST_F(publishing, to_1000_subscribers_on_four_nodes_takes_one_frame_for_each_no
   std::vector<probe<text_message>> subscribers;
   while (subscribers.size() < 1000) subscribers.push_back(subscriber_on(hosts[subscribers.size() % 4]));
   c.run(seconds{5});
-  EXPECT_EQ(news_on("A").publish({"hello"}), 4U);
+  EXPECT_EQ(topic_on("A").publish({"hello"}), 4U);
   c.run(seconds{1});
   for (const auto& subscriber : subscribers) ASSERT_EQ(texts(subscriber), words{"hello"});
   for (const std::string& host : hosts) EXPECT_EQ(frames_to(host), 1U);
@@ -62,13 +62,13 @@ TEST_F(publishing, to_1000_subscribers_on_four_nodes_takes_one_frame_for_each_no
 TEST_F(publishing, delivers_in_order_and_once_although_the_network_reorders_and_duplicates) {
   nodes.start_all(2);
   const auto remote = subscriber_on("B");
-  ASSERT_TRUE(news_on("B").subscribe(remote.ref()));
+  ASSERT_TRUE(topic_on("B").subscribe(remote.ref()));
   ASSERT_TRUE(sees_nodes("A", 1));
   c.network.link_faults = {.duplicated_percent = 30, .in_order = false};
   const auto local = subscriber_on("A");
   words sent;
   while (sent.size() < 200) {
-    news_on("A").publish({sent.emplace_back(std::to_string(sent.size()))});
+    topic_on("A").publish({sent.emplace_back(std::to_string(sent.size()))});
     c.run(std::chrono::microseconds{50});
   }
   c.run(seconds{1});
@@ -94,16 +94,16 @@ TEST_F(publishing, reaches_a_node_only_while_it_has_subscribers) {
     const auto stopping = subscriber_on("B");
     const auto leaving = subscriber_on("B");
     ASSERT_TRUE(sees_nodes("A", 1));
-    news_on("A").publish({"in time"});
+    topic_on("A").publish({"in time"});
     c.run(seconds{5});
-    const std::size_t actors = c.system("B").actor_count();
+    const std::size_t actors_before = c.system("B").actor_count();
     c.system("B").stop(stopping.ref());
-    news_on("B").unsubscribe(leaving.ref());
-    EXPECT_EQ(news_on("A").publish({"too late"}), 1U);
+    topic_on("B").unsubscribe(leaving.ref());
+    EXPECT_EQ(topic_on("A").publish({"too late"}), 1U);
     c.run(pause);
-    EXPECT_EQ(news_on("A").node_count(), 0U);
+    EXPECT_EQ(topic_on("A").node_count(), 0U);
     EXPECT_EQ(texts(leaving), words{"in time"});
-    EXPECT_EQ(actors - c.system("B").actor_count(), pause == seconds{1} ? 1U : 2U);
+    EXPECT_EQ(actors_before - c.system("B").actor_count(), pause == seconds{1} ? 1U : 2U);
   }
   EXPECT_EQ(dead_letters_of("A") + dead_letters_of("B"), 0U);
 }
@@ -112,19 +112,19 @@ TEST_F(publishing, rejects_a_subscriber_beyond_a_bound_and_names_the_bound) {
   nodes.start("A", {}, receptionist::options{}.max_subscribers_per_key(1).max_subscribers_total(2));
   const auto first = subscriber_on("A");
   const auto late = nodes.actor("A", "late").ref();
-  EXPECT_EQ(news_on("A").subscribe(late).error().message,
+  EXPECT_EQ(topic_on("A").subscribe(late).error().message,
             "/user/late cannot subscribe to the topic 'news': the limit of 1 is reached "
             "(cluster.receptionist.max-subscribers-per-key)");
   EXPECT_TRUE(topic<text_message>(nodes.at("A"), "sports").subscribe(first.ref()));
-  const topic<text_message> arts{nodes.at("A"), "arts"};
-  EXPECT_EQ(arts.subscribe(late).error().code, errc::limit_exceeded);
-  EXPECT_TRUE(
-      arts.subscribe(late).error().message.ends_with("2 is reached (cluster.receptionist.max-subscribers-total)"));
-  EXPECT_TRUE(news_on("A").subscribe(first.ref()));
+  const topic<text_message> arts_topic{nodes.at("A"), "arts"};
+  EXPECT_EQ(arts_topic.subscribe(late).error().code, errc::limit_exceeded);
+  EXPECT_TRUE(arts_topic.subscribe(late).error().message.ends_with(
+      "2 is reached (cluster.receptionist.max-subscribers-total)"));
+  EXPECT_TRUE(topic_on("A").subscribe(first.ref()));
   c.system("A").stop(first.ref());
   c.run(seconds{1});
-  EXPECT_TRUE(news_on("A").subscribe(late));
-  EXPECT_TRUE(arts.subscribe(late));
+  EXPECT_TRUE(topic_on("A").subscribe(late));
+  EXPECT_TRUE(arts_topic.subscribe(late));
 }
 
 TEST_F(publishing, refuses_invalid_names_and_subscribers) {
@@ -134,7 +134,7 @@ TEST_F(publishing, refuses_invalid_names_and_subscribers) {
   const auto foreign = nodes.actor("B", "foreign").ref();
   for (const auto& invalid : {actor_ref<text_message>{}, foreign,
                               message::remote_ref_of<text_message>(c.system("A").kernel(), foreign.address())}) {
-    EXPECT_EQ(news_on("A").subscribe(invalid).error().code, errc::invalid_argument);
+    EXPECT_EQ(topic_on("A").subscribe(invalid).error().code, errc::invalid_argument);
   }
 }
 
@@ -142,7 +142,7 @@ TEST_F(publishing, to_a_full_mailbox_is_a_dead_letter_for_that_subscriber_alone)
   nodes.start_all(1);
   const auto slow = subscriber_on("A", {.mailbox = {.capacity = 2}});
   const auto quick = subscriber_on("A");
-  for (int i = 0; i < 10; ++i) news_on("A").publish({});
+  for (int i = 0; i < 10; ++i) topic_on("A").publish({});
   c.run(seconds{1});
   EXPECT_EQ(quick.messages().size(), 10U);
   EXPECT_EQ(slow.messages().size(), 2U);
@@ -161,13 +161,13 @@ TEST_F(publishing, reaches_an_actor_that_subscribed_while_its_node_was_not_a_mem
 }
 
 TEST(topic, works_without_a_cluster_and_survives_a_copy_constructor_that_throws) {
-  muster::testing::test_system local;
-  const topic<fragile> news{receptionist::start(local.system, nullptr), "news"};
-  const probe<fragile> subscriber{local.system};
-  ASSERT_TRUE(news.subscribe(subscriber.ref()));
-  for (int i = 0; i < 100; ++i) news.publish(fragile{1});
-  news.publish(fragile{2});
-  local.run();
+  muster::testing::test_system harness;
+  const topic<fragile> news_topic{receptionist::start(harness.system, nullptr), "news"};
+  const probe<fragile> subscriber{harness.system};
+  ASSERT_TRUE(news_topic.subscribe(subscriber.ref()));
+  for (int i = 0; i < 100; ++i) news_topic.publish(fragile{1});
+  news_topic.publish(fragile{2});
+  harness.run();
   EXPECT_EQ(subscriber.messages().size(), 1U);
 }
 

@@ -10,11 +10,11 @@ void topic_registrar::receive(context& self, message_type input) {
     return update_registration(self, change->id);
   }
   const topic_id& id = std::get<relay_timeout>(input).id;
-  const any_ref unused = topics_->take_unused_relay(id);
-  if (!unused) return update_registration(self, id);
+  const any_ref unused_relay = topics_->take_unused_relay(id);
+  if (!unused_relay) return update_registration(self, id);
   // The *relay* is the actor that copies a topic's messages to the local subscribers. Stop it without draining its
   // mailbox. A new relay may start at any moment, and two running relays could reorder messages.
-  self.stop(unused, stop_when::now);
+  self.stop(unused_relay, stop_when::now);
   relays_.erase(id);
 }
 
