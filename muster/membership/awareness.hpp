@@ -14,7 +14,7 @@ class awareness {
  public:
   explicit awareness(std::size_t score_max) noexcept : max_{score_max} {}
 
-  void raise_score(std::size_t by = 1) noexcept { score_ = std::min(max_, score_ + by); }
+  void raise_score(std::size_t amount = 1) noexcept { score_ = std::min(max_, score_ + amount); }
   void lower_score() noexcept { score_ -= score_ > 0 ? 1 : 0; }
 
   [[nodiscard]] std::size_t score() const noexcept { return score_; }

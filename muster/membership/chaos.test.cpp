@@ -13,10 +13,10 @@ namespace {
 class chaos {
  public:
   explicit chaos(std::uint64_t seed) : net_{seed}, seed_{seed} {
-    all_ = names(3 + net_.random().below(tests::sanitized ? 6 : 18));
+    names_ = names(3 + net_.random().below(tests::sanitized ? 6 : 18));
     keeps_majority_ = net_.random().chance(1, 4);
-    for (const auto& name : all_) {
-      net_.start(state(name));
+    for (const auto& name : names_) {
+      net_.start(options_for(name));
     }
   }
 
@@ -27,15 +27,15 @@ class chaos {
                           .duplicated_percent = random.below(10),
                           .delay_min = std::chrono::microseconds{100},
                           .delay_max = milliseconds{random.chance(1, 4) ? 1 + random.below(500) : 1 + random.below(5)}};
-      act();
+      inject_fault();
       net_.run(milliseconds{random.below(random.chance(1, 5) ? 120'000 : 5'000)});
     }
     converge();
   }
 
  private:
-  options state(const std::string& name) {
-    options out = network::defaults(name, {"n00", "n01", any()});
+  options options_for(const std::string& name) {
+    options out = network::defaults(name, {"n00", "n01", random_name()});
     out.keep_majority = keeps_majority_;
     out.removal_timeout = seconds{20};
     out.majority_delay = seconds{8};
@@ -45,19 +45,19 @@ class chaos {
     return out;
   }
 
-  const std::string& any() { return all_[net_.random().below(all_.size())]; }
-  bool runs(const std::string& name) { return net_.at(name).participant != nullptr; }
+  const std::string& random_name() { return names_[net_.random().below(names_.size())]; }
+  bool is_running(const std::string& name) { return net_.at(name).participant != nullptr; }
 
-  void act() {
-    const std::string name = any();
+  void inject_fault() {
+    const std::string name = random_name();
     switch (net_.random().below(9)) {
       case 0: net_.crash(name, net_.random().chance(1, 2)); break;
       case 1:
-      case 2: net_.start(state(name)); break;
-      case 3: net_.cut(name, any()); break;
+      case 2: net_.start(options_for(name)); break;
+      case 3: net_.cut(name, random_name()); break;
       case 4: {
         std::vector<std::string> side;
-        for (const auto& item : all_) {
+        for (const auto& item : names_) {
           if (net_.random().chance(1, 2)) side.push_back(item);
         }
         net_.split(side);
@@ -66,17 +66,17 @@ class chaos {
       case 5: net_.heal(); break;
       case 6: net_.pause(name); break;
       case 7:
-        for (const auto& item : all_) {
+        for (const auto& item : names_) {
           net_.resume(item);
         }
         break;
       case 8:
-        if (runs(name) && !net_.at(name).paused) {
+        if (is_running(name) && !net_.at(name).paused) {
           if (net_.random().chance(1, 3)) {
             net_.leave(name);
           } else {
             // A connection may break although the peer is alive.
-            net_.at(name).participant->handle_connection_lost(network::address_of(any()), net_.now());
+            net_.at(name).participant->handle_connection_lost(network::address_of(random_name()), net_.now());
             net_.pump(net_.at(name));
           }
         }
@@ -87,40 +87,40 @@ class chaos {
   void converge() {
     net_.heal();
     net_.link_faults = {};
-    for (const auto& name : all_) {
+    for (const auto& name : names_) {
       net_.resume(name);
     }
     net_.run(seconds{5});  // lets pending leaves finish
-    for (const auto& name : all_) {
-      if (!runs(name)) net_.start(state(name));
+    for (const auto& name : names_) {
+      if (!is_running(name)) net_.start(options_for(name));
     }
     // Long enough to remove the dead members and to retry every address.
-    const bool equal = net_.run_until([&] { return net_.agree(all_); }, minutes{3});
-    EXPECT_TRUE(equal) << "seed " << seed_ << report();
+    const bool has_converged = net_.run_until([&] { return net_.agree(names_); }, minutes{3});
+    EXPECT_TRUE(has_converged) << "seed " << seed_ << report();
     net_.run(minutes{2});
-    EXPECT_TRUE(net_.agree(all_)) << "seed " << seed_ << ": the views must stay equal" << report();
+    EXPECT_TRUE(net_.agree(names_)) << "seed " << seed_ << ": the views must stay equal" << report();
   }
 
   std::string report() {
-    std::string out = "\ntruth: " + net_.truth(all_);
-    for (const auto& name : all_) {
-      out +=
-          fmt::format("\n{}: {}", name, runs(name) ? net_.view(name) : net_.at(name).replaced.value_or("does not run"));
+    std::string out = "\ntruth: " + net_.truth(names_);
+    for (const auto& name : names_) {
+      out += fmt::format("\n{}: {}", name,
+                         is_running(name) ? net_.view(name) : net_.at(name).replaced.value_or("does not run"));
     }
     return out;
   }
 
   network net_;
   std::uint64_t seed_;
-  std::vector<std::string> all_;
+  std::vector<std::string> names_;
   bool keeps_majority_{false};
 };
 
 TEST(chaos, ends_with_equal_and_correct_views) {
-  const char* const asked = std::getenv("MUSTER_SEED");
-  const std::uint64_t first = asked != nullptr ? std::stoull(asked) : 1;
+  const char* const seed_text = std::getenv("MUSTER_SEED");
+  const std::uint64_t first = seed_text != nullptr ? std::stoull(seed_text) : 1;
   constexpr std::uint64_t seeds = tests::threads_sanitized ? 1 : tests::sanitized ? 2 : 16;
-  const std::uint64_t last = asked != nullptr ? first : seeds;
+  const std::uint64_t last = seed_text != nullptr ? first : seeds;
   for (std::uint64_t seed = first; seed <= last && !HasFailure(); ++seed) {
     chaos{seed}.run();
     if (HasFailure()) std::cout << "replay with MUSTER_SEED=" << seed << "\n";

@@ -47,9 +47,9 @@ void participant::protocol::merge_about_self(const claim& claim, claim_source so
     }
     return;
   }
-  accused_ = true;
-  called_unreachable_ =
-      called_unreachable_ || (claim.state == claim_state::unreachable && source == claim_source::news);
+  is_accused_ = true;
+  is_called_unreachable_ =
+      is_called_unreachable_ || (claim.state == claim_state::unreachable && source == claim_source::news);
   if (claim.counter >= counter) {
     if (source == claim_source::news && claim.accuser.value() != 0) {
       awareness_.raise_score();  // being suspected is a sign of being slow (Lifeguard, section IV-A)
@@ -96,28 +96,28 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
 }
 
 void participant::protocol::merge_about_member(slot index, const claim& claim, claim_source source) {
-  const auto& known = table_.at(index);
-  if (claim.counter < known.counter || (claim.counter == known.counter && claim.state < known.state)) {
+  const auto& entry = table_.at(index);
+  if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
     if (lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
       announce(index);  // correct the sender before it takes over this member's work
     }
     return;
   }
-  const bool newer = claim.counter > known.counter;
+  const bool is_newer = claim.counter > entry.counter;
   switch (claim.state) {
     case claim_state::alive:
-      if (newer) set_alive(index, claim.counter);
+      if (is_newer) set_alive(index, claim.counter);
       break;
     case claim_state::suspect:
       if (source == claim_source::table || source == claim_source::own_join) {
-        if (!newer && known.state == claim_state::alive) {
-          challenge(known.member);
-        } else if (newer) {
+        if (!is_newer && entry.state == claim_state::alive) {
+          challenge(entry.member);
+        } else if (is_newer) {
           set_alive(index, claim.counter);  // accept the higher counter, but believe a suspicion only from gossip
         }
-      } else if (!newer && known.state == claim_state::suspect) {
-        if (auto& ongoing = suspicions_.at(index); claim.accuser.value() != 0 && ongoing.confirm(claim.accuser)) {
-          at(ongoing.deadline(), timer_kind::suspicion_ends, index);
+      } else if (!is_newer && entry.state == claim_state::suspect) {
+        if (auto& suspicion = suspicions_.at(index); claim.accuser.value() != 0 && suspicion.confirm(claim.accuser)) {
+          set_timer(suspicion.deadline(), timer_kind::suspicion_ends, index);
           announce(index, claim.accuser);
         }
       } else {
@@ -127,9 +127,9 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
     case claim_state::unreachable:
       // After a split, the other side's member table lists the members of this side as unreachable. Accepting that
       // would make members flap, so a member that is alive here is asked to refute the claim.
-      if (source != claim_source::news && !newer && known.state == claim_state::alive) {
-        challenge(known.member);
-      } else if (newer || known.state != claim_state::unreachable) {
+      if (source != claim_source::news && !is_newer && entry.state == claim_state::alive) {
+        challenge(entry.member);
+      } else if (is_newer || entry.state != claim_state::unreachable) {
         set_unreachable(index, claim.counter);
       }
       break;
@@ -146,10 +146,10 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
   const slot same_address = table_.find_address(claim.address);
   for (const slot holder : {same_name, same_address}) {
     if (holder == none) continue;
-    const member& held = *table_.at(holder).member;
-    if (!is_later(claim.incarnation, claim.name, held)) {
+    const member& current = *table_.at(holder).member;
+    if (!is_later(claim.incarnation, claim.name, current)) {
       // Stale news about the predecessor of a current member.
-      departed_.add(member_of(claim), claim_state::removed, now_ + options_.removed_horizon);
+      departed_.add(to_member(claim), claim_state::removed, now_ + options_.removed_horizon);
       return;
     }
   }
@@ -168,34 +168,35 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
   add_member(claim, source);
 }
 
-bool participant::protocol::replace_holder(slot holder, const claim& to) {
+bool participant::protocol::replace_holder(slot holder, const claim& successor) {
   if (holder != member_table::self) {
     remove(holder, claim_state::removed);
     return false;
   }
-  if (to.name == self_->name && to.address != self_->address) {
+  if (successor.name == self_->name && successor.address != self_->address) {
     out_.replaced = fmt::format(
         "another process named '{}' has joined the cluster '{}' from {}, after this one at {}: names must be "
         "unique; give one of the two another name",
-        self_->name, options_.cluster, to.address, self_->address);
+        self_->name, options_.cluster, successor.address, self_->address);
     end();
     return true;
   }
   // No other process can be alive at our address. The claim is about a predecessor, which got a higher incarnation
   // because its clock was ahead.
-  request_rejoin(to.incarnation, {}, "other members remember a later incarnation at the address of this process");
+  request_rejoin(successor.incarnation, {},
+                 "other members remember a later incarnation at the address of this process");
   return true;
 }
 
-member_ptr participant::protocol::member_of(const claim& claim) {
+member_ptr participant::protocol::to_member(const claim& claim) {
   return options_.pool != nullptr ? options_.pool->share(claim.name, claim.incarnation, claim.address, claim.meta)
                                   : make_member(claim.name, claim.incarnation, claim.address, claim.meta);
 }
 
 void participant::protocol::add_member(const claim& claim, claim_source source) {
   const bool was_alone = table_.size() == 1;
-  const slot index = table_.add(member_of(claim), claim_state::alive, claim.counter, random_);
-  changed();
+  const slot index = table_.add(to_member(claim), claim_state::alive, claim.counter, random_);
+  mark_changed();
   emit(event_kind::up, table_.at(index).member);
   if (lease_) lease_->add(index, table_.at(index).member, driver_now_);
   if (watched_ != none) consider_watching(index);
@@ -212,7 +213,7 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
   table_.set(index, claim_state::alive, counter);
   if (was_unreachable) {
     if (lease_) lease_->set_reachable(index, driver_now_);
-    changed();
+    mark_changed();
     // If `out_.silenced` still holds an unsent report that this member has stopped serving, withdraw it.
     std::erase(out_.silenced, table_.at(index).member);
     emit(event_kind::reachable, table_.at(index).member);
@@ -225,8 +226,8 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
 void participant::protocol::set_suspect(slot index, std::uint32_t counter, incarnation accuser) {
   if (table_.at(index).state != claim_state::alive) set_alive(index, counter);
   suspicions_.erase(index);
-  const auto started = suspicions_.emplace(index, suspicion{options_, table_.size(), accuser, now_}).first;
-  at(started->second.deadline(), timer_kind::suspicion_ends, index);
+  const auto it = suspicions_.emplace(index, suspicion{options_, table_.size(), accuser, now_}).first;
+  set_timer(it->second.deadline(), timer_kind::suspicion_ends, index);
   table_.set(index, claim_state::suspect, counter);
   announce(index, accuser);
   if (accuser == self_->incarnation) {
@@ -253,8 +254,8 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
   table_.set(index, claim_state::unreachable, counter);
   if (was_reachable) {
     removals_[index] = now_ + options_.removal_timeout;
-    at(removals_[index], timer_kind::removal, index);
-    changed();
+    set_timer(removals_[index], timer_kind::removal, index);
+    mark_changed();
     emit(event_kind::unreachable, table_.at(index).member);
     if (index == watched_) watched_ = none;
     reconsider_majority();
@@ -274,17 +275,17 @@ void participant::protocol::remove(slot index, claim_state state) {
   suspicions_.erase(index);
   removals_.erase(index);
   if (index == watched_) watched_ = none;
-  if (const auto probing = probe_of_.find(member.get()); probing != probe_of_.end()) {
-    end_probe(std::uint64_t{probing->second});
+  if (const auto found = probe_by_target_.find(member.get()); found != probe_by_target_.end()) {
+    end_probe(std::uint64_t{found->second});
   }
   departed_.add(member, state, now_ + options_.removed_horizon);
-  changed();
+  mark_changed();
   emit(state == claim_state::left ? event_kind::left : event_kind::removed, member);
   if (state == claim_state::removed) {
-    if (former_.size() < options_.former_addresses_max) {
-      former_.push_back(member);
+    if (former_members_.size() < options_.former_addresses_max) {
+      former_members_.push_back(member);
     } else {
-      former_[random_.below(former_.size())] = member;
+      former_members_[random_.below(former_members_.size())] = member;
     }
   }
   announce_departure(member, state);

@@ -5,12 +5,12 @@ namespace muster::membership {
 void departed::add(member_ptr member, claim_state state, instant forget_at) {
   if (find(member->name, member->incarnation) != nullptr) return;
   if (records_.size() >= count_max_) {
-    forget_first();
+    forget_earliest();
   }
   const std::uint64_t key = member->key;
-  const auto at = records_.emplace(
+  const auto it = records_.emplace(
       key, record{.member = std::move(member), .state = state, .forget_at = forget_at, .notified_at = {}});
-  by_time_.emplace(std::pair{forget_at, ++arrivals_}, &at->second);
+  by_expiry_.emplace(std::pair{forget_at, ++arrivals_}, &it->second);
 }
 
 departed::record* departed::find(std::string_view name, incarnation number) {
@@ -18,8 +18,8 @@ departed::record* departed::find(std::string_view name, incarnation number) {
     return nullptr;  // a shortcut for the common case, because `find` runs for every incoming `claim`
   }
   const auto [first, last] = records_.equal_range(identity_key(name, number));
-  for (auto at = first; at != last; ++at) {
-    if (at->second.member->incarnation == number && at->second.member->name == name) return &at->second;
+  for (auto it = first; it != last; ++it) {
+    if (it->second.member->incarnation == number && it->second.member->name == name) return &it->second;
   }
   return nullptr;
 }
@@ -29,19 +29,19 @@ const departed::record* departed::find(std::string_view name, incarnation number
 }
 
 void departed::expire(instant now) {
-  while (!by_time_.empty() && by_time_.begin()->first.first <= now) {
-    forget_first();
+  while (!by_expiry_.empty() && by_expiry_.begin()->first.first <= now) {
+    forget_earliest();
   }
 }
 
-instant departed::next_expiry() const { return by_time_.empty() ? instant_never : by_time_.begin()->first.first; }
+instant departed::next_expiry() const { return by_expiry_.empty() ? instant_never : by_expiry_.begin()->first.first; }
 
-void departed::forget_first() {
-  const record* const first = by_time_.begin()->second;
-  auto at = records_.equal_range(first->member->key).first;
-  while (&at->second != first) ++at;
-  records_.erase(at);
-  by_time_.erase(by_time_.begin());
+void departed::forget_earliest() {
+  const record* const first = by_expiry_.begin()->second;
+  auto it = records_.equal_range(first->member->key).first;
+  while (&it->second != first) ++it;
+  records_.erase(it);
+  by_expiry_.erase(by_expiry_.begin());
 }
 
 }  // namespace muster::membership

@@ -45,15 +45,15 @@ class departed {
   }
 
  private:
-  using by_key = std::unordered_multimap<std::uint64_t, record>;
+  using record_map = std::unordered_multimap<std::uint64_t, record>;
 
-  void forget_first();
+  void forget_earliest();
 
   std::size_t count_max_;
-  by_key records_;
+  record_map records_;
   // The arrival number breaks ties between equal times deterministically. The values are pointers, because a rehash
   // of `records_` invalidates iterators.
-  std::map<std::pair<instant, std::uint64_t>, const record*> by_time_;
+  std::map<std::pair<instant, std::uint64_t>, const record*> by_expiry_;
   std::uint64_t arrivals_{0};
 };
 

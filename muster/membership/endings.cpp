@@ -19,7 +19,7 @@ constexpr std::size_t rejoin_extra_seeds_max = 8;
 void participant::protocol::send_removed_notice(departed::record& target, std::string_view address, bool is_answer) {
   if (address.empty() || (!is_answer && target.notified_at && now_ - *target.notified_at < notice_interval)) return;
   target.notified_at = now_;
-  removed_notice out{.sender = introduce(),
+  removed_notice out{.sender = own_introduction(),
                      .side_size = table_.reachable(),
                      .side_lowest = lowest_address(true),
                      .is_answer = is_answer,
@@ -31,18 +31,18 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
   const auto is_later = [&](slot index) {
     return index != none && table_.at(index).member->incarnation > target.member->incarnation;
   };
-  slot successor = table_.find_name(target.member->name);
-  if (!is_later(successor)) successor = table_.find_address(address);
-  if (is_later(successor)) {
-    const member& later = *table_.at(successor).member;
-    out.successor = later.incarnation;
-    out.successor_name = later.name;
-    out.successor_address = later.address;
+  slot successor_index = table_.find_name(target.member->name);
+  if (!is_later(successor_index)) successor_index = table_.find_address(address);
+  if (is_later(successor_index)) {
+    const member& successor = *table_.at(successor_index).member;
+    out.successor = successor.incarnation;
+    out.successor_name = successor.name;
+    out.successor_address = successor.address;
   }
   send_handshake(nullptr, address, target.member->incarnation, out, traffic::bulk);
 }
 
-void participant::protocol::handle_removed_notice(const message& from, const removed_notice& notice,
+void participant::protocol::handle_removed_notice(const message& message, const removed_notice& notice,
                                                   bool sender_is_removed) {
   if (notice.sender.cluster != options_.cluster) {
     ++counters_.other_cluster;
@@ -50,7 +50,7 @@ void participant::protocol::handle_removed_notice(const message& from, const rem
   }
   if (phase_ == phase::leaving) {
     std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) {
-      return member->name == from.from.name && member->incarnation == from.from.incarnation;
+      return member->name == message.from.name && member->incarnation == message.from.incarnation;
     });
     if (leave_unconfirmed_.empty()) continue_leave();
     return;
@@ -81,13 +81,14 @@ void participant::protocol::handle_removed_notice(const message& from, const rem
   if (sender_is_removed) {
     // After a long split each side has removed the other. The smaller side rejoins, so the larger one keeps its state.
     // Both sides decide from the same numbers.
-    const auto mine = std::tuple{table_.reachable(), lowest_address(true)};
-    const auto theirs = std::tuple{static_cast<std::size_t>(notice.side_size), notice.side_lowest};
-    const bool stays = std::get<0>(mine) != std::get<0>(theirs)   ? std::get<0>(mine) > std::get<0>(theirs)
-                       : std::get<1>(mine) != std::get<1>(theirs) ? std::get<1>(mine) < std::get<1>(theirs)
-                                                                  : self_->incarnation < from.from.incarnation;
-    if (stays) {
-      if (auto* record = departed_.find(from.from.name, from.from.incarnation);
+    const auto own_side = std::tuple{table_.reachable(), lowest_address(true)};
+    const auto other_side = std::tuple{static_cast<std::size_t>(notice.side_size), notice.side_lowest};
+    const bool keeps_incarnation =
+        std::get<0>(own_side) != std::get<0>(other_side)   ? std::get<0>(own_side) > std::get<0>(other_side)
+        : std::get<1>(own_side) != std::get<1>(other_side) ? std::get<1>(own_side) < std::get<1>(other_side)
+                                                           : self_->incarnation < message.from.incarnation;
+    if (keeps_incarnation) {
+      if (auto* record = departed_.find(message.from.name, message.from.incarnation);
           record != nullptr && !notice.is_answer) {
         send_removed_notice(*record, notice.sender.address, true);
       }
@@ -96,25 +97,25 @@ void participant::protocol::handle_removed_notice(const message& from, const rem
   }
   request_rejoin(
       self_->incarnation, notice.sender.address,
-      fmt::format("'{}' at {} says that this process has been removed", from.from.name, notice.sender.address));
+      fmt::format("'{}' at {} says that this process has been removed", message.from.name, notice.sender.address));
 }
 
-void participant::protocol::request_rejoin(incarnation above, std::string_view told_by, std::string reason) {
-  rejoin out{.above = above, .invited_by = std::string{told_by}, .seeds = {}, .reason = std::move(reason)};
-  const auto add = [&](std::string_view address) {
+void participant::protocol::request_rejoin(incarnation above, std::string_view invited_by, std::string reason) {
+  rejoin out{.above = above, .invited_by = std::string{invited_by}, .seeds = {}, .reason = std::move(reason)};
+  const auto add_seed = [&](std::string_view address) {
     if (address != self_->address && std::ranges::find(out.seeds, address) == out.seeds.end()) {
       out.seeds.emplace_back(address);
     }
   };
   for (const seed& seed : seeds_) {
-    add(seed.address);
+    add_seed(seed.address);
   }
-  if (told_by.empty()) {
+  if (invited_by.empty()) {
     // No member has invited this process with a `removed_notice`, so also use some live members as seeds.
-    const std::size_t enough = out.seeds.size() + rejoin_extra_seeds_max;
+    const std::size_t seed_limit = out.seeds.size() + rejoin_extra_seeds_max;
     table_.for_each([&](slot index) {
-      if (out.seeds.size() < enough && table_.at(index).state == claim_state::alive) {
-        add(table_.at(index).member->address);
+      if (out.seeds.size() < seed_limit && table_.at(index).state == claim_state::alive) {
+        add_seed(table_.at(index).member->address);
       }
     });
   }
@@ -127,7 +128,7 @@ void participant::protocol::end() {
   phase_ = phase::ended;
   news_.clear();
   probes_.clear();
-  probe_of_.clear();
+  probe_by_target_.clear();
   relayed_probes_.clear();
   pending_hellos_.clear();
 }
@@ -140,15 +141,15 @@ void participant::protocol::handle_leave(instant now) {
   phase_ = phase::leaving;
   next_join_ = instant_never;
   next_probe_ = instant_never;
-  majority_at_ = instant_never;
+  majority_deadline_ = instant_never;
   leave_deadline_ = now_ + options_.leave_timeout;
   first_leave_sequence_ = sequence_ + 1;
-  const auto fits = [&](slot index) {
+  const auto is_eligible = [&](slot index) {
     return table_.at(index).state != claim_state::unreachable &&
            std::ranges::find(leave_unconfirmed_, table_.at(index).member) == leave_unconfirmed_.end();
   };
   while (leave_unconfirmed_.size() < leave_pings_max) {
-    const slot index = table_.pick(random_, fits);
+    const slot index = table_.pick(random_, is_eligible);
     if (index == none) break;
     leave_unconfirmed_.push_back(table_.at(index).member);
   }
@@ -175,18 +176,18 @@ void participant::protocol::continue_leave() {
 void participant::protocol::reconsider_majority() {
   if (!options_.keep_majority || phase_ == phase::leaving || phase_ == phase::ended) return;
   // A split is detected one member at a time, so decide only after a period without changes.
-  majority_at_ = table_.unreachable() == 0 ? instant_never : now_ + options_.majority_delay;
+  majority_deadline_ = table_.unreachable() == 0 ? instant_never : now_ + options_.majority_delay;
 }
 
 void participant::protocol::decide_majority() {
-  majority_at_ = instant_never;
-  const std::size_t here = table_.reachable();
-  const std::size_t there = table_.unreachable();
-  const bool tie_goes_there = here == there && lowest_address(false) != lowest_address(true);
-  if (here > there || (here == there && !tie_goes_there)) return;
-  out_.must_leave =
-      fmt::format("{} of {} members are unreachable, {}: with keep_majority this side stops serving", there,
-                  here + there, here == there ? "among them the one with the lowest address" : "a majority");
+  majority_deadline_ = instant_never;
+  const std::size_t reachable = table_.reachable();
+  const std::size_t unreachable = table_.unreachable();
+  const bool loses_tie = reachable == unreachable && lowest_address(false) != lowest_address(true);
+  if (reachable > unreachable || (reachable == unreachable && !loses_tie)) return;
+  out_.must_leave = fmt::format("{} of {} members are unreachable, {}: with keep_majority this side stops serving",
+                                unreachable, reachable + unreachable,
+                                reachable == unreachable ? "among them the one with the lowest address" : "a majority");
   end();
 }
 

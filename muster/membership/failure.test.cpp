@@ -9,8 +9,8 @@ namespace {
 /// A cluster that has formed and settled.
 class formed_cluster : public network {
  public:
-  explicit formed_cluster(std::size_t count, std::uint64_t seed = 1) : network{seed}, all{names(count)} {
-    start_all(all);
+  explicit formed_cluster(std::size_t count, std::uint64_t seed = 1) : network{seed}, all_names{names(count)} {
+    start_all(all_names);
     run(seconds{10} + milliseconds{random().below(1000)});
     EXPECT_TRUE(agree());
   }
@@ -18,18 +18,18 @@ class formed_cluster : public network {
   /// How long it takes until every other running process sees `name` as unreachable. On a timeout, the result is
   /// greater than `bound`.
   duration time_until_unreachable(const std::string& name, duration bound) {
-    const instant began = now();
-    const bool found = run_until(
+    const instant start_time = now();
+    const bool is_detected = run_until(
         [&] {
           return std::ranges::all_of(running(), [&](const auto& other) {
             return other == name || state(other, name) == member_state::unreachable;
           });
         },
         bound);
-    return found ? now() - began : bound + seconds{1};
+    return is_detected ? now() - start_time : bound + seconds{1};
   }
 
-  std::vector<std::string> all;
+  std::vector<std::string> all_names;
 };
 
 TEST(failure, a_killed_process_is_unreachable_everywhere_within_tens_of_milliseconds) {
@@ -51,15 +51,15 @@ TEST(failure, a_killed_process_that_accepts_one_more_connection_is_detected_as_f
 
 TEST(failure, a_connection_that_keeps_breaking_is_retried_only_a_few_times) {
   formed_cluster net{5};
-  std::size_t sent = 0;
+  std::size_t sent_count = 0;
   net.on_send = [&](const auto& from, const outgoing& message) {
-    if (from.name == "n00" && message.destination() == network::address_of("n01")) ++sent;
+    if (from.name == "n00" && message.destination() == network::address_of("n01")) ++sent_count;
   };
   for (int i = 0; i < 1000; ++i) {
     net.at("n00").participant->handle_connection_lost(network::address_of("n01"), net.now());
     net.pump(net.at("n00"));
   }
-  EXPECT_LE(sent, 10U);
+  EXPECT_LE(sent_count, 10U);
 }
 
 TEST(failure, two_processes_killed_together_are_both_detected_quickly) {
@@ -92,9 +92,9 @@ TEST(failure, a_connection_refused_to_only_one_process_does_not_make_a_member_un
 }
 
 /// Set MUSTER_SEEDS to run more seeds for a measurement.
-std::uint64_t seeds_wanted(std::uint64_t usual) {
-  const char* const asked = std::getenv("MUSTER_SEEDS");
-  return asked != nullptr ? std::stoull(asked) : usual;
+std::uint64_t seed_count(std::uint64_t default_count) {
+  const char* const text = std::getenv("MUSTER_SEEDS");
+  return text != nullptr ? std::stoull(text) : default_count;
 }
 
 TEST(failure, a_silent_member_is_detected_within_five_seconds_among_ten) {
@@ -103,21 +103,22 @@ TEST(failure, a_silent_member_is_detected_within_five_seconds_among_ten) {
        {std::pair{2U, seconds{5}}, {3U, seconds{5}}, {10U, seconds{5}}, {50U, seconds{6}}}) {
     std::vector<std::int64_t> first_ms;
     std::vector<std::int64_t> all_ms;
-    for (std::uint64_t seed = 1; seed <= seeds_wanted(tests::sanitized ? 2 : 10); ++seed) {
+    for (std::uint64_t seed = 1; seed <= seed_count(tests::sanitized ? 2 : 10); ++seed) {
       formed_cluster net{count, seed * 100 + count};
       net.isolate("n01");
-      const instant began = net.now();
-      const auto misses = [&](const auto& other) {
+      const instant start_time = net.now();
+      const auto sees_unreachable = [&](const auto& other) {
         return other != "n01" && net.state(other, "n01") == member_state::unreachable;
       };
-      const std::ptrdiff_t others = static_cast<std::ptrdiff_t>(count) - 1;
-      const auto passed_ms = [&] { return std::chrono::duration_cast<milliseconds>(net.now() - began).count(); };
-      EXPECT_TRUE(net.run_until([&] { return std::ranges::any_of(net.all, misses); }, bound)) << count << ", " << seed;
-      first_ms.push_back(passed_ms());
-      EXPECT_TRUE(
-          net.run_until([&] { return std::ranges::count_if(net.all, misses) == others; }, bound - (net.now() - began)))
+      const std::ptrdiff_t other_count = static_cast<std::ptrdiff_t>(count) - 1;
+      const auto elapsed_ms = [&] { return std::chrono::duration_cast<milliseconds>(net.now() - start_time).count(); };
+      EXPECT_TRUE(net.run_until([&] { return std::ranges::any_of(net.all_names, sees_unreachable); }, bound))
+          << count << ", " << seed;
+      first_ms.push_back(elapsed_ms());
+      EXPECT_TRUE(net.run_until([&] { return std::ranges::count_if(net.all_names, sees_unreachable) == other_count; },
+                                bound - (net.now() - start_time)))
           << count << " members, seed " << seed;
-      all_ms.push_back(passed_ms());
+      all_ms.push_back(elapsed_ms());
     }
     std::ranges::sort(first_ms);
     std::ranges::sort(all_ms);
@@ -138,8 +139,8 @@ TEST(failure, a_member_that_answers_again_is_reachable_again) {
   net.heal();
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{6}));
   net.run(seconds{20});
-  for (const auto& name : net.all) {
-    for (const auto& other : net.all) {
+  for (const auto& name : net.all_names) {
+    for (const auto& other : net.all_names) {
       if (name != other && (name == "n01" || other == "n01")) {
         EXPECT_EQ(net.count(name, event_kind::unreachable, other), 1U) << name << " about " << other;
         EXPECT_EQ(net.count(name, event_kind::reachable, other), 1U) << name << " about " << other;
@@ -152,8 +153,8 @@ TEST(failure, indirect_probes_bridge_a_broken_link) {
   formed_cluster net{5};
   net.cut("n00", "n01");
   net.run(minutes{2});
-  for (const auto& name : net.all) {
-    for (const auto& other : net.all) {
+  for (const auto& name : net.all_names) {
+    for (const auto& other : net.all_names) {
       EXPECT_EQ(net.count(name, event_kind::unreachable, other), 0U) << name << " about " << other;
     }
   }
@@ -174,15 +175,15 @@ TEST(failure, an_unreachable_member_is_removed_after_the_configured_time) {
 
 TEST(failure, a_process_restarted_at_its_address_immediately_replaces_its_old_incarnation) {
   formed_cluster net{5};
-  const incarnation old = net.at("n01").last_incarnation;
+  const incarnation old_incarnation = net.at("n01").last_incarnation;
   net.crash("n01", true);
   net.start("n01", {"n00"});
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, milliseconds{100}));
-  for (const auto& name : net.all) {
+  for (const auto& name : net.all_names) {
     if (name != "n01") {
       EXPECT_EQ(net.count(name, event_kind::removed, "n01"), 1U) << name;
       EXPECT_EQ(net.count(name, event_kind::up, "n01"), 2U) << name;
-      EXPECT_TRUE(net.at(name).participant->is_removed("n01", old)) << name;
+      EXPECT_TRUE(net.at(name).participant->is_removed("n01", old_incarnation)) << name;
     }
   }
   net.run(minutes{2});
@@ -268,9 +269,9 @@ TEST(restart, at_another_port_with_a_clock_that_was_set_back_joins) {
     settings.address = "at-another-port";
     settings.incarnation = incarnation{5};
     net.start(settings);
-    EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{1}));
+    EXPECT_TRUE(net.run_until([&] { return net.agree(net.all_names); }, seconds{1}));
     net.run(minutes{3});
-    EXPECT_TRUE(net.agree(net.all));
+    EXPECT_TRUE(net.agree(net.all_names));
     EXPECT_EQ(net.at("n01").rejoins, 1U);
     EXPECT_FALSE(net.at("n01").replaced);
   }
@@ -294,21 +295,21 @@ TEST(restart, of_two_processes_with_one_name_at_the_same_time_leaves_exactly_one
     network net{seed};
     net.link_faults.delay_max = milliseconds{1 + net.random().below(100)};
     net.link_faults.lost_percent = net.random().below(50);
-    const std::vector<std::string> both{"first", "second"};
+    const std::vector<std::string> aliases{"first", "second"};
     net.start("seed");
-    for (const auto& known_as : both) {
+    for (const auto& alias : aliases) {
       options settings = network::defaults("twin");
-      settings.address = "at-" + known_as;
+      settings.address = "at-" + alias;
       settings.seeds = {"at-first", "at-second"};
       if (net.random().chance(1, 2)) settings.seeds.emplace_back("at-seed");
-      net.start(settings, incarnation{0}, known_as);
+      net.start(settings, incarnation{0}, alias);
       net.run(milliseconds{net.random().below(50)});
     }
     net.run(minutes{1});
     std::size_t running = 0;
-    for (const auto& known_as : both) {
-      running += net.at(known_as).participant ? 1U : 0U;
-      EXPECT_LE(net.at(known_as).rejoins, 3U) << seed;
+    for (const auto& alias : aliases) {
+      running += net.at(alias).participant ? 1U : 0U;
+      EXPECT_LE(net.at(alias).rejoins, 3U) << seed;
     }
     EXPECT_EQ(running, 1U) << seed;
   }
@@ -331,12 +332,12 @@ TEST(failure, a_dead_member_whose_address_loops_back_is_detected_in_the_usual_ti
 
 TEST(pause, of_two_seconds_makes_no_member_unreachable) {
   for (const std::size_t count : {2U, 3U, 10U, 50U}) {
-    for (std::uint64_t seed = 1; seed <= seeds_wanted(tests::sanitized ? 2 : 10); ++seed) {
+    for (std::uint64_t seed = 1; seed <= seed_count(tests::sanitized ? 2 : 10); ++seed) {
       formed_cluster net{count, seed * 100 + count};
       net.pause("n01");
       if (seed % 2 == 0) {
         // Also break its connections, so that it is suspected sooner.
-        for (const auto& other : net.all) {
+        for (const auto& other : net.all_names) {
           if (other != "n01") {
             net.at(other).participant->handle_connection_lost(network::address_of("n01"), net.now());
             net.pump(net.at(other));
@@ -346,8 +347,8 @@ TEST(pause, of_two_seconds_makes_no_member_unreachable) {
       net.run(seconds{2});
       net.resume("n01");
       net.run(seconds{10});
-      for (const auto& name : net.all) {
-        for (const auto& other : net.all) {
+      for (const auto& name : net.all_names) {
+        for (const auto& other : net.all_names) {
           EXPECT_EQ(net.count(name, event_kind::unreachable, other), 0U)
               << name << " about " << other << " of " << count << ", seed " << seed;
         }
@@ -365,7 +366,7 @@ TEST(pause, of_up_to_thirty_seconds_flaps_at_most_once_and_removes_no_member) {
     EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{3})) << length_s;
     net.run(seconds{30});
     EXPECT_EQ(net.at("n01").rejoins, 0U);
-    for (const auto& name : net.all) {
+    for (const auto& name : net.all_names) {
       EXPECT_LE(net.count(name, event_kind::unreachable, "n01"), 1U) << name;
       EXPECT_EQ(net.count("n01", event_kind::unreachable, name), 0U) << "the paused process must not blame " << name;
     }
@@ -394,18 +395,18 @@ TEST(pause, longer_than_removed_members_are_remembered_makes_the_process_rejoin_
 
 TEST(pause, of_all_members_at_once_removes_none) {
   formed_cluster net{5};
-  for (const auto& name : net.all) {
+  for (const auto& name : net.all_names) {
     net.pause(name);
   }
   net.run(minutes{10});
-  for (const auto& name : net.all) {
+  for (const auto& name : net.all_names) {
     net.resume(name);
   }
   net.run(seconds{20});
   EXPECT_TRUE(net.agree());
-  for (const auto& name : net.all) {
+  for (const auto& name : net.all_names) {
     EXPECT_EQ(net.at(name).rejoins, 0U) << name;
-    for (const auto& other : net.all) {
+    for (const auto& other : net.all_names) {
       EXPECT_EQ(net.count(name, event_kind::unreachable, other), 0U) << name << " about " << other;
     }
   }
@@ -418,9 +419,9 @@ TEST(pause, a_clock_that_jumps_back_is_ignored) {
   instant now{seconds{100}};
   auto participant = *participant::make(settings, random, now);
   (void)participant->poll_ready(now);
-  const instant due = participant->next_deadline();
+  const instant deadline = participant->next_deadline();
   participant->handle_tick(now - seconds{50});
-  EXPECT_EQ(participant->next_deadline(), due);
+  EXPECT_EQ(participant->next_deadline(), deadline);
 }
 
 TEST(loss, of_a_fifth_of_all_messages_with_long_delays_does_not_let_members_flap) {
@@ -429,9 +430,9 @@ TEST(loss, of_a_fifth_of_all_messages_with_long_delays_does_not_let_members_flap
       .lost_percent = 20, .duplicated_percent = 5, .delay_min = milliseconds{25}, .delay_max = milliseconds{75}};
   net.run(minutes{tests::sanitized ? 2 : 5});
   std::size_t flaps = 0;
-  for (const auto& name : net.all) {
+  for (const auto& name : net.all_names) {
     EXPECT_EQ(net.at(name).rejoins, 0U);
-    for (const auto& other : net.all) {
+    for (const auto& other : net.all_names) {
       flaps += net.count(name, event_kind::unreachable, other);
     }
   }
@@ -442,7 +443,7 @@ TEST(loss, of_a_fifth_of_all_messages_with_long_delays_does_not_let_members_flap
 
 TEST(slow, a_process_that_receives_nothing_suspects_that_it_is_slow_itself) {
   formed_cluster net{8};
-  for (const auto& other : net.all) {
+  for (const auto& other : net.all_names) {
     if (other != "n03") net.cut_one_way(other, "n03");
   }
   net.run(milliseconds{900});

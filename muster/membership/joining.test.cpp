@@ -58,16 +58,16 @@ TEST(joining, two_nodes_that_have_each_other_as_seed_form_one_cluster) {
 
 TEST(joining, a_node_skips_its_own_address_among_the_seeds) {
   network net;
-  std::size_t to_itself = 0;
+  std::size_t sent_to_self = 0;
   net.on_send = [&](const auto& from, const outgoing& message) {
-    to_itself += message.destination() == from.settings.address;
+    sent_to_self += message.destination() == from.settings.address;
   };
   net.start("a", {"a"});
   EXPECT_TRUE(net.at("a").joined) << "it is the first of the cluster";
   net.start("b", {"a", "b"});
   net.run(seconds{30});
   EXPECT_TRUE(net.agree());
-  EXPECT_EQ(to_itself, 0U);
+  EXPECT_EQ(sent_to_self, 0U);
 }
 
 TEST(joining, a_node_recognises_an_alias_of_its_own_address) {
@@ -107,19 +107,19 @@ TEST(joining, retries_are_spread_and_become_rarer) {
   net.start("b", {"nobody"});
   net.start("c", {"nobody"});
   net.run(minutes{5});
-  const auto& of_b = attempts["b"];
-  const auto& of_c = attempts["c"];
-  ASSERT_GT(of_b.size(), 20U);
-  EXPECT_LT(of_b.size(), 80U);
-  EXPECT_LT(of_b[1] - of_b[0], seconds{1});
-  EXPECT_GT(of_b.back() - of_b[of_b.size() - 2], seconds{5});
+  const auto& b_attempts = attempts["b"];
+  const auto& c_attempts = attempts["c"];
+  ASSERT_GT(b_attempts.size(), 20U);
+  EXPECT_LT(b_attempts.size(), 80U);
+  EXPECT_LT(b_attempts[1] - b_attempts[0], seconds{1});
+  EXPECT_GT(b_attempts.back() - b_attempts[b_attempts.size() - 2], seconds{5});
 
-  EXPECT_EQ(of_b[0], of_c[0]);
-  const auto together = std::ranges::count_if(of_b.begin() + 1, of_b.end(), [&](instant time) {
+  EXPECT_EQ(b_attempts[0], c_attempts[0]);
+  const auto simultaneous = std::ranges::count_if(b_attempts.begin() + 1, b_attempts.end(), [&](instant time) {
     return std::ranges::any_of(
-        of_c, [&](instant other) { return time - other < milliseconds{20} && other - time < milliseconds{20}; });
+        c_attempts, [&](instant other) { return time - other < milliseconds{20} && other - time < milliseconds{20}; });
   });
-  EXPECT_LE(together, 1) << "of " << of_b.size() << " attempts";
+  EXPECT_LE(simultaneous, 1) << "of " << b_attempts.size() << " attempts";
 }
 
 TEST(joining, two_clusters_become_one_when_a_member_of_one_joins_the_other) {
@@ -169,20 +169,20 @@ TEST(joining, a_full_cluster_refuses_a_new_member) {
 
 TEST(joining, a_large_cluster_forms_within_seconds_using_messages_of_bounded_size) {
   network net;
-  std::vector<std::string> all;
+  std::vector<std::string> all_names;
   for (int i = 0; i < (tests::sanitized ? 100 : 300); ++i) {
-    all.push_back(fmt::format("node-{:03}", i));
+    all_names.push_back(fmt::format("node-{:03}", i));
   }
-  net.start_all(all);
+  net.start_all(all_names);
   EXPECT_TRUE(net.run_until(
       [&] {
         return std::ranges::all_of(
-            all, [&](const auto& name) { return net.at(name).participant->status().up == all.size(); });
+            all_names, [&](const auto& name) { return net.at(name).participant->status().up == all_names.size(); });
       },
       seconds{10}));
   net.run(seconds{30});
   EXPECT_TRUE(net.agree());
-  for (const auto& name : all) {
+  for (const auto& name : all_names) {
     EXPECT_EQ(net.at(name).participant->status().counters.suspicions, 0U)
         << name << ": a new member must not be suspected";
   }

@@ -7,13 +7,13 @@
 namespace muster::membership {
 
 majority_lease::majority_lease(const options& options, instant now)
-    : delay_{options.majority_delay},
+    : majority_delay_{options.majority_delay},
       lease_{options.majority_delay / 2},
       own_address_{options.address},
       own_incarnation_{options.incarnation},
       newcomer_time_{options.removal_timeout + options.majority_delay},
       may_serve_alone_{options.has_just_started},
-      calm_since_{now},
+      stable_since_{now},
       former_size_{options.former_size},
       votes_{options.address, lease_} {}
 
@@ -27,30 +27,32 @@ bool majority_lease::is_established(const member& member) const noexcept {
 }
 
 template <typename Agrees>
-bool majority_lease::is_majority(voter_set target, const Agrees& agrees, tie_break at_tie) const {
-  std::size_t here = 1;
-  std::size_t there = 0;
+bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie_break tie_rule) const {
+  std::size_t votes_for = 1;
+  std::size_t votes_against = 0;
   std::string_view lowest = own_address_;
-  bool lowest_is_here = true;
-  const auto count = [&](std::string_view address, bool is_here) {
-    ++(is_here ? here : there);
+  bool lowest_is_in_favour = true;
+  const auto count_vote = [&](std::string_view address, bool is_in_favour) {
+    ++(is_in_favour ? votes_for : votes_against);
     if (address < lowest) {
       lowest = address;
-      lowest_is_here = is_here;
+      lowest_is_in_favour = is_in_favour;
     }
   };
   for (const auto& [index, entry] : voters_) {
     // While this participant is a newcomer (not `is_settled_`), it cannot tell whether a member that does not agree is
     // established. So that member counts as a vote against.
-    const bool is_here = agrees(entry);
-    if (!entry.is_stopped && (target == voter_set::all || entry.is_established || (!is_settled_ && !is_here))) {
-      count(entry.member->address, is_here);
+    const bool is_in_favour = agrees(entry);
+    if (!entry.is_stopped &&
+        (electorate == voter_set::all || entry.is_established || (!is_settled_ && !is_in_favour))) {
+      count_vote(entry.member->address, is_in_favour);
     }
   }
-  for (const absent_voter& missing : absent_) {
-    count(missing.address, false);
+  for (const absent_voter& absentee : absent_) {
+    count_vote(absentee.address, false);
   }
-  return here > there || (here == there && lowest_is_here && at_tie == tie_break::lowest_address_wins);
+  return votes_for > votes_against ||
+         (votes_for == votes_against && lowest_is_in_favour && tie_rule == tie_break::lowest_address_wins);
 }
 
 template <typename Agrees>
@@ -72,9 +74,9 @@ bool majority_lease::knows_established() const {
   return is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return entry.second.is_established; });
 }
 
-bool majority_lease::has_majority(instant from) const {
+bool majority_lease::has_majority(instant since) const {
   return may_serve_alone_ && former_size_ == 0 &&
-         is_majority([&](const voter& voter) { return voter.supported_at >= from; });
+         is_majority([&](const voter& voter) { return voter.supported_at >= since; });
 }
 
 bool majority_lease::may_support(const member& asker, instant now) const {
@@ -86,21 +88,21 @@ bool majority_lease::may_support(const member& asker, instant now) const {
 }
 
 std::size_t majority_lease::size_to_remember() const {
-  const auto running = std::ranges::count_if(voters_, [](const auto& entry) { return !entry.second.is_stopped; });
-  return std::max(former_size_, 1 + static_cast<std::size_t>(running) + absent_.size());
+  const auto running_count = std::ranges::count_if(voters_, [](const auto& entry) { return !entry.second.is_stopped; });
+  return std::max(former_size_, 1 + static_cast<std::size_t>(running_count) + absent_.size());
 }
 
 // --- members ---
 
 void majority_lease::add(slot index, const member_ptr& member, instant now) {
-  const auto matches = [&](const absent_voter& missing) {
-    return missing.name == member->name || missing.address == member->address;
+  const auto matches = [&](const absent_voter& absentee) {
+    return absentee.name == member->name || absentee.address == member->address;
   };
   is_settled_ = is_settled_ && !voters_.empty();  // when a lone member meets another, either may be the newcomer
   std::erase_if(absent_, matches);                // an absent member has ended if its name or address is reused
   votes_.add(member, now);
   // The new member counts as a voter only after the others have confirmed that they know of it, so ask them soon.
-  for (auto& [other, asked] : voters_) asked.due_at = std::min(asked.due_at, now + retry_interval());
+  for (auto& [other, peer] : voters_) peer.due_at = std::min(peer.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};
   voter.member = member;
@@ -108,7 +110,7 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   voter.is_established = !is_settled_ && is_established(*member);
   // A new member is assumed to give support for a third of a lease, which leaves time for its first answer.
   voter.supported_at = now - lease_ * 2 / 3;
-  calm_since_ = now;
+  stable_since_ = now;
   may_serve_alone_ = true;
 }
 
@@ -119,12 +121,12 @@ void majority_lease::remove(slot index, bool has_left, instant now) {
                           : is_majority(
                                 voter_set::all, [&](const voter& voter) { return voter.supported_at >= now - lease_; },
                                 own_tie_break());
-  const voter& gone = found->second;
-  if (!has_left && !gone.is_stopped && gone.is_established && !removed_by_majority) {
-    absent_.push_back({gone.member->name, gone.member->address});
+  const voter& removed = found->second;
+  if (!has_left && !removed.is_stopped && removed.is_established && !removed_by_majority) {
+    absent_.push_back({removed.member->name, removed.member->address});
   }
-  if (has_left) votes_.set_stopped(*gone.member, now);
-  votes_.set_removed(*gone.member, now);
+  if (has_left) votes_.set_stopped(*removed.member, now);
+  votes_.set_removed(*removed.member, now);
   voters_.erase(found);
 }
 
@@ -137,8 +139,8 @@ void majority_lease::set_unreachable(slot index, instant now) {
   votes_.set_unreachable(*voter.member, now);
   voter.is_silenced = false;
   // Ping the others immediately, so that they stop supporting the unreachable member.
-  for (auto& [other, asked] : voters_) {
-    asked.due_at = now;
+  for (auto& [other, peer] : voters_) {
+    peer.due_at = now;
   }
 }
 
@@ -157,7 +159,7 @@ void majority_lease::set_stopped(slot index, instant now) {
   if (voter.is_stopped) votes_.set_stopped(*voter.member, now);
 }
 
-// --- questions ---
+// --- vote requests ---
 
 std::vector<majority_lease::slot> majority_lease::due(instant now) const {
   std::vector<slot> out;
@@ -167,13 +169,14 @@ std::vector<majority_lease::slot> majority_lease::due(instant now) const {
   return out;
 }
 
-void majority_lease::record_request(slot index, vote_request sent) {
+void majority_lease::record_request(slot index, vote_request request) {
   voter& voter = voters_.at(index);
-  voter.due_at = sent.sent_at + lease_ / 3;
-  std::erase_if(voter.unanswered, [&](const vote_request& old) { return old.sent_at + lease_ < sent.sent_at; });
+  voter.due_at = request.sent_at + lease_ / 3;
+  std::erase_if(voter.unanswered,
+                [&](const vote_request& earlier) { return earlier.sent_at + lease_ < request.sent_at; });
   constexpr std::size_t unanswered_max = 16;
   if (voter.unanswered.size() == unanswered_max) voter.unanswered.erase(voter.unanswered.begin());
-  voter.unanswered.push_back(std::move(sent));
+  voter.unanswered.push_back(std::move(request));
 }
 
 void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls_us_unreachable, instant now) {
@@ -201,18 +204,18 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
 void majority_lease::settle(instant now) {
   // A member that rejoins (`former_size_` is not 0) waits for support and gives none. If all members rejoin, they would
   // wait forever. So the wait also ends when more than half of the former number of members have met.
-  const auto is_present = [](const auto& entry) { return entry.second.has_answered && !entry.second.lost_at; };
+  const auto is_responding = [](const auto& entry) { return entry.second.has_answered && !entry.second.lost_at; };
   if (former_size_ != 0 &&
-      1 + static_cast<std::size_t>(std::ranges::count_if(voters_, is_present)) > former_size_ / 2) {
+      1 + static_cast<std::size_t>(std::ranges::count_if(voters_, is_responding)) > former_size_ / 2) {
     former_size_ = 0;
   }
-  const bool is_calm =
+  const bool is_stable =
       absent_.empty() && std::ranges::all_of(voters_, [&](const auto& item) {
         return item.second.is_stopped || (!item.second.lost_at && item.second.supported_at >= now - lease_);
       });
-  if (!is_calm) {
-    calm_since_ = now;
-  } else if (calm_since_ + delay_ <= now) {
+  if (!is_stable) {
+    stable_since_ = now;
+  } else if (stable_since_ + majority_delay_ <= now) {
     is_settled_ = true;
     for (auto& [index, peer] : voters_) {
       peer.is_established = true;
@@ -220,7 +223,7 @@ void majority_lease::settle(instant now) {
   }
 }
 
-bool majority_lease::silences(voter& voter, instant now) {
+bool majority_lease::try_silence(voter& voter, instant now) {
   if (!voter.lost_at || voter.is_silenced) return false;
   voter.is_silenced = voter.is_stopped || (serves_ && votes_.try_silence(*voter.member, now));
   return voter.is_silenced;
@@ -241,16 +244,16 @@ majority_lease::changes majority_lease::update(instant now) {
     }
   }
   for (auto& [index, entry] : voters_) {
-    if (silences(entry, now)) out.silenced.push_back(index);
+    if (try_silence(entry, now)) out.silenced.push_back(index);
   }
-  find_next(now);
+  update_deadline(now);
   return out;
 }
 
 instant majority_lease::serves_until(instant now) const {
-  instant at = now;
-  while (at != instant_never && has_majority(at - lease_) && votes_.allows_serving(at)) at = next_expiry(at);
-  return at;
+  instant time = now;
+  while (time != instant_never && has_majority(time - lease_) && votes_.allows_serving(time)) time = next_expiry(time);
+  return time;
 }
 
 instant majority_lease::supported_until(std::size_t count) const {
@@ -272,10 +275,10 @@ instant majority_lease::next_expiry(instant now) const {
   return next;
 }
 
-void majority_lease::find_next(instant now) {
-  next_ = next_expiry(now);
-  const auto consider = [&](instant when) {
-    if (when > now) next_ = std::min(next_, when);
+void majority_lease::update_deadline(instant now) {
+  next_deadline_ = next_expiry(now);
+  const auto consider = [&](instant time) {
+    if (time > now) next_deadline_ = std::min(next_deadline_, time);
   };
   const duration step = retry_interval();
   for (const auto& [index, entry] : voters_) {
@@ -283,12 +286,12 @@ void majority_lease::find_next(instant now) {
     if (!entry.lost_at) {
       consider(entry.due_at <= now ? now + step : entry.due_at);
     } else if (!entry.is_silenced && serves_) {
-      consider(std::max(*entry.lost_at + delay_, now + step));
+      consider(std::max(*entry.lost_at + majority_delay_, now + step));
     }
   }
   if (!voters_.empty() &&
       (!is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return !entry.second.is_established; }))) {
-    consider(std::max(calm_since_ + delay_, now + step));
+    consider(std::max(stable_since_ + majority_delay_, now + step));
   }
 }
 

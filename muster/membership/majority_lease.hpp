@@ -59,7 +59,7 @@ class majority_lease {
   };
   /// The members to ask for their vote now. Call `record_request` for each.
   [[nodiscard]] std::vector<slot> due(instant now) const;
-  void record_request(slot index, vote_request sent);
+  void record_request(slot index, vote_request request);
   void handle_answer(slot from, std::uint64_t sequence, bool calls_us_unreachable, instant now);
 
   struct changes {
@@ -74,14 +74,14 @@ class majority_lease {
   /// Until when the support of at least `count` other members is valid. `count` must be above zero.
   [[nodiscard]] instant supported_until(std::size_t count) const;
   /// When to call `due` and `update` again. Always later than the `now` of the last `update`.
-  [[nodiscard]] instant next_deadline() const noexcept { return next_; }
+  [[nodiscard]] instant next_deadline() const noexcept { return next_deadline_; }
 
  private:
   struct voter {
     member_ptr member;
     instant added_at;
     /// It is *established*, not a newcomer: it started `newcomer_time_` or more before this participant, or was a
-    /// member while all answered and none joined for `delay_` (see `settle`).
+    /// member while all answered and none joined for `majority_delay_` (see `settle`).
     bool is_established{false};
     bool has_answered{false};
     bool is_stopped{false};
@@ -104,12 +104,12 @@ class majority_lease {
 
   [[nodiscard]] bool is_established(const member& member) const noexcept;
   template <typename Agrees>
-  [[nodiscard]] bool is_majority(voter_set target, const Agrees& agrees, tie_break at_tie) const;
+  [[nodiscard]] bool is_majority(voter_set electorate, const Agrees& agrees, tie_break tie_rule) const;
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
   /// Whether this participant is established itself (`is_settled_`), or knows an established member.
   [[nodiscard]] bool knows_established() const;
-  [[nodiscard]] bool has_majority(instant from) const;
+  [[nodiscard]] bool has_majority(instant since) const;
   /// While this participant is new (not `is_settled_`), its member table may be incomplete, so it loses a tied vote.
   [[nodiscard]] tie_break own_tie_break() const noexcept {
     return is_settled_ ? tie_break::lowest_address_wins : tie_break::loses;
@@ -117,12 +117,12 @@ class majority_lease {
   [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
   void settle(instant now);
   /// Whether to report this member as silenced now.
-  [[nodiscard]] bool silences(voter& voter, instant now);
+  [[nodiscard]] bool try_silence(voter& voter, instant now);
   /// The first time after `now` at which a vote is no longer valid.
   [[nodiscard]] instant next_expiry(instant now) const;
-  void find_next(instant now);
+  void update_deadline(instant now);
 
-  duration delay_;
+  duration majority_delay_;
   duration lease_;
   std::string own_address_;
   incarnation own_incarnation_;
@@ -131,11 +131,11 @@ class majority_lease {
   std::map<slot, voter> voters_;  // all but this participant
   std::vector<absent_voter> absent_;
   bool is_settled_{false};  // all members were reachable for a while, so all count as established
-  instant calm_since_;      // since this time the members have not changed and all have answered
+  instant stable_since_;    // since this time the members have not changed and all have answered
   bool serves_{true};
   std::size_t former_size_;  // 0 once this participant has found its cluster again
   vote_ledger votes_;
-  instant next_{instant::min()};
+  instant next_deadline_{instant::min()};
 };
 
 }  // namespace muster::membership

@@ -10,8 +10,8 @@ namespace {
 /// FNV-1a, 64 bits (draft-eastlake-fnv), chosen because a protocol can specify it in a few words.
 std::uint64_t fnv1a(std::string_view text) noexcept {
   std::uint64_t hash = 0xcbf29ce484222325U;
-  for (const char letter : text) {
-    hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001b3U;
+  for (const char character : text) {
+    hash = (hash ^ static_cast<unsigned char>(character)) * 0x100000001b3U;
   }
   return hash;
 }
@@ -20,11 +20,11 @@ std::uint64_t fnv1a(std::string_view text) noexcept {
 
 incarnation make_incarnation(std::uint64_t wall_clock_ms, prng& random, incarnation at_least) noexcept {
   constexpr unsigned random_bits = 20;
-  const std::uint64_t chance = random.below(std::uint64_t{1} << random_bits);
-  const std::uint64_t made = (wall_clock_ms << random_bits) | chance;
-  if (made >= at_least.value() && made != 0) return incarnation{made};
+  const std::uint64_t random_part = random.below(std::uint64_t{1} << random_bits);
+  const std::uint64_t value = (wall_clock_ms << random_bits) | random_part;
+  if (value >= at_least.value() && value != 0) return incarnation{value};
   // Add the random bits here too, so that two processes that pass the same `at_least` get different incarnations.
-  return incarnation{std::max<std::uint64_t>(1, std::max(at_least.value(), at_least.value() + chance))};
+  return incarnation{std::max<std::uint64_t>(1, std::max(at_least.value(), at_least.value() + random_part))};
 }
 
 std::uint64_t identity_key(std::string_view name, membership::incarnation number) noexcept {

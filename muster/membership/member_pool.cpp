@@ -6,24 +6,24 @@ namespace muster::membership {
 
 member_ptr member_pool::share(std::string_view name, incarnation number, std::string_view address, byte_view meta) {
   const std::uint64_t key = identity_key(name, number);
-  const auto [first, last] = known_.equal_range(key);
-  for (auto at = first; at != last; ++at) {
-    if (auto held = at->second.lock(); held && held->incarnation == number && held->name == name &&
-                                       held->address == address && std::ranges::equal(held->meta, meta)) {
-      return held;
+  const auto [first, last] = members_.equal_range(key);
+  for (auto it = first; it != last; ++it) {
+    if (auto existing = it->second.lock(); existing && existing->incarnation == number && existing->name == name &&
+                                           existing->address == address && std::ranges::equal(existing->meta, meta)) {
+      return existing;
     }
   }
-  if (known_.size() >= forget_at_) {
-    forget_unused();
+  if (members_.size() >= purge_threshold_) {
+    purge_expired();
   }
-  auto made = make_member(name, number, address, meta);
-  known_.emplace(key, made);
-  return made;
+  auto new_member = make_member(name, number, address, meta);
+  members_.emplace(key, new_member);
+  return new_member;
 }
 
-void member_pool::forget_unused() {
-  std::erase_if(known_, [](const auto& entry) { return entry.second.expired(); });
-  forget_at_ = std::max<std::size_t>(1024, 2 * known_.size());
+void member_pool::purge_expired() {
+  std::erase_if(members_, [](const auto& entry) { return entry.second.expired(); });
+  purge_threshold_ = std::max<std::size_t>(1024, 2 * members_.size());
 }
 
 }  // namespace muster::membership

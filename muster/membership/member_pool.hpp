@@ -17,13 +17,13 @@ class member_pool {
   [[nodiscard]] member_ptr share(std::string_view name, incarnation number, std::string_view address, byte_view meta);
 
   /// Includes expired entries that have not been purged yet.
-  [[nodiscard]] std::size_t size() const noexcept { return known_.size(); }
+  [[nodiscard]] std::size_t size() const noexcept { return members_.size(); }
 
  private:
-  void forget_unused();
+  void purge_expired();
 
-  std::unordered_multimap<std::uint64_t, std::weak_ptr<const member>> known_;
-  std::size_t forget_at_{1024};
+  std::unordered_multimap<std::uint64_t, std::weak_ptr<const member>> members_;
+  std::size_t purge_threshold_{1024};
 };
 
 }  // namespace muster::membership

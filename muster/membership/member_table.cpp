@@ -26,45 +26,45 @@ member_table::slot member_table::add(member_ptr member, claim_state state, std::
   }
   entry& entry = entries_[index];
   entry = {.member = std::move(member), .counter = counter, .state = state};
-  by_name_.insert(index, [&](slot at) { return text_key(entries_[at].member->name); });
-  by_address_.insert(index, [&](slot at) { return text_key(entries_[at].member->address); });
+  by_name_.insert(index, [&](slot other) { return text_key(entries_[other].member->name); });
+  by_address_.insert(index, [&](slot other) { return text_key(entries_[other].member->address); });
   ++size_;
-  count(entry, true);
+  update_totals(entry, true);
   if (index != self) {
     // Members are pinged in rounds, in the order of `order_`. Insert the new member at a random position among those
     // that this round has not pinged yet (SWIM, section 4.3).
     reserve_one_more(order_);
     order_.push_back(index);
-    const std::size_t place = order_at_ + random.below(order_.size() - order_at_);
-    std::swap(order_[place], order_.back());
+    const std::size_t position = order_position_ + random.below(order_.size() - order_position_);
+    std::swap(order_[position], order_.back());
   }
   return index;
 }
 
 void member_table::remove(slot index) {
   entry& entry = entries_[index];
-  count(entry, false);
+  update_totals(entry, false);
   --size_;
-  by_name_.erase(index, [&](slot at) { return text_key(entries_[at].member->name); });
-  by_address_.erase(index, [&](slot at) { return text_key(entries_[at].member->address); });
+  by_name_.erase(index, [&](slot other) { return text_key(entries_[other].member->name); });
+  by_address_.erase(index, [&](slot other) { return text_key(entries_[other].member->address); });
   entry = {};
   free_.push_back(index);
 }
 
 void member_table::set(slot index, claim_state state, std::uint32_t counter) {
   entry& entry = entries_[index];
-  count(entry, false);
+  update_totals(entry, false);
   entry.state = state;
   entry.counter = counter;
-  count(entry, true);
+  update_totals(entry, true);
 }
 
 member_table::slot member_table::find_name(std::string_view name) const {
-  return by_name_.find(text_key(name), [&](slot at) { return entries_[at].member->name == name; });
+  return by_name_.find(text_key(name), [&](slot other) { return entries_[other].member->name == name; });
 }
 
 member_table::slot member_table::find_address(std::string_view address) const {
-  return by_address_.find(text_key(address), [&](slot at) { return entries_[at].member->address == address; });
+  return by_address_.find(text_key(address), [&](slot other) { return entries_[other].member->address == address; });
 }
 
 member_table::slot member_table::find(std::string_view name, incarnation number) const {
@@ -73,11 +73,11 @@ member_table::slot member_table::find(std::string_view name, incarnation number)
 }
 
 void member_table::prefetch(std::span<const claim> claims) const {
-  constexpr std::size_t at_a_time = 64;
-  std::array<std::uint64_t, at_a_time> keys;
-  std::array<slot, at_a_time> slots;
-  for (; !claims.empty(); claims = claims.subspan(std::min(at_a_time, claims.size()))) {
-    const std::size_t count = std::min(at_a_time, claims.size());
+  constexpr std::size_t batch_size = 64;
+  std::array<std::uint64_t, batch_size> keys;
+  std::array<slot, batch_size> slots;
+  for (; !claims.empty(); claims = claims.subspan(std::min(batch_size, claims.size()))) {
+    const std::size_t count = std::min(batch_size, claims.size());
     for (std::size_t i = 0; i < count; ++i) {
       keys[i] = text_key(claims[i].name);
       by_name_.prefetch(keys[i]);
@@ -95,13 +95,13 @@ void member_table::prefetch(std::span<const claim> claims) const {
 member_table::slot member_table::next_to_probe(prng& random) {
   if (size_ <= 1) return none;
   for (int round = 0; round < 2; ++round) {
-    while (order_at_ < order_.size()) {
-      const slot index = order_[order_at_++];
+    while (order_position_ < order_.size()) {
+      const slot index = order_[order_position_++];
       if (entries_[index].member) return index;
     }
     order_.clear();
     order_.reserve(size_);
-    order_at_ = 0;
+    order_position_ = 0;
     for_each([&](slot index) {
       if (index != self) order_.push_back(index);
     });
@@ -119,11 +119,11 @@ std::uint64_t member_table::digest_of(const entry& entry) noexcept {
   return mixed(entry.member->key ^ mixed(state + 1));
 }
 
-void member_table::count(const entry& entry, bool is_added) {
+void member_table::update_totals(const entry& entry, bool is_added) {
   digest_[entry.member->key % buckets_max] ^= digest_of(entry);
-  const auto move = [is_added](std::size_t& counter) { is_added ? ++counter : --counter; };
-  if (entry.state == claim_state::unreachable) move(unreachable_);
-  if (entry.state == claim_state::suspect) move(suspected_);
+  const auto adjust = [is_added](std::size_t& counter) { is_added ? ++counter : --counter; };
+  if (entry.state == claim_state::unreachable) adjust(unreachable_);
+  if (entry.state == claim_state::suspect) adjust(suspected_);
 }
 
 std::uint64_t member_table::root() const noexcept {

@@ -63,19 +63,19 @@ class member_table {
     }
   }
 
-  /// Picks a random other member for which `fits(slot)` is true, or returns `none`.
-  template <typename Fits>
-  [[nodiscard]] slot pick(prng& random, const Fits& fits) const {
-    // Usually most slots fit. If a few random tries fail, scan from a random position.
+  /// Picks a random other member for which `is_eligible(slot)` is true, or returns `none`.
+  template <typename Predicate>
+  [[nodiscard]] slot pick(prng& random, const Predicate& is_eligible) const {
+    // Most slots are eligible. If a few random tries fail, scan from a random position.
     constexpr int tries = 16;
     for (int i = 0; i < tries; ++i) {
       const auto index = static_cast<slot>(random.below(entries_.size()));
-      if (index != self && entries_[index].member && fits(index)) return index;
+      if (index != self && entries_[index].member && is_eligible(index)) return index;
     }
-    const auto from = static_cast<slot>(random.below(entries_.size()));
+    const auto start = static_cast<slot>(random.below(entries_.size()));
     for (std::size_t i = 0; i < entries_.size(); ++i) {
-      const auto index = static_cast<slot>((from + i) % entries_.size());
-      if (index != self && entries_[index].member && fits(index)) return index;
+      const auto index = static_cast<slot>((start + i) % entries_.size());
+      if (index != self && entries_[index].member && is_eligible(index)) return index;
     }
     return none;
   }
@@ -94,7 +94,7 @@ class member_table {
 
  private:
   [[nodiscard]] static std::uint64_t digest_of(const entry& entry) noexcept;
-  void count(const entry& entry, bool is_added);
+  void update_totals(const entry& entry, bool is_added);
 
   std::vector<entry> entries_;
   std::vector<slot> free_;
@@ -105,7 +105,7 @@ class member_table {
   std::size_t suspected_{0};
   std::array<std::uint64_t, buckets_max> digest_{};
   std::vector<slot> order_;  // may contain freed slots, and reused slots twice
-  std::size_t order_at_{0};
+  std::size_t order_position_{0};
 };
 
 }  // namespace muster::membership

@@ -23,46 +23,46 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-member_ptr some_member(std::uint64_t number, std::uint64_t life = 1) {
-  return make_member(fmt::format("n{}", number), incarnation{life}, fmt::format("at-{}", number), {});
+member_ptr test_member(std::uint64_t number, std::uint64_t incarnation_number = 1) {
+  return make_member(fmt::format("n{}", number), incarnation{incarnation_number}, fmt::format("at-{}", number), {});
 }
 
 RC_GTEST_PROP(member_table, finds_what_a_plain_map_finds_after_any_changes, ()) {
   prng random{*rc::gen::arbitrary<std::uint64_t>()};
   member_table table;
-  table.add(some_member(0), claim_state::alive, 0, random);
+  table.add(test_member(0), claim_state::alive, 0, random);
   std::map<std::uint64_t, member_table::slot> model;
   for (std::uint64_t step = random.below(400); step > 0; --step) {
     const std::uint64_t number = 1 + random.below(60);
-    const auto known = model.find(number);
-    if (known == model.end()) {
-      model[number] = table.add(some_member(number), claim_state::alive, 0, random);
+    const auto found = model.find(number);
+    if (found == model.end()) {
+      model[number] = table.add(test_member(number), claim_state::alive, 0, random);
     } else if (random.chance(1, 2)) {
-      table.remove(known->second);
-      model.erase(known);
+      table.remove(found->second);
+      model.erase(found);
     } else {
-      table.set(known->second, random.chance(1, 2) ? claim_state::unreachable : claim_state::suspect,
+      table.set(found->second, random.chance(1, 2) ? claim_state::unreachable : claim_state::suspect,
                 static_cast<std::uint32_t>(random.below(3)));
     }
   }
   RC_ASSERT(table.size() == model.size() + 1);
   for (std::uint64_t number = 1; number <= 60; ++number) {
-    const auto known = model.find(number);
-    const auto expected = known == model.end() ? member_table::none : known->second;
+    const auto found = model.find(number);
+    const auto expected = found == model.end() ? member_table::none : found->second;
     RC_ASSERT(table.find_name(fmt::format("n{}", number)) == expected);
     RC_ASSERT(table.find_address(fmt::format("at-{}", number)) == expected);
     RC_ASSERT(table.find(fmt::format("n{}", number), incarnation{2}) == member_table::none);
   }
   // The digest does not depend on the order of insertion.
   member_table other;
-  other.add(some_member(0), claim_state::alive, 0, random);
+  other.add(test_member(0), claim_state::alive, 0, random);
   std::size_t unreachable = 0;
-  for (auto at = model.rbegin(); at != model.rend(); ++at) {
-    const auto& entry = table.at(at->second);
+  for (auto it = model.rbegin(); it != model.rend(); ++it) {
+    const auto& entry = table.at(it->second);
     // In the digest, a suspected member counts as alive.
     const auto state = entry.state == claim_state::suspect ? claim_state::alive : entry.state;
     unreachable += state == claim_state::unreachable ? 1U : 0U;
-    other.add(some_member(at->first), state, entry.counter, random);
+    other.add(test_member(it->first), state, entry.counter, random);
   }
   RC_ASSERT(other.root() == table.root());
   RC_ASSERT(other.buckets(8) == table.buckets(8));
@@ -74,8 +74,8 @@ TEST(member_table, digest_differs_when_any_member_differs) {
   member_table first;
   member_table second;
   for (std::uint64_t i = 0; i < 20; ++i) {
-    first.add(some_member(i), claim_state::alive, 0, random);
-    second.add(some_member(i), claim_state::alive, 0, random);
+    first.add(test_member(i), claim_state::alive, 0, random);
+    second.add(test_member(i), claim_state::alive, 0, random);
   }
   EXPECT_EQ(first.root(), second.root());
   second.set(5, claim_state::alive, 1);
@@ -85,7 +85,7 @@ TEST(member_table, digest_differs_when_any_member_differs) {
   second.set(5, claim_state::alive, 0);
   EXPECT_EQ(first.root(), second.root());
   second.remove(5);
-  second.add(some_member(5, 2), claim_state::alive, 0, random);
+  second.add(test_member(5, 2), claim_state::alive, 0, random);
   EXPECT_NE(first.root(), second.root()) << "another incarnation is another member";
   const auto left = first.buckets(16);
   const auto right = second.buckets(16);
@@ -99,7 +99,7 @@ TEST(member_table, probes_everyone_once_in_each_round_in_changing_order) {
   prng random{1};
   member_table table;
   for (std::uint64_t i = 0; i <= 10; ++i) {
-    table.add(some_member(i), claim_state::alive, 0, random);
+    table.add(test_member(i), claim_state::alive, 0, random);
   }
   std::vector<std::vector<member_table::slot>> rounds;
   for (int round = 0; round < 5; ++round) {
@@ -117,13 +117,13 @@ TEST(member_table, probes_everyone_once_in_each_round_in_changing_order) {
 TEST(member_table, probes_a_newcomer_in_the_current_round) {
   prng random{3};
   member_table table;
-  table.add(some_member(0), claim_state::alive, 0, random);
+  table.add(test_member(0), claim_state::alive, 0, random);
   EXPECT_EQ(table.next_to_probe(random), member_table::none);
   for (std::uint64_t i = 1; i <= 5; ++i) {
-    table.add(some_member(i), claim_state::alive, 0, random);
+    table.add(test_member(i), claim_state::alive, 0, random);
   }
   (void)table.next_to_probe(random);
-  const auto late = table.add(some_member(6), claim_state::alive, 0, random);
+  const auto late = table.add(test_member(6), claim_state::alive, 0, random);
   std::set<member_table::slot> rest;
   for (int i = 0; i < 5; ++i) {
     rest.insert(table.next_to_probe(random));
@@ -134,10 +134,10 @@ TEST(member_table, probes_a_newcomer_in_the_current_round) {
 TEST(member_table, picks_only_matching_members_and_never_itself) {
   prng random{1};
   member_table table;
-  table.add(some_member(0), claim_state::alive, 0, random);
+  table.add(test_member(0), claim_state::alive, 0, random);
   EXPECT_EQ(table.pick(random, [](auto) { return true; }), member_table::none);
   for (std::uint64_t i = 1; i <= 100; ++i) {
-    table.add(some_member(i), claim_state::alive, 0, random);
+    table.add(test_member(i), claim_state::alive, 0, random);
   }
   for (int i = 0; i < 100; ++i) {
     EXPECT_NE(table.pick(random, [](auto) { return true; }), member_table::self);
@@ -170,26 +170,26 @@ TEST(incarnation, made_later_is_higher_and_never_below_the_given_minimum) {
 // --- departed members ---
 
 TEST(departed, are_remembered_until_their_records_expire) {
-  departed gone{10};
+  departed records{10};
   const instant now{};
-  gone.add(some_member(1, 7), claim_state::removed, now + seconds{10});
-  gone.expire(now + seconds{9});
-  ASSERT_NE(gone.find("n1", incarnation{7}), nullptr);
-  EXPECT_EQ(gone.find("n1", incarnation{8}), nullptr);
-  EXPECT_EQ(gone.next_expiry(), now + seconds{10});
-  gone.expire(now + seconds{10});
-  EXPECT_EQ(gone.find("n1", incarnation{7}), nullptr);
-  EXPECT_EQ(gone.next_expiry(), instant_never);
+  records.add(test_member(1, 7), claim_state::removed, now + seconds{10});
+  records.expire(now + seconds{9});
+  ASSERT_NE(records.find("n1", incarnation{7}), nullptr);
+  EXPECT_EQ(records.find("n1", incarnation{8}), nullptr);
+  EXPECT_EQ(records.next_expiry(), now + seconds{10});
+  records.expire(now + seconds{10});
+  EXPECT_EQ(records.find("n1", incarnation{7}), nullptr);
+  EXPECT_EQ(records.next_expiry(), instant_never);
 }
 
 TEST(departed, drop_the_record_closest_to_expiry_when_full) {
-  departed gone{3};
-  for (const int due_s : {40, 10, 30, 20}) {
-    gone.add(some_member(static_cast<std::uint64_t>(due_s)), claim_state::removed, instant{seconds{due_s}});
+  departed records{3};
+  for (const int expiry_s : {40, 10, 30, 20}) {
+    records.add(test_member(static_cast<std::uint64_t>(expiry_s)), claim_state::removed, instant{seconds{expiry_s}});
   }
-  EXPECT_EQ(gone.size(), 3U);
-  EXPECT_EQ(gone.find("n10", incarnation{1}), nullptr);
-  EXPECT_NE(gone.find("n20", incarnation{1}), nullptr);
+  EXPECT_EQ(records.size(), 3U);
+  EXPECT_EQ(records.find("n10", incarnation{1}), nullptr);
+  EXPECT_NE(records.find("n20", incarnation{1}), nullptr);
 }
 
 // --- the news queue ---
@@ -202,8 +202,8 @@ std::vector<std::string> take_names(news_queue& queue, std::size_t space, std::s
   std::vector<claim> out;
   queue.take(out, space);
   std::vector<std::string> names;
-  for (const auto& message : out) {
-    names.emplace_back(message.name);
+  for (const auto& item : out) {
+    names.emplace_back(item.name);
   }
   queue.mark_sent(times_max);
   return names;
@@ -211,9 +211,9 @@ std::vector<std::string> take_names(news_queue& queue, std::size_t space, std::s
 
 TEST(news, sent_least_goes_first_and_then_the_newest) {
   news_queue queue;
-  const auto first = some_member(1);
-  const auto second = some_member(2);
-  const auto third = some_member(3);
+  const auto first = test_member(1);
+  const auto second = test_member(2);
+  const auto third = test_member(3);
   const std::size_t space = encoded_bytes(to_claim(news_of(first)));
   queue.put(news_of(first));
   EXPECT_EQ(take_names(queue, space, 10), std::vector<std::string>{"n1"});
@@ -225,7 +225,7 @@ TEST(news, sent_least_goes_first_and_then_the_newest) {
 
 TEST(news, is_dropped_after_enough_transmissions_and_a_change_restarts_the_count) {
   news_queue queue;
-  const auto member = some_member(1);
+  const auto member = test_member(1);
   queue.put(news_of(member));
   EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
   queue.put(news_of(member, claim_state::unreachable));
@@ -237,10 +237,10 @@ TEST(news, is_dropped_after_enough_transmissions_and_a_change_restarts_the_count
 
 TEST(news, that_does_not_fit_stays_queued_and_no_item_appears_twice_in_one_message) {
   news_queue queue;
-  std::vector<member_ptr> all;
+  std::vector<member_ptr> members;
   for (std::uint64_t i = 0; i < 100; ++i) {
-    all.push_back(some_member(i));
-    queue.put(news_of(all.back()));
+    members.push_back(test_member(i));
+    queue.put(news_of(members.back()));
   }
   const auto names = take_names(queue, 500, 10);
   EXPECT_GT(names.size(), 10U);
@@ -250,54 +250,54 @@ TEST(news, that_does_not_fit_stays_queued_and_no_item_appears_twice_in_one_messa
 
 RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
   prng random{*rc::gen::arbitrary<std::uint64_t>()};
-  std::vector<member_ptr> all;
+  std::vector<member_ptr> members;
   for (std::uint64_t i = 0; i < 40; ++i) {
-    all.push_back(make_member(std::string(1 + random.below(60), static_cast<char>('a' + i % 26)), incarnation{i + 1},
-                              std::string(1 + random.below(100), 'x'), {}));
+    members.push_back(make_member(std::string(1 + random.below(60), static_cast<char>('a' + i % 26)),
+                                  incarnation{i + 1}, std::string(1 + random.below(100), 'x'), {}));
   }
-  struct waiting {
+  struct model_item {
     std::size_t times{0};
     std::uint64_t age{0};
     member_ptr member;
     claim_state state{};
   };
-  std::vector<waiting> model;
+  std::vector<model_item> model;
   std::uint64_t age = 1'000'000;
   news_queue queue;
   constexpr std::size_t times_max = 3;
   for (std::uint64_t step = random.below(300); step > 0; --step) {
     if (random.chance(2, 3)) {
-      const member_ptr& member = all[random.below(all.size())];
+      const member_ptr& member = members[random.below(members.size())];
       const auto state = random.chance(1, 2) ? claim_state::alive : claim_state::unreachable;
-      std::erase_if(model, [&](const waiting& entry) { return entry.member == member; });
+      std::erase_if(model, [&](const model_item& entry) { return entry.member == member; });
       model.push_back({0, --age, member, state});
       queue.put(news_of(member, state));
       continue;
     }
-    std::ranges::sort(model, {}, [](const waiting& entry) { return std::pair{entry.times, entry.age}; });
+    std::ranges::sort(model, {}, [](const model_item& entry) { return std::pair{entry.times, entry.age}; });
     std::size_t space = random.below(1500);
-    std::size_t misfits_left = 8;
-    const std::size_t space_given = space;
+    std::size_t skips_left = 8;
+    const std::size_t initial_space = space;
     std::vector<std::string> expected;
-    for (waiting& item : model) {
-      const std::size_t needed = encoded_bytes(to_claim(news_of(item.member, item.state)));
-      if (needed > space) {
-        if (--misfits_left == 0) break;
+    for (model_item& item : model) {
+      const std::size_t claim_bytes = encoded_bytes(to_claim(news_of(item.member, item.state)));
+      if (claim_bytes > space) {
+        if (--skips_left == 0) break;
         continue;
       }
-      space -= needed;
+      space -= claim_bytes;
       expected.push_back(item.member->name);
       ++item.times;
     }
-    std::erase_if(model, [&](const waiting& item) { return item.times >= times_max; });
-    RC_ASSERT(take_names(queue, space_given, times_max) == expected);
+    std::erase_if(model, [&](const model_item& item) { return item.times >= times_max; });
+    RC_ASSERT(take_names(queue, initial_space, times_max) == expected);
     RC_ASSERT(queue.size() == model.size());
   }
 }
 
 // --- suspicion timeouts ---
 
-options with_times() {
+options suspicion_options() {
   options settings;
   settings.suspicion_time = milliseconds{400};
   settings.suspicion_max_factor = 2.5;
@@ -306,12 +306,12 @@ options with_times() {
 }
 
 TEST(suspicion, without_confirmation_has_the_longest_timeout) {
-  const suspicion suspicion{with_times(), 10, incarnation{1}, instant{}};
+  const suspicion suspicion{suspicion_options(), 10, incarnation{1}, instant{}};
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{1000}});
 }
 
 TEST(suspicion, timeout_shrinks_with_each_confirmation_down_to_the_minimum) {
-  suspicion suspicion{with_times(), 10, incarnation{1}, instant{}};
+  suspicion suspicion{suspicion_options(), 10, incarnation{1}, instant{}};
   instant before = suspicion.deadline();
   for (std::uint64_t accuser = 2; accuser <= 4; ++accuser) {
     EXPECT_TRUE(suspicion.confirm(incarnation{accuser}));
@@ -323,19 +323,19 @@ TEST(suspicion, timeout_shrinks_with_each_confirmation_down_to_the_minimum) {
 }
 
 TEST(suspicion, repeated_by_the_same_accuser_is_not_a_confirmation) {
-  suspicion suspicion{with_times(), 10, incarnation{1}, instant{}};
+  suspicion suspicion{suspicion_options(), 10, incarnation{1}, instant{}};
   EXPECT_FALSE(suspicion.confirm(incarnation{1}));
   EXPECT_TRUE(suspicion.confirm(incarnation{2}));
   EXPECT_FALSE(suspicion.confirm(incarnation{2}));
 }
 
 TEST(suspicion, timeout_grows_with_the_logarithm_of_the_cluster_size) {
-  suspicion suspicion{with_times(), 1000, incarnation{1}, instant{}};
+  suspicion suspicion{suspicion_options(), 1000, incarnation{1}, instant{}};
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{3000}});
 }
 
 TEST(suspicion, in_a_cluster_of_two_has_the_shortest_timeout) {
-  const suspicion suspicion{with_times(), 2, incarnation{1}, instant{}};
+  const suspicion suspicion{suspicion_options(), 2, incarnation{1}, instant{}};
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{400}});
 }
 
@@ -346,28 +346,29 @@ TEST(options, that_make_no_sense_are_refused_in_one_sentence) {
   good.cluster = "shop";
   good.incarnation = incarnation{1};
   EXPECT_TRUE(validate(good));
-  const auto refusal_of = [&](auto change) {
+  const auto error_after = [&](auto change) {
     options bad = good;
     change(bad);
     const auto outcome = validate(bad);
     return outcome ? std::string{} : outcome.error().message;
   };
-  EXPECT_EQ(refusal_of([](options& settings) { settings.name.clear(); }), "name '' has 0 bytes; it must have 1 to 128");
-  EXPECT_EQ(refusal_of([](options& options) { options.probe_interval = {}; }),
+  EXPECT_EQ(error_after([](options& settings) { settings.name.clear(); }),
+            "name '' has 0 bytes; it must have 1 to 128");
+  EXPECT_EQ(error_after([](options& options) { options.probe_interval = {}; }),
             "probe_interval is 0 ms; it must be from 1 to 86400000 ms");
-  EXPECT_EQ(refusal_of([](options& changed) { changed.message_bytes_max = 100; }),
+  EXPECT_EQ(error_after([](options& changed) { changed.message_bytes_max = 100; }),
             "message_bytes_max is 100; it must be from 1024 to 65536");
-  EXPECT_EQ(refusal_of([](options& changed) { changed.incarnation = incarnation{0}; }),
+  EXPECT_EQ(error_after([](options& changed) { changed.incarnation = incarnation{0}; }),
             "incarnation is 0; it must be at least 1 (see make_incarnation)");
-  EXPECT_EQ(refusal_of([](options& changed) { changed.suspicion_max_factor = 0.5; }),
+  EXPECT_EQ(error_after([](options& changed) { changed.suspicion_max_factor = 0.5; }),
             "suspicion_max_factor is 0.5; it must be from 1 to 100");
-  EXPECT_EQ(refusal_of([](options& changed) {
+  EXPECT_EQ(error_after([](options& changed) {
               changed.keep_majority = true;
               changed.majority_delay = std::chrono::minutes{2};
             }),
             "with keep_majority, majority_delay must be shorter than removal_timeout, because the majority is "
             "counted among the members from before a partition");
-  EXPECT_EQ(refusal_of([](options& changed) { changed.seeds.assign(65, "x"); }),
+  EXPECT_EQ(error_after([](options& changed) { changed.seeds.assign(65, "x"); }),
             "seeds has 65 addresses; up to 64 are allowed");
 }
 

@@ -81,8 +81,8 @@ incarnation get_incarnation(byte_reader& in, bool may_be_zero = false) {
 // --- parts ---
 
 void put(byte_writer& out, const claim& claim) {
-  const bool details = !is_final(claim.state) && !claim.address.empty();
-  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(claim.state) | (details ? has_details : 0U)));
+  const bool with_details = !is_final(claim.state) && !claim.address.empty();
+  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(claim.state) | (with_details ? has_details : 0U)));
   out.string(claim.name);
   out.u64(claim.incarnation.value());
   if (is_final(claim.state)) {
@@ -91,7 +91,7 @@ void put(byte_writer& out, const claim& claim) {
   }
   out.size(claim.counter);
   if (claim.state == claim_state::suspect) out.u64(claim.accuser.value());
-  if (details) {
+  if (with_details) {
     out.string(claim.address);
     out.blob(claim.meta);
   }
@@ -99,24 +99,24 @@ void put(byte_writer& out, const claim& claim) {
 
 claim get_claim(byte_reader& in) {
   claim out;
-  const std::uint8_t first = in.u8();
-  const auto value = static_cast<std::uint8_t>(first & state_bits);
-  const bool details = (first & has_details) != 0;
-  if ((first & ~(state_bits | has_details)) != 0 || value > static_cast<std::uint8_t>(claim_state::removed)) {
+  const std::uint8_t flags = in.u8();
+  const auto state = static_cast<std::uint8_t>(flags & state_bits);
+  const bool with_details = (flags & has_details) != 0;
+  if ((flags & ~(state_bits | has_details)) != 0 || state > static_cast<std::uint8_t>(claim_state::removed)) {
     in.set_failed();
     return out;
   }
-  out.state = static_cast<claim_state>(value);
+  out.state = static_cast<claim_state>(state);
   out.name = get_text(in, name_bytes_max);
   out.incarnation = get_incarnation(in);
   if (is_final(out.state)) {
     out.ttl_s = get_u32(in);
-    if (details) in.set_failed();
+    if (with_details) in.set_failed();
     return out;
   }
   out.counter = get_u32(in);
   if (out.state == claim_state::suspect) out.accuser = get_incarnation(in, true);
-  if (details) {
+  if (with_details) {
     out.address = get_text(in, address_bytes_max);
     out.meta = get_meta(in);
   }
@@ -380,7 +380,7 @@ result<message> decode(byte_view input) {
   if (version == handshake_version && !in.failed()) {
     return out;  // a newer build may append fields
   }
-  if (auto whole = in.finish("a membership message"); !whole) return fail(std::move(whole).error());
+  if (auto finished = in.finish("a membership message"); !finished) return fail(std::move(finished).error());
   return out;
 }
 

@@ -18,11 +18,11 @@ namespace {
 class generator {
  public:
   std::string_view text(std::size_t min, std::size_t max) {
-    std::string made(min + number(static_cast<std::uint64_t>(max - min)), 'x');
-    for (char& letter : made) {
-      letter = static_cast<char>(number(255));
+    std::string out(min + number(static_cast<std::uint64_t>(max - min)), 'x');
+    for (char& character : out) {
+      character = static_cast<char>(number(255));
     }
-    return texts_.emplace_back(std::move(made));
+    return texts_.emplace_back(std::move(out));
   }
 
   byte_view blob(std::size_t max) {
@@ -35,13 +35,13 @@ class generator {
   }
   static std::uint64_t any() { return *rc::gen::arbitrary<std::uint64_t>(); }
   static std::uint32_t any32() { return *rc::gen::arbitrary<std::uint32_t>(); }
-  static incarnation life() { return incarnation{any() | 1U}; }
+  static incarnation any_incarnation() { return incarnation{any() | 1U}; }
 
   membership::claim claim() {
     membership::claim out;
     out.state = static_cast<claim_state>(number(4));
     out.name = text(1, name_bytes_max);
-    out.incarnation = life();
+    out.incarnation = any_incarnation();
     if (is_final(out.state)) {
       out.ttl_s = any32();
       return out;
@@ -73,40 +73,40 @@ class generator {
 
   membership::message message() {
     membership::message out;
-    out.from = {.name = text(1, name_bytes_max), .incarnation = life(), .to = incarnation{any()}};
+    out.from = {.name = text(1, name_bytes_max), .incarnation = any_incarnation(), .to = incarnation{any()}};
     const std::uint64_t kind = number(9);
     switch (kind) {
       case 0: out.body = ping{any()}; break;
       case 1: out.body = ack{any()}; break;
-      case 2: out.body = ping_request{any(), text(1, name_bytes_max), life()}; break;
+      case 2: out.body = ping_request{any(), text(1, name_bytes_max), any_incarnation()}; break;
       case 3: out.body = nack{any(), number(1) == 1}; break;
       case 4: out.body = gossip{}; break;
       case 5: out.body = hello{static_cast<hello_purpose>(number(2)), any(), introduction(), any()}; break;
       case 6: out.body = refused{any(), static_cast<refusal>(number(2)), introduction()}; break;
       case 7: {
-        digest made{any(), introduction(), {}};
-        made.buckets.resize(number(1) == 0 ? 0 : std::size_t{1} << number(7), any());
-        out.body = made;
+        digest table_digest{any(), introduction(), {}};
+        table_digest.buckets.resize(number(1) == 0 ? 0 : std::size_t{1} << number(7), any());
+        out.body = table_digest;
         break;
       }
       case 8: {
-        records made{.sequence = any(), .sender = introduction(), .is_last = number(1) == 1, .table = claims()};
+        records part{.sequence = any(), .sender = introduction(), .is_last = number(1) == 1, .table = claims()};
         if (number(1) == 0) {
-          made.bucket_count = static_cast<std::uint8_t>(1U << number(7));
-          made.wanted_low = any();
-          made.wanted_high = any();
+          part.bucket_count = static_cast<std::uint8_t>(1U << number(7));
+          part.wanted_low = any();
+          part.wanted_high = any();
         }
-        out.body = made;
+        out.body = part;
         break;
       }
       default: {
-        removed_notice made{introduction(), any(), text(0, address_bytes_max), number(1) == 1, {}, {}, {}};
+        removed_notice notice{introduction(), any(), text(0, address_bytes_max), number(1) == 1, {}, {}, {}};
         if (number(1) == 0) {
-          made.successor = life();
-          made.successor_name = text(1, name_bytes_max);
-          made.successor_address = text(0, address_bytes_max);
+          notice.successor = any_incarnation();
+          notice.successor_name = text(1, name_bytes_max);
+          notice.successor_address = text(0, address_bytes_max);
         }
-        out.body = made;
+        out.body = notice;
         break;
       }
     }
@@ -122,9 +122,9 @@ RC_GTEST_PROP(message_codec, round_trips_every_message, ()) {
   generator source;
   const message sent = source.message();
   const bytes content = encode(sent);
-  const auto read = decode(content);
-  RC_ASSERT(read.has_value());
-  RC_ASSERT(*read == sent);
+  const auto decoded = decode(content);
+  RC_ASSERT(decoded.has_value());
+  RC_ASSERT(*decoded == sent);
 }
 
 RC_GTEST_PROP(message_codec, refuses_every_message_that_was_cut_short, ()) {
@@ -141,11 +141,11 @@ RC_GTEST_PROP(message_codec, rejects_or_round_trips_corrupted_bytes, ()) {
     content[static_cast<std::size_t>(generator::number(content.size() - 1))] =
         static_cast<std::uint8_t>(generator::number(255));
   }
-  if (const auto read = decode(content)) {
-    const bytes again = encode(*read);
-    const auto twice = decode(again);
-    RC_ASSERT(twice.has_value());
-    RC_ASSERT(*twice == *read);
+  if (const auto decoded = decode(content)) {
+    const bytes reencoded = encode(*decoded);
+    const auto redecoded = decode(reencoded);
+    RC_ASSERT(redecoded.has_value());
+    RC_ASSERT(*redecoded == *decoded);
   }
 }
 
@@ -161,7 +161,8 @@ RC_GTEST_PROP(message_codec, encoded_bytes_equals_the_size_of_the_encoded_claim,
 
 const bytes meta{0xaa};
 const header a_to_b{.name = "a", .incarnation = incarnation{0x0102030405060708}, .to = incarnation{9}};
-const introduction of_a{.cluster = "shop", .versions = {1, 1}, .address = "x:1", .meta = meta, .counter = 300};
+const introduction a_introduction{
+    .cluster = "shop", .versions = {1, 1}, .address = "x:1", .meta = meta, .counter = 300};
 
 TEST(membership_golden_file, holds_every_kind_of_message) {
   const auto message_of = [](body content, std::vector<claim> news = {}) {
@@ -181,7 +182,7 @@ TEST(membership_golden_file, holds_every_kind_of_message) {
        .accuser = incarnation{4}},
       {.state = claim_state::unreachable, .name = "e", .incarnation = incarnation{3}, .counter = 0},
       {.state = claim_state::removed, .name = "f", .incarnation = incarnation{4}, .ttl_s = 3600}};
-  const claim left{.state = claim_state::left, .name = "g", .incarnation = incarnation{1}, .ttl_s = 1};
+  const claim left_claim{.state = claim_state::left, .name = "g", .incarnation = incarnation{1}, .ttl_s = 1};
   tests::expect_golden<message>(
       "membership-1",
       {{"ping", message_of(ping{200}, news)},
@@ -189,13 +190,16 @@ TEST(membership_golden_file, holds_every_kind_of_message) {
        {"ping_request", message_of(ping_request{7, "c", incarnation{5}})},
        {"nack", message_of(nack{7, true})},
        {"gossip", message_of(gossip{})},
-       {"hello", message_of(hello{hello_purpose::join, 7, of_a, 0x11})},
-       {"refused", message_of(refused{7, refusal::other_cluster, of_a})},
-       {"digest", message_of(digest{7, of_a, {1, 2}})},
-       {"records",
-        message_of(records{
-            .sequence = 7, .sender = of_a, .is_last = true, .bucket_count = 2, .wanted_low = 3, .table = {left}})},
-       {"removed_notice", message_of(removed_notice{of_a, 3, "w", true, incarnation{6}, "a", "v"})}},
+       {"hello", message_of(hello{hello_purpose::join, 7, a_introduction, 0x11})},
+       {"refused", message_of(refused{7, refusal::other_cluster, a_introduction})},
+       {"digest", message_of(digest{7, a_introduction, {1, 2}})},
+       {"records", message_of(records{.sequence = 7,
+                                      .sender = a_introduction,
+                                      .is_last = true,
+                                      .bucket_count = 2,
+                                      .wanted_low = 3,
+                                      .table = {left_claim}})},
+       {"removed_notice", message_of(removed_notice{a_introduction, 3, "w", true, incarnation{6}, "a", "v"})}},
       encode, [](const bytes& content) { return decode(content); });
 }
 
@@ -209,7 +213,7 @@ TEST(message_bytes, the_digest_of_an_identity_is_the_same_in_every_build) {
 // --- invalid input ---
 
 TEST(message_codec, accepts_extra_bytes_from_a_newer_version_after_a_hello_but_not_after_a_ping) {
-  bytes content = encode({.from = a_to_b, .body = hello{hello_purpose::join, 7, of_a, 0}, .news = {}});
+  bytes content = encode({.from = a_to_b, .body = hello{hello_purpose::join, 7, a_introduction, 0}, .news = {}});
   content.insert(content.end(), {1, 2, 3});
   EXPECT_TRUE(decode(content));
   content = encode({.from = a_to_b, .body = ping{7}, .news = {}});
@@ -240,10 +244,10 @@ TEST(message_codec, refuses_fields_beyond_their_bounds) {
   EXPECT_FALSE(
       decode(encode({.from = {.name = "a", .incarnation = incarnation{0}, .to = {}}, .body = gossip{}, .news = {}})))
       << "no process has the incarnation 0";
-  introduction far = of_a;
+  introduction oversized = a_introduction;
   const std::string long_address(address_bytes_max + 1, 'a');
-  far.address = long_address;
-  EXPECT_FALSE(decode(encode({.from = a_to_b, .body = hello{hello_purpose::join, 1, far, 0}, .news = {}})));
+  oversized.address = long_address;
+  EXPECT_FALSE(decode(encode({.from = a_to_b, .body = hello{hello_purpose::join, 1, oversized, 0}, .news = {}})));
   EXPECT_FALSE(decode(bytes(any_message_bytes_max + 1, 1)));
 }
 

@@ -52,7 +52,7 @@ struct version_range {
   friend bool operator==(const version_range&, const version_range&) = default;
 };
 
-/// The data, besides the header, that a stranger (a process that is not a member) sends to become a member.
+/// The data, besides the header, that a non-member sends to become a member.
 struct introduction {
   std::string_view cluster;
   version_range versions;
@@ -96,7 +96,7 @@ struct gossip {
   friend bool operator==(const gossip&, const gossip&) = default;
 };
 
-// --- The only messages accepted from strangers: joining, comparing tables, removal notices. ---
+// --- The only messages accepted from non-members: joining, comparing tables, removal notices. ---
 
 enum class hello_purpose : std::uint8_t {
   introduce,  ///< probes a member that may not know the sender yet; answered by `ack`

@@ -14,9 +14,9 @@ std::uint64_t news_queue::key_of(const member* member) noexcept {
 
 void news_queue::put(item news) {
   const member* const member = news.member.get();
-  slot index = by_member_.find(key_of(member), [&](slot at) { return items_[at].member.get() == member; });
+  slot index = by_member_.find(key_of(member), [&](slot other) { return items_[other].member.get() == member; });
   if (index != slot_index::none) {
-    take_out(index);
+    unlink(index);
   } else {
     if (free_.empty()) {
       index = static_cast<slot>(items_.size());
@@ -27,7 +27,7 @@ void news_queue::put(item news) {
       free_.pop_back();
     }
     items_[index].member = news.member;
-    by_member_.insert(index, [&](slot at) { return key_of(items_[at].member.get()); });
+    by_member_.insert(index, [&](slot other) { return key_of(items_[other].member.get()); });
   }
   items_[index] = {std::move(news), 0, --next_age_};
   insert(0, std::span{&index, 1});
@@ -44,48 +44,48 @@ void news_queue::clear() {
 void news_queue::insert(std::size_t times, std::span<const slot> group) {
   if (times >= by_transmissions_.size()) by_transmissions_.resize(times + 1);
   std::deque<slot>& level = by_transmissions_[times];
-  const auto age = [&](slot index) { return items_[index].age; };
+  const auto age_of = [&](slot index) { return items_[index].age; };
   while (!group.empty()) {
     // Usually the whole group is newer or older than the queued items, so this loop runs only once.
-    const auto place = std::ranges::lower_bound(level, age(group.front()), {}, age);
+    const auto position = std::ranges::lower_bound(level, age_of(group.front()), {}, age_of);
     std::size_t count = group.size();
-    if (place != level.end()) {
-      const std::uint64_t next = age(*place);
-      count = static_cast<std::size_t>(std::ranges::lower_bound(group, next, {}, age) - group.begin());
+    if (position != level.end()) {
+      const std::uint64_t next_age = age_of(*position);
+      count = static_cast<std::size_t>(std::ranges::lower_bound(group, next_age, {}, age_of) - group.begin());
     }
-    level.insert(place, group.begin(), group.begin() + static_cast<std::ptrdiff_t>(count));
+    level.insert(position, group.begin(), group.begin() + static_cast<std::ptrdiff_t>(count));
     group = group.subspan(count);
   }
 }
 
-void news_queue::take_out(slot index) {
+void news_queue::unlink(slot index) {
   std::deque<slot>& level = by_transmissions_[items_[index].times];
-  const auto age = [&](slot slot) { return items_[slot].age; };
-  level.erase(std::ranges::lower_bound(level, items_[index].age, {}, age));
+  const auto age_of = [&](slot slot) { return items_[slot].age; };
+  level.erase(std::ranges::lower_bound(level, items_[index].age, {}, age_of));
 }
 
-void news_queue::take(std::vector<claim>& into, std::size_t space_bytes) {
+void news_queue::take(std::vector<claim>& out, std::size_t space_bytes) {
   // If an item does not fit, a later and smaller one may. The search ends after a few items that do not fit.
-  int misfits_left = 8;
+  int skips_left = 8;
   for (std::deque<slot>& level : by_transmissions_) {
     // A long queue does not fit in the CPU cache, so prefetch the next items.
     constexpr std::size_t items_ahead = 8;
     constexpr std::size_t members_ahead = 4;
-    for (std::size_t i = 0; i < level.size() && misfits_left > 0;) {
+    for (std::size_t i = 0; i < level.size() && skips_left > 0;) {
       if (i + items_ahead < level.size()) {
         __builtin_prefetch(&items_[level[i + items_ahead]]);
         __builtin_prefetch(items_[level[i + members_ahead]].member.get());
       }
       const slot index = level[i];
       const claim claim = to_claim(items_[index]);
-      const std::size_t needed = encoded_bytes(claim);
-      if (needed > space_bytes) {
-        --misfits_left;
+      const std::size_t claim_bytes = encoded_bytes(claim);
+      if (claim_bytes > space_bytes) {
+        --skips_left;
         ++i;
         continue;
       }
-      space_bytes -= needed;
-      into.push_back(claim);
+      space_bytes -= claim_bytes;
+      out.push_back(claim);
       taken_.push_back(index);
       if (i == 0) {
         level.pop_front();
@@ -99,10 +99,10 @@ void news_queue::take(std::vector<claim>& into, std::size_t space_bytes) {
 void news_queue::mark_sent(std::size_t times_max) {
   for (std::size_t i = 0; i < taken_.size();) {
     const std::uint32_t times = items_[taken_[i]].times + 1;
-    const std::size_t from = i;
+    const std::size_t first = i;
     for (; i < taken_.size() && items_[taken_[i]].times + 1 == times; ++i) {
     }
-    const std::span group{taken_.data() + from, i - from};
+    const std::span group{taken_.data() + first, i - first};
     for (const slot index : group) {
       items_[index].times = times;
     }
@@ -117,7 +117,7 @@ void news_queue::mark_sent(std::size_t times_max) {
 }
 
 void news_queue::drop(slot index) {
-  by_member_.erase(index, [&](slot at) { return key_of(items_[at].member.get()); });
+  by_member_.erase(index, [&](slot other) { return key_of(items_[other].member.get()); });
   items_[index].member.reset();
   free_.push_back(index);
 }

@@ -35,9 +35,9 @@ class news_queue {
   [[nodiscard]] bool empty() const noexcept { return size() == 0; }
   [[nodiscard]] std::size_t size() const noexcept { return items_.size() - free_.size() - taken_.size(); }
 
-  /// Appends claims to `into`, up to `space_bytes`. They point into the queue. After encoding them, call `mark_sent`:
+  /// Appends claims to `out`, up to `space_bytes`. They point into the queue. After encoding them, call `mark_sent`:
   /// it counts the transmission and drops items that were sent `times_max` times.
-  void take(std::vector<claim>& into, std::size_t space_bytes);
+  void take(std::vector<claim>& out, std::size_t space_bytes);
   void mark_sent(std::size_t times_max);
 
  private:
@@ -53,7 +53,7 @@ class news_queue {
   void drop(slot index);
   /// Queues items that have been sent `times` times. `group` is sorted by age.
   void insert(std::size_t times, std::span<const slot> group);
-  void take_out(slot index);
+  void unlink(slot index);
 
   std::vector<queued_item> items_;
   std::vector<slot> free_;

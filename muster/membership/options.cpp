@@ -12,7 +12,7 @@ namespace {
 using std::chrono::duration_cast;
 using std::chrono::milliseconds;
 
-result<void> text_within(std::string_view option, std::string_view value, std::size_t bytes_max) {
+result<void> check_text(std::string_view option, std::string_view value, std::size_t bytes_max) {
   if (value.empty() || value.size() > bytes_max) {
     return fail(errc::invalid_argument, "{} '{}' has {} bytes; it must have 1 to {}", option, value.substr(0, 64),
                 value.size(), bytes_max);
@@ -20,7 +20,7 @@ result<void> text_within(std::string_view option, std::string_view value, std::s
   return {};
 }
 
-result<void> time_within(std::string_view option, duration value, duration min, duration max) {
+result<void> check_duration(std::string_view option, duration value, duration min, duration max) {
   if (value < min || value > max) {
     return fail(errc::invalid_argument, "{} is {} ms; it must be from {} to {} ms", option,
                 duration_cast<milliseconds>(value).count(), duration_cast<milliseconds>(min).count(),
@@ -29,7 +29,7 @@ result<void> time_within(std::string_view option, duration value, duration min, 
   return {};
 }
 
-result<void> number_within(std::string_view option, std::size_t value, std::size_t min, std::size_t max) {
+result<void> check_number(std::string_view option, std::size_t value, std::size_t min, std::size_t max) {
   if (value < min || value > max) {
     return fail(errc::invalid_argument, "{} is {}; it must be from {} to {}", option, value, min, max);
   }
@@ -37,9 +37,9 @@ result<void> number_within(std::string_view option, std::size_t value, std::size
 }
 
 result<void> validate_identity(const options& options) {
-  if (auto ok = text_within("name", options.name, name_bytes_max); !ok) return ok;
-  if (auto ok = text_within("address", options.address, address_bytes_max); !ok) return ok;
-  if (auto ok = text_within("cluster", options.cluster, cluster_bytes_max); !ok) return ok;
+  if (auto ok = check_text("name", options.name, name_bytes_max); !ok) return ok;
+  if (auto ok = check_text("address", options.address, address_bytes_max); !ok) return ok;
+  if (auto ok = check_text("cluster", options.cluster, cluster_bytes_max); !ok) return ok;
   if (options.meta.size() > meta_bytes_max) {
     return fail(errc::invalid_argument, "meta has {} bytes; up to {} are allowed", options.meta.size(), meta_bytes_max);
   }
@@ -55,7 +55,7 @@ result<void> validate_identity(const options& options) {
                 address_bytes_max);
   }
   for (const auto& seed : options.seeds) {
-    if (auto ok = text_within("seeds", seed, address_bytes_max); !ok) return ok;
+    if (auto ok = check_text("seeds", seed, address_bytes_max); !ok) return ok;
   }
   return {};
 }
@@ -80,9 +80,10 @@ result<void> validate(const options& options) {
         bounded_time{"heal_interval", options.heal_interval}, bounded_time{"join_retry_min", options.join_retry_min},
         bounded_time{"join_retry_max", options.join_retry_max}, bounded_time{"leave_timeout", options.leave_timeout},
         bounded_time{"majority_delay", options.majority_delay}}) {
-    if (auto ok = time_within(option, value, shortest, longest); !ok) return ok;
+    if (auto ok = check_duration(option, value, shortest, longest); !ok) return ok;
   }
-  if (auto ok = time_within("removed_horizon", options.removed_horizon, std::chrono::seconds{1}, 30 * longest); !ok) {
+  if (auto ok = check_duration("removed_horizon", options.removed_horizon, std::chrono::seconds{1}, 30 * longest);
+      !ok) {
     return ok;
   }
   if (options.join_retry_max < options.join_retry_min) {
@@ -116,7 +117,7 @@ result<void> validate(const options& options) {
         bounded_number{"removed_max", options.removed_max, 1, 1'000'000},
         bounded_number{"former_addresses_max", options.former_addresses_max, 1, 1'000'000},
         bounded_number{"seeds_max", options.seeds_max, 1, 1024}}) {
-    if (auto ok = number_within(option, value, min, max); !ok) return ok;
+    if (auto ok = check_number(option, value, min, max); !ok) return ok;
   }
   return {};
 }

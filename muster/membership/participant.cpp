@@ -6,7 +6,7 @@
 
 namespace muster::membership {
 
-participant::participant(std::unique_ptr<protocol> inner) noexcept : protocol_{std::move(inner)} {}
+participant::participant(std::unique_ptr<protocol> impl) noexcept : protocol_{std::move(impl)} {}
 participant::~participant() = default;
 
 result<std::unique_ptr<participant>> participant::make(options options, prng& random, instant now) {

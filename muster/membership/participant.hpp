@@ -54,7 +54,7 @@ class participant {
   void handle_tick(instant now);
 
   /// Returns a message that introduces this participant to a member. Send it before any other traffic, because members
-  /// drop traffic from strangers. The result is empty once the member has shown that it knows this incarnation.
+  /// drop traffic from non-members. The result is empty once the member is seen to know this incarnation.
   [[nodiscard]] bytes introduction_to(const member& target);
 
   [[nodiscard]] ready poll_ready(instant now);
@@ -81,7 +81,7 @@ class participant {
 
  private:
   class protocol;
-  explicit participant(std::unique_ptr<protocol> inner) noexcept;
+  explicit participant(std::unique_ptr<protocol> impl) noexcept;
 
   std::unique_ptr<protocol> protocol_;
 };

@@ -6,11 +6,11 @@
 namespace muster::membership::testing {
 namespace {
 
-class cluster_of : public network {
+class seeded_cluster : public network {
  public:
-  explicit cluster_of(std::size_t count, std::uint64_t seed = 1, bool keep_majority = false)
-      : network{seed}, all{names(count)} {
-    for (const auto& name : all) {
+  explicit seeded_cluster(std::size_t count, std::uint64_t seed = 1, bool keep_majority = false)
+      : network{seed}, all_names{names(count)} {
+    for (const auto& name : all_names) {
       options settings = defaults(name, {"n00"});
       settings.keep_majority = keep_majority;
       start(settings);
@@ -27,11 +27,11 @@ class cluster_of : public network {
     return out;
   }
 
-  std::vector<std::string> all;
+  std::vector<std::string> all_names;
 };
 
 TEST(partition, shorter_than_the_removal_timeout_heals_and_every_member_keeps_its_incarnation) {
-  cluster_of net{6};
+  seeded_cluster net{6};
   net.split({"n00", "n01", "n02"});
   net.run(seconds{40});
   EXPECT_EQ(net.state("n00", "n05"), member_state::unreachable);
@@ -45,8 +45,8 @@ TEST(partition, shorter_than_the_removal_timeout_heals_and_every_member_keeps_it
 
 TEST(partition, that_heals_makes_no_member_unreachable_on_its_own_side) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    cluster_of net{10, seed};
-    const std::vector<std::string> side{net.all.begin(), net.all.begin() + 5};
+    seeded_cluster net{10, seed};
+    const std::vector<std::string> side{net.all_names.begin(), net.all_names.begin() + 5};
     net.split(side);
     net.run(seconds{30});
     net.heal();
@@ -62,13 +62,13 @@ TEST(partition, that_heals_makes_no_member_unreachable_on_its_own_side) {
 
 TEST(partition, longer_than_the_removal_timeout_makes_only_the_smaller_side_rejoin) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-    cluster_of net{5, seed};
+    seeded_cluster net{5, seed};
     net.split({"n03", "n04"});
     net.run(minutes{5});
     EXPECT_EQ(net.count("n00", event_kind::removed, "n03"), 1U);
     EXPECT_EQ(net.count("n03", event_kind::removed, "n00"), 1U);
     net.heal();
-    EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{15})) << seed;
+    EXPECT_TRUE(net.run_until([&] { return net.agree(net.all_names); }, seconds{15})) << seed;
     EXPECT_EQ(net.at("n03").rejoins, 1U);
     EXPECT_EQ(net.at("n04").rejoins, 1U);
     EXPECT_EQ(net.rejoins(), 2U) << "the larger side keeps its incarnations";
@@ -76,49 +76,49 @@ TEST(partition, longer_than_the_removal_timeout_makes_only_the_smaller_side_rejo
 }
 
 TEST(partition, into_equal_sides_makes_the_side_without_the_lowest_address_rejoin) {
-  cluster_of net{6};
+  seeded_cluster net{6};
   net.split({"n00", "n03", "n04"});
   net.run(minutes{5});
   net.heal();
-  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{20}));
+  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all_names); }, seconds{20}));
   EXPECT_EQ(net.at("n00").rejoins + net.at("n03").rejoins + net.at("n04").rejoins, 0U);
   EXPECT_EQ(net.rejoins(), 3U);
 }
 
 TEST(partition, heals_even_after_the_removed_incarnations_are_forgotten) {
-  cluster_of net{5};
+  seeded_cluster net{5};
   net.split({"n03", "n04"});
   net.run(std::chrono::hours{tests::sanitized ? 2 : 5});
   net.heal();
-  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{30}));
+  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all_names); }, seconds{30}));
 }
 
 TEST(partition, of_two_members_heals) {
-  cluster_of net{2};
+  seeded_cluster net{2};
   net.isolate("n01");
   net.run(minutes{10});
   net.heal();
-  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{20}));
+  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all_names); }, seconds{20}));
 }
 
 TEST(partition, into_many_pieces_heals) {
-  cluster_of net{9};
+  seeded_cluster net{9};
   net.split({"n00", "n01", "n02"});
   net.split({"n03", "n04"});
   net.isolate("n08");
   net.run(minutes{3});
   net.heal();
-  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, minutes{1}));
+  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all_names); }, minutes{1}));
 }
 
 TEST(removed, incarnations_do_not_come_back_through_the_outdated_table_of_a_paused_member) {
-  cluster_of net{4};
+  seeded_cluster net{4};
   net.pause("n03");  // its member table will still list n01 as alive
   net.run(seconds{1});
-  const incarnation old = net.at("n01").last_incarnation;
+  const incarnation old_incarnation = net.at("n01").last_incarnation;
   net.crash("n01");
   net.run(seconds{65});
-  ASSERT_TRUE(net.at("n00").participant->is_removed("n01", old));
+  ASSERT_TRUE(net.at("n00").participant->is_removed("n01", old_incarnation));
   net.resume("n03");
   net.run(minutes{3});
   EXPECT_EQ(net.count("n00", event_kind::up, "n01"), 1U);
@@ -126,7 +126,7 @@ TEST(removed, incarnations_do_not_come_back_through_the_outdated_table_of_a_paus
 }
 
 TEST(majority, the_smaller_side_of_a_split_must_leave_and_the_larger_stays) {
-  cluster_of net{5, 1, true};
+  seeded_cluster net{5, 1, true};
   net.auto_rejoin = false;
   net.split({"n00", "n01"});
   net.run(seconds{20});
@@ -142,7 +142,7 @@ TEST(majority, the_smaller_side_of_a_split_must_leave_and_the_larger_stays) {
 }
 
 TEST(majority, at_a_tie_the_side_with_the_lowest_address_stays) {
-  cluster_of net{4, 1, true};
+  seeded_cluster net{4, 1, true};
   net.auto_rejoin = false;
   net.split({"n00", "n03"});
   net.run(seconds{20});
@@ -153,7 +153,7 @@ TEST(majority, at_a_tie_the_side_with_the_lowest_address_stays) {
 }
 
 TEST(majority, counts_the_members_known_before_the_split) {
-  cluster_of net{5, 1, true};
+  seeded_cluster net{5, 1, true};
   net.crash("n04");
   net.run(seconds{70});  // four are left
   EXPECT_EQ(net.at("n00").participant->members()->members.size(), 4U);
@@ -165,17 +165,17 @@ TEST(majority, counts_the_members_known_before_the_split) {
 }
 
 TEST(majority, a_member_that_had_to_leave_joins_again_when_the_split_is_over) {
-  cluster_of net{5, 1, true};
+  seeded_cluster net{5, 1, true};
   net.split({"n00", "n01"});
   net.run(minutes{3});
   net.heal();
-  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{40}));
+  EXPECT_TRUE(net.run_until([&] { return net.agree(net.all_names); }, seconds{40}));
   EXPECT_EQ(net.at("n02").rejoins + net.at("n03").rejoins + net.at("n04").rejoins, 0U);
 }
 
 TEST(leaving, is_announced_to_all_and_not_followed_by_unreachable_or_removed) {
   for (const std::size_t count : {2U, 5U, 30U}) {
-    cluster_of net{count, count};
+    seeded_cluster net{count, count};
     net.leave("n01");
     ASSERT_TRUE(net.run_until([&] { return net.at("n01").left; }, seconds{1})) << count;
     net.run(milliseconds{500});
@@ -199,14 +199,14 @@ TEST(leaving, finishes_immediately_for_a_lone_member) {
 }
 
 TEST(leaving, is_bounded_when_no_peer_answers) {
-  cluster_of net{3};
+  seeded_cluster net{3};
   net.isolate("n01");
   net.leave("n01");
   EXPECT_TRUE(net.run_until([&] { return net.at("n01").left; }, seconds{2} + milliseconds{10}));
 }
 
 TEST(leaving, gets_through_although_half_of_the_messages_are_lost) {
-  cluster_of net{5};
+  seeded_cluster net{5};
   net.link_faults.lost_percent = 50;
   net.leave("n01");
   net.run(seconds{3});

@@ -14,8 +14,8 @@ void participant::protocol::probe_next() {
   // Random probing can leave a member unprobed for seconds. So one probe in two goes to this node's successor on a
   // ring of all members. Each member is then probed regularly by its predecessor, which limits the time to detect a
   // failure.
-  const slot neighbour = watch_turn_ ? watched() : none;
-  watch_turn_ = !watch_turn_;
+  const slot neighbour = is_watch_turn_ ? watched() : none;
+  is_watch_turn_ = !is_watch_turn_;
   if (const slot index = neighbour != none ? neighbour : table_.next_to_probe(random_); index != none) {
     start_probe(index, false);
   }
@@ -34,30 +34,30 @@ participant::protocol::slot participant::protocol::watched() {
   return watched_;
 }
 
-void participant::protocol::start_probe(slot index, bool urgent, bool challenge) {
+void participant::protocol::start_probe(slot index, bool is_urgent, bool is_challenge) {
   const auto& target = table_.at(index);
-  if (const auto running = probe_of_.find(target.member.get()); running != probe_of_.end()) {
-    if (urgent) probe_indirectly(running->second);
+  if (const auto found = probe_by_target_.find(target.member.get()); found != probe_by_target_.end()) {
+    if (is_urgent) probe_indirectly(found->second);
     return;
   }
   if (phase_ == phase::leaving) return;
   ++counters_.probes;
   const std::uint64_t sequence = ++sequence_;
-  probe& made = probes_[sequence];
-  made.target = target.member;
+  probe& new_probe = probes_[sequence];
+  new_probe.target = target.member;
   // A member that does not know us would drop a ping, so it gets a `hello` instead. The exception is a *challenge*: a
   // probe that carries a suspicion for the member to refute. Only a ping can carry that.
-  made.introduced = !target.knows_us && !challenge;
-  made.challenge = challenge;
-  probe_of_.emplace(target.member.get(), sequence);
+  new_probe.introduced = !target.knows_us && !is_challenge;
+  new_probe.challenge = is_challenge;
+  probe_by_target_.emplace(target.member.get(), sequence);
   send_probe(sequence);
-  const duration wait = awareness_.scaled(options_.probe_timeout);
-  if (urgent) {
-    at(now_ + wait, timer_kind::probe_ends, sequence);
+  const duration timeout = awareness_.scaled(options_.probe_timeout);
+  if (is_urgent) {
+    set_timer(now_ + timeout, timer_kind::probe_ends, sequence);
     probe_indirectly(sequence);
   } else {
-    at(now_ + wait, timer_kind::probe_indirectly, sequence);
-    at(now_ + 2 * wait, timer_kind::probe_ends, sequence);
+    set_timer(now_ + timeout, timer_kind::probe_indirectly, sequence);
+    set_timer(now_ + 2 * timeout, timer_kind::probe_ends, sequence);
   }
 }
 
@@ -66,24 +66,24 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
   const member_ptr target = probe.target;
   if (probe.introduced) {
     send_handshake(target, {}, target->incarnation,
-                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = introduce()},
+                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
                    traffic::probe);
     return;
   }
-  std::optional<claim> disputed;
+  std::optional<claim> accusation;
   if (const slot index = table_.find(*target);
       probe.challenge && index != none && table_.at(index).state == claim_state::alive) {
-    disputed = claim{.state = claim_state::suspect,
-                     .name = target->name,
-                     .incarnation = target->incarnation,
-                     .counter = table_.at(index).counter};
+    accusation = claim{.state = claim_state::suspect,
+                       .name = target->name,
+                       .incarnation = target->incarnation,
+                       .counter = table_.at(index).counter};
   }
-  send(target, ping{.sequence = sequence}, traffic::probe, disputed);
+  send(target, ping{.sequence = sequence}, traffic::probe, accusation);
 }
 
 void participant::protocol::repeat_probe(std::uint64_t sequence) {
-  constexpr std::uint8_t repeated_max = 3;  // the connection may break on every attempt
-  if (probe& probe = probes_.at(sequence); probe.repeated < repeated_max) {
+  constexpr std::uint8_t resends_max = 3;  // the connection may break on every attempt
+  if (probe& probe = probes_.at(sequence); probe.repeated < resends_max) {
     ++probe.repeated;
     send_probe(sequence);
   }
@@ -97,26 +97,26 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   // An unreachable member is probed indirectly only with `keep_majority`, to confirm that it refuses connections and so
   // has stopped. In other cases the probe is useless: the member becomes reachable again only when it refutes the claim
   // that it is unreachable.
-  const slot subject = table_.find(*target);
-  const bool is_unreachable = subject != none && table_.at(subject).state == claim_state::unreachable;
-  if (subject == none || (is_unreachable && !(lease_ && probe.refused))) return;
+  const slot target_index = table_.find(*target);
+  const bool is_unreachable = target_index != none && table_.at(target_index).state == claim_state::unreachable;
+  if (target_index == none || (is_unreachable && !(lease_ && probe.refused))) return;
   probe.asked_relays = true;
-  const auto fits = [&](slot index) {
+  const auto is_eligible = [&](slot index) {
     const auto& entry = table_.at(index);
     // Do not use a member as a relay if our probe of it is failing too: it may have died of the same cause as the
     // target.
-    const auto probing = probe_of_.find(entry.member.get());
+    const auto relay_probe = probe_by_target_.find(entry.member.get());
     return entry.state == claim_state::alive && *entry.member != *target &&
-           (probing == probe_of_.end() || !probes_.at(probing->second).asked_relays) &&
+           (relay_probe == probe_by_target_.end() || !probes_.at(relay_probe->second).asked_relays) &&
            std::ranges::none_of(probe.relays, [&](const relay& other) { return *other.member == *entry.member; });
   };
-  std::optional<claim> accusation = is_unreachable ? std::nullopt : accusation_of(subject);
+  std::optional<claim> accusation = is_unreachable ? std::nullopt : accusation_of(target_index);
   if (accusation) {
     accusation->accuser = {};  // so that the relay does not count it as another confirmation of the suspicion
   }
-  const std::size_t already = probe.relays.size();
-  while (probe.relays.size() < already + options_.indirect_probes) {
-    const slot index = table_.pick(random_, fits);
+  const std::size_t relays_before = probe.relays.size();
+  while (probe.relays.size() < relays_before + options_.indirect_probes) {
+    const slot index = table_.pick(random_, is_eligible);
     if (index == none) break;
     probe.relays.push_back({.member = table_.at(index).member});
     send(probe.relays.back().member,
@@ -127,17 +127,17 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
 
 void participant::protocol::end_probe(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
-  probe_of_.erase(found->second.target.get());
+  probe_by_target_.erase(found->second.target.get());
   probes_.erase(found);
 }
 
 void participant::protocol::probe_failed(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
   if (found == probes_.end()) return;
-  const probe failed = std::move(found->second);
-  probe_of_.erase(failed.target.get());
+  const probe failed_probe = std::move(found->second);
+  probe_by_target_.erase(failed_probe.target.get());
   probes_.erase(found);
-  const slot index = table_.find(*failed.target);
+  const slot index = table_.find(*failed_probe.target);
   if (index == none) return;
   ++counters_.probes_failed;
   table_.set_knows_us(index, false);
@@ -145,15 +145,15 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
     case claim_state::alive: {
       // A healthy relay that cannot reach the target answers with `nack`. Each relay that sent no answer suggests that
       // the fault is at this node (Lifeguard, section IV-A).
-      const auto silent = static_cast<std::size_t>(std::ranges::count_if(
-          failed.relays, [](const relay& relay) { return relay.reply == relay::answer::waiting; }));
-      awareness_.raise_score(failed.relays.empty() ? 1 : silent);
+      const auto silent_relays = static_cast<std::size_t>(std::ranges::count_if(
+          failed_probe.relays, [](const relay& relay) { return relay.reply == relay::answer::waiting; }));
+      awareness_.raise_score(failed_probe.relays.empty() ? 1 : silent_relays);
       set_suspect(index, table_.at(index).counter, self_->incarnation);
       break;
     }
     case claim_state::suspect:
-      if (auto& ongoing = suspicions_.at(index); ongoing.confirm(self_->incarnation)) {
-        at(ongoing.deadline(), timer_kind::suspicion_ends, index);
+      if (auto& suspicion = suspicions_.at(index); suspicion.confirm(self_->incarnation)) {
+        set_timer(suspicion.deadline(), timer_kind::suspicion_ends, index);
         announce(index, self_->incarnation);
       }
       break;
@@ -164,22 +164,22 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
 void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
   if (found == probes_.end() || !found->second.refused || !found->second.asked_relays) return;
-  constexpr std::size_t asked_max = 16;  // in total, including replacements for dead relays
-  const auto all_gone = [](const probe& probe) {
+  constexpr std::size_t relays_max = 16;  // in total, including replacements for dead relays
+  const auto all_relays_gone = [](const probe& probe) {
     return !probe.relays.empty() &&
            std::ranges::all_of(probe.relays, [](const relay& relay) { return relay.reply == relay::answer::gone; });
   };
-  if (probe& pending = found->second; all_gone(pending) && pending.relays.size() < asked_max) {
+  if (probe& pending = found->second; all_relays_gone(pending) && pending.relays.size() < relays_max) {
     const std::size_t before = pending.relays.size();
     pending.asked_relays = false;
     probe_indirectly(sequence);
     if (pending.relays.size() > before) return;
   }
   const probe& pending = found->second;
-  const bool everyone = std::ranges::all_of(pending.relays, [](const relay& relay) {
+  const bool all_refused = std::ranges::all_of(pending.relays, [](const relay& relay) {
     return relay.reply == relay::answer::refused || relay.reply == relay::answer::gone;
   });
-  if (!everyone) return;
+  if (!all_refused) return;
   const slot index = table_.find(*pending.target);
   end_probe(sequence);
   if (index != none && lease_) lease_->set_stopped(index, driver_now_);
@@ -191,15 +191,15 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   }
 }
 
-void participant::protocol::end_relayed_probe(std::uint64_t sequence, bool refused) {
+void participant::protocol::end_relayed_probe(std::uint64_t sequence, bool is_refused) {
   const auto found = relayed_probes_.find(sequence);
   if (found == relayed_probes_.end()) return;
-  const relayed_probe done = found->second;
+  const relayed_probe relayed = found->second;
   relayed_probes_.erase(found);
-  send(done.asker, nack{.sequence = done.asker_sequence, .refused = refused}, traffic::probe);
+  send(relayed.asker, nack{.sequence = relayed.asker_sequence, .refused = is_refused}, traffic::probe);
 }
 
-void participant::protocol::ask_challenged() {
+void participant::protocol::probe_challenged() {
   constexpr std::size_t batch_size = 16;  // after a long split there may be thousands of challenges
   next_challenge_ = instant_never;
   for (std::size_t i = 0; i < batch_size && !challenged_.empty(); ++i) {
@@ -217,8 +217,8 @@ void participant::protocol::handle_connection_lost(std::string_view address, ins
   if (phase_ != phase::ended) {
     const slot index = table_.find_address(address);
     if (index != none && index != member_table::self && table_.at(index).state != claim_state::unreachable) {
-      const auto running = probe_of_.find(table_.at(index).member.get());
-      if (running != probe_of_.end()) repeat_probe(running->second);
+      const auto found = probe_by_target_.find(table_.at(index).member.get());
+      if (found != probe_by_target_.end()) repeat_probe(found->second);
       start_probe(index, true);
     }
   }
@@ -229,11 +229,11 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
   advance(now);
   if (phase_ == phase::ended) return;
   std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) { return member->address == address; });
-  std::vector<std::uint64_t> done;
+  std::vector<std::uint64_t> sequences;
   for (const auto& [sequence, probe] : relayed_probes_) {
-    if (probe.target->address == address) done.push_back(sequence);
+    if (probe.target->address == address) sequences.push_back(sequence);
   }
-  for (const std::uint64_t sequence : done) {
+  for (const std::uint64_t sequence : sequences) {
     end_relayed_probe(sequence, true);
   }
 
@@ -241,24 +241,24 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
       index != none && index != member_table::self &&
       (table_.at(index).state != claim_state::unreachable || (lease_ && !lease_->is_stopped(index)))) {
     start_probe(index, true);
-    if (const auto probing = probe_of_.find(table_.at(index).member.get()); probing != probe_of_.end()) {
-      const std::uint64_t sequence = probing->second;
+    if (const auto found = probe_by_target_.find(table_.at(index).member.get()); found != probe_by_target_.end()) {
+      const std::uint64_t sequence = found->second;
       probes_.at(sequence).refused = true;
       probe_indirectly(sequence);
       conclude_if_refused(sequence);
     }
   }
 
-  done.clear();
+  sequences.clear();
   for (auto& [sequence, probe] : probes_) {
-    for (relay& asked : probe.relays) {
-      if (asked.member->address == address && asked.reply == relay::answer::waiting) {
-        asked.reply = relay::answer::gone;
-        done.push_back(sequence);
+    for (relay& relay : probe.relays) {
+      if (relay.member->address == address && relay.reply == relay::answer::waiting) {
+        relay.reply = relay::answer::gone;
+        sequences.push_back(sequence);
       }
     }
   }
-  for (const std::uint64_t sequence : done) {
+  for (const std::uint64_t sequence : sequences) {
     conclude_if_refused(sequence);
   }
   run_timers();

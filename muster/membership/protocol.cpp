@@ -31,8 +31,8 @@ participant::protocol::protocol(options options, prng& random, instant now)
       join_delay_{options_.join_retry_min} {
   table_.add(self_, claim_state::alive, 0, random_);
   for (auto& address : options_.seeds) {
-    const bool known = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
-    if (!known) seeds_.push_back({.address = address, .is_self = address == options_.address});
+    const bool is_duplicate = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
+    if (!is_duplicate) seeds_.push_back({.address = address, .is_self = address == options_.address});
   }
   if (options_.keep_majority) lease_.emplace(options_, now);
   next_sync_ = now_ + jittered(options_.sync_interval);
@@ -49,14 +49,14 @@ void participant::protocol::advance(instant now) {
   // A deadline that was missed by a long time means that this process was paused and has unread messages. Subtract the
   // pause and one probe timeout from the internal time, so that the process reads the answers before it suspects a
   // member.
-  const instant due = next_internal();
-  if (due != instant_never && now - paused_total_ > due + options_.pause_threshold) {
-    const duration late = (now - paused_total_) - due;
-    paused_total_ += std::min(late + options_.probe_timeout, now - driver_now_);
+  const instant deadline = next_internal_deadline();
+  if (deadline != instant_never && now - paused_total_ > deadline + options_.pause_threshold) {
+    const duration overdue = (now - paused_total_) - deadline;
+    paused_total_ += std::min(overdue + options_.probe_timeout, now - driver_now_);
     ++counters_.pauses;
     constexpr std::size_t pause_penalty = 2;
     awareness_.raise_score(pause_penalty);
-    if (late >= options_.removed_horizon) {
+    if (overdue >= options_.removed_horizon) {
       // The other members may have removed this incarnation and already forgotten the removal. Then no removal notice
       // would ever arrive. So this process rejoins as a new incarnation, without waiting for a notice.
       request_rejoin(self_->incarnation, {}, "this process was paused for longer than removed members are remembered");
@@ -66,44 +66,44 @@ void participant::protocol::advance(instant now) {
   now_ = now - paused_total_;
 }
 
-instant participant::protocol::next_internal() const {
+instant participant::protocol::next_internal_deadline() const {
   if (phase_ == phase::ended) return instant_never;
-  instant due = std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_, next_join_, next_leave_,
-                          leave_deadline_, majority_at_, departed_.next_expiry()});
-  if (!timers_.empty()) due = std::min(due, timers_.top().at);
-  return due;
+  instant deadline = std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_, next_join_,
+                               next_leave_, leave_deadline_, majority_deadline_, departed_.next_expiry()});
+  if (!timers_.empty()) deadline = std::min(deadline, timers_.top().at);
+  return deadline;
 }
 
 instant participant::protocol::next_deadline() const {
-  const instant due = next_internal();
-  const instant lease_due = lease_ && phase_ != phase::ended ? lease_->next_deadline() : instant_never;
-  return std::min(due == instant_never ? instant_never : due + paused_total_, lease_due);
+  const instant deadline = next_internal_deadline();
+  const instant lease_deadline = lease_ && phase_ != phase::ended ? lease_->next_deadline() : instant_never;
+  return std::min(deadline == instant_never ? instant_never : deadline + paused_total_, lease_deadline);
 }
 
-void participant::protocol::at(instant when, timer_kind kind, std::uint64_t id) {
-  timers_.push({.at = when, .kind = kind, .id = id});
+void participant::protocol::set_timer(instant deadline, timer_kind kind, std::uint64_t id) {
+  timers_.push({.at = deadline, .kind = kind, .id = id});
 }
 
 duration participant::protocol::jittered(duration mean) {
-  const auto span = static_cast<std::uint64_t>(mean.count());
-  return duration{static_cast<duration::rep>(span / 2 + random_.below(span + 1))};
+  const auto range = static_cast<std::uint64_t>(mean.count());
+  return duration{static_cast<duration::rep>(range / 2 + random_.below(range + 1))};
 }
 
 void participant::protocol::run_timers() {
-  while (phase_ != phase::ended && next_internal() <= now_) {
+  while (phase_ != phase::ended && next_internal_deadline() <= now_) {
     if (!timers_.empty() && timers_.top().at <= now_) {
-      const timer due = timers_.top();
+      const timer expired = timers_.top();
       timers_.pop();
-      fire(due);
+      fire(expired);
       continue;
     }
     departed_.expire(now_);
-    if (majority_at_ <= now_) decide_majority();
+    if (majority_deadline_ <= now_) decide_majority();
     if (phase_ == phase::ended) return;
     if (leave_deadline_ <= now_ || next_leave_ <= now_) continue_leave();
     if (phase_ == phase::ended) return;
     if (next_probe_ <= now_) probe_next();
-    if (next_challenge_ <= now_) ask_challenged();
+    if (next_challenge_ <= now_) probe_challenged();
     if (next_join_ <= now_) join_seeds();
     if (next_sync_ <= now_) compare_tables();
     if (next_heal_ <= now_) try_to_heal();
@@ -112,12 +112,12 @@ void participant::protocol::run_timers() {
   }
 }
 
-void participant::protocol::fire(const timer& due) {
-  const auto index = static_cast<slot>(due.id);
-  switch (due.kind) {
-    case timer_kind::probe_indirectly: probe_indirectly(due.id); break;
-    case timer_kind::probe_ends: probe_failed(due.id); break;
-    case timer_kind::relay_ends: end_relayed_probe(due.id, false); break;
+void participant::protocol::fire(const timer& expired) {
+  const auto index = static_cast<slot>(expired.id);
+  switch (expired.kind) {
+    case timer_kind::probe_indirectly: probe_indirectly(expired.id); break;
+    case timer_kind::probe_ends: probe_failed(expired.id); break;
+    case timer_kind::relay_ends: end_relayed_probe(expired.id, false); break;
     case timer_kind::suspicion_ends:
       if (const auto found = suspicions_.find(index); found != suspicions_.end() && found->second.deadline() <= now_) {
         set_unreachable(index, table_.at(index).counter);
@@ -125,7 +125,7 @@ void participant::protocol::fire(const timer& due) {
       break;
     case timer_kind::removal:
       if (const auto found = removals_.find(index); found != removals_.end() && found->second <= now_) {
-        if (majority_at_ != instant_never) {
+        if (majority_deadline_ != instant_never) {
           decide_majority();  // decide now, while the table still has all members from before the partition
         }
         if (phase_ != phase::ended) remove(index, claim_state::removed);
@@ -140,13 +140,13 @@ void participant::protocol::handle_message(byte_view content, std::string_view a
   advance(now);
   if (phase_ == phase::ended) return;
   ++counters_.messages_received;
-  const auto read = decode(content);
-  if (!read) {
+  const auto decoded = decode(content);
+  if (!decoded) {
     ++counters_.malformed;
-  } else if (!authenticated_name.empty() && authenticated_name != read->from.name) {
+  } else if (!authenticated_name.empty() && authenticated_name != decoded->from.name) {
     ++counters_.impersonated;
   } else {
-    receive(*read);
+    receive(*decoded);
   }
   run_timers();
 }
@@ -160,8 +160,8 @@ ready participant::protocol::poll_ready(instant now) {
   advance(now);
   run_timers();
   update_lease();
-  if (shown_version_ != version_) {
-    shown_version_ = version_;
+  if (reported_version_ != version_) {
+    reported_version_ = version_;
     out_.members_changed = true;
   }
   return std::exchange(out_, {});
@@ -173,7 +173,7 @@ header participant::protocol::header_to(incarnation to) const noexcept {
   return {.name = self_->name, .incarnation = self_->incarnation, .to = to};
 }
 
-introduction participant::protocol::introduce() const noexcept {
+introduction participant::protocol::own_introduction() const noexcept {
   return {.cluster = options_.cluster,
           .versions = supported_versions,
           .address = self_->address,
@@ -192,33 +192,33 @@ std::size_t participant::protocol::news_bytes_max() const noexcept {
   return options_.message_bytes_max - overhead_bytes - self_->name.size();
 }
 
-void participant::protocol::send(const member_ptr& to, body payload, traffic kind, const std::optional<claim>& first,
-                                 std::span<const claim> more) {
+void participant::protocol::send(const member_ptr& to, body payload, traffic kind,
+                                 const std::optional<claim>& first_claim, std::span<const claim> extra_claims) {
   message out{.from = header_to(to->incarnation), .body = std::move(payload), .news = {}};
-  std::size_t space = news_bytes_max();
+  std::size_t bytes_left = news_bytes_max();
   bool all_fit = true;
-  const auto put_first = [&](const std::optional<claim>& claim) {
-    if (claim && encoded_bytes(*claim) <= space) {
-      space -= encoded_bytes(*claim);
+  const auto append = [&](const std::optional<claim>& claim) {
+    if (claim && encoded_bytes(*claim) <= bytes_left) {
+      bytes_left -= encoded_bytes(*claim);
       out.news.push_back(*claim);
     } else if (claim) {
       all_fit = false;
     }
   };
-  put_first(first);
+  append(first_claim);
   if (const slot index = table_.find(*to); index != none) {
-    put_first(accusation_of(index));  // lets the receiver refute it (Lifeguard, section IV-C: the buddy system)
+    append(accusation_of(index));  // lets the receiver refute it (Lifeguard, section IV-C: the buddy system)
     if (lease_) lease_->votes().record_sent(*to, driver_now_);
   }
   const bool is_vote = lease_ && std::holds_alternative<ack>(out.body);
-  if (is_vote) put_first(refusal_of_support(*to));
-  for (const claim& item : more) {
-    put_first(item);
+  if (is_vote) append(refusal_of_support(*to));
+  for (const claim& item : extra_claims) {
+    append(item);
   }
   // With keep_majority, an `ack` confirms each claim (news about a member) in the ping, unless the `ack` corrects
   // that claim. So if a correction does not fit, the message is sent as plain gossip instead.
   if (is_vote && !all_fit) out.body = gossip{};
-  news_.take(out.news, space);
+  news_.take(out.news, bytes_left);
   bytes content = encode(out);
   news_.mark_sent(options_.retransmit_factor *
                   static_cast<std::size_t>(std::ceil(std::log10(static_cast<double>(table_.size() + 1)))));
@@ -236,7 +236,8 @@ bytes participant::protocol::introduction_to(const member& target) {
   if (phase_ == phase::leaving || phase_ == phase::ended || index == none || table_.at(index).knows_us) return {};
   return encode(message{
       .from = header_to(target.incarnation),
-      .body = hello{.purpose = hello_purpose::introduce, .sequence = ++sequence_, .sender = introduce(), .root = 0},
+      .body =
+          hello{.purpose = hello_purpose::introduce, .sequence = ++sequence_, .sender = own_introduction(), .root = 0},
       .news = {}});
 }
 
@@ -254,17 +255,17 @@ void participant::protocol::queue_news(news_queue::item news) {
 void participant::protocol::gossip_now() {
   next_gossip_ = instant_never;
   last_gossip_ = now_;
-  std::vector<slot> chosen;
-  const auto fits = [&](slot index) {
-    return table_.at(index).state != claim_state::unreachable && std::ranges::find(chosen, index) == chosen.end();
+  std::vector<slot> targets;
+  const auto is_eligible = [&](slot index) {
+    return table_.at(index).state != claim_state::unreachable && std::ranges::find(targets, index) == targets.end();
   };
-  while (chosen.size() < options_.gossip_fanout && !news_.empty()) {
-    const slot index = table_.pick(random_, fits);
+  while (targets.size() < options_.gossip_fanout && !news_.empty()) {
+    const slot index = table_.pick(random_, is_eligible);
     if (index == none) break;
-    chosen.push_back(index);
+    targets.push_back(index);
     send(table_.at(index).member, gossip{}, traffic::gossip);
   }
-  if (chosen.empty()) {
+  if (targets.empty()) {
     news_.clear();
   } else if (!news_.empty()) {
     next_gossip_ = now_ + options_.gossip_interval;
@@ -274,21 +275,21 @@ void participant::protocol::gossip_now() {
 // --- views ---
 
 std::shared_ptr<const member_list> participant::protocol::members() const {
-  if (!list_ || list_->version != version_) {
-    auto made = std::make_shared<member_list>();
-    made->version = version_;
-    made->members.reserve(table_.size());
+  if (!cached_members_ || cached_members_->version != version_) {
+    auto list = std::make_shared<member_list>();
+    list->version = version_;
+    list->members.reserve(table_.size());
     table_.for_each([&](slot index) {
       const auto& entry = table_.at(index);
-      made->members.push_back(
+      list->members.push_back(
           {.member = entry.member,
            .state = entry.state == claim_state::unreachable ? member_state::unreachable : member_state::up});
     });
-    std::ranges::sort(made->members, {},
+    std::ranges::sort(list->members, {},
                       [](const member_status& entry) -> const std::string& { return entry.member->name; });
-    list_ = std::move(made);
+    cached_members_ = std::move(list);
   }
-  return list_;
+  return cached_members_;
 }
 
 membership::status participant::protocol::status() const {

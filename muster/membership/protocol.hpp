@@ -26,9 +26,9 @@ namespace muster::membership {
 /// receiving.cpp (dispatch by sender), claims.cpp (merging claims), probing.cpp, tables.cpp (joining, comparing,
 /// healing), endings.cpp (leaving, removal, majority), serving.cpp (votes during a split).
 ///
-/// A *claim* says that a member is alive, suspect, unreachable or gone. A *slot* is the index of a member in `table_`.
-/// The clock of this class (`now_`) excludes pauses of the process, so no deadline expires during a pause (see
-/// `advance`).
+/// A *claim* says that a member is alive, suspect, unreachable or departed. A *slot* is the index of a member in
+/// `table_`. The clock of this class (`now_`) excludes pauses of the process, so no deadline expires during a pause
+/// (see `advance`).
 class participant::protocol {
  public:
   protocol(options options, prng& random, instant now);
@@ -117,18 +117,18 @@ class participant::protocol {
   // --- protocol.cpp ---
   void advance(instant now);
   void run_timers();
-  void fire(const timer& due);
-  [[nodiscard]] instant next_internal() const;
-  void at(instant when, timer_kind kind, std::uint64_t id);
+  void fire(const timer& expired);
+  [[nodiscard]] instant next_internal_deadline() const;
+  void set_timer(instant deadline, timer_kind kind, std::uint64_t id);
   [[nodiscard]] duration jittered(duration mean);
 
   [[nodiscard]] header header_to(incarnation to) const noexcept;
-  [[nodiscard]] introduction introduce() const noexcept;
+  [[nodiscard]] introduction own_introduction() const noexcept;
   [[nodiscard]] std::size_t news_bytes_max() const noexcept;
   void post(member_ptr to, std::string address, traffic kind, bytes content);
-  /// Sends to a member, with as much news as fits. The message carries `first`, then `more`, and then the queued news.
-  void send(const member_ptr& to, body content, traffic kind, const std::optional<claim>& first = {},
-            std::span<const claim> more = {});
+  /// Sends to a member, with as much news as fits. It carries `first_claim`, `extra_claims`, then queued news.
+  void send(const member_ptr& to, body payload, traffic kind, const std::optional<claim>& first_claim = {},
+            std::span<const claim> extra_claims = {});
   /// Sends a message that non-members also accept; it carries no news. If `to` is null, it goes to `address`.
   void send_handshake(const member_ptr& to, std::string_view address, incarnation to_incarnation, body content,
                       traffic kind);
@@ -139,9 +139,9 @@ class participant::protocol {
   void receive(const message& message);
   void receive_from_removed(departed::record& from, const message& message);
   void receive_from_member(slot from, const message& message);
-  void receive_from_stranger(const message& message);
+  void receive_from_non_member(const message& message);
   void handle(const member_ptr& from, const ping& ping, std::span<const claim> news);
-  void handle(const member_ptr& from, const ack& ack);
+  void handle(const member_ptr& from, const ack& answer);
   void handle(const member_ptr& from, const ping_request& request);
   void handle(const member_ptr& from, const nack& nack);
 
@@ -151,8 +151,8 @@ class participant::protocol {
   void merge_final(const claim& claim, claim_source source);
   void merge_about_member(slot index, const claim& claim, claim_source source);
   void merge_about_unknown(const claim& claim, claim_source source);
-  [[nodiscard]] bool replace_holder(slot holder, const claim& to);
-  [[nodiscard]] member_ptr member_of(const claim& claim);
+  [[nodiscard]] bool replace_holder(slot holder, const claim& successor);
+  [[nodiscard]] member_ptr to_member(const claim& claim);
   void add_member(const claim& claim, claim_source source);
   void set_alive(slot index, std::uint32_t counter);
   void set_suspect(slot index, std::uint32_t counter, incarnation accuser);
@@ -166,7 +166,7 @@ class participant::protocol {
   void refute(std::uint32_t counter);
   /// The claim that refutes a suspicion against this participant.
   [[nodiscard]] claim refutation() const;
-  void changed() noexcept { ++version_; }
+  void mark_changed() noexcept { ++version_; }
   void emit(event_kind kind, const member_ptr& member);
   /// The claim that a suspect or unreachable member has to refute. Empty if the member is alive.
   [[nodiscard]] std::optional<claim> accusation_of(slot index) const;
@@ -178,7 +178,7 @@ class participant::protocol {
   /// participant.
   void consider_watching(slot index);
   [[nodiscard]] slot watched();
-  void start_probe(slot index, bool urgent, bool challenge = false);
+  void start_probe(slot index, bool is_urgent, bool is_challenge = false);
   void send_probe(std::uint64_t sequence);
   /// Resends a probe that was lost with its connection.
   void repeat_probe(std::uint64_t sequence);
@@ -186,20 +186,20 @@ class participant::protocol {
   void end_probe(std::uint64_t sequence);
   void probe_failed(std::uint64_t sequence);
   void conclude_if_refused(std::uint64_t sequence);
-  void end_relayed_probe(std::uint64_t sequence, bool refused);
-  void ask_challenged();
+  void end_relayed_probe(std::uint64_t sequence, bool is_refused);
+  void probe_challenged();
 
   // --- tables.cpp ---
-  void handle_hello(const message& from, const hello& hello);
+  void handle_hello(const message& message, const hello& hello);
   void handle_refused(const refused& answer);
-  void handle_digest(const message& from, const digest& digest);
-  void handle_records(const message& from, const records& part);
+  void handle_digest(const message& message, const digest& digest);
+  void handle_records(const message& message, const records& part);
   /// Adds the sender as a member if allowed. Returns its slot, or `none`.
   [[nodiscard]] slot admit(const header& from, const introduction& introduction);
   void send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count, std::uint64_t low,
-                  std::uint64_t high, bool ask_back);
+                  std::uint64_t high, bool wants_reply);
   [[nodiscard]] bool answers_hello(std::uint64_t sequence) const { return pending_hellos_.contains(sequence); }
-  void ask(const member_ptr& to, const std::string& address, hello_purpose purpose);
+  void send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose);
   void join_seeds();
   void compare_tables();
   [[nodiscard]] duration short_sync_interval() const;
@@ -208,19 +208,19 @@ class participant::protocol {
 
   // --- endings.cpp ---
   void send_removed_notice(departed::record& target, std::string_view address, bool is_answer);
-  void handle_removed_notice(const message& from, const removed_notice& notice, bool sender_is_removed);
+  void handle_removed_notice(const message& message, const removed_notice& notice, bool sender_is_removed);
   void continue_leave();
   void decide_majority();
   void reconsider_majority();
   [[nodiscard]] std::string_view lowest_address(bool reachable_only) const;
-  void request_rejoin(incarnation above, std::string_view told_by, std::string reason);
+  void request_rejoin(incarnation above, std::string_view invited_by, std::string reason);
   void end();
 
   // --- serving.cpp ---
-  [[nodiscard]] claim claim_of(const vote_ledger::statement& stated) const;
+  [[nodiscard]] claim claim_of(const vote_ledger::statement& statement) const;
   [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);
-  /// Notes which members the sender knows, and returns corrections of the sender's outdated claims. The answer to the
+  /// Records which members the sender knows, and returns corrections of its outdated claims. The answer to the
   /// ping implicitly confirms all claims that it does not correct.
   [[nodiscard]] std::vector<claim> review_ping(const member& from, std::span<const claim> news);
   /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep serving. Returns the claim that
@@ -253,13 +253,13 @@ class participant::protocol {
   instant next_join_{instant_never};
   instant next_leave_{instant_never};
   instant leave_deadline_{instant_never};
-  instant majority_at_{instant_never};
+  instant majority_deadline_{instant_never};
 
   std::uint64_t sequence_;
-  slot watched_{none};     // the next reachable member on the ring of identity keys; none: not looked up yet
-  bool watch_turn_{true};  // whether the next probe goes to `watched_`
+  slot watched_{none};        // the next reachable member on the ring of identity keys; none: not looked up yet
+  bool is_watch_turn_{true};  // whether the next probe goes to `watched_`
   std::unordered_map<std::uint64_t, probe> probes_;
-  std::unordered_map<const member*, std::uint64_t> probe_of_;
+  std::unordered_map<const member*, std::uint64_t> probe_by_target_;
   std::unordered_map<std::uint64_t, relayed_probe> relayed_probes_;
   std::unordered_map<slot, suspicion> suspicions_;
   std::unordered_map<slot, instant> removals_;
@@ -269,18 +269,18 @@ class participant::protocol {
   duration join_delay_;
   std::uint32_t join_rounds_{0};
   std::unordered_map<std::uint64_t, pending_hello> pending_hellos_;
-  std::vector<member_ptr> former_;  // removed members; `try_to_heal` keeps contacting their addresses
+  std::vector<member_ptr> former_members_;  // removed members; `try_to_heal` keeps contacting their addresses
 
   std::vector<member_ptr> leave_unconfirmed_;  // members that have not yet confirmed our leave
   std::uint64_t first_leave_sequence_{0};      // the sequence number of the first leave ping
   bool is_accepted_{false};                    // another member has treated this incarnation as a member
   std::optional<majority_lease> lease_;        // with keep_majority
-  bool called_unreachable_{false};             // the current message calls this participant unreachable
-  bool accused_{false};                        // the current message calls this participant suspect or unreachable
+  bool is_called_unreachable_{false};          // the current message calls this participant unreachable
+  bool is_accused_{false};                     // the current message calls this participant suspect or unreachable
 
   std::uint64_t version_{1};
-  std::uint64_t shown_version_{1};  // the version at the last `ready::members_changed`
-  mutable std::shared_ptr<const member_list> list_;
+  std::uint64_t reported_version_{1};  // the version at the last `ready::members_changed`
+  mutable std::shared_ptr<const member_list> cached_members_;
 };
 
 }  // namespace muster::membership

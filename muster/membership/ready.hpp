@@ -44,7 +44,7 @@ struct rejoin {
   incarnation above;
   std::string invited_by;          ///< for `options::invited_by` of the next participant; may be empty
   std::vector<std::string> seeds;  ///< the configured seeds, plus live members if `invited_by` is empty
-  std::string reason;              ///< the reason, for the log
+  std::string reason;              ///< for the log
 };
 
 /// A process has refused our join request. The participant keeps trying it and the other seeds.

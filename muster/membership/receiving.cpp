@@ -18,12 +18,12 @@ void participant::protocol::receive(const message& message) {
     // Our own message came back. This happens if the intended receiver, on another host, has an address that this host
     // has too (such as 172.17.0.1). So the message must not count as an answer. If the message was sent to a seed, that
     // seed is an alias of this process.
-    if (const auto* greeting = std::get_if<hello>(&message.body)) {
-      if (const auto asked = pending_hellos_.find(greeting->sequence); asked != pending_hellos_.end()) {
+    if (const auto* hello_body = std::get_if<hello>(&message.body)) {
+      if (const auto pending = pending_hellos_.find(hello_body->sequence); pending != pending_hellos_.end()) {
         for (seed& seed : seeds_) {
-          seed.is_self = seed.is_self || seed.address == asked->second.address;
+          seed.is_self = seed.is_self || seed.address == pending->second.address;
         }
-        pending_hellos_.erase(asked);
+        pending_hellos_.erase(pending);
       }
     }
     return;
@@ -38,13 +38,13 @@ void participant::protocol::receive(const message& message) {
   }
   if (auto* removed = departed_.find(from.name, from.incarnation)) {
     receive_from_removed(*removed, message);
-  } else if (const slot known = table_.find(from.name, from.incarnation); known != none) {
-    receive_from_member(known, message);
+  } else if (const slot index = table_.find(from.name, from.incarnation); index != none) {
+    receive_from_member(index, message);
   } else {
-    receive_from_stranger(message);
+    receive_from_non_member(message);
   }
-  accused_ = false;
-  called_unreachable_ = false;
+  is_accused_ = false;
+  is_called_unreachable_ = false;
 }
 
 void participant::protocol::receive_from_removed(departed::record& from, const message& message) {
@@ -56,23 +56,24 @@ void participant::protocol::receive_from_removed(departed::record& from, const m
   // Ignore the news that a removed member sends: it may describe the cluster as the other side of a network partition
   // sees it.
   std::string_view address = from.member->address;
-  if (const auto* greeting = std::get_if<hello>(&message.body)) {
-    if (greeting->sender.cluster != options_.cluster) {
+  if (const auto* hello_body = std::get_if<hello>(&message.body)) {
+    if (hello_body->sender.cluster != options_.cluster) {
       ++counters_.other_cluster;
       return;
     }
-    address = greeting->sender.address;
+    address = hello_body->sender.address;
   }
   send_removed_notice(from, address, false);
 }
 
-void participant::protocol::receive_from_stranger(const message& message) {
-  if (const auto* greeting = std::get_if<hello>(&message.body)) {
-    handle_hello(message, *greeting);
+void participant::protocol::receive_from_non_member(const message& message) {
+  if (const auto* hello_body = std::get_if<hello>(&message.body)) {
+    handle_hello(message, *hello_body);
   } else if (const auto* rejection = std::get_if<refused>(&message.body)) {
     handle_refused(*rejection);
-  } else if (const auto* theirs = std::get_if<digest>(&message.body); theirs && answers_hello(theirs->sequence)) {
-    handle_digest(message, *theirs);
+  } else if (const auto* peer_digest = std::get_if<digest>(&message.body);
+             peer_digest && answers_hello(peer_digest->sequence)) {
+    handle_digest(message, *peer_digest);
   } else if (const auto* part = std::get_if<records>(&message.body); part && answers_hello(part->sequence)) {
     handle_records(message, *part);
   } else if (const auto* notice = std::get_if<removed_notice>(&message.body)) {
@@ -117,14 +118,14 @@ void participant::protocol::receive_from_member(slot from, const message& messag
   // If the message claims that this member is not alive, the sender may have missed our refutation, and gossip may have
   // stopped repeating it. So send the refutation again. If the message is a ping, this is unnecessary, because the
   // `ack` carries the refutation.
-  if (accused_ && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
+  if (is_accused_ && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
     send(sender, gossip{}, traffic::gossip, refutation());
   }
 }
 
 void participant::protocol::handle(const member_ptr& from, const ping& ping, std::span<const claim> news) {
   const auto corrections = lease_ ? review_ping(*from, news) : std::vector<claim>{};
-  send(from, ack{.sequence = ping.sequence}, traffic::probe, accused_ ? std::optional{refutation()} : std::nullopt,
+  send(from, ack{.sequence = ping.sequence}, traffic::probe, is_accused_ ? std::optional{refutation()} : std::nullopt,
        corrections);
 }
 
@@ -139,13 +140,13 @@ claim participant::protocol::refutation() const {
 
 void participant::protocol::handle(const member_ptr& from, const ack& answer) {
   if (const slot index = table_.find(*from); lease_ && index != none) {
-    lease_->handle_answer(index, answer.sequence, called_unreachable_, driver_now_);
+    lease_->handle_answer(index, answer.sequence, is_called_unreachable_, driver_now_);
   }
-  if (const auto served = relayed_probes_.find(answer.sequence); served != relayed_probes_.end()) {
-    if (*served->second.target == *from) {
-      const relayed_probe done = served->second;
-      relayed_probes_.erase(served);
-      send(done.asker, ack{.sequence = done.asker_sequence}, traffic::probe);
+  if (const auto found_relayed = relayed_probes_.find(answer.sequence); found_relayed != relayed_probes_.end()) {
+    if (*found_relayed->second.target == *from) {
+      const relayed_probe relayed = found_relayed->second;
+      relayed_probes_.erase(found_relayed);
+      send(relayed.asker, ack{.sequence = relayed.asker_sequence}, traffic::probe);
     }
     return;
   }
@@ -156,13 +157,13 @@ void participant::protocol::handle(const member_ptr& from, const ack& answer) {
   }
   if (const auto found = probes_.find(answer.sequence); found != probes_.end()) {
     const member_ptr target = found->second.target;
-    const bool introduced = found->second.introduced;
+    const bool was_hello = found->second.introduced;
     end_probe(answer.sequence);
     awareness_.lower_score();
     // This probe was a `hello`, which cannot tell the target that it is suspected. So send a ping that carries the
     // suspicion, for the target to refute.
     if (const slot index = table_.find(*target);
-        introduced && index != none && table_.at(index).state != claim_state::alive) {
+        was_hello && index != none && table_.at(index).state != claim_state::alive) {
       start_probe(index, false);
     }
   }
@@ -185,11 +186,11 @@ void participant::protocol::handle(const member_ptr& from, const ping_request& r
     send(target, ping{.sequence = sequence}, traffic::probe);
   } else {
     send_handshake(target, {}, target->incarnation,
-                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = introduce()},
+                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
                    traffic::probe);
   }
   // Answer before the requester's probe_timeout expires (Lifeguard, section IV-A).
-  at(now_ + options_.probe_timeout * 4 / 5, timer_kind::relay_ends, sequence);
+  set_timer(now_ + options_.probe_timeout * 4 / 5, timer_kind::relay_ends, sequence);
 }
 
 void participant::protocol::handle(const member_ptr& from, const nack& nack) {

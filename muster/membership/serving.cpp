@@ -6,16 +6,16 @@
 
 namespace muster::membership {
 
-claim participant::protocol::claim_of(const vote_ledger::statement& stated) const {
+claim participant::protocol::claim_of(const vote_ledger::statement& statement) const {
   using fact = vote_ledger::statement::fact;
-  const member& member = *stated.subject;
-  if (stated.kind == fact::removed) return final_claim(member, claim_state::removed);
-  return {.state = stated.kind == fact::unreachable ? claim_state::unreachable : claim_state::alive,
+  const member& member = *statement.subject;
+  if (statement.kind == fact::removed) return final_claim(member, claim_state::removed);
+  return {.state = statement.kind == fact::unreachable ? claim_state::unreachable : claim_state::alive,
           .name = member.name,
           .incarnation = member.incarnation,
           .counter = table_.at(table_.find(member)).counter,
-          .address = stated.with_address ? std::string_view{member.address} : std::string_view{},
-          .meta = stated.with_address ? byte_view{member.meta} : byte_view{}};
+          .address = statement.with_address ? std::string_view{member.address} : std::string_view{},
+          .meta = statement.with_address ? byte_view{member.meta} : byte_view{}};
 }
 
 claim participant::protocol::final_claim(const member& member, claim_state state) const {
@@ -28,35 +28,36 @@ claim participant::protocol::final_claim(const member& member, claim_state state
 
 void participant::protocol::ask_for_vote(slot index) {
   const auto& voter = table_.at(index);
-  majority_lease::vote_request asked{.sequence = ++sequence_, .sent_at = driver_now_, .is_ping = voter.knows_us};
-  if (!asked.is_ping) {
+  majority_lease::vote_request request{.sequence = ++sequence_, .sent_at = driver_now_, .is_ping = voter.knows_us};
+  if (!request.is_ping) {
     // The voter may not know us yet and would drop a ping.
-    send_handshake(voter.member, {}, voter.member->incarnation,
-                   hello{.purpose = hello_purpose::introduce, .sequence = asked.sequence, .sender = introduce()},
-                   traffic::probe);
-    return lease_->record_request(index, std::move(asked));
+    send_handshake(
+        voter.member, {}, voter.member->incarnation,
+        hello{.purpose = hello_purpose::introduce, .sequence = request.sequence, .sender = own_introduction()},
+        traffic::probe);
+    return lease_->record_request(index, std::move(request));
   }
   // A member raises its counter to refute a claim that it is suspect or unreachable. Sending our current counter shows
   // the voter which of these claims are out of date.
-  const claim own{.state = claim_state::alive,
-                  .name = self_->name,
-                  .incarnation = self_->incarnation,
-                  .counter = table_.at(member_table::self).counter};
+  const claim own_claim{.state = claim_state::alive,
+                        .name = self_->name,
+                        .incarnation = self_->incarnation,
+                        .counter = table_.at(member_table::self).counter};
   const auto accusation = accusation_of(index);
-  std::size_t space = news_bytes_max() - encoded_bytes(own) - (accusation ? encoded_bytes(*accusation) : 0);
+  std::size_t bytes_left = news_bytes_max() - encoded_bytes(own_claim) - (accusation ? encoded_bytes(*accusation) : 0);
   std::vector<claim> claims;
-  for (auto& stated : lease_->votes().statements_for(*voter.member, driver_now_)) {
-    const claim next = claim_of(stated);
-    if (encoded_bytes(next) > space) {
-      asked.is_partial = true;
+  for (auto& statement : lease_->votes().statements_for(*voter.member, driver_now_)) {
+    const claim statement_claim = claim_of(statement);
+    if (encoded_bytes(statement_claim) > bytes_left) {
+      request.is_partial = true;
       continue;
     }
-    space -= encoded_bytes(next);
-    claims.push_back(next);
-    asked.statements.push_back(std::move(stated));
+    bytes_left -= encoded_bytes(statement_claim);
+    claims.push_back(statement_claim);
+    request.statements.push_back(std::move(statement));
   }
-  send(voter.member, ping{.sequence = asked.sequence}, traffic::probe, own, claims);
-  lease_->record_request(index, std::move(asked));
+  send(voter.member, ping{.sequence = request.sequence}, traffic::probe, own_claim, claims);
+  lease_->record_request(index, std::move(request));
 }
 
 std::vector<claim> participant::protocol::review_ping(const member& from, std::span<const claim> news) {
@@ -65,16 +66,16 @@ std::vector<claim> participant::protocol::review_ping(const member& from, std::s
   for (const claim& claim : news) {
     if (is_final(claim.state)) continue;
     if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
-      const auto& known = table_.at(index);
-      mentioned.push_back(known.member->key);
-      if (claim.state == claim_state::unreachable && claim.counter < known.counter) {
-        corrections.push_back({.state = known.state == claim_state::suspect ? claim_state::alive : known.state,
+      const auto& entry = table_.at(index);
+      mentioned.push_back(entry.member->key);
+      if (claim.state == claim_state::unreachable && claim.counter < entry.counter) {
+        corrections.push_back({.state = entry.state == claim_state::suspect ? claim_state::alive : entry.state,
                                .name = claim.name,
                                .incarnation = claim.incarnation,
-                               .counter = known.counter});
+                               .counter = entry.counter});
       }
-    } else if (const auto* gone = departed_.find(claim.name, claim.incarnation)) {
-      corrections.push_back(final_claim(*gone->member, gone->state));
+    } else if (const auto* record = departed_.find(claim.name, claim.incarnation)) {
+      corrections.push_back(final_claim(*record->member, record->state));
     }
   }
   if (table_.find(from) != none) lease_->votes().handle_ping(from, mentioned);
@@ -93,14 +94,14 @@ std::optional<claim> participant::protocol::refusal_of_support(const member& ask
 
 void participant::protocol::update_lease() {
   if (!lease_ || phase_ == phase::ended) return;
-  const bool stays = phase_ != phase::leaving;
-  if (stays) {
+  const bool is_staying = phase_ != phase::leaving;
+  if (is_staying) {
     for (const slot index : lease_->due(driver_now_)) ask_for_vote(index);
   }
-  const auto news = lease_->update(driver_now_);
-  if (news.serves) out_.serves = news.serves;
-  for (const slot index : news.silenced) out_.silenced.push_back(table_.at(index).member);
-  if (news.must_rejoin && stays) {
+  const auto changes = lease_->update(driver_now_);
+  if (changes.serves) out_.serves = changes.serves;
+  for (const slot index : changes.silenced) out_.silenced.push_back(table_.at(index).member);
+  if (changes.must_rejoin && is_staying) {
     request_rejoin(self_->incarnation, {}, "a removed member may have taken over the work of this incarnation");
   }
 }

@@ -11,7 +11,7 @@
 namespace muster::membership::testing {
 namespace {
 
-options keeps_majority(const std::string& name, std::vector<std::string> seeds = {"n00", "n01"}) {
+options majority_options(const std::string& name, std::vector<std::string> seeds = {"n00", "n01"}) {
   options out = network::defaults(name, std::move(seeds));
   out.keep_majority = true;
   return out;
@@ -19,35 +19,35 @@ options keeps_majority(const std::string& name, std::vector<std::string> seeds =
 
 class majority_cluster : public network {
  public:
-  explicit majority_cluster(std::size_t count, std::uint64_t seed = 1) : network{seed}, all{names(count)} {
-    for (const auto& name : all) {
-      start(keeps_majority(name));
+  explicit majority_cluster(std::size_t count, std::uint64_t seed = 1) : network{seed}, all_names{names(count)} {
+    for (const auto& name : all_names) {
+      start(majority_options(name));
     }
     run(seconds{30});
     EXPECT_TRUE(agree());
   }
 
-  std::size_t serving() {
+  std::size_t serving_count() {
     return static_cast<std::size_t>(
-        std::ranges::count_if(all, [&](const auto& name) { return at(name).participant && at(name).serves; }));
+        std::ranges::count_if(all_names, [&](const auto& name) { return at(name).participant && at(name).serves; }));
   }
-  bool has_silenced(const std::string& by, const std::string& target) {
-    return at(by).silenced.contains({target, at(target).last_incarnation});
+  bool has_silenced(const std::string& observer, const std::string& target) {
+    return at(observer).silenced.contains({target, at(target).last_incarnation});
   }
 
-  std::vector<std::string> all;
+  std::vector<std::string> all_names;
 };
 
 TEST(serving, stops_on_the_smaller_side_before_the_larger_one_may_take_over) {
   majority_cluster net{5};
-  EXPECT_EQ(net.serving(), 5U);
+  EXPECT_EQ(net.serving_count(), 5U);
   net.auto_rejoin = false;
   net.split({"n00", "n01"});
   EXPECT_TRUE(net.run_until([&] { return !net.at("n00").serves && !net.at("n01").serves; }, seconds{5}));
   EXPECT_FALSE(net.has_silenced("n02", "n00"));
   EXPECT_TRUE(
       net.run_until([&] { return net.has_silenced("n02", "n00") && net.has_silenced("n04", "n01"); }, seconds{10}));
-  EXPECT_EQ(net.serving(), 3U);
+  EXPECT_EQ(net.serving_count(), 3U);
 }
 
 TEST(serving, of_a_killed_process_may_be_taken_over_immediately) {
@@ -59,7 +59,7 @@ TEST(serving, of_a_killed_process_may_be_taken_over_immediately) {
     };
     EXPECT_TRUE(net.run_until(everyone_knows, milliseconds{50})) << count;
     net.run(minutes{2});
-    EXPECT_EQ(net.serving(), count - 1);
+    EXPECT_EQ(net.serving_count(), count - 1);
   }
 }
 
@@ -70,7 +70,7 @@ TEST(serving, ends_as_soon_as_a_process_resumes_from_a_pause_longer_than_the_lea
   net.resume("n01");
   net.run(milliseconds{1});
   EXPECT_FALSE(net.at("n01").serves);
-  EXPECT_TRUE(net.run_until([&] { return net.serving() == 5; }, seconds{15}));
+  EXPECT_TRUE(net.run_until([&] { return net.serving_count() == 5; }, seconds{15}));
 }
 
 TEST(serving, continues_when_one_of_three_is_restarted_while_another_host_is_dead) {
@@ -78,7 +78,7 @@ TEST(serving, continues_when_one_of_three_is_restarted_while_another_host_is_dea
   net.run(minutes{2});
   net.isolate("n02");
   net.run(seconds{12});
-  net.start(keeps_majority("n01"));
+  net.start(majority_options("n01"));
   net.run(seconds{7});
   EXPECT_TRUE(net.at("n00").serves);
   EXPECT_TRUE(net.at("n01").serves);
@@ -90,30 +90,30 @@ TEST(serving, is_not_resumed_by_a_minority_whose_members_come_back_and_meet_each
     majority_cluster net{5, seed};
     net.split({"n00", "n01"});
     net.run(seconds{6});
-    EXPECT_FALSE(net.run_until([&] { return net.serving() != 3; }, seconds{90})) << "seed " << seed;
+    EXPECT_FALSE(net.run_until([&] { return net.serving_count() != 3; }, seconds{90})) << "seed " << seed;
     EXPECT_TRUE(net.at("n00").must_leave);
     net.heal();
-    EXPECT_TRUE(net.run_until([&] { return net.serving() == 5; }, seconds{30})) << "seed " << seed;
+    EXPECT_TRUE(net.run_until([&] { return net.serving_count() == 5; }, seconds{30})) << "seed " << seed;
   }
 }
 
 TEST(serving, is_resumed_by_more_than_half_of_the_members_after_all_had_to_leave) {
   majority_cluster net{5};
-  for (const auto& name : net.all) net.isolate(name);
+  for (const auto& name : net.all_names) net.isolate(name);
   net.run(minutes{2});
-  EXPECT_EQ(net.serving(), 0U);
+  EXPECT_EQ(net.serving_count(), 0U);
   net.heal();
   net.split({"n03", "n04"});
-  EXPECT_TRUE(net.run_until([&] { return net.serving() == 3; }, seconds{30}));
+  EXPECT_TRUE(net.run_until([&] { return net.serving_count() == 3; }, seconds{30}));
 }
 
 TEST(serving, never_happens_on_both_sides_even_if_one_gains_members_that_the_other_never_saw) {
   majority_cluster net{4};
   net.split({"x0", "x1"});
-  for (const auto* name : {"x0", "x1"}) net.start(keeps_majority(name, {"x0", "n03"}));
+  for (const auto* name : {"x0", "x1"}) net.start(majority_options(name, {"x0", "n03"}));
   net.run(minutes{2});
   // Restart n02, which makes it a newcomer. To it, x0 and x1 will look like members from before the next split.
-  net.start(keeps_majority("n02"));
+  net.start(majority_options("n02"));
   net.run(seconds{1});
   net.heal();
   net.split({"n00", "n01"});
@@ -127,7 +127,7 @@ TEST(serving, continues_without_a_gap_while_members_join_and_a_dead_host_is_remo
   net.isolate("n00");
   net.pause("n00");
   EXPECT_FALSE(net.run_until(has_gap, seconds{20}));
-  net.start(keeps_majority("n03"));
+  net.start(majority_options("n03"));
   EXPECT_FALSE(net.run_until(has_gap, seconds{90}));
   EXPECT_TRUE(net.at("n03").serves);
   EXPECT_EQ(net.at("n01").rejoins, 0U);
@@ -135,16 +135,16 @@ TEST(serving, continues_without_a_gap_while_members_join_and_a_dead_host_is_remo
 
 TEST(serving, is_taken_over_even_if_the_list_of_unreachable_members_does_not_fit_into_one_ping) {
   network net;
-  std::vector<std::string> all = names(13);
-  for (auto& name : all) {
+  std::vector<std::string> all_names = names(13);
+  for (auto& name : all_names) {
     name.resize(name_bytes_max, '-');
-    options settings = keeps_majority(name, {all.front()});
+    options settings = majority_options(name, {all_names.front()});
     settings.message_bytes_max = 1024;
     net.start(settings);
   }
   net.run(seconds{15});
-  net.split({all.begin(), all.begin() + 6});
-  EXPECT_TRUE(net.run_until([&] { return net.at(all.back()).silenced.size() == 6; }, seconds{30}));
+  net.split({all_names.begin(), all_names.begin() + 6});
+  EXPECT_TRUE(net.run_until([&] { return net.at(all_names.back()).silenced.size() == 6; }, seconds{30}));
 }
 
 TEST(serving, leaves_no_deadline_in_the_past_while_a_leave_is_unconfirmed) {
@@ -179,25 +179,26 @@ class random_faults {
                           .duplicated_percent = random.below(5),
                           .delay_min = std::chrono::microseconds{100},
                           .delay_max = milliseconds{random.chance(1, 4) ? 1 + random.below(300) : 1 + random.below(5)}};
-      act();
+      inject_fault();
       net_.run(milliseconds{random.below(random.chance(1, 6) ? 90'000 : random.chance(1, 2) ? 15'000 : 2'000)});
     }
     net_.heal();
     net_.link_faults = {};
-    for (const auto& name : net_.all) net_.resume(name);
+    for (const auto& name : net_.all_names) net_.resume(name);
     net_.run(seconds{5});
-    for (const auto& name : net_.all) {
-      if (!net_.at(name).participant) net_.start(keeps_majority(name));
+    for (const auto& name : net_.all_names) {
+      if (!net_.at(name).participant) net_.start(majority_options(name));
     }
-    EXPECT_TRUE(net_.run_until([&] { return net_.serving() == net_.all.size() && net_.agree(net_.all); }, minutes{4}))
-        << "seed " << seed_ << ": " << net_.serving() << " of " << net_.all.size() << " serve";
+    EXPECT_TRUE(net_.run_until(
+        [&] { return net_.serving_count() == net_.all_names.size() && net_.agree(net_.all_names); }, minutes{4}))
+        << "seed " << seed_ << ": " << net_.serving_count() << " of " << net_.all_names.size() << " serve";
   }
 
  private:
-  const std::string& any() { return net_.all[net_.random().below(net_.all.size())]; }
+  const std::string& random_name() { return net_.all_names[net_.random().below(net_.all_names.size())]; }
 
-  void act() {
-    const std::string name = any();
+  void inject_fault() {
+    const std::string name = random_name();
     prng& random = net_.random();
     switch (random.below(10)) {
       case 0:
@@ -205,7 +206,7 @@ class random_faults {
       case 2: {
         if (random.chance(1, 2)) net_.heal();
         std::vector<std::string> side;
-        for (const auto& item : net_.all) {
+        for (const auto& item : net_.all_names) {
           if (random.chance(1, 2)) side.push_back(item);
         }
         net_.split(side);
@@ -213,21 +214,21 @@ class random_faults {
       }
       case 3: net_.heal(); break;
       case 4:
-        for (const auto& other : net_.all) {
+        for (const auto& other : net_.all_names) {
           if (random.chance(1, 2)) net_.cut_one_way(name, other);
         }
         break;
       case 5:
-        for (const auto& other : net_.all) {
+        for (const auto& other : net_.all_names) {
           if (random.chance(1, 2)) net_.cut_one_way(other, name);
         }
         break;
       case 6: net_.pause(name); break;
       case 7:
-        for (const auto& item : net_.all) net_.resume(item);
+        for (const auto& item : net_.all_names) net_.resume(item);
         break;
       case 8: net_.crash(name, random.chance(1, 2)); break;
-      case 9: net_.start(keeps_majority(name, {"n00", any(), any()})); break;
+      case 9: net_.start(majority_options(name, {"n00", random_name(), random_name()})); break;
     }
   }
 
@@ -236,13 +237,13 @@ class random_faults {
 };
 
 TEST(serving, never_happens_on_two_sides_of_a_split) {
-  const char* const one_seed = std::getenv("MUSTER_SEED");
-  const char* const seed_count = std::getenv("MUSTER_SEEDS");
-  const std::uint64_t first = one_seed != nullptr ? std::stoull(one_seed) : 1;
-  const std::uint64_t count = seed_count != nullptr ? std::stoull(seed_count)
-                              : one_seed != nullptr ? 1
-                              : tests::sanitized    ? 3
-                                                    : 30;
+  const char* const seed_text = std::getenv("MUSTER_SEED");
+  const char* const count_text = std::getenv("MUSTER_SEEDS");
+  const std::uint64_t first = seed_text != nullptr ? std::stoull(seed_text) : 1;
+  const std::uint64_t count = count_text != nullptr  ? std::stoull(count_text)
+                              : seed_text != nullptr ? 1
+                              : tests::sanitized     ? 3
+                                                     : 30;
   for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
     random_faults{seed}.run();
     if (HasFailure()) std::cout << "replay with MUSTER_SEED=" << seed << "\n";

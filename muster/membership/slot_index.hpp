@@ -30,8 +30,8 @@ class slot_index {
   [[nodiscard]] slot find(std::uint64_t key, const Matches& matches) const {
     if (cells_.empty()) return none;
     const std::uint32_t tag = tag_of(key);
-    for (std::size_t at = home(key); cells_[at] != none; at = next(at)) {
-      if ((cells_[at] & tag_mask) == tag && matches(slot_of(cells_[at]))) return slot_of(cells_[at]);
+    for (std::size_t position = home(key); cells_[position] != none; position = next(position)) {
+      if ((cells_[position] & tag_mask) == tag && matches(slot_of(cells_[position]))) return slot_of(cells_[position]);
     }
     return none;
   }
@@ -60,13 +60,13 @@ class slot_index {
     while (slot_of(cells_[hole]) != index) {
       hole = next(hole);
     }
-    for (std::size_t at = next(hole); cells_[at] != none; at = next(at)) {
+    for (std::size_t position = next(hole); cells_[position] != none; position = next(position)) {
       // A cell may move into the hole unless its home (its first probe position) lies between the hole and the cell.
-      const std::size_t from_home = (at - home(key_of(slot_of(cells_[at])))) & mask();
-      const std::size_t from_hole = (at - hole) & mask();
+      const std::size_t from_home = (position - home(key_of(slot_of(cells_[position])))) & mask();
+      const std::size_t from_hole = (position - hole) & mask();
       if (from_home >= from_hole) {
-        cells_[hole] = cells_[at];
-        hole = at;
+        cells_[hole] = cells_[position];
+        hole = position;
       }
     }
     cells_[hole] = none;
@@ -87,21 +87,21 @@ class slot_index {
   [[nodiscard]] static slot slot_of(cell value) noexcept { return value & ~tag_mask; }
   [[nodiscard]] std::size_t mask() const noexcept { return cells_.size() - 1; }
   [[nodiscard]] std::size_t home(std::uint64_t key) const noexcept { return static_cast<std::size_t>(key) & mask(); }
-  [[nodiscard]] std::size_t next(std::size_t at) const noexcept { return (at + 1) & mask(); }
+  [[nodiscard]] std::size_t next(std::size_t position) const noexcept { return (position + 1) & mask(); }
 
   void place(slot index, std::uint64_t key) {
-    std::size_t at = home(key);
-    while (cells_[at] != none) {
-      at = next(at);
+    std::size_t position = home(key);
+    while (cells_[position] != none) {
+      position = next(position);
     }
-    cells_[at] = tag_of(key) | index;
+    cells_[position] = tag_of(key) | index;
   }
 
   template <typename KeyOf>
   void grow(const KeyOf& key_of) {
-    const std::vector<cell> old = std::exchange(cells_, {});
-    cells_.assign(std::max<std::size_t>(8, 2 * old.size()), none);
-    for (const cell value : old) {
+    const std::vector<cell> old_cells = std::exchange(cells_, {});
+    cells_.assign(std::max<std::size_t>(8, 2 * old_cells.size()), none);
+    for (const cell value : old_cells) {
       if (value != none) place(slot_of(value), key_of(slot_of(value)));
     }
   }

@@ -21,7 +21,7 @@ class strangers : public ::testing::Test {
                    .news = {}});
   }
   incarnation incarnation_of(const std::string& name) { return net.at(name).last_incarnation; }
-  counters counted() { return net.at("a").participant->status().counters; }
+  counters counters_of_a() { return net.at("a").participant->status().counters; }
   introduction stranger_introduction(std::string_view cluster = "shop") {
     return {.cluster = cluster, .versions = supported_versions, .address = "at-stranger", .meta = {}, .counter = 0};
   }
@@ -30,7 +30,7 @@ class strangers : public ::testing::Test {
 };
 
 TEST_F(strangers, may_not_ping_gossip_or_ask_for_probes) {
-  const auto sent = counted().messages_sent;
+  const auto sent_before = counters_of_a().messages_sent;
   const auto before = net.view("a");
   net.inject("a", from_stranger(ping{1}, incarnation_of("a")));
   net.inject("a", from_stranger(ack{1}, incarnation_of("a")));
@@ -42,8 +42,8 @@ TEST_F(strangers, may_not_ping_gossip_or_ask_for_probes) {
           {.from = {.name = "stranger", .incarnation = incarnation{77}, .to = incarnation_of("a")},
            .body = gossip{},
            .news = {{.state = claim_state::removed, .name = "b", .incarnation = incarnation_of("b"), .ttl_s = 100}}}));
-  EXPECT_EQ(counted().from_strangers, 5U);
-  EXPECT_EQ(counted().messages_sent, sent) << "nothing is answered";
+  EXPECT_EQ(counters_of_a().from_strangers, 5U);
+  EXPECT_EQ(counters_of_a().messages_sent, sent_before) << "nothing is answered";
   EXPECT_EQ(net.view("a"), before) << "no claim is merged";
 }
 
@@ -53,14 +53,14 @@ TEST_F(strangers, may_not_send_an_unrequested_table_or_digest) {
   part.table.push_back({.state = claim_state::removed, .name = "b", .incarnation = incarnation_of("b"), .ttl_s = 100});
   net.inject("a", from_stranger(part, incarnation_of("a")));
   net.inject("a", from_stranger(digest{1, stranger_introduction(), {1}}, incarnation_of("a")));
-  EXPECT_EQ(counted().from_strangers, 2U);
+  EXPECT_EQ(counters_of_a().from_strangers, 2U);
   EXPECT_EQ(net.view("a"), before);
 }
 
 TEST_F(strangers, become_members_only_through_a_hello_with_the_right_cluster_name) {
   net.inject("a", from_stranger(hello{hello_purpose::introduce, 1, stranger_introduction("bank"), 0}));
   EXPECT_FALSE(net.at("a").participant->find("stranger"));
-  EXPECT_EQ(counted().other_cluster, 1U);
+  EXPECT_EQ(counters_of_a().other_cluster, 1U);
   net.inject("a", from_stranger(hello{hello_purpose::introduce, 1, stranger_introduction(), 0}));
   EXPECT_TRUE(net.at("a").participant->find("stranger"));
 }
@@ -68,9 +68,9 @@ TEST_F(strangers, become_members_only_through_a_hello_with_the_right_cluster_nam
 TEST_F(strangers, without_a_common_version_are_refused) {
   std::vector<outgoing> sent;
   net.on_send = [&](const auto&, const outgoing& message) { sent.push_back(message); };
-  introduction later = stranger_introduction();
-  later.versions = {.min = 2, .max = 3};
-  net.inject("a", from_stranger(hello{hello_purpose::join, 5, later, 0}));
+  introduction newer_build = stranger_introduction();
+  newer_build.versions = {.min = 2, .max = 3};
+  net.inject("a", from_stranger(hello{hello_purpose::join, 5, newer_build, 0}));
   ASSERT_EQ(sent.size(), 1U);
   EXPECT_EQ(sent[0].destination(), "at-stranger");
   const auto answer = decode(sent[0].content);
@@ -86,7 +86,7 @@ TEST_F(strangers, that_impersonate_a_member_are_counted_and_dropped) {
        .body = gossip{},
        .news = {{.state = claim_state::removed, .name = "c", .incarnation = incarnation_of("c"), .ttl_s = 100}}});
   net.inject("a", forged, "mallory");
-  EXPECT_EQ(counted().impersonated, 1U);
+  EXPECT_EQ(counters_of_a().impersonated, 1U);
   EXPECT_TRUE(net.at("a").participant->find("c"));
 }
 
@@ -94,17 +94,17 @@ TEST_F(strangers, do_no_harm_with_bytes_that_are_not_a_message) {
   net.inject("a", bytes{});
   net.inject("a", bytes{1});
   net.inject("a", bytes(300, 0xff));
-  EXPECT_EQ(counted().malformed, 3U);
+  EXPECT_EQ(counters_of_a().malformed, 3U);
   EXPECT_TRUE(net.agree());
 }
 
 TEST_F(strangers, a_message_for_an_earlier_process_at_this_address_is_not_answered) {
-  const auto sent = counted().messages_sent;
+  const auto sent_before = counters_of_a().messages_sent;
   net.inject("a", encode({.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation{5}},
                           .body = ping{1},
                           .news = {}}));
-  EXPECT_EQ(counted().misdirected, 1U);
-  EXPECT_EQ(counted().messages_sent, sent);
+  EXPECT_EQ(counters_of_a().misdirected, 1U);
+  EXPECT_EQ(counters_of_a().messages_sent, sent_before);
 }
 
 TEST_F(strangers, a_removed_incarnation_gets_a_notice_and_its_news_is_ignored) {
@@ -113,16 +113,16 @@ TEST_F(strangers, a_removed_incarnation_gets_a_notice_and_its_news_is_ignored) {
   ASSERT_TRUE(net.at("a").participant->is_removed("b", incarnation_of("b")));
   std::vector<outgoing> sent;
   net.on_send = [&](const auto&, const outgoing& message) { sent.push_back(message); };
-  const bytes late = encode(
+  const bytes stale_ping = encode(
       {.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
        .body = ping{1},
        .news = {{.state = claim_state::removed, .name = "c", .incarnation = incarnation_of("c"), .ttl_s = 100}}});
-  net.inject("a", late);
+  net.inject("a", stale_ping);
   EXPECT_TRUE(net.at("a").participant->find("c"));
   ASSERT_EQ(sent.size(), 1U);
   EXPECT_EQ(sent[0].destination(), "at-b");
   EXPECT_TRUE(std::holds_alternative<removed_notice>(decode(sent[0].content)->body));
-  net.inject("a", late);
+  net.inject("a", stale_ping);
   EXPECT_EQ(sent.size(), 1U) << "a second message gets no second notice";
 }
 
@@ -158,9 +158,9 @@ TEST(refutation, answers_every_suspicion_with_a_higher_counter) {
   std::vector<std::uint32_t> counters_sent;
   net.on_send = [&](const auto& from, const outgoing& message) {
     if (from.name == "a") {
-      const auto read = decode(message.content);
-      for (const auto& claim : read->news) {
-        if (claim.name == "a" && std::holds_alternative<ack>(read->body)) counters_sent.push_back(claim.counter);
+      const auto decoded = decode(message.content);
+      for (const auto& claim : decoded->news) {
+        if (claim.name == "a" && std::holds_alternative<ack>(decoded->body)) counters_sent.push_back(claim.counter);
       }
     }
   };
@@ -180,19 +180,19 @@ TEST(refutation, is_sent_to_a_member_that_passes_on_an_old_suspicion) {
   network net;
   net.start_all({"a", "b", "c"});
   net.run(seconds{5});
-  std::size_t defended = 0;
+  std::size_t refutations_sent = 0;
   net.on_send = [&](const auto& from, const outgoing& message) {
     if (from.name != "a" || message.to == nullptr || message.to->name != "b") return;
-    const auto read = decode(message.content);
-    for (const auto& claim : read->news) {
-      defended += claim.name == "a" && claim.state == claim_state::alive ? 1U : 0U;
+    const auto decoded = decode(message.content);
+    for (const auto& claim : decoded->news) {
+      refutations_sent += claim.name == "a" && claim.state == claim_state::alive ? 1U : 0U;
     }
   };
   accuse(net, gossip{}, 0);
   net.run(seconds{5});
-  defended = 0;
+  refutations_sent = 0;
   accuse(net, gossip{}, 0);
-  EXPECT_EQ(defended, 1U);
+  EXPECT_EQ(refutations_sent, 1U);
   EXPECT_EQ(net.at("a").participant->status().counters.refutations, 1U) << "the first refutation is reused";
 }
 

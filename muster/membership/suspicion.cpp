@@ -5,16 +5,18 @@
 
 namespace muster::membership {
 
-double cluster_scale(std::size_t members) noexcept {
-  return std::max(1.0, std::log10(static_cast<double>(std::max<std::size_t>(members, 1))));
+double cluster_scale(std::size_t member_count) noexcept {
+  return std::max(1.0, std::log10(static_cast<double>(std::max<std::size_t>(member_count, 1))));
 }
 
-suspicion::suspicion(const options& options, std::size_t members, incarnation first_accuser, instant now)
-    : began_{now},
-      min_{static_cast<duration::rep>(static_cast<double>(options.suspicion_time.count()) * cluster_scale(members))},
-      max_{static_cast<duration::rep>(static_cast<double>(min_.count()) * options.suspicion_max_factor)},
+suspicion::suspicion(const options& options, std::size_t member_count, incarnation first_accuser, instant now)
+    : start_time_{now},
+      timeout_min_{static_cast<duration::rep>(static_cast<double>(options.suspicion_time.count()) *
+                                              cluster_scale(member_count))},
+      timeout_max_{
+          static_cast<duration::rep>(static_cast<double>(timeout_min_.count()) * options.suspicion_max_factor)},
       // Neither the suspected member nor the first accuser can confirm.
-      confirmations_needed_{std::min(options.suspicion_confirmations, members > 2 ? members - 2 : 0)},
+      confirmations_needed_{std::min(options.suspicion_confirmations, member_count > 2 ? member_count - 2 : 0)},
       accusers_{first_accuser} {}
 
 bool suspicion::confirm(incarnation accuser) {
@@ -26,11 +28,12 @@ bool suspicion::confirm(incarnation accuser) {
 }
 
 instant suspicion::deadline() const {
-  if (confirmations_needed_ == 0) return began_ + min_;
-  const double share =
+  if (confirmations_needed_ == 0) return start_time_ + timeout_min_;
+  const double fraction =
       std::log(static_cast<double>(accusers_.size())) / std::log(static_cast<double>(confirmations_needed_) + 1.0);
-  const double wait = static_cast<double>(max_.count()) - share * static_cast<double>((max_ - min_).count());
-  return began_ + std::max(min_, duration{static_cast<duration::rep>(wait)});
+  const double timeout =
+      static_cast<double>(timeout_max_.count()) - fraction * static_cast<double>((timeout_max_ - timeout_min_).count());
+  return start_time_ + std::max(timeout_min_, duration{static_cast<duration::rep>(timeout)});
 }
 
 }  // namespace muster::membership

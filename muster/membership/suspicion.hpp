@@ -13,22 +13,22 @@ namespace muster::membership {
 /// each further member that confirms the suspicion (the Lifeguard paper, section IV-B). Internal to this folder.
 class suspicion {
  public:
-  /// `members` is the size of the cluster. If no other member could confirm, the minimum timeout applies.
-  suspicion(const options& options, std::size_t members, incarnation first_accuser, instant now);
+  /// `member_count` is the size of the cluster. If no other member could confirm, the minimum timeout applies.
+  suspicion(const options& options, std::size_t member_count, incarnation first_accuser, instant now);
 
   /// Returns true if the accuser is new and shortens the timeout. The confirmation is then worth gossiping.
   bool confirm(incarnation accuser);
   [[nodiscard]] instant deadline() const;
 
  private:
-  instant began_;
-  duration min_;
-  duration max_;
+  instant start_time_;
+  duration timeout_min_;
+  duration timeout_max_;
   std::size_t confirmations_needed_;
   std::vector<incarnation> accusers_;
 };
 
 /// max(1, log10(members)): the scale of times and counts that grow with the cluster (SWIM, section 4.1).
-[[nodiscard]] double cluster_scale(std::size_t members) noexcept;
+[[nodiscard]] double cluster_scale(std::size_t member_count) noexcept;
 
 }  // namespace muster::membership

@@ -7,15 +7,15 @@ namespace muster::membership {
 
 namespace {
 
-constexpr duration question_lifetime = std::chrono::seconds{30};
-constexpr std::size_t questions_max = 256;
+constexpr duration hello_lifetime = std::chrono::seconds{30};
+constexpr std::size_t pending_hellos_max = 256;
 
 /// An upper bound on the size of a `records` message without its claims.
 constexpr std::size_t records_overhead_bytes =
     2 + 2 + name_bytes_max + 16 + 10 + (1 + cluster_bytes_max + 2 + 2 + address_bytes_max + 2 + meta_bytes_max + 5) +
     2 + 16 + 3;
 
-bool is_in(std::uint64_t key, std::size_t bucket_count, std::uint64_t low, std::uint64_t high) {
+bool is_in_buckets(std::uint64_t key, std::size_t bucket_count, std::uint64_t low, std::uint64_t high) {
   const std::uint64_t bucket = key % bucket_count;
   return (((bucket < 64 ? low : high) >> (bucket % 64)) & 1U) != 0;
 }
@@ -24,44 +24,44 @@ bool is_in(std::uint64_t key, std::size_t bucket_count, std::uint64_t low, std::
 
 // --- asking ---
 
-void participant::protocol::ask(const member_ptr& to, const std::string& address, hello_purpose purpose) {
-  std::erase_if(pending_hellos_, [&](const auto& entry) { return entry.second.asked_at + question_lifetime <= now_; });
-  if (pending_hellos_.size() >= questions_max) return;
+void participant::protocol::send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose) {
+  std::erase_if(pending_hellos_, [&](const auto& entry) { return entry.second.asked_at + hello_lifetime <= now_; });
+  if (pending_hellos_.size() >= pending_hellos_max) return;
   const std::uint64_t sequence = ++sequence_;
   pending_hellos_.emplace(
       sequence,
       pending_hello{
           .purpose = purpose, .address = to ? to->address : address, .asked_at = now_, .alone = table_.size() == 1});
   send_handshake(to, address, incarnation{},
-                 hello{.purpose = purpose, .sequence = sequence, .sender = introduce(), .root = table_.root()},
+                 hello{.purpose = purpose, .sequence = sequence, .sender = own_introduction(), .root = table_.root()},
                  traffic::bulk);
 }
 
 void participant::protocol::join_seeds() {
   next_join_ = instant_never;
   if (!options_.invited_by.empty() && phase_ == phase::joining) {
-    ask(nullptr, options_.invited_by, hello_purpose::join);
+    send_hello(nullptr, options_.invited_by, hello_purpose::join);
     if (join_rounds_ == 0) {
       ++join_rounds_;
       next_join_ = now_ + join_delay_;
       return;
     }
   }
-  bool asked = false;
+  bool has_sent = false;
   bool may_start_cluster = seeds_.empty();
   for (const seed& seed : seeds_) {
     if (seed.is_self) {
       may_start_cluster = true;
     } else {
-      ask(nullptr, seed.address, hello_purpose::join);
-      asked = true;
+      send_hello(nullptr, seed.address, hello_purpose::join);
+      has_sent = true;
     }
   }
   // A process that is one of the seeds may be the first of the cluster. So after one round without an answer it counts
   // as joined, and finds the other seeds later.
-  if (!asked || (may_start_cluster && join_rounds_ > 0)) {
+  if (!has_sent || (may_start_cluster && join_rounds_ > 0)) {
     mark_joined();
-    if (!asked) return;
+    if (!has_sent) return;
   }
   ++join_rounds_;
   if (phase_ == phase::joining) {
@@ -79,16 +79,17 @@ void participant::protocol::mark_joined() {
 }
 
 duration participant::protocol::short_sync_interval() const {
-  constexpr double share = 0.1;
-  const double wait = share * cluster_scale(table_.size()) * static_cast<double>(options_.sync_interval.count());
-  return duration{static_cast<duration::rep>(wait)};
+  constexpr double fraction = 0.1;
+  const double interval = fraction * cluster_scale(table_.size()) * static_cast<double>(options_.sync_interval.count());
+  return duration{static_cast<duration::rep>(interval)};
 }
 
 void participant::protocol::compare_tables() {
   next_sync_ = now_ + jittered(options_.sync_interval);
   if (phase_ == phase::leaving) return;
-  const slot index = table_.pick(random_, [&](slot at) { return table_.at(at).state == claim_state::alive; });
-  if (index != none) ask(table_.at(index).member, {}, hello_purpose::compare);
+  const slot index =
+      table_.pick(random_, [&](slot candidate) { return table_.at(candidate).state == claim_state::alive; });
+  if (index != none) send_hello(table_.at(index).member, {}, hello_purpose::compare);
 }
 
 void participant::protocol::try_to_heal() {
@@ -97,20 +98,22 @@ void participant::protocol::try_to_heal() {
   // Try one unreachable member, one address of a removed member, and one seed. With a single pick among all of them,
   // the most numerous kind would get nearly all attempts.
   if (table_.unreachable() > 0) {
-    const slot index = table_.pick(random_, [&](slot at) { return table_.at(at).state == claim_state::unreachable; });
-    ask(table_.at(index).member, {}, hello_purpose::compare);
+    const slot index =
+        table_.pick(random_, [&](slot candidate) { return table_.at(candidate).state == claim_state::unreachable; });
+    send_hello(table_.at(index).member, {}, hello_purpose::compare);
   }
-  while (!former_.empty()) {
-    std::swap(former_[random_.below(former_.size())], former_.back());
-    if (!former_.back()->address.empty() && table_.find_address(former_.back()->address) == none) {
-      ask(nullptr, former_.back()->address, hello_purpose::compare);
+  while (!former_members_.empty()) {
+    std::swap(former_members_[random_.below(former_members_.size())], former_members_.back());
+    if (!former_members_.back()->address.empty() && table_.find_address(former_members_.back()->address) == none) {
+      send_hello(nullptr, former_members_.back()->address, hello_purpose::compare);
       break;
     }
-    former_.pop_back();  // a current member has this address
+    former_members_.pop_back();  // a current member has this address
   }
   if (phase_ == phase::joined && !seeds_.empty()) {
     const seed& seed = seeds_[random_.below(seeds_.size())];
-    if (!seed.is_self && table_.find_address(seed.address) == none) ask(nullptr, seed.address, hello_purpose::compare);
+    if (!seed.is_self && table_.find_address(seed.address) == none)
+      send_hello(nullptr, seed.address, hello_purpose::compare);
   }
 }
 
@@ -127,10 +130,10 @@ participant::protocol::slot participant::protocol::admit(const header& from, con
   return phase_ == phase::ended ? none : table_.find(from.name, from.incarnation);
 }
 
-void participant::protocol::handle_hello(const message& from, const hello& hello) {
+void participant::protocol::handle_hello(const message& message, const hello& hello) {
   const auto refuse = [&](refusal reason) {
-    send_handshake(nullptr, hello.sender.address, from.from.incarnation,
-                   refused{.sequence = hello.sequence, .reason = reason, .sender = introduce()}, traffic::bulk);
+    send_handshake(nullptr, hello.sender.address, message.from.incarnation,
+                   refused{.sequence = hello.sequence, .reason = reason, .sender = own_introduction()}, traffic::bulk);
   };
   if (hello.sender.cluster != options_.cluster) {
     ++counters_.other_cluster;
@@ -144,10 +147,10 @@ void participant::protocol::handle_hello(const message& from, const hello& hello
   if (phase_ == phase::leaving) {
     return;  // the newcomer retries and reaches another member
   }
-  const slot index = admit(from.from, hello.sender);
+  const slot index = admit(message.from, hello.sender);
   if (index == none) {
     if (phase_ == phase::ended) return;
-    if (auto* removed = departed_.find(from.from.name, from.from.incarnation)) {
+    if (auto* removed = departed_.find(message.from.name, message.from.incarnation)) {
       send_removed_notice(*removed, hello.sender.address, false);  // a later member has its name or address
     } else {
       refuse(refusal::full);
@@ -159,7 +162,7 @@ void participant::protocol::handle_hello(const message& from, const hello& hello
     case hello_purpose::introduce: send(sender, ack{.sequence = hello.sequence}, traffic::probe); break;
     case hello_purpose::join: send_table(sender, hello.sequence, 1, 1, 0, false); break;
     case hello_purpose::compare: {
-      digest answer{.sequence = hello.sequence, .sender = introduce(), .buckets = {}};
+      digest answer{.sequence = hello.sequence, .sender = own_introduction(), .buckets = {}};
       if (hello.root != table_.root()) answer.buckets = table_.buckets(table_.bucket_count());
       send_handshake(sender, {}, sender->incarnation, std::move(answer), traffic::bulk);
       break;
@@ -168,10 +171,10 @@ void participant::protocol::handle_hello(const message& from, const hello& hello
 }
 
 void participant::protocol::handle_refused(const refused& answer) {
-  const auto asked = pending_hellos_.find(answer.sequence);
-  if (asked == pending_hellos_.end()) return;
-  join_refusal out{.address = asked->second.address, .reason = answer.reason, .message = {}};
-  pending_hellos_.erase(asked);
+  const auto pending = pending_hellos_.find(answer.sequence);
+  if (pending == pending_hellos_.end()) return;
+  join_refusal out{.address = pending->second.address, .reason = answer.reason, .message = {}};
+  pending_hellos_.erase(pending);
   switch (answer.reason) {
     case refusal::other_cluster:
       out.message = fmt::format(
@@ -192,17 +195,17 @@ void participant::protocol::handle_refused(const refused& answer) {
   out_.refusals.push_back(std::move(out));
 }
 
-void participant::protocol::handle_digest(const message& from, const digest& digest) {
-  const auto asked = pending_hellos_.find(digest.sequence);
-  if (asked == pending_hellos_.end() || digest.sender.cluster != options_.cluster) return;
-  const slot index = admit(from.from, digest.sender);
+void participant::protocol::handle_digest(const message& message, const digest& digest) {
+  const auto pending = pending_hellos_.find(digest.sequence);
+  if (pending == pending_hellos_.end() || digest.sender.cluster != options_.cluster) return;
+  const slot index = admit(message.from, digest.sender);
   if (index == none || digest.buckets.empty()) return;
   const std::size_t count = digest.buckets.size();
-  const auto mine = table_.buckets(count);
+  const auto own_buckets = table_.buckets(count);
   std::uint64_t low = 0;
   std::uint64_t high = 0;
   for (std::size_t i = 0; i < count; ++i) {
-    if (mine[i] != digest.buckets[i]) (i < 64 ? low : high) |= std::uint64_t{1} << (i % 64);
+    if (own_buckets[i] != digest.buckets[i]) (i < 64 ? low : high) |= std::uint64_t{1} << (i % 64);
   }
   if (low != 0 || high != 0) {
     // While tables differ, compare more often, each time with a random member.
@@ -211,56 +214,56 @@ void participant::protocol::handle_digest(const message& from, const digest& dig
   }
 }
 
-void participant::protocol::handle_records(const message& from, const records& part) {
-  const auto asked = pending_hellos_.find(part.sequence);
-  const bool is_answer = asked != pending_hellos_.end();
+void participant::protocol::handle_records(const message& message, const records& part) {
+  const auto pending = pending_hellos_.find(part.sequence);
+  const bool is_answer = pending != pending_hellos_.end();
   if (part.sender.cluster != options_.cluster) {
     ++counters_.other_cluster;
     return;
   }
-  const bool joins = is_answer && asked->second.purpose == hello_purpose::join;
-  const bool fresh = joins && asked->second.alone;
-  const slot index = admit(from.from, part.sender);
+  const bool is_join = is_answer && pending->second.purpose == hello_purpose::join;
+  const bool was_alone = is_join && pending->second.alone;
+  const slot index = admit(message.from, part.sender);
   if (index == none) return;
   is_accepted_ = true;
   const member_ptr sender = table_.at(index).member;
   table_.prefetch(part.table);
   for (const claim& claim : part.table) {
-    merge_claim(claim, fresh ? claim_source::own_join : claim_source::table);
+    merge_claim(claim, was_alone ? claim_source::own_join : claim_source::table);
     if (phase_ == phase::ended) return;
   }
-  if (joins) {
+  if (is_join) {
     next_sync_ =
         std::min(next_sync_, now_ + jittered(short_sync_interval()));  // others may have joined at the same moment
   }
   if (part.bucket_count != 0) {
     send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, false);
-  } else if (joins && !fresh && part.is_last) {
-    ask(sender, {}, hello_purpose::compare);  // two clusters merge: the other one needs our table too
+  } else if (is_join && !was_alone && part.is_last) {
+    send_hello(sender, {}, hello_purpose::compare);  // two clusters merge: the other one needs our table too
   }
 }
 
 void participant::protocol::send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count,
-                                       std::uint64_t low, std::uint64_t high, bool ask_back) {
-  records part{.sequence = sequence, .sender = introduce(), .is_last = false, .table = {}};
-  const std::size_t space = options_.chunk_bytes_max - records_overhead_bytes;
-  std::size_t used = 0;
+                                       std::uint64_t low, std::uint64_t high, bool wants_reply) {
+  records part{.sequence = sequence, .sender = own_introduction(), .is_last = false, .table = {}};
+  const std::size_t capacity = options_.chunk_bytes_max - records_overhead_bytes;
+  std::size_t bytes_used = 0;
   const auto flush = [&] {
     ++counters_.tables_sent;
     send_handshake(to, {}, to->incarnation, part, traffic::bulk);
     part.table.clear();
-    used = 0;
+    bytes_used = 0;
   };
   const auto put = [&](const claim& claim) {
-    const std::size_t needed = encoded_bytes(claim);
-    if (used + needed > space) flush();
-    used += needed;
+    const std::size_t claim_bytes = encoded_bytes(claim);
+    if (bytes_used + claim_bytes > capacity) flush();
+    bytes_used += claim_bytes;
     part.table.push_back(claim);
   };
 
   table_.for_each([&](slot index) {
     const auto& entry = table_.at(index);
-    if (is_in(entry.member->key, bucket_count, low, high)) {
+    if (is_in_buckets(entry.member->key, bucket_count, low, high)) {
       put({.state = entry.state,
            .name = entry.member->name,
            .incarnation = entry.member->incarnation,
@@ -270,16 +273,16 @@ void participant::protocol::send_table(const member_ptr& to, std::uint64_t seque
     }
   });
   departed_.for_each([&](const departed::record& record) {
-    const auto left = std::chrono::duration_cast<std::chrono::seconds>(record.forget_at - now_).count();
-    if (left > 0 && is_in(record.member->key, bucket_count, low, high)) {
+    const auto ttl_s = std::chrono::duration_cast<std::chrono::seconds>(record.forget_at - now_).count();
+    if (ttl_s > 0 && is_in_buckets(record.member->key, bucket_count, low, high)) {
       put({.state = record.state,
            .name = record.member->name,
            .incarnation = record.member->incarnation,
-           .ttl_s = static_cast<std::uint32_t>(left)});
+           .ttl_s = static_cast<std::uint32_t>(ttl_s)});
     }
   });
   part.is_last = true;
-  if (ask_back) {
+  if (wants_reply) {
     part.bucket_count = static_cast<std::uint8_t>(bucket_count);
     part.wanted_low = low;
     part.wanted_high = high;

@@ -95,19 +95,19 @@ class network {
     return out;
   }
 
-  /// Starts a new incarnation, after killing any process with this name. `known_as` is an alias within this network, so
+  /// Starts a new incarnation, after killing any process with this name. `alias` names it within this network, so
   /// that two processes can claim the same name.
-  void start(options settings, incarnation above = incarnation{0}, std::string known_as = {}) {
-    process& process = processes_[known_as.empty() ? settings.name : known_as];
-    process.name = known_as.empty() ? settings.name : known_as;
+  void start(options settings, incarnation above = incarnation{0}, std::string alias = {}) {
+    process& process = processes_[alias.empty() ? settings.name : alias];
+    process.name = alias.empty() ? settings.name : alias;
     if (process.participant) crash(process.name);
     ++process.life;
     process.settings = settings;
     process.random = std::make_unique<prng>(random_());
     if (settings.incarnation.value() == 0) {
-      const auto wall = std::chrono::duration_cast<milliseconds>(now_.time_since_epoch()).count() + 1'000'000;
+      const auto wall_clock_ms = std::chrono::duration_cast<milliseconds>(now_.time_since_epoch()).count() + 1'000'000;
       settings.incarnation =
-          make_incarnation(static_cast<std::uint64_t>(wall), *process.random,
+          make_incarnation(static_cast<std::uint64_t>(wall_clock_ms), *process.random,
                            incarnation{std::max(above.value(), process.last_incarnation.value()) + 1});
     }
     process.last_incarnation = settings.incarnation;
@@ -122,9 +122,9 @@ class network {
     process.just_resumed = false;
     process.silenced.clear();
     by_address_[settings.address] = process.name;
-    auto made = participant::make(std::move(settings), *process.random, now_);
-    ASSERT_TRUE(made) << made.error().message;
-    process.participant = *std::move(made);
+    auto created = participant::make(std::move(settings), *process.random, now_);
+    ASSERT_TRUE(created) << created.error().message;
+    process.participant = *std::move(created);
     pump(process);
   }
 
@@ -146,8 +146,8 @@ class network {
       const std::string address = host.settings.address;
       for (auto& [other_name, other] : processes_) {
         if (other.participant && other.participant->find_at(address) && !is_cut(name, other_name)) {
-          later(some_delay(), other,
-                [this, address](process& to) { to.participant->handle_connection_lost(address, now_); });
+          schedule_for(random_delay(), other,
+                       [this, address](process& to) { to.participant->handle_connection_lost(address, now_); });
         }
       }
     }
@@ -169,10 +169,10 @@ class network {
     if (!process.paused) return;
     process.paused = false;
     process.just_resumed = true;
-    for (auto& missed : std::exchange(process.missed, {})) {
-      missed();
+    for (auto& input : std::exchange(process.missed, {})) {
+      input();
     }
-    wake(process);
+    schedule_tick(process);
   }
 
   /// Silently drops all messages between the two processes.
@@ -215,8 +215,8 @@ class network {
   }
 
   /// Returns false on timeout.
-  bool run_until(const std::function<bool()>& done, duration at_most) {
-    const instant end = now_ + at_most;
+  bool run_until(const std::function<bool()>& done, duration timeout) {
+    const instant end = now_ + timeout;
     while (!done()) {
       if (queue_.empty() || queue_.top().when > end) {
         now_ = end;
@@ -238,10 +238,10 @@ class network {
     while (process.participant) {
       ready effects = process.participant->poll_ready(now_);
       if (effects.empty()) break;
-      take(process, effects);
+      apply_effects(process, effects);
     }
     process.just_resumed = false;
-    wake(process);
+    schedule_tick(process);
   }
 
   [[nodiscard]] std::vector<std::string> running() const {
@@ -283,13 +283,13 @@ class network {
   }
   [[nodiscard]] bool agree() { return agree(running()); }
 
-  [[nodiscard]] std::optional<member_state> state(const std::string& seen_by, const std::string& name) {
+  [[nodiscard]] std::optional<member_state> state(const std::string& observer, const std::string& name) {
     const process& process = processes_.at(name);
-    return processes_.at(seen_by).participant->state_of(name, process.last_incarnation);
+    return processes_.at(observer).participant->state_of(name, process.last_incarnation);
   }
 
-  [[nodiscard]] std::size_t count(const std::string& seen_by, event_kind kind, const std::string& name) {
-    return static_cast<std::size_t>(std::ranges::count_if(processes_.at(seen_by).events, [&](const event& event) {
+  [[nodiscard]] std::size_t count(const std::string& observer, event_kind kind, const std::string& name) {
+    return static_cast<std::size_t>(std::ranges::count_if(processes_.at(observer).events, [&](const event& event) {
       return event.kind == kind && event.member->name == name;
     }));
   }
@@ -305,22 +305,23 @@ class network {
     }
   };
 
-  duration some_delay() {
-    const auto span = static_cast<std::uint64_t>((link_faults.delay_max - link_faults.delay_min).count());
-    return link_faults.delay_min + duration{static_cast<duration::rep>(random_.below(span + 1))};
+  duration random_delay() {
+    const auto range = static_cast<std::uint64_t>((link_faults.delay_max - link_faults.delay_min).count());
+    return link_faults.delay_min + duration{static_cast<duration::rep>(random_.below(range + 1))};
   }
 
-  void schedule(instant when, std::function<void()> callback) { queue_.push({when, ++order_, std::move(callback)}); }
+  void schedule(instant time, std::function<void()> callback) { queue_.push({time, ++order_, std::move(callback)}); }
 
   /// Schedules an action for the current run of a process. A pause delays it.
-  void later(duration delay, process& to, std::function<void(process&)> callback) {
-    schedule(now_ + delay, [this, &to, life = to.life, callback = std::move(callback)] { reach(to, life, callback); });
+  void schedule_for(duration delay, process& to, std::function<void(process&)> callback) {
+    schedule(now_ + delay,
+             [this, &to, run_number = to.life, callback = std::move(callback)] { deliver(to, run_number, callback); });
   }
 
-  void reach(process& to, std::uint64_t life, const std::function<void(process&)>& callback) {
-    if (!to.participant || to.life != life) return;
+  void deliver(process& to, std::uint64_t run_number, const std::function<void(process&)>& callback) {
+    if (!to.participant || to.life != run_number) return;
     if (to.paused) {
-      to.missed.push_back([this, &to, life, callback] { reach(to, life, callback); });
+      to.missed.push_back([this, &to, run_number, callback] { deliver(to, run_number, callback); });
       return;
     }
     callback(to);
@@ -331,22 +332,22 @@ class network {
     process.participant.reset();
     ++process.life;
     process.wakes_at = instant_never;
-    if (const auto here = by_address_.find(process.settings.address);
-        here != by_address_.end() && here->second == process.name) {
-      by_address_.erase(here);
+    if (const auto found = by_address_.find(process.settings.address);
+        found != by_address_.end() && found->second == process.name) {
+      by_address_.erase(found);
     }
   }
 
-  void wake(process& process) {
+  void schedule_tick(process& process) {
     if (!process.participant || process.paused) return;
-    const instant due = std::max(process.participant->next_deadline(), now_);
-    if (due >= process.wakes_at && process.wakes_at > now_) {
+    const instant deadline = std::max(process.participant->next_deadline(), now_);
+    if (deadline >= process.wakes_at && process.wakes_at > now_) {
       return;  // an earlier wake-up is scheduled and will reschedule
     }
-    process.wakes_at = due;
-    if (due != instant_never) {
-      schedule(due, [this, &process, life = process.life, due] {
-        if (process.participant && process.life == life && !process.paused && process.wakes_at == due) {
+    process.wakes_at = deadline;
+    if (deadline != instant_never) {
+      schedule(deadline, [this, &process, run_number = process.life, deadline] {
+        if (process.participant && process.life == run_number && !process.paused && process.wakes_at == deadline) {
           process.wakes_at = instant_never;
           process.participant->handle_tick(now_);
           pump(process);
@@ -362,18 +363,18 @@ class network {
     next.action();
   }
 
-  void take(process& process, ready& effects) {
+  void apply_effects(process& process, ready& effects) {
     for (auto& message : effects.messages) {
       on_send(process, message);
       const std::size_t bound =
           message.kind == traffic::bulk ? process.settings.chunk_bytes_max : process.settings.message_bytes_max;
       EXPECT_LE(message.content.size(), bound);
-      carry(process, message);
+      transmit(process, message);
     }
-    for (auto& happened : effects.events) {
+    for (auto& event : effects.events) {
       if (checks) {
-        check(process, happened);
-        process.events.push_back(happened);
+        check_event(process, event);
+        process.events.push_back(event);
       }
     }
     process.joined = process.joined || effects.joined;
@@ -381,14 +382,14 @@ class network {
       process.refusals.push_back(refusal);
     }
     if (effects.members_changed && checks) check_members(process);
-    take_serving(process, effects);
-    if (effects.ended()) finish(process, effects);
+    track_serving(process, effects);
+    if (effects.ended()) handle_end(process, effects);
   }
 
-  void take_serving(process& process, const ready& effects) {
+  void track_serving(process& process, const ready& effects) {
     const auto incarnation_of = [](const member& member) { return std::pair{member.name, member.incarnation}; };
-    for (const auto& happened : effects.events) {
-      if (happened.kind == event_kind::reachable) process.silenced.erase(incarnation_of(*happened.member));
+    for (const auto& event : effects.events) {
+      if (event.kind == event_kind::reachable) process.silenced.erase(incarnation_of(*event.member));
     }
     for (const auto& peer : effects.silenced) {
       process.silenced.insert(incarnation_of(*peer));
@@ -416,7 +417,7 @@ class network {
     }
   }
 
-  void finish(process& process, const ready& effects) {
+  void handle_end(process& process, const ready& effects) {
     options settings = process.settings;
     settings.incarnation = incarnation{0};
     settings.former_size = process.participant->status().size_to_remember;
@@ -439,50 +440,51 @@ class network {
     }
   }
 
-  void carry(process& from, const outgoing& message) {
+  void transmit(process& from, const outgoing& message) {
     const std::string to_address = message.destination();
-    const auto here = by_address_.find(looped_back_.contains(to_address) ? from.settings.address : to_address);
-    if (here == by_address_.end()) {
+    const auto found = by_address_.find(looped_back_.contains(to_address) ? from.settings.address : to_address);
+    if (found == by_address_.end()) {
       // No process listens there. An unknown host is silent; the host of a dead process refuses.
       const auto owner = std::ranges::find_if(
           processes_, [&](const auto& entry) { return entry.second.settings.address == to_address; });
       if (owner != processes_.end() && !is_cut(from.name, owner->first) && !is_cut(owner->first, from.name)) {
         if (last_connections_.contains({from.name, to_address})) {
-          later(some_delay(), from, [this, to_address](process& to) {
+          schedule_for(random_delay(), from, [this, to_address](process& to) {
             if (last_connections_.erase({to.name, to_address}) != 0) {
               to.participant->handle_connection_lost(to_address, now_);  // the messages on it are lost
             }
           });
           return;
         }
-        later(some_delay(), from,
-              [this, to_address](process& to) { to.participant->handle_connection_refused(to_address, now_); });
+        schedule_for(random_delay(), from,
+                     [this, to_address](process& to) { to.participant->handle_connection_refused(to_address, now_); });
       }
       return;
     }
-    process& to = processes_.at(here->second);
+    process& to = processes_.at(found->second);
     const int copies = random_.below(100) < link_faults.duplicated_percent ? 2 : 1;
     for (int i = 0; i < copies; ++i) {
       if (is_cut(from.name, to.name) || random_.below(100) < link_faults.lost_percent) continue;
-      later(some_delay(), to, [this, content = message.content, sender = from.settings.name](process& receiver) {
-        receiver.participant->handle_message(content, sender, now_);
-      });
+      schedule_for(random_delay(), to,
+                   [this, content = message.content, sender = from.settings.name](process& receiver) {
+                     receiver.participant->handle_message(content, sender, now_);
+                   });
     }
   }
 
-  void check(process& process, const event& happened) {
-    const auto key = std::pair{happened.member->name, happened.member->incarnation};
-    const auto before = process.history.find(key);
+  void check_event(process& process, const event& event) {
+    const auto key = std::pair{event.member->name, event.member->incarnation};
+    const auto previous = process.history.find(key);
     // After a split longer than `removed_horizon`, a removed member may reappear.
-    const bool begins =
-        before == process.history.end() ||
-        (is_last(before->second.last) && now_ - before->second.when >= process.settings.removed_horizon);
+    const bool is_new =
+        previous == process.history.end() ||
+        (is_terminal(previous->second.last) && now_ - previous->second.when >= process.settings.removed_horizon);
     const auto follows = [&](std::initializer_list<event_kind> allowed) {
-      return !begins && std::ranges::find(allowed, before->second.last) != allowed.end();
+      return !is_new && std::ranges::find(allowed, previous->second.last) != allowed.end();
     };
     bool is_allowed = false;
-    switch (happened.kind) {
-      case event_kind::up: is_allowed = begins; break;
+    switch (event.kind) {
+      case event_kind::up: is_allowed = is_new; break;
       case event_kind::unreachable: is_allowed = follows({event_kind::up, event_kind::reachable}); break;
       case event_kind::reachable: is_allowed = follows({event_kind::unreachable}); break;
       case event_kind::left:
@@ -490,12 +492,12 @@ class network {
         is_allowed = follows({event_kind::up, event_kind::reachable, event_kind::unreachable});
         break;
     }
-    EXPECT_TRUE(is_allowed) << process.name << " sees " << happened.member->name << " " << to_string(happened.kind)
-                            << (begins ? "" : fmt::format(" after {}", to_string(before->second.last)));
-    process.history[key] = {happened.kind, now_};
+    EXPECT_TRUE(is_allowed) << process.name << " sees " << event.member->name << " " << to_string(event.kind)
+                            << (is_new ? "" : fmt::format(" after {}", to_string(previous->second.last)));
+    process.history[key] = {event.kind, now_};
   }
 
-  static bool is_last(event_kind kind) { return kind == event_kind::left || kind == event_kind::removed; }
+  static bool is_terminal(event_kind kind) { return kind == event_kind::left || kind == event_kind::removed; }
 
   /// The process's member list must match the events that it has reported, and names and addresses must be unique.
   void check_members(process& process) {
@@ -509,8 +511,8 @@ class network {
       }
     }
     std::map<std::pair<std::string, incarnation>, bool> reported;
-    for (const auto& [key, known] : process.history) {
-      if (!is_last(known.last)) reported[key] = known.last != event_kind::unreachable;
+    for (const auto& [key, latest] : process.history) {
+      if (!is_terminal(latest.last)) reported[key] = latest.last != event_kind::unreachable;
     }
     EXPECT_EQ(listed, reported) << process.name;
   }

@@ -15,8 +15,8 @@ vote_ledger::voter_view vote_ledger::entry::view_of(const entry& other) const {
 void vote_ledger::add(const member_ptr& member, instant now) {
   forget(member->key);
   for (auto& [key, other] : members_) {
-    const bool has_same_place = other.member->name == member->name || other.member->address == member->address;
-    if (has_same_place && other.member->incarnation < member->incarnation) set_stopped(*other.member, now);
+    const bool shares_name_or_address = other.member->name == member->name || other.member->address == member->address;
+    if (shares_name_or_address && other.member->incarnation < member->incarnation) set_stopped(*other.member, now);
   }
   entry& added = members_[member->key];
   added.member = member;
@@ -40,11 +40,11 @@ void vote_ledger::set_unreachable(const member& member, instant now) {
 }
 
 void vote_ledger::set_reachable(const member& member, instant now) {
-  entry& found = members_.at(member.key);
-  end_exclusion(found, now);
-  found.reachable_since = now;
-  found.stopped_at.reset();
-  found.is_silenced = false;
+  entry& reachable = members_.at(member.key);
+  end_exclusion(reachable, now);
+  reachable.reachable_since = now;
+  reachable.stopped_at.reset();
+  reachable.is_silenced = false;
 }
 
 void vote_ledger::set_stopped(const member& member, instant now) {
@@ -71,10 +71,10 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
   std::vector<statement> out;
   for (const auto& [key, other] : members_) {
     if (&other == &voter) continue;
-    const voter_view known = voter.view_of(other);
-    const bool is_new = known.revision == 0;
+    const voter_view view = voter.view_of(other);
+    const bool is_new = view.revision == 0;
     if (other.removed_at) {
-      if (!other.stopped_at && voter.added_at <= *other.removed_at && known.revision != other.revision) {
+      if (!other.stopped_at && voter.added_at <= *other.removed_at && view.revision != other.revision) {
         out.push_back({other.member, fact::removed, false, other.revision});
       }
     } else if (other.lost_at) {
@@ -104,33 +104,33 @@ void vote_ledger::handle_ping(const member& from, std::span<const std::uint64_t>
   }
 }
 
-void vote_ledger::handle_confirmation(const member& from, std::span<const statement> stated, instant asked_at,
+void vote_ledger::handle_confirmation(const member& from, std::span<const statement> statements, instant sent_at,
                                       instant now) {
   entry& voter = members_.at(from.key);
   voter.met_at = voter.met_at.value_or(now);
-  for (const statement& statement : stated) {
+  for (const statement& statement : statements) {
     // Skip a statement that is outdated, for example because the voter's answer carried later news about its subject.
     // The statement's revision then differs from that of the subject's entry.
     const auto subject = members_.find(statement.subject->key);
     if (subject == members_.end() || subject->second.revision != statement.revision) continue;
-    voter_view& known = voter.views[statement.subject->key];
-    if (known.revision != statement.revision) known.first_confirmed_at = now;
-    known.revision = statement.revision;
-    known.stated_at = std::max(known.stated_at, asked_at);
-    known.knows = statement.kind != statement::fact::removed;
+    voter_view& view = voter.views[statement.subject->key];
+    if (view.revision != statement.revision) view.first_confirmed_at = now;
+    view.revision = statement.revision;
+    view.stated_at = std::max(view.stated_at, sent_at);
+    view.knows = statement.kind != statement::fact::removed;
     if (statement.kind == statement::fact::removed) {
-      if (known.excludes_until < now) known.excludes_from = now + long_lease();
-      known.excludes_until = instant_never;
-    } else if (statement.kind == statement::fact::unreachable && known.first_confirmed_at + long_lease() <= asked_at) {
-      if (known.excludes_until < now) known.excludes_from = now;
-      known.excludes_until = std::max(known.excludes_until, asked_at + lease_);
+      if (view.excludes_until < now) view.excludes_from = now + long_lease();
+      view.excludes_until = instant_never;
+    } else if (statement.kind == statement::fact::unreachable && view.first_confirmed_at + long_lease() <= sent_at) {
+      if (view.excludes_until < now) view.excludes_from = now;
+      view.excludes_until = std::max(view.excludes_until, sent_at + lease_);
     }
   }
 }
 
-void vote_ledger::handle_support(const member& from, instant asked_at) {
+void vote_ledger::handle_support(const member& from, instant sent_at) {
   entry& voter = members_.at(from.key);
-  voter.supports_until = std::max(voter.supports_until, asked_at + lease_);
+  voter.supports_until = std::max(voter.supports_until, sent_at + lease_);
 }
 
 bool vote_ledger::must_withhold_support(const member& from, instant now) const {
@@ -143,7 +143,7 @@ template <typename Agrees>
 bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees) const {
   int lead = 0;  // our vote and the rival's cancel out: each votes for itself
   std::string_view lowest = std::min(own_address_, rival.member->address);
-  bool has_lowest = lowest == own_address_;
+  bool lowest_is_in_favour = lowest == own_address_;
   for (const auto& [key, voter] : members_) {
     if (&voter == &rival) continue;
     const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
@@ -155,22 +155,22 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
     lead += is_in_favour ? 1 : -1;
     if (voter.member->address.compare(lowest) < 0) {
       lowest = voter.member->address;
-      has_lowest = is_in_favour;
+      lowest_is_in_favour = is_in_favour;
     }
   }
-  return lead > 0 || (lead == 0 && has_lowest);
+  return lead > 0 || (lead == 0 && lowest_is_in_favour);
 }
 
 bool vote_ledger::is_supported_against(const entry& rival, instant now) const {
   // The rival cannot declare that we have stopped serving (silence us) within one lease after it met or supported us.
   if (!rival.is_rival || now <= rival.added_at + lease_ || now <= rival.supports_until) return true;
-  return outvotes(rival, now, [](const entry& voter, instant at) { return at <= voter.supports_until; });
+  return outvotes(rival, now, [](const entry& voter, instant time) { return time <= voter.supports_until; });
 }
 
 bool vote_ledger::is_excluded(const entry& rival, instant now) const {
-  return outvotes(rival, now, [&](const entry& voter, instant at) {
-    const voter_view known = voter.view_of(rival);
-    return known.excludes_from <= at && at <= known.excludes_until;
+  return outvotes(rival, now, [&](const entry& voter, instant time) {
+    const voter_view view = voter.view_of(rival);
+    return view.excludes_from <= time && time <= view.excludes_until;
   });
 }
 
@@ -193,8 +193,8 @@ bool vote_ledger::is_removal_confirmed(const entry& removed, instant now) const 
     const entry& voter = item.second;
     if (voter.stopped_at) return *voter.stopped_at + long_lease() < now;
     if (voter.removed_at || *removed.removed_at < voter.added_at) return true;
-    const voter_view known = voter.view_of(removed);
-    return known.revision == removed.revision && known.excludes_from <= now;
+    const voter_view view = voter.view_of(removed);
+    return view.revision == removed.revision && view.excludes_from <= now;
   });
 }
 

@@ -55,8 +55,8 @@ class vote_ledger {
   /// `mentioned` holds the keys of the current members that the ping names.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
   /// A ping with these statements was answered. The caller must merge the answer's news into the table first.
-  void handle_confirmation(const member& from, std::span<const statement> stated, instant asked_at, instant now);
-  void handle_support(const member& from, instant asked_at);
+  void handle_confirmation(const member& from, std::span<const statement> statements, instant sent_at, instant now);
+  void handle_support(const member& from, instant sent_at);
   /// Whether a third member may still rely on our vote to exclude `from`.
   [[nodiscard]] bool must_withhold_support(const member& from, instant now) const;
 
