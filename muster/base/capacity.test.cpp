@@ -9,15 +9,15 @@ namespace {
 
 TEST(spare, spare_capacity_stays_within_a_quarter_of_the_size) {
   std::vector<int> numbers;
-  std::size_t moves = 0;
+  std::size_t reallocations = 0;
   for (int i = 0; i < 10'000; ++i) {
     const std::size_t before = numbers.capacity();
     reserve_one_more(numbers);
     numbers.push_back(i);
-    moves += numbers.capacity() == before ? 0U : 1U;
+    reallocations += numbers.capacity() == before ? 0U : 1U;
     ASSERT_LE(numbers.capacity(), numbers.size() + numbers.size() / 4 + 4);
   }
-  EXPECT_LT(moves, 60U) << "growth takes amortised constant time";
+  EXPECT_LT(reallocations, 60U) << "growth takes amortised constant time";
 }
 
 TEST(spare, clear_and_free_frees_the_memory) {

@@ -44,9 +44,9 @@ byte_view byte_reader::take(std::uint64_t byte_count) noexcept {
     set_failed();
     return {};
   }
-  const auto taken = rest_.first(static_cast<std::size_t>(byte_count));
-  rest_ = rest_.subspan(taken.size());
-  return taken;
+  const auto chunk = rest_.first(static_cast<std::size_t>(byte_count));
+  rest_ = rest_.subspan(chunk.size());
+  return chunk;
 }
 
 std::uint8_t byte_reader::u8() noexcept {
@@ -88,12 +88,12 @@ uuid byte_reader::id() noexcept {
 }
 
 std::size_t byte_reader::count(std::size_t item_bytes_min) noexcept {
-  const auto wanted = size();
-  if (wanted > rest_.size() / std::max<std::size_t>(item_bytes_min, 1)) {
+  const auto item_count = size();
+  if (item_count > rest_.size() / std::max<std::size_t>(item_bytes_min, 1)) {
     set_failed();
     return 0;
   }
-  return static_cast<std::size_t>(wanted);
+  return static_cast<std::size_t>(item_count);
 }
 
 result<void> byte_reader::finish(std::string_view subject) const {

@@ -23,15 +23,15 @@ RC_GTEST_PROP(byte_codec, values_survive_a_round_trip,
   writer.size(size);
   writer.string(text);
   writer.blob(blob);
-  const bytes written = std::move(writer).take();
+  const bytes encoded = std::move(writer).take();
 
-  byte_reader reader{written};
+  byte_reader reader{encoded};
   RC_ASSERT(reader.u8() == small);
   RC_ASSERT(reader.u64() == fixed);
   RC_ASSERT(reader.size() == size);
   RC_ASSERT(reader.string() == text);
-  const auto read = reader.blob();
-  RC_ASSERT(bytes(read.begin(), read.end()) == blob);
+  const auto decoded_blob = reader.blob();
+  RC_ASSERT(bytes(decoded_blob.begin(), decoded_blob.end()) == blob);
   RC_ASSERT(reader.finish("the record").has_value());
 }
 
@@ -40,10 +40,10 @@ RC_GTEST_PROP(byte_codec, any_truncation_is_corrupt_and_never_read_beyond_the_en
   byte_writer writer;
   writer.u64(fixed);
   writer.string(text);
-  bytes written = std::move(writer).take();
-  written.resize(*rc::gen::inRange<std::size_t>(0, written.size()));
+  bytes encoded = std::move(writer).take();
+  encoded.resize(*rc::gen::inRange<std::size_t>(0, encoded.size()));
 
-  byte_reader reader{written};
+  byte_reader reader{encoded};
   static_cast<void>(reader.u64());
   static_cast<void>(reader.string());
   const auto outcome = reader.finish("the record");
@@ -55,8 +55,8 @@ TEST(byte_codec, bytes_left_over_are_corrupt) {
   byte_writer writer;
   writer.u8(1);
   writer.u8(2);
-  const bytes written = std::move(writer).take();
-  byte_reader reader{written};
+  const bytes encoded = std::move(writer).take();
+  byte_reader reader{encoded};
   EXPECT_EQ(reader.u8(), 1);
   const auto outcome = reader.finish("the record");
   ASSERT_FALSE(outcome.has_value());
@@ -64,8 +64,8 @@ TEST(byte_codec, bytes_left_over_are_corrupt) {
 }
 
 TEST(byte_codec, a_size_of_more_than_64_bits_is_refused) {
-  const bytes eleven_continued(11, 0xff);
-  byte_reader reader{eleven_continued};
+  const bytes overlong_size(11, 0xff);
+  byte_reader reader{overlong_size};
   EXPECT_EQ(reader.size(), 0U);
   EXPECT_TRUE(reader.failed());
 }
@@ -74,8 +74,8 @@ TEST(byte_codec, a_count_too_large_for_the_remaining_input_is_refused) {
   byte_writer writer;
   writer.size(1'000'000'000);
   writer.u8(7);
-  const bytes written = std::move(writer).take();
-  byte_reader reader{written};
+  const bytes encoded = std::move(writer).take();
+  byte_reader reader{encoded};
   EXPECT_EQ(reader.count(4), 0U);
   EXPECT_TRUE(reader.failed());
 }

@@ -43,24 +43,24 @@ bool is_digit(char character) noexcept { return character >= '0' && character <=
 bool is_duration_unit(std::string_view word) noexcept { return find_unit(word) != nullptr; }
 
 std::optional<duration> parse_duration(std::string_view text) {
-  std::size_t at = 0;
-  while (at < text.size() && is_digit(text[at])) ++at;
-  const std::string_view whole = text.substr(0, at);
+  std::size_t position = 0;
+  while (position < text.size() && is_digit(text[position])) ++position;
+  const std::string_view integer_part = text.substr(0, position);
   std::string_view fraction;
-  if (at < text.size() && text[at] == '.') {
-    const std::size_t begin = ++at;
-    while (at < text.size() && is_digit(text[at])) ++at;
-    fraction = text.substr(begin, at - begin);
+  if (position < text.size() && text[position] == '.') {
+    const std::size_t begin = ++position;
+    while (position < text.size() && is_digit(text[position])) ++position;
+    fraction = text.substr(begin, position - begin);
     if (fraction.empty()) return std::nullopt;
   }
-  if (whole.empty()) return std::nullopt;
-  std::string_view name = text.substr(at);
-  while (name.starts_with(' ') || name.starts_with('\t')) name.remove_prefix(1);
-  const unit* found_unit = find_unit(text.substr(at).empty() ? "ms" : name);
+  if (integer_part.empty()) return std::nullopt;
+  std::string_view unit_name = text.substr(position);
+  while (unit_name.starts_with(' ') || unit_name.starts_with('\t')) unit_name.remove_prefix(1);
+  const unit* found_unit = find_unit(text.substr(position).empty() ? "ms" : unit_name);
   if (found_unit == nullptr) return std::nullopt;
 
   std::int64_t sum = 0;
-  for (const char digit : whole) {
+  for (const char digit : integer_part) {
     if (__builtin_mul_overflow(sum, 10, &sum) || __builtin_add_overflow(sum, digit - '0', &sum)) return std::nullopt;
   }
   if (__builtin_mul_overflow(sum, found_unit->nanoseconds, &sum)) return std::nullopt;

@@ -26,7 +26,7 @@ struct event {
   std::string_view name;  ///< a literal: what happened, in the past tense, for example "slave_dropped"
   std::vector<field> fields;
 
-  event(severity level_of_event, std::string_view name_of_event) : level{level_of_event}, name{name_of_event} {}
+  event(severity event_level, std::string_view event_name) : level{event_level}, name{event_name} {}
 
   /// Adds a value: `event{severity::info, "slave_active"}.with("slave", name).with("serial", serial)`.
   template <typename T>

@@ -27,9 +27,9 @@ class executor {
   /// on the strand, or before the first `post`.
   virtual void at_turn_end(task hook) = 0;
 
-  /// Makes sure that a turn runs no later than `when`, so that the hook is called. Replaces any earlier request. Call
-  /// this on the strand.
-  virtual void wake_at(instant when) = 0;
+  /// Makes sure that a turn runs no later than `deadline`, so that the hook is called. Replaces any earlier request.
+  /// Call this on the strand.
+  virtual void wake_at(instant deadline) = 0;
 
   [[nodiscard]] virtual instant now() const = 0;
 };

@@ -5,10 +5,10 @@
 
 namespace muster {
 
-void invariant_broken(const char* expression, const char* file, int line, std::string_view why) noexcept {
+void invariant_broken(const char* expression, const char* file, int line, std::string_view reason) noexcept {
   // tidy: allow, because the process ends here and cannot return an error.
-  std::fprintf(stderr, "invariant broken at %s:%d: %s (%.*s)\n", file, line, expression, static_cast<int>(why.size()),
-               why.data());
+  std::fprintf(stderr, "invariant broken at %s:%d: %s (%.*s)\n", file, line, expression,
+               static_cast<int>(reason.size()), reason.data());
   std::abort();
 }
 

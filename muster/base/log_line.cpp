@@ -41,13 +41,13 @@ std::string_view truncated(std::string_view value) {
 
 void append_value(std::string& out, std::string_view value) {
   const bool is_long = value.size() > value_bytes_max;
-  const std::string_view shown = is_long ? truncated(value) : value;
-  if (!is_long && !needs_quotes(shown)) {
-    out += shown;
+  const std::string_view text = is_long ? truncated(value) : value;
+  if (!is_long && !needs_quotes(text)) {
+    out += text;
     return;
   }
   out += '"';
-  for (const char c : shown) append_escaped(out, c);
+  for (const char c : text) append_escaped(out, c);
   if (is_long) out += fmt::format("… ({} bytes)", value.size());
   out += '"';
 }

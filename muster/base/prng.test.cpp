@@ -23,9 +23,9 @@ RC_GTEST_PROP(prng, below_stays_below_its_bound, (std::uint64_t seed)) {
 
 TEST(prng, below_reaches_every_member_of_a_small_range_about_equally_often) {
   prng source{7};
-  std::array<int, 6> seen{};
-  for (int i = 0; i < 60'000; ++i) ++seen[source.below(6)];
-  for (const auto count : seen) EXPECT_NEAR(count, 10'000, 500);
+  std::array<int, 6> histogram{};
+  for (int i = 0; i < 60'000; ++i) ++histogram[source.below(6)];
+  for (const auto count : histogram) EXPECT_NEAR(count, 10'000, 500);
 }
 
 }  // namespace

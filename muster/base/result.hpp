@@ -15,8 +15,8 @@ using result = tl::expected<T, error>;
 
 /// Makes a failed `result` from a code and a formatted message.
 template <typename... Args>
-[[nodiscard]] tl::unexpected<error> fail(errc code, fmt::format_string<Args...> sentence, Args&&... args) {
-  return tl::unexpected<error>{error{code, fmt::format(sentence, std::forward<Args>(args)...)}};
+[[nodiscard]] tl::unexpected<error> fail(errc code, fmt::format_string<Args...> message_format, Args&&... args) {
+  return tl::unexpected<error>{error{code, fmt::format(message_format, std::forward<Args>(args)...)}};
 }
 
 /// Passes an error on unchanged.

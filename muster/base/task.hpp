@@ -23,22 +23,22 @@ class task {
   requires(!std::same_as<std::remove_cvref_t<Callable>, task> && std::invocable<std::remove_cvref_t<Callable>&>)
       // Implicit on purpose: callers can pass a lambda directly to `post`.
       task(Callable&& callable) {  // NOLINT(google-explicit-constructor,bugprone-forwarding-reference-overload)
-    using stored = std::remove_cvref_t<Callable>;
-    if constexpr (fits_inline<stored>) {
-      ::new (static_cast<void*>(space_)) stored(std::forward<Callable>(callable));
-      operations_ = &inline_operations<stored>;
+    using stored_type = std::remove_cvref_t<Callable>;
+    if constexpr (fits_inline<stored_type>) {
+      ::new (static_cast<void*>(storage_)) stored_type(std::forward<Callable>(callable));
+      operations_ = &inline_operations<stored_type>;
     } else {
-      auto owned = std::make_unique<stored>(std::forward<Callable>(callable));
-      ::new (static_cast<void*>(space_)) stored*(owned.release());
-      operations_ = &heap_operations<stored>;
+      auto heap_callable = std::make_unique<stored_type>(std::forward<Callable>(callable));
+      ::new (static_cast<void*>(storage_)) stored_type*(heap_callable.release());
+      operations_ = &heap_operations<stored_type>;
     }
   }
 
-  task(task&& other) noexcept { take(other); }
+  task(task&& other) noexcept { move_from(other); }
   task& operator=(task&& other) noexcept {
     if (this != &other) {
       reset();
-      take(other);
+      move_from(other);
     }
     return *this;
   }
@@ -50,12 +50,12 @@ class task {
 
   void operator()() {
     MUSTER_INVARIANT(operations_ != nullptr, "an empty task must not be called");
-    operations_->call(space_);
+    operations_->call(storage_);
   }
 
   /// Destroys the callable and all it owns.
   void reset() noexcept {
-    if (operations_ != nullptr) std::exchange(operations_, nullptr)->destroy(space_);
+    if (operations_ != nullptr) std::exchange(operations_, nullptr)->destroy(storage_);
   }
 
  private:
@@ -71,27 +71,27 @@ class task {
       sizeof(T) <= inline_bytes && alignof(T) <= alignof(std::max_align_t) && std::is_nothrow_move_constructible_v<T>;
 
   template <typename T>
-  static constexpr operations inline_operations{[](void* at) { (*static_cast<T*>(at))(); },
+  static constexpr operations inline_operations{[](void* storage) { (*static_cast<T*>(storage))(); },
                                                 [](void* from, void* to) noexcept {
                                                   T* source = static_cast<T*>(from);
                                                   ::new (to) T(std::move(*source));
                                                   source->~T();
                                                 },
-                                                [](void* at) noexcept { static_cast<T*>(at)->~T(); }};
+                                                [](void* storage) noexcept { static_cast<T*>(storage)->~T(); }};
 
   template <typename T>
   static constexpr operations heap_operations{
-      [](void* at) { (**static_cast<T**>(at))(); },
+      [](void* storage) { (**static_cast<T**>(storage))(); },
       [](void* from, void* to) noexcept { ::new (to) T*(*static_cast<T**>(from)); },
-      [](void* at) noexcept { std::default_delete<T>{}(*static_cast<T**>(at)); }};
+      [](void* storage) noexcept { std::default_delete<T>{}(*static_cast<T**>(storage)); }};
 
-  void take(task& other) noexcept {
+  void move_from(task& other) noexcept {
     operations_ = std::exchange(other.operations_, nullptr);
-    if (operations_ != nullptr) operations_->relocate(other.space_, space_);
+    if (operations_ != nullptr) operations_->relocate(other.storage_, storage_);
   }
 
   const operations* operations_{nullptr};
-  alignas(std::max_align_t) std::byte space_[inline_bytes];
+  alignas(std::max_align_t) std::byte storage_[inline_bytes];
 };
 
 }  // namespace muster

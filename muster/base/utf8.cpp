@@ -5,22 +5,22 @@
 namespace muster {
 
 std::size_t utf8_length(std::string_view text) noexcept {
-  const auto at = [&](std::size_t index) -> std::uint8_t {
+  const auto byte_at = [&](std::size_t index) -> std::uint8_t {
     return index < text.size() ? static_cast<std::uint8_t>(text[index]) : std::uint8_t{0};
   };
-  const auto continues = [&](std::size_t index) { return (at(index) & 0xc0U) == 0x80U; };
+  const auto is_continuation = [&](std::size_t index) { return (byte_at(index) & 0xc0U) == 0x80U; };
   if (text.empty()) return 0;
-  const std::uint8_t first = at(0);
+  const std::uint8_t first = byte_at(0);
   if (first < 0x80) return 1;
   // The range of the second byte rules out overlong forms, surrogates and code points above U+10FFFF.
-  if (first >= 0xc2 && first <= 0xdf) return continues(1) ? 2 : 0;
+  if (first >= 0xc2 && first <= 0xdf) return is_continuation(1) ? 2 : 0;
   if (first >= 0xe0 && first <= 0xef) {
-    const bool fits = first == 0xe0 ? at(1) >= 0xa0 : first == 0xed ? at(1) <= 0x9f : true;
-    return fits && continues(1) && continues(2) ? 3 : 0;
+    const bool is_in_range = first == 0xe0 ? byte_at(1) >= 0xa0 : first == 0xed ? byte_at(1) <= 0x9f : true;
+    return is_in_range && is_continuation(1) && is_continuation(2) ? 3 : 0;
   }
   if (first >= 0xf0 && first <= 0xf4) {
-    const bool fits = first == 0xf0 ? at(1) >= 0x90 : first == 0xf4 ? at(1) <= 0x8f : true;
-    return fits && continues(1) && continues(2) && continues(3) ? 4 : 0;
+    const bool is_in_range = first == 0xf0 ? byte_at(1) >= 0x90 : first == 0xf4 ? byte_at(1) <= 0x8f : true;
+    return is_in_range && is_continuation(1) && is_continuation(2) && is_continuation(3) ? 4 : 0;
   }
   return 0;
 }
@@ -31,8 +31,8 @@ std::size_t utf8_prefix(std::string_view text) noexcept {
   return valid_bytes;
 }
 
-void append_utf8(std::string& to, char32_t character) {
-  const auto put = [&](std::uint32_t byte) { to.push_back(static_cast<char>(static_cast<unsigned char>(byte))); };
+void append_utf8(std::string& out, char32_t character) {
+  const auto put = [&](std::uint32_t byte) { out.push_back(static_cast<char>(static_cast<unsigned char>(byte))); };
   const auto value = static_cast<std::uint32_t>(character);
   if (value < 0x80) {
     put(value);

@@ -14,6 +14,6 @@ namespace muster {
 [[nodiscard]] std::size_t utf8_prefix(std::string_view text) noexcept;
 
 /// Appends `character`, which must be a Unicode scalar value.
-void append_utf8(std::string& to, char32_t character);
+void append_utf8(std::string& out, char32_t character);
 
 }  // namespace muster
