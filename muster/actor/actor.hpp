@@ -53,7 +53,7 @@ class actor {
 };
 
 /// The operations available to an actor during its *turn*, which is one run of the actor on a thread. Do not keep the
-/// context beyond the actor's life or use it from another thread. Timers, watches, asks and children end when the actor
+/// context after the actor stops, or use it from another thread. Timers, watches, asks and children end when the actor
 /// stops or restarts.
 template <typename M>
 class actor_context : public actor_kernel::spawning<actor_context<M>> {
@@ -77,7 +77,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// Stops this actor after the current message. Queued messages become dead letters.
   void stop();
   /// Asks another actor to stop, for example a child.
-  void stop(const any_ref& target, stop_when when = stop_when::drained) const;
+  void stop(const any_ref& target, stop_when stop_mode = stop_when::drained) const;
 
   /// Delivers exactly one `terminated` when `target` stops, after all messages that `target` sent to this actor. If
   /// `target` has already stopped or is null, the notice comes immediately. A second watch of the same actor causes no

@@ -68,7 +68,7 @@ class actor_ref;
 namespace actor_kernel {
 
 template <typename M>
-tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal otherwise);
+tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal refusal_mode);
 
 /// Returns the function that passes messages of type M to `target`, or null if `target` does not accept them. M may
 /// also be a variant of several types that the actor accepts. Such a message is unpacked and sent as the alternative
@@ -77,19 +77,19 @@ template <typename M>
 [[nodiscard]] acceptor<M> acceptor_of(const endpoint& target) noexcept {
   if (const erased_acceptor found = target.find_acceptor(type_of<M>)) return reinterpret_cast<acceptor<M>>(found);
   if constexpr (is_variant<M>) {
-    const bool takes_all = []<typename... As>(const endpoint& to, const std::variant<As...>*) {
+    const bool accepts_all = []<typename... As>(const endpoint& to, const std::variant<As...>*) {
       return ((to.find_acceptor(type_of<As>) != nullptr) && ...);
     }(target, static_cast<const M*>(nullptr));
-    if (takes_all) return &accept_by_alternative<M>;
+    if (accepts_all) return &accept_by_alternative<M>;
   }
   return nullptr;
 }
 
 template <typename M>
-tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal otherwise) {
+tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal refusal_mode) {
   return std::visit(
-      [&]<typename A>(A&& held) {
-        return acceptor_of<std::remove_cvref_t<A>>(to)(to, std::forward<A>(held), otherwise);
+      [&]<typename A>(A&& alternative) {
+        return acceptor_of<std::remove_cvref_t<A>>(to)(to, std::forward<A>(alternative), refusal_mode);
       },
       std::forward<M>(message));
 }

@@ -35,7 +35,7 @@ std::shared_ptr<actor_kernel::kernel_state> make_kernel(std::string name, const 
 }  // namespace
 
 actor_system::actor_system(std::string name, const actor_system_options& options)
-    : runs_on_{options.runs_on},
+    : executor_{options.runs_on},
       shutdown_timeout_{options.shutdown_timeout},
       kernel_{make_kernel(std::move(name), options)} {}
 
@@ -67,7 +67,7 @@ void actor_system::begin_shutdown() { kernel_->begin_shutdown(); }
 
 bool actor_system::has_stopped() const noexcept { return kernel_->has_stopped(); }
 
-result<void> actor_system::shutdown(duration bound) { return kernel_->shutdown(bound); }
+result<void> actor_system::shutdown(duration timeout) { return kernel_->shutdown(timeout); }
 
 result<actor_kernel::endpoint_ptr> actor_system::find_on_this_node(const actor_address& address) const {
   if (address.node != kernel_->node()) {
@@ -77,10 +77,10 @@ result<actor_kernel::endpoint_ptr> actor_system::find_on_this_node(const actor_a
 }
 
 result<any_ref> actor_system::resolve(const actor_address& address) const {
-  auto found = find_on_this_node(address);
-  if (!found) return fail(std::move(found).error());
-  if (*found == nullptr) *found = new actor_kernel::stopped_endpoint<std::monostate>{kernel_, address};
-  return actor_kernel::refs::any(*std::move(found));
+  auto target = find_on_this_node(address);
+  if (!target) return fail(std::move(target).error());
+  if (*target == nullptr) *target = new actor_kernel::stopped_endpoint<std::monostate>{kernel_, address};
+  return actor_kernel::refs::any(*std::move(target));
 }
 
 }  // namespace muster

@@ -70,8 +70,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
 
   /// Asks an actor to stop. Its children stop first, and its watchers then get `terminated`. Does nothing if it has
   /// already stopped.
-  void stop(const any_ref& target, stop_when when = stop_when::drained) const {
-    if (target) actor_kernel::refs::target(target)->handle_stop(when);
+  void stop(const any_ref& target, stop_when stop_mode = stop_when::drained) const {
+    if (target) actor_kernel::refs::target(target)->handle_stop(stop_mode);
   }
 
   /// Sends `make_request(reply_to)` to `target` from outside any actor. The future holds the first answer or an error,
@@ -80,11 +80,11 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   [[nodiscard]] std::future<result<Reply>> ask(const actor_ref<Request>& target, MakeRequest&& make_request,
                                                duration timeout) {
     std::promise<result<Reply>> promise;
-    auto answer = promise.get_future();
+    auto future = promise.get_future();
     actor_kernel::ask<Reply>(
         kernel_, target, std::forward<MakeRequest>(make_request), timeout,
         [promise = std::move(promise)](result<Reply> reply) mutable { promise.set_value(std::move(reply)); });
-    return answer;
+    return future;
   }
 
   [[nodiscard]] const std::string& name() const noexcept;
@@ -128,10 +128,10 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// 3. Stop the actors below /system, one at a time.
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept;
-  /// Starts the shutdown and waits up to `bound`. For most of that time, actors may handle their queued messages; after
-  /// that they only finish their current message. Fails with `timed_out` and the names of the actors that are still
-  /// busy. Those actors get no more messages, but their threads cannot be interrupted. Must not run on an actor's turn.
-  [[nodiscard]] result<void> shutdown(duration bound);
+  /// Starts the shutdown and waits up to `timeout`. For most of that time, actors may handle their queued messages;
+  /// after that they only finish their current message. Fails with `timed_out` and the names of the actors that are
+  /// still busy. They get no more messages, but their threads cannot be interrupted. Must not run on an actor's turn.
+  [[nodiscard]] result<void> shutdown(duration timeout);
 
   [[nodiscard]] actor_kernel::spawn_location here() const { return {.kernel = kernel_}; }
 
@@ -139,7 +139,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   [[nodiscard]] result<actor_kernel::endpoint_ptr> find_on_this_node(const actor_address& address) const;
 
   // The executor comes first because `kernel_` uses it.
-  const std::shared_ptr<actor_executor> runs_on_;
+  const std::shared_ptr<actor_executor> executor_;
   const duration shutdown_timeout_;
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
 };
@@ -148,18 +148,18 @@ template <typename M>
 result<actor_ref<M>> actor_system::resolve(const actor_address& address) const {
   using actor_kernel::refs;
   using actor_kernel::stopped_endpoint;
-  auto found = find_on_this_node(address);
-  if (!found) return fail(std::move(found).error());
-  if (*found == nullptr) {
+  auto target = find_on_this_node(address);
+  if (!target) return fail(std::move(target).error());
+  if (*target == nullptr) {
     return refs::typed<M>(actor_kernel::endpoint_ptr{new stopped_endpoint<M>{kernel_, address}},
                           &stopped_endpoint<M>::template accept<M>);
   }
-  const auto accept_message = actor_kernel::acceptor_of<M>(**found);
+  const auto accept_message = actor_kernel::acceptor_of<M>(**target);
   if (accept_message == nullptr) {
     return fail(errc::incompatible, "{} does not accept messages of type '{}'", address,
                 actor_kernel::type_of<M>.log_name);
   }
-  return refs::typed<M>(*std::move(found), accept_message);
+  return refs::typed<M>(*std::move(target), accept_message);
 }
 
 }  // namespace muster

@@ -36,15 +36,15 @@ void pending_ask::handle_system_stopped() {
 }
 
 bool pending_ask::end() {
-  if (ended_.exchange(true, std::memory_order_acq_rel)) return false;
-  const endpoint_ptr keep{this};
+  if (has_ended_.exchange(true, std::memory_order_acq_rel)) return false;
+  const endpoint_ptr keep_alive{this};
   unregister();
-  watchers_.end(keep);
+  watchers_.end(keep_alive);
   return true;
 }
 
 void pending_ask::fail_with(error cause) {
-  const endpoint_ptr keep{this};
+  const endpoint_ptr keep_alive{this};
   if (end()) complete(std::move(cause));
 }
 
@@ -75,8 +75,8 @@ void pending_ask::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watch
 
 void pending_ask::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watcher); }
 
-tell_outcome pending_ask::refuse(const message_type& type, on_refusal otherwise) {
-  if (otherwise == on_refusal::dead_letter) {
+tell_outcome pending_ask::refuse(const message_type& type, on_refusal refusal_mode) {
+  if (refusal_mode == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
   }
   return tell_outcome::stopped;

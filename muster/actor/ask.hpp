@@ -25,7 +25,7 @@ class pending_ask : public endpoint {
  public:
   [[nodiscard]] actor_node node() const final;
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
-  [[nodiscard]] bool is_stopped() const noexcept final { return ended_.load(std::memory_order_acquire); }
+  [[nodiscard]] bool is_stopped() const noexcept final { return has_ended_.load(std::memory_order_acquire); }
   void add_watcher(const endpoint_ptr& watcher) final;
   void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_terminated(const endpoint_ptr& stopped) final;
@@ -52,7 +52,7 @@ class pending_ask : public endpoint {
 
   /// Marks the ask as ended. Returns true only for the first caller.
   [[nodiscard]] bool end();
-  tell_outcome refuse(const message_type& type, on_refusal otherwise);
+  tell_outcome refuse(const message_type& type, on_refusal refusal_mode);
 
  private:
   /// Called by the thread that ended the ask.
@@ -64,7 +64,7 @@ class pending_ask : public endpoint {
   const endpoint_ptr target_;  ///< null for a null ref
   const duration timeout_;
   const timer_key timer_;
-  std::atomic<bool> ended_{false};
+  std::atomic<bool> has_ended_{false};
   std::atomic<std::int64_t> holders_{0};
   std::atomic<bool> target_stopped_{false};
   watcher_set watchers_;
@@ -78,10 +78,10 @@ class typed_ask final : public pending_ask {
       : pending_ask{std::move(kernel), number, std::move(target), timeout}, complete_{std::move(complete)} {}
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& answer, on_refusal otherwise) {
+  static tell_outcome accept(endpoint& to, A&& answer, on_refusal refusal_mode) {
     auto& self = static_cast<typed_ask&>(to);
     // `end` may drop the system's references to the ask. The sender's ref keeps it alive.
-    if (!self.end()) return self.refuse(type_of<A>, otherwise);
+    if (!self.end()) return self.refuse(type_of<A>, refusal_mode);
     self.complete_(result<Reply>{Reply(std::forward<A>(answer))});
     return tell_outcome::accepted;
   }
@@ -97,37 +97,37 @@ class typed_ask final : public pending_ask {
 
 /// The endpoint that `reply_to` refers to. It forwards to the ask, and is destroyed with the last local copy of
 /// `reply_to`.
-template <typename Reply, typename Asked>
+template <typename Reply, typename Ask>
 class reply_endpoint final : public endpoint {
  public:
-  explicit reply_endpoint(boost::intrusive_ptr<Asked> to)
-      : endpoint{to->path(), to->incarnation(), to->hash()}, to_{std::move(to)} {
-    to_->add_holder();
+  explicit reply_endpoint(boost::intrusive_ptr<Ask> pending)
+      : endpoint{pending->path(), pending->incarnation(), pending->hash()}, ask_{std::move(pending)} {
+    ask_->add_holder();
   }
   reply_endpoint(const reply_endpoint&) = delete;
   reply_endpoint& operator=(const reply_endpoint&) = delete;
-  ~reply_endpoint() override { to_->release_holder(); }
+  ~reply_endpoint() override { ask_->release_holder(); }
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& answer, on_refusal otherwise) {
-    return Asked::accept(*static_cast<reply_endpoint&>(to).to_, std::forward<A>(answer), otherwise);
+  static tell_outcome accept(endpoint& to, A&& answer, on_refusal refusal_mode) {
+    return Ask::accept(*static_cast<reply_endpoint&>(to).ask_, std::forward<A>(answer), refusal_mode);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
     return select_acceptor<Reply, reply_endpoint>(type);
   }
-  [[nodiscard]] actor_node node() const override { return to_->node(); }
-  [[nodiscard]] const kernel_state& kernel() const noexcept override { return to_->kernel(); }
-  [[nodiscard]] bool is_stopped() const noexcept override { return to_->is_stopped(); }
-  void add_watcher(const endpoint_ptr& watcher) override { to_->add_watcher(watcher); }
-  void remove_watcher(const endpoint_ptr& watcher) override { to_->remove_watcher(watcher); }
-  void handle_ref_sent() override { to_->add_holder(); }
+  [[nodiscard]] actor_node node() const override { return ask_->node(); }
+  [[nodiscard]] const kernel_state& kernel() const noexcept override { return ask_->kernel(); }
+  [[nodiscard]] bool is_stopped() const noexcept override { return ask_->is_stopped(); }
+  void add_watcher(const endpoint_ptr& watcher) override { ask_->add_watcher(watcher); }
+  void remove_watcher(const endpoint_ptr& watcher) override { ask_->remove_watcher(watcher); }
+  void handle_ref_sent() override { ask_->add_holder(); }
   bool handle_refusal(const error& cause) override {
-    to_->fail_with(cause);
+    ask_->fail_with(cause);
     return true;
   }
 
  private:
-  const boost::intrusive_ptr<Asked> to_;
+  const boost::intrusive_ptr<Ask> ask_;
 };
 
 [[nodiscard]] std::uint64_t next_number(kernel_state& kernel);

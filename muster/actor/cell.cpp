@@ -13,7 +13,7 @@ namespace {
 
 /// Some actors may run on the sender's thread (the *teller*), inside `tell`; see `spawn_options::is_brief`. Such an
 /// actor handles at most this many messages before `tell` returns.
-constexpr std::size_t teller_batch_max = 8;
+constexpr std::size_t inline_batch_max = 8;
 
 class stop_signal final : public envelope {
  public:
@@ -47,14 +47,14 @@ class alarm_signal final : public envelope {
   const std::uint64_t number_;
 };
 
-turn_kind turns_of(const spawn_options& options, cell::level at) noexcept {
+turn_kind turn_kind_of(const spawn_options& options, cell::level tree_level) noexcept {
   switch (options.threads) {
     case actor_threads::blocking: return turn_kind::blocking;
     case actor_threads::own: return turn_kind::own_thread;
     case actor_threads::shared: break;
   }
   if (!options.is_brief) return turn_kind::plain;
-  return at == cell::level::system ? turn_kind::system : turn_kind::brief;
+  return tree_level == cell::level::system ? turn_kind::system : turn_kind::brief;
 }
 
 }  // namespace
@@ -64,7 +64,7 @@ struct cell::activities {
   struct timer {
     timer_key key;
     duration period{0};
-    std::shared_ptr<envelope> content;
+    std::shared_ptr<envelope> message;
   };
 
   std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;
@@ -73,12 +73,12 @@ struct cell::activities {
 
 cell::cell(init_args args)
     : endpoint{std::move(args.path), args.incarnation, local_hash(args.incarnation)},
-      runnable{turns_of(args.options, args.tree_level)},
+      runnable{turn_kind_of(args.options, args.tree_level)},
       kernel_{std::move(args.kernel)},
       executor_{kernel_->executor()},
       parent_{std::move(args.parent)},
       lease_{parent_ ? parent_->lease_ : args.run_lease},
-      at_{args.tree_level},
+      tree_level_{args.tree_level},
       supervision_{args.options.on_failure},
       capacity_{args.options.mailbox.capacity},
       batch_max_{args.options.batch_max != 0 ? args.options.batch_max : kernel_->batch_max()},
@@ -108,7 +108,7 @@ void cell::signal(std::unique_ptr<envelope> item) {
 }
 
 tell_outcome cell::offer(envelope& item) {
-  if (capacity_ != 0 && waiting_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
+  if (capacity_ != 0 && queued_count_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
     return refuse_full(*item.type(), on_refusal::report);
   }
   const mailbox::push_result outcome = mailbox_.push(item);
@@ -116,8 +116,8 @@ tell_outcome cell::offer(envelope& item) {
   return outcome == mailbox::push_result::closed ? tell_outcome::stopped : tell_outcome::accepted;
 }
 
-void cell::handle_stop(stop_when when) {
-  if (when == stop_when::now) stop_now_.store(true, std::memory_order_relaxed);
+void cell::handle_stop(stop_when stop_mode) {
+  if (stop_mode == stop_when::now) stop_now_.store(true, std::memory_order_relaxed);
   // `stop_when::now` needs the signal too, because the signal wakes an idle actor.
   signal(std::make_unique<stop_signal>());
 }
@@ -132,23 +132,23 @@ void cell::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watche
 
 void cell::give_up() {
   stop_now_.store(true, std::memory_order_relaxed);
-  const auto rest = mailbox_.close();
-  discard_all(rest.waiting);
+  const auto closed = mailbox_.close();
+  discard_all(closed.waiting);
   // A turn that is running or scheduled notices the closed mailbox after its current message.
-  if (rest.reader_was_idle) executor_.execute(*this);
+  if (closed.reader_was_idle) executor_.execute(*this);
 }
 
-tell_outcome cell::refuse_full(const message_type& type, on_refusal otherwise) {
-  waiting_.fetch_sub(1, std::memory_order_relaxed);
-  if (mailbox_.closed()) return refuse_stopped(type, otherwise);
-  if (otherwise == on_refusal::dead_letter) {
+tell_outcome cell::refuse_full(const message_type& type, on_refusal refusal_mode) {
+  queued_count_.fetch_sub(1, std::memory_order_relaxed);
+  if (mailbox_.closed()) return refuse_stopped(type, refusal_mode);
+  if (refusal_mode == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::mailbox_full);
   }
   return tell_outcome::full;
 }
 
-tell_outcome cell::refuse_stopped(const message_type& type, on_refusal otherwise) {
-  if (otherwise == on_refusal::dead_letter) {
+tell_outcome cell::refuse_stopped(const message_type& type, on_refusal refusal_mode) {
+  if (refusal_mode == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
   }
   return tell_outcome::stopped;
@@ -167,7 +167,7 @@ void cell::discard_all(envelope* list) noexcept {
 void cell::discard(std::unique_ptr<envelope> item) noexcept {
   const message_type* type = item->type();
   if (type == nullptr) return;
-  if (capacity_ != 0) waiting_.fetch_sub(1, std::memory_order_relaxed);
+  if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
   kernel_->dead_letter_sink().publish(refs::any(this), *type, dead_letter_reason::stopped);
 }
 
@@ -175,17 +175,17 @@ void cell::discard(std::unique_ptr<envelope> item) noexcept {
 
 // One call of `run` is a *turn*. It handles a batch of messages.
 void cell::run() noexcept {
-  const bool at_teller = is_at_teller();
-  std::size_t budget = at_teller ? std::min(batch_max_, teller_batch_max) : batch_max_;
+  const bool runs_inline = is_at_teller();
+  std::size_t budget = runs_inline ? std::min(batch_max_, inline_batch_max) : batch_max_;
   while (true) {
     // A turn that runs inside `tell` never starts or stops the actor. If a stop is requested during such a turn, a
     // later turn on the executor carries it out.
-    if (at_teller) {
+    if (runs_inline) {
       if (!may_run_on_sender()) return executor_.execute(*this);
     } else {
-      if (has_lost_lease()) stop_asked_ = true;
-      if ((stop_asked_ || stop_now_.load(std::memory_order_relaxed)) && life_ != life::stopping) begin_stop();
-      if (life_ == life::stopping && children_.empty()) return end();
+      if (has_lost_lease()) stop_requested_ = true;
+      if ((stop_requested_ || stop_now_.load(std::memory_order_relaxed)) && phase_ != phase::stopping) begin_stop();
+      if (phase_ == phase::stopping && children_.empty()) return finish_stop();
       if (may_start()) {
         if (budget == 0) return executor_.execute(*this);
         --budget;
@@ -196,19 +196,19 @@ void cell::run() noexcept {
     if (inbox_ == nullptr) {
       inbox_ = mailbox_.take();
       if (inbox_ == nullptr) {
-        if (end_drain()) continue;
+        if (notify_drained()) continue;
         // Touch no member once the mailbox is idle: another turn may already have destroyed the cell.
         if (mailbox_.try_go_idle()) return;
         if (mailbox_.closed()) {
           // The actor system's shutdown has timed out (see `give_up`), so stop without waiting for the children.
           children_.clear();
-          stop_asked_ = true;
+          stop_requested_ = true;
         }
         continue;
       }
     }
     // To keep the mailbox's order, leave this message and all later ones to the executor.
-    if (at_teller && !may_run_on_sender()) return executor_.execute(*this);
+    if (runs_inline && !may_run_on_sender()) return executor_.execute(*this);
     if (budget == 0) return executor_.execute(*this);
     --budget;
     if (is_brief()) executor_.hand_over();
@@ -216,44 +216,44 @@ void cell::run() noexcept {
     if (drain_budget_ > 1) {
       --drain_budget_;
     } else {
-      (void)end_drain();
+      (void)notify_drained();
     }
   }
 }
 
 bool cell::has_lost_lease() const { return lease_ && lease_->has_expired(executor_); }
 
-bool cell::end_drain() noexcept {
-  if (std::exchange(drain_budget_, 0) == 0 || life_ != life::running || has_lost_lease()) return false;
-  guard("on_drained", [&] { call_on_drained(); });
+bool cell::notify_drained() noexcept {
+  if (std::exchange(drain_budget_, 0) == 0 || phase_ != phase::running || has_lost_lease()) return false;
+  run_supervised("on_drained", [&] { call_on_drained(); });
   return true;
 }
 
 void cell::handle(std::unique_ptr<envelope> item) noexcept {
   const bool is_message = item->type() != nullptr;
   if (is_message) {
-    if (life_ == life::stopping) return discard(std::move(item));
-    if (life_ == life::starting) return stash_.push_back(std::move(item));
-    if (capacity_ != 0) waiting_.fetch_sub(1, std::memory_order_relaxed);
+    if (phase_ == phase::stopping) return discard(std::move(item));
+    if (phase_ == phase::starting) return stash_.push_back(std::move(item));
+    if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
   }
-  guard(is_message ? item->type()->log_name : "a signal", [&] { item->deliver(*this); });
+  run_supervised(is_message ? item->type()->log_name : "a signal", [&] { item->deliver(*this); });
 }
 
 template <typename Function>
-void cell::guard(std::string_view doing, Function&& function) noexcept {
+void cell::run_supervised(std::string_view operation, Function&& function) noexcept {
   try {
     function();
-  } catch (const std::exception& thrown) {
-    fail(doing, thrown.what());
+  } catch (const std::exception& exception) {
+    handle_failure(operation, exception.what());
   } catch (...) {
-    fail(doing, "an exception that is not a std::exception");
+    handle_failure(operation, "an exception that is not a std::exception");
   }
 }
 
 void cell::start() noexcept {
-  life_ = life::running;
-  guard("its start", [&] { make_instance(); });
-  if (life_ != life::running) return;
+  phase_ = phase::running;
+  run_supervised("its start", [&] { make_instance(); });
+  if (phase_ != phase::running) return;
   // Stashed messages are older than those in the inbox, so they go first.
   while (!stash_.empty()) {
     stash_.back()->next = inbox_;
@@ -262,37 +262,37 @@ void cell::start() noexcept {
   }
 }
 
-void cell::fail(std::string_view doing, std::string_view cause) {
-  const bool was_running = life_ == life::running;
-  const bool restart = was_running && !stop_asked_ && may_restart();
+void cell::handle_failure(std::string_view operation, std::string_view cause) {
+  const bool was_running = phase_ == phase::running;
+  const bool will_restart = was_running && !stop_requested_ && may_restart();
   kernel_->write(event{severity::error, "actor_failed"}
                      .with("actor", address())
                      .with("type", actor_type_)
-                     .with("doing", doing)
+                     .with("doing", operation)
                      .with("cause", cause)
-                     .with("then", restart ? "restart" : "stop"));
+                     .with("then", will_restart ? "restart" : "stop"));
   if (!was_running) return;
-  if (!restart) {
-    stop_asked_ = true;
+  if (!will_restart) {
+    stop_requested_ = true;
     return;
   }
   cancel_activities();
   drop_instance();
   ++generation_;
   drain_budget_ = 0;
-  life_ = life::starting;
+  phase_ = phase::starting;
   if (supervision_.backoff > duration{0}) {
-    backoff_ = {deadline_after(executor_.now(), supervision_.backoff), kernel_->next_number()};
-    kernel_->timers().add(backoff_, this);
+    backoff_timer_ = {deadline_after(executor_.now(), supervision_.backoff), kernel_->next_number()};
+    kernel_->timers().add(backoff_timer_, this);
   }
 }
 
 bool cell::may_restart() {
   if (supervision_.on_failure != supervision::action::restart) return false;
   const instant now = executor_.now();
-  std::erase_if(failures_, [&](instant failure) { return now - failure >= supervision_.window; });
-  failures_.push_back(now);
-  return failures_.size() <= supervision_.restarts_max;
+  std::erase_if(failure_times_, [&](instant failure) { return now - failure >= supervision_.window; });
+  failure_times_.push_back(now);
+  return failure_times_.size() <= supervision_.restarts_max;
 }
 
 void cell::cancel_activities() noexcept {
@@ -310,18 +310,18 @@ void cell::cancel_activities() noexcept {
 }
 
 void cell::begin_stop() noexcept {
-  life_ = life::stopping;
+  phase_ = phase::stopping;
   cancel_activities();
-  if (backoff_ != timer_key{}) kernel_->timers().cancel(std::exchange(backoff_, {}));
-  for (auto& waiting : std::exchange(stash_, {})) {
-    discard(std::move(waiting));
+  if (backoff_timer_ != timer_key{}) kernel_->timers().cancel(std::exchange(backoff_timer_, {}));
+  for (auto& item : std::exchange(stash_, {})) {
+    discard(std::move(item));
   }
 }
 
-void cell::end() noexcept {
-  // Keep the cell alive: `remove` below removes it from the actor system's directory, which holds a reference.
-  const endpoint_ptr keep{this};
-  if (has_instance() && !has_lost_lease()) guard("its stop", [&] { call_on_stop(); });
+void cell::finish_stop() noexcept {
+  // Keep the cell alive: `remove` below erases it from the actor system's directory, which holds a reference.
+  const endpoint_ptr keep_alive{this};
+  if (has_instance() && !has_lost_lease()) run_supervised("its stop", [&] { call_on_stop(); });
   // `on_stop` may have added timers or watches.
   cancel_activities();
   drop_instance();
@@ -330,8 +330,8 @@ void cell::end() noexcept {
   discard_all(mailbox_.close().waiting);
   if (turns() == turn_kind::own_thread) executor_.dismiss(*this);
   kernel_->remove(*this);
-  watchers_.end(keep);
-  if (parent_) parent_->signal(std::make_unique<child_stopped_signal>(keep));
+  watchers_.end(keep_alive);
+  if (parent_) parent_->signal(std::make_unique<child_stopped_signal>(keep_alive));
   kernel_->handle_ended(*this);
 }
 
@@ -345,7 +345,7 @@ cell::activities& cell::ensure_activities() {
 void cell::add_child(boost::intrusive_ptr<cell> child) { children_.push_back(std::move(child)); }
 
 void cell::watch(const any_ref& target, std::unique_ptr<envelope> notification) {
-  const auto [place, is_new] = ensure_activities().watched.insert_or_assign(target, std::move(notification));
+  const auto [it, is_new] = ensure_activities().watched.insert_or_assign(target, std::move(notification));
   if (!is_new) return;
   if (target) {
     refs::target(target)->add_watcher(this);
@@ -361,12 +361,12 @@ void cell::unwatch(const any_ref& target) {
 void cell::deliver_terminated(const endpoint_ptr& stopped) {
   // The actor may have called `unwatch` while this signal was queued.
   if (!activities_) return;
-  auto watched = activities_->watched.extract(refs::any(stopped));
-  if (watched.empty()) return;
-  if (watched.mapped()) {
-    watched.mapped()->deliver(*this);
+  auto entry = activities_->watched.extract(refs::any(stopped));
+  if (entry.empty()) return;
+  if (entry.mapped()) {
+    entry.mapped()->deliver(*this);
   } else {
-    call_on_terminated(terminated{watched.key()});
+    call_on_terminated(terminated{entry.key()});
   }
 }
 
@@ -386,8 +386,8 @@ bool cell::cancel_timer(timer_id id) {
 }
 
 void cell::deliver_alarm(std::uint64_t number) {
-  if (number == backoff_.number && number != 0) {
-    backoff_ = {};
+  if (number == backoff_timer_.number && number != 0) {
+    backoff_timer_ = {};
     return;
   }
   if (!activities_) return;
@@ -395,7 +395,7 @@ void cell::deliver_alarm(std::uint64_t number) {
   const auto found = timers.find(number);
   if (found == timers.end()) return;
   // Hold a reference to the message, because the actor may cancel the timer while handling it.
-  const std::shared_ptr<envelope> item = found->second.content;
+  const std::shared_ptr<envelope> item = found->second.message;
   if (found->second.period == duration{0}) {
     timers.erase(found);
   } else {
@@ -409,9 +409,9 @@ void cell::deliver_alarm(std::uint64_t number) {
 }
 
 void cell::deliver_stop() {
-  stop_asked_ = true;
+  stop_requested_ = true;
   // If `stop_when::now` arrives while the children still handle their queued messages, pass it on to them.
-  if (life_ != life::stopping || !stop_now_.load(std::memory_order_relaxed)) return;
+  if (phase_ != phase::stopping || !stop_now_.load(std::memory_order_relaxed)) return;
   for (const auto& child : children_) {
     child->handle_stop(stop_when::now);
   }

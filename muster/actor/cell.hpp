@@ -71,7 +71,7 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] bool is_stopped() const noexcept final { return mailbox_.closed(); }
   void add_watcher(const endpoint_ptr& watcher) final;
   void remove_watcher(const endpoint_ptr& watcher) final;
-  void handle_stop(stop_when when) final;
+  void handle_stop(stop_when stop_mode) final;
   void handle_terminated(const endpoint_ptr& stopped) final;
   void handle_alarm(std::uint64_t number) final;
 
@@ -90,17 +90,17 @@ class cell : public endpoint, public runnable {
   /// True if the current turn runs on the sender's thread, inside `tell`.
   [[nodiscard]] bool is_at_teller() const noexcept { return suits_tellers() && executor_.is_at_teller(); }
 
-  [[nodiscard]] level tree_level() const noexcept { return at_; }
+  [[nodiscard]] level tree_level() const noexcept { return tree_level_; }
   [[nodiscard]] const std::shared_ptr<kernel_state>& shared_kernel() const noexcept { return kernel_; }
   [[nodiscard]] instant now() const { return executor_.now(); }
   void write(const event& entry) const;
 
   // `actor_context` calls these functions during the actor's turn.
-  void stop_self() noexcept { stop_asked_ = true; }
+  void stop_self() noexcept { stop_requested_ = true; }
   void call_when_drained() noexcept {
     if (drain_budget_ == 0) drain_budget_ = drain_messages_max;
   }
-  [[nodiscard]] bool accepts_children() const noexcept { return life_ == life::running && !stop_asked_; }
+  [[nodiscard]] bool accepts_children() const noexcept { return phase_ == phase::running && !stop_requested_; }
   void add_child(boost::intrusive_ptr<cell> child);
   /// If `notification` is not null, it is delivered instead of `terminated`.
   void watch(const any_ref& target, std::unique_ptr<envelope> notification);
@@ -116,16 +116,16 @@ class cell : public endpoint, public runnable {
   void deliver_child_stopped(const endpoint_ptr& stopped);
   void deliver_terminated(const endpoint_ptr& stopped);
   void deliver_alarm(std::uint64_t number);
-  [[nodiscard]] bool is_running() const noexcept { return life_ == life::running; }
+  [[nodiscard]] bool is_running() const noexcept { return phase_ == phase::running; }
 
  protected:
   explicit cell(init_args args);
 
   /// Puts a message into the mailbox. Any thread may call it.
   template <typename Envelope, typename... Args>
-  [[nodiscard]] tell_outcome post(const message_type& type, on_refusal otherwise, Args&&... args) {
-    if (capacity_ != 0 && waiting_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
-      return refuse_full(type, otherwise);
+  [[nodiscard]] tell_outcome post(const message_type& type, on_refusal refusal_mode, Args&&... args) {
+    if (capacity_ != 0 && queued_count_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
+      return refuse_full(type, refusal_mode);
     }
     auto item = make_envelope<Envelope>(std::forward<Args>(args)...);
     // Read this before the push: afterwards another thread may own the envelope.
@@ -139,8 +139,8 @@ class cell : public endpoint, public runnable {
       case mailbox::push_result::closed: break;
     }
     // For a variant, log the alternative that it holds.
-    const message_type* const held = item->type();
-    return refuse_stopped(held != nullptr ? *held : type, otherwise);
+    const message_type* const item_type = item->type();
+    return refuse_stopped(item_type != nullptr ? *item_type : type, refusal_mode);
   }
 
   void publish_unhandled(const message_type& type);
@@ -148,7 +148,7 @@ class cell : public endpoint, public runnable {
  private:
   static constexpr std::size_t drain_messages_max = 1000;
 
-  enum class life : std::uint8_t {
+  enum class phase : std::uint8_t {
     starting,  ///< needs an instance; after a failure, waits for the old children and the backoff
     running,   ///< an instance handles messages
     stopping,  ///< waits for its children
@@ -166,24 +166,24 @@ class cell : public endpoint, public runnable {
   virtual void drop_source() noexcept = 0;
   [[nodiscard]] virtual bool has_instance() const noexcept = 0;
 
-  tell_outcome refuse_full(const message_type& type, on_refusal otherwise);
-  tell_outcome refuse_stopped(const message_type& type, on_refusal otherwise);
+  tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);
+  tell_outcome refuse_stopped(const message_type& type, on_refusal refusal_mode);
 
-  /// Calls `function`. If it throws, calls `fail`, which logs the failure and applies the supervision.
+  /// Calls `function`. If it throws, calls `handle_failure`, which logs the failure and applies the supervision.
   template <typename Function>
-  void guard(std::string_view doing, Function&& function) noexcept;
-  void fail(std::string_view doing, std::string_view cause);
+  void run_supervised(std::string_view operation, Function&& function) noexcept;
+  void handle_failure(std::string_view operation, std::string_view cause);
   /// Records a failure and returns whether the supervision allows another restart.
   [[nodiscard]] bool may_restart();
   /// Calls `on_drained` if the actor requested it, and returns whether it did.
-  bool end_drain() noexcept;
+  bool notify_drained() noexcept;
   /// True if the next step may run on a sender's thread.
   [[nodiscard]] bool may_run_on_sender() const noexcept {
-    return life_ == life::running && !stop_asked_ && !stop_now_.load(std::memory_order_relaxed) &&
+    return phase_ == phase::running && !stop_requested_ && !stop_now_.load(std::memory_order_relaxed) &&
            (inbox_ == nullptr || (inbox_->type() != nullptr && inbox_->type()->teller_may_handle));
   }
   [[nodiscard]] bool may_start() const noexcept {
-    return life_ == life::starting && children_.empty() && backoff_ == timer_key{};
+    return phase_ == phase::starting && children_.empty() && backoff_timer_ == timer_key{};
   }
   [[nodiscard]] bool has_lost_lease() const;
   void start() noexcept;
@@ -193,7 +193,7 @@ class cell : public endpoint, public runnable {
   /// Cancels the instance's timers and watches, and asks its children to stop.
   void cancel_activities() noexcept;
   void begin_stop() noexcept;
-  void end() noexcept;
+  void finish_stop() noexcept;
   /// Turns undelivered messages into dead letters.
   void discard_all(envelope* list) noexcept;
   void discard(std::unique_ptr<envelope> item) noexcept;
@@ -202,27 +202,27 @@ class cell : public endpoint, public runnable {
   actor_executor& executor_;
   const boost::intrusive_ptr<cell> parent_;
   const std::shared_ptr<const lease> lease_;  // null for most actors
-  const level at_;
+  const level tree_level_;
   const supervision supervision_;
   const std::size_t capacity_;
   const std::size_t batch_max_;
   const std::string_view actor_type_;
 
   mailbox mailbox_;
-  std::atomic<std::size_t> waiting_{0};  // queued messages; counted only if there is a capacity
+  std::atomic<std::size_t> queued_count_{0};  // queued messages; counted only if there is a capacity
   std::atomic<bool> stop_now_{false};
   watcher_set watchers_;
 
   // Used only on the turn.
   envelope* inbox_{nullptr};  // envelopes already taken from the mailbox, oldest first
-  life life_{life::starting};
-  bool stop_asked_{false};
+  phase phase_{phase::starting};
+  bool stop_requested_{false};
   std::uint64_t generation_{0};
   std::vector<std::unique_ptr<envelope>> stash_;  // messages that wait for the next instance
   std::vector<boost::intrusive_ptr<cell>> children_;
   std::unique_ptr<activities> activities_;  // null until the first watch or timer; many actors have neither
-  std::vector<instant> failures_;
-  timer_key backoff_{};
+  std::vector<instant> failure_times_;
+  timer_key backoff_timer_{};
   std::size_t drain_budget_{0};  // messages left until `on_drained` must be called; 0: not requested
 };
 

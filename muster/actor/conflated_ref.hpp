@@ -19,19 +19,19 @@ class slot {
   slot() = default;
   slot(const slot&) = delete;
   slot& operator=(const slot&) = delete;
-  ~slot() { delete waiting_.load(std::memory_order_relaxed); }
+  ~slot() { delete message_.load(std::memory_order_relaxed); }
 
   /// Returns false if it replaced a waiting message.
   [[nodiscard]] bool put(std::unique_ptr<M> newest) noexcept {
-    const std::unique_ptr<M> before{waiting_.exchange(newest.release(), std::memory_order_acq_rel)};
-    return before == nullptr;
+    const std::unique_ptr<M> replaced{message_.exchange(newest.release(), std::memory_order_acq_rel)};
+    return replaced == nullptr;
   }
   [[nodiscard]] std::unique_ptr<M> take() noexcept {
-    return std::unique_ptr<M>{waiting_.exchange(nullptr, std::memory_order_acq_rel)};
+    return std::unique_ptr<M>{message_.exchange(nullptr, std::memory_order_acq_rel)};
   }
 
  private:
-  std::atomic<M*> waiting_{nullptr};
+  std::atomic<M*> message_{nullptr};
 };
 
 /// A token that makes an actor take the message from a slot. Every local actor that accepts M also accepts this token.
@@ -40,17 +40,17 @@ class slot {
 template <typename M>
 class slot_token {
  public:
-  explicit slot_token(std::shared_ptr<slot<M>> from) noexcept : from_{std::move(from)} {}
+  explicit slot_token(std::shared_ptr<slot<M>> source) noexcept : slot_{std::move(source)} {}
   slot_token(slot_token&&) noexcept = default;
   slot_token& operator=(slot_token&&) = delete;
   ~slot_token() {
-    if (from_) (void)from_->take();
+    if (slot_) (void)slot_->take();
   }
 
-  [[nodiscard]] std::unique_ptr<M> take() noexcept { return std::exchange(from_, nullptr)->take(); }
+  [[nodiscard]] std::unique_ptr<M> take() noexcept { return std::exchange(slot_, nullptr)->take(); }
 
  private:
-  std::shared_ptr<slot<M>> from_;
+  std::shared_ptr<slot<M>> slot_;
 };
 
 /// True if M declares `static constexpr bool is_subscription_update = true;`. If a `conflated_ref` sends such a message
@@ -73,30 +73,31 @@ template <typename M>
 class conflated_ref {
  public:
   conflated_ref() = default;
-  explicit conflated_ref(actor_ref<M> to)
-      : to_{std::move(to)},
-        fetch_{actor_kernel::refs::target(to_) ? reinterpret_cast<actor_kernel::acceptor<actor_kernel::slot_token<M>>>(
-                                                     actor_kernel::refs::target(to_)->find_acceptor(
-                                                         actor_kernel::type_of<actor_kernel::slot_token<M>>))
-                                               : nullptr} {
-    if (fetch_ != nullptr) slot_ = std::make_shared<actor_kernel::slot<M>>();
+  explicit conflated_ref(actor_ref<M> target)
+      : target_{std::move(target)},
+        accept_token_{actor_kernel::refs::target(target_)
+                          ? reinterpret_cast<actor_kernel::acceptor<actor_kernel::slot_token<M>>>(
+                                actor_kernel::refs::target(target_)->find_acceptor(
+                                    actor_kernel::type_of<actor_kernel::slot_token<M>>))
+                          : nullptr} {
+    if (accept_token_ != nullptr) slot_ = std::make_shared<actor_kernel::slot<M>>();
   }
 
-  [[nodiscard]] const actor_ref<M>& ref() const noexcept { return to_; }
+  [[nodiscard]] const actor_ref<M>& ref() const noexcept { return target_; }
 
   /// Like `actor_ref::tell`. A replaced message does not count as a dead letter.
   void tell(M message) const {
-    if (fetch_ == nullptr) return to_.tell(std::move(message));
+    if (accept_token_ == nullptr) return target_.tell(std::move(message));
     if (slot_->put(std::make_unique<M>(std::move(message)))) {
-      (void)fetch_(*actor_kernel::refs::target(to_), actor_kernel::slot_token<M>{slot_},
-                   actor_kernel::on_refusal::dead_letter);
+      (void)accept_token_(*actor_kernel::refs::target(target_), actor_kernel::slot_token<M>{slot_},
+                          actor_kernel::on_refusal::dead_letter);
     }
   }
 
  private:
-  actor_ref<M> to_;
+  actor_ref<M> target_;
   std::shared_ptr<actor_kernel::slot<M>> slot_;
-  actor_kernel::acceptor<actor_kernel::slot_token<M>> fetch_{nullptr};
+  actor_kernel::acceptor<actor_kernel::slot_token<M>> accept_token_{nullptr};
 };
 
 }  // namespace muster

@@ -7,8 +7,8 @@
 
 namespace muster {
 
-std::string_view to_string(dead_letter_reason why) noexcept {
-  switch (why) {
+std::string_view to_string(dead_letter_reason reason) noexcept {
+  switch (reason) {
     case dead_letter_reason::stopped: return "stopped";
     case dead_letter_reason::mailbox_full: return "mailbox_full";
     case dead_letter_reason::unreachable: return "unreachable";
@@ -33,20 +33,20 @@ std::uint64_t dead_letters::count() const noexcept {
   });
 }
 
-void dead_letters::log(const dead_letter& letter, std::uint64_t left_out) const {
+void dead_letters::log(const dead_letter& entry, std::uint64_t left_out) const {
   event line{severity::warning, "dead_letter"};
-  line.with("to", letter.to.address()).with("type", letter.type).with("reason", to_string(letter.reason));
+  line.with("to", entry.to.address()).with("type", entry.type).with("reason", to_string(entry.reason));
   if (left_out != 0) line.with("left_out_before", left_out);
   options_.log->write(line);
 }
 
-void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason why) {
-  if (why == dead_letter_reason::stopped && type.dies_with_actor) return;
-  count_one(why);
-  const dead_letter letter{to, type.log_name, why};
+void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason reason) {
+  if (reason == dead_letter_reason::stopped && type.dies_with_actor) return;
+  increment_count(reason);
+  const dead_letter entry{to, type.log_name, reason};
 
   std::vector<actor_ref<dead_letter>> subscribers;
-  outlets_.with([&](outlets& locked) {
+  state_.with([&](state& locked) {
     if (locked.closed) return;
     subscribers = locked.subscribers;
     if (options_.log == nullptr) return;
@@ -54,29 +54,29 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
     const instant now = options_.now();
     if (now >= locked.window_end) {
       locked.window_end = now + options_.log_window;
-      locked.lines = 0;
+      locked.lines_logged = 0;
     }
-    if (locked.lines >= options_.log_lines_max) {
+    if (locked.lines_logged >= options_.log_lines_max) {
       ++locked.left_out;
       return;
     }
-    ++locked.lines;
+    ++locked.lines_logged;
     // Log under the lock, so that no write to the log happens after `close` has returned.
-    log(letter, std::exchange(locked.left_out, 0));
+    log(entry, std::exchange(locked.left_out, 0));
   });
 
   for (const auto& subscriber : subscribers) {
     // Do not report an undelivered `dead_letter` message to subscribers: that could loop forever.
     if (type.name == dead_letter::message_name) return;
-    const auto outcome = subscriber.try_tell(letter);
+    const auto outcome = subscriber.try_tell(entry);
     if (outcome) continue;
     if (outcome.error().code == errc::unavailable) unsubscribe(subscriber);
-    if (outcome.error().code == errc::limit_exceeded) count_one(dead_letter_reason::mailbox_full);
+    if (outcome.error().code == errc::limit_exceeded) increment_count(dead_letter_reason::mailbox_full);
   }
 }
 
 void dead_letters::subscribe(actor_ref<dead_letter> subscriber) {
-  outlets_.with([&](outlets& locked) {
+  state_.with([&](state& locked) {
     if (subscriber && !locked.closed &&
         std::find(locked.subscribers.begin(), locked.subscribers.end(), subscriber) == locked.subscribers.end()) {
       locked.subscribers.push_back(std::move(subscriber));
@@ -85,12 +85,12 @@ void dead_letters::subscribe(actor_ref<dead_letter> subscriber) {
 }
 
 void dead_letters::unsubscribe(const actor_ref<dead_letter>& subscriber) {
-  outlets_.with([&](outlets& locked) { std::erase(locked.subscribers, subscriber); });
+  state_.with([&](state& locked) { std::erase(locked.subscribers, subscriber); });
 }
 
 void dead_letters::close() {
   std::vector<actor_ref<dead_letter>> removed;
-  outlets_.with([&](outlets& locked) {
+  state_.with([&](state& locked) {
     locked.closed = true;
     removed.swap(locked.subscribers);
   });

@@ -26,7 +26,7 @@ enum class dead_letter_reason : std::uint8_t {
 };
 inline constexpr std::size_t dead_letter_reasons = 5;
 
-[[nodiscard]] std::string_view to_string(dead_letter_reason why) noexcept;
+[[nodiscard]] std::string_view to_string(dead_letter_reason reason) noexcept;
 
 namespace actor_kernel {
 /// Converts the outcome of a failed send to the reason for its dead letter.
@@ -55,15 +55,15 @@ class dead_letters {
   };
   explicit dead_letters(options settings) : options_{std::move(settings)} {}
 
-  void publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason why);
+  void publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason reason);
 
   /// Sends every later dead letter to `subscriber`, until it stops or unsubscribes. A `dead_letter` message that cannot
   /// be delivered is only counted.
   void subscribe(actor_ref<dead_letter> subscriber);
   void unsubscribe(const actor_ref<dead_letter>& subscriber);
 
-  [[nodiscard]] std::uint64_t count(dead_letter_reason why) const noexcept {
-    return counts_[static_cast<std::size_t>(why)].load(std::memory_order_relaxed);
+  [[nodiscard]] std::uint64_t count(dead_letter_reason reason) const noexcept {
+    return counts_[static_cast<std::size_t>(reason)].load(std::memory_order_relaxed);
   }
   [[nodiscard]] std::uint64_t count() const noexcept;
 
@@ -71,22 +71,22 @@ class dead_letters {
   void close();
 
  private:
-  struct outlets {
+  struct state {
     std::vector<actor_ref<dead_letter>> subscribers;
     bool closed{false};
     instant window_end{instant::min()};
-    std::size_t lines{0};
+    std::size_t lines_logged{0};
     std::uint64_t left_out{0};
   };
 
-  void count_one(dead_letter_reason why) noexcept {
-    counts_[static_cast<std::size_t>(why)].fetch_add(1, std::memory_order_relaxed);
+  void increment_count(dead_letter_reason reason) noexcept {
+    counts_[static_cast<std::size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
   }
-  void log(const dead_letter& letter, std::uint64_t left_out) const;
+  void log(const dead_letter& entry, std::uint64_t left_out) const;
 
   const options options_;
   std::array<std::atomic<std::uint64_t>, dead_letter_reasons> counts_{};
-  actor_kernel::guarded<outlets> outlets_;
+  actor_kernel::guarded<state> state_;
 };
 
 }  // namespace muster

@@ -14,9 +14,9 @@ std::strong_ordering compare_actors(const endpoint& a, const endpoint& b) {
   if (&a == &b) return std::strong_ordering::equal;
   // Most comparisons are within one actor system, where the nodes are equal and need no lookup.
   if (a.is_remote() || b.is_remote() || &a.kernel() != &b.kernel()) {
-    if (const auto nodes = a.node() <=> b.node(); nodes != 0) return nodes;
+    if (const auto node_order = a.node() <=> b.node(); node_order != 0) return node_order;
   }
-  if (const auto paths = a.path() <=> b.path(); paths != 0) return paths;
+  if (const auto path_order = a.path() <=> b.path(); path_order != 0) return path_order;
   return a.incarnation() <=> b.incarnation();
 }
 

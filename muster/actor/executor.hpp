@@ -22,25 +22,25 @@ enum class turn_kind : std::uint8_t {
 /// A unit of work for an `actor_executor`. One call of `run` is a turn.
 class runnable {
  public:
-  explicit runnable(turn_kind turns = turn_kind::plain) noexcept : turns_{turns} {}
+  explicit runnable(turn_kind kind = turn_kind::plain) noexcept : kind_{kind} {}
   runnable(const runnable&) = delete;
   runnable& operator=(const runnable&) = delete;
   virtual ~runnable() = default;
 
   virtual void run() noexcept = 0;
 
-  [[nodiscard]] turn_kind turns() const noexcept { return turns_; }
+  [[nodiscard]] turn_kind turns() const noexcept { return kind_; }
   /// True if its turns are short and never block. If such a turn schedules other turns, the first of them may run next
   /// on the same thread.
-  [[nodiscard]] bool is_brief() const noexcept { return turns_ == turn_kind::system || turns_ == turn_kind::brief; }
+  [[nodiscard]] bool is_brief() const noexcept { return kind_ == turn_kind::system || kind_ == turn_kind::brief; }
   /// True if its turns may run on a sender's thread: see `actor_executor::execute_here`.
-  [[nodiscard]] bool suits_tellers() const noexcept { return turns_ == turn_kind::system; }
+  [[nodiscard]] bool suits_tellers() const noexcept { return kind_ == turn_kind::system; }
 
   /// The link in the executor's queue. The executor owns it from `execute` until the turn begins.
   runnable* queued_next{nullptr};
 
  private:
-  const turn_kind turns_;
+  const turn_kind kind_;
 };
 
 /// The interface of the executor that runs the turns of an actor system. It may use any number of threads, because the
@@ -78,9 +78,9 @@ class actor_executor {
 
   [[nodiscard]] virtual instant now() const = 0;
 
-  /// Runs `work` once, at `when` or soon after. A later call for the same runnable replaces a pending one, and
+  /// Runs `work` once, at `wake_time` or soon after. A later call for the same runnable replaces a pending one, and
   /// `instant_never` cancels it.
-  virtual void wake_at(instant when, std::shared_ptr<runnable> work) = 0;
+  virtual void wake_at(instant wake_time, std::shared_ptr<runnable> work) = 0;
 
   /// Blocks until `flag` is set (true) or `deadline` passes (false). It checks the flag after each `notify`. Must not
   /// be called during a turn.

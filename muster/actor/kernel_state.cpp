@@ -9,10 +9,10 @@ kernel_state::kernel_state(options settings, actor_executor& runs_on)
     : options_{std::move(settings)},
       executor_{runs_on},
       log_{std::make_shared<log_relay>(options_.log, runs_on)},
-      letters_{{.log = options_.log != nullptr ? log_.get() : nullptr,
-                .now = [&runs_on] { return runs_on.now(); },
-                .log_lines_max = options_.dead_letter_lines_max,
-                .log_window = options_.dead_letter_window}},
+      dead_letters_{{.log = options_.log != nullptr ? log_.get() : nullptr,
+                     .now = [&runs_on] { return runs_on.now(); },
+                     .log_lines_max = options_.dead_letter_lines_max,
+                     .log_window = options_.dead_letter_window}},
       timers_{std::make_shared<timer_queue>(runs_on)} {
   set_node(options_.node);
 }
@@ -22,7 +22,7 @@ actor_node kernel_state::node() const {
 }
 
 void kernel_state::set_node(actor_node node) {
-  node_.with([&](actor_node& present) { present = std::move(node); });
+  node_.with([&](actor_node& current) { current = std::move(node); });
 }
 
 std::shared_ptr<remote_route> kernel_state::route() const {
@@ -31,7 +31,7 @@ std::shared_ptr<remote_route> kernel_state::route() const {
 
 void kernel_state::set_route(std::shared_ptr<remote_route> route) {
   // Swap, so that the old route is destroyed outside the lock.
-  route_.with([&](auto& present) { present.swap(route); });
+  route_.with([&](auto& current) { current.swap(route); });
 }
 
 // --- the directory ---
@@ -48,8 +48,8 @@ result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
       return fail(errc::already_exists, "an actor already exists at {}", added_cell->path());
     }
     const auto number = added_cell->incarnation().value();
-    if (added_cell->tree_level() == cell::level::user) locked.user.emplace(number, added_cell.get());
-    if (added_cell->tree_level() == cell::level::system) locked.system.emplace(number, added_cell.get());
+    if (added_cell->tree_level() == cell::level::user) locked.user_actors.emplace(number, added_cell.get());
+    if (added_cell->tree_level() == cell::level::system) locked.system_actors.emplace(number, added_cell.get());
     observers = observers_of(locked, added_cell->path());
     return {};
   });
@@ -75,20 +75,20 @@ void kernel_state::remove_observer(observer_key key) {
 }
 
 std::vector<std::function<void()>> kernel_state::observers_of(const directory& locked, std::string_view path) {
-  std::vector<std::function<void()>> found;
-  for (auto at = locked.observers.lower_bound({path, 0}); at != locked.observers.end() && at->first.first == path;
-       ++at) {
-    found.push_back(at->second);
+  std::vector<std::function<void()>> callbacks;
+  for (auto it = locked.observers.lower_bound({path, 0}); it != locked.observers.end() && it->first.first == path;
+       ++it) {
+    callbacks.push_back(it->second);
   }
-  return found;
+  return callbacks;
 }
 
 void kernel_state::handle_ended(const cell& stopped) {
   if (stopped.tree_level() == cell::level::child) return;
   run_step(directory_.with([&](directory& locked) {
     const auto number = stopped.incarnation().value();
-    locked.user.erase(number);
-    locked.system.erase(number);
+    locked.user_actors.erase(number);
+    locked.system_actors.erase(number);
     return advance(locked);
   }));
 }
@@ -103,11 +103,11 @@ bool kernel_state::add_ask(boost::intrusive_ptr<pending_ask> pending) {
 }
 
 void kernel_state::remove_ask(const endpoint& pending) {
-  boost::intrusive_ptr<pending_ask> forgotten;
+  boost::intrusive_ptr<pending_ask> removed;
   directory_.with([&](directory& locked) {
     const auto found = locked.asks.find(pending.incarnation().value());
     if (found == locked.asks.end()) return;
-    forgotten = std::move(found->second);
+    removed = std::move(found->second);
     locked.asks.erase(found);
   });
 }
@@ -129,22 +129,22 @@ void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> handler) {
 }
 
 endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarnation) const {
-  std::shared_ptr<mount> mounted;
-  endpoint_ptr listed = directory_.with([&](const directory& locked) -> endpoint_ptr {
+  std::shared_ptr<mount> matching_mount;
+  endpoint_ptr target = directory_.with([&](const directory& locked) -> endpoint_ptr {
     for (const auto& [prefix, handler] : locked.mounts) {
       if (incarnation != any_incarnation || !path.starts_with(prefix)) continue;
-      mounted = handler.lock();
+      matching_mount = handler.lock();
       path.remove_prefix(prefix.size());
       return nullptr;
     }
     if (const auto found = locked.by_path.find(path); found != locked.by_path.end()) {
       return incarnation == any_incarnation || found->second->incarnation() == incarnation ? found->second : nullptr;
     }
-    const auto asked = locked.asks.find(incarnation.value());
-    return asked != locked.asks.end() && asked->second->path() == path ? asked->second : nullptr;
+    const auto found_ask = locked.asks.find(incarnation.value());
+    return found_ask != locked.asks.end() && found_ask->second->path() == path ? found_ask->second : nullptr;
   });
-  if (mounted) return mounted->find(path);
-  return listed;
+  if (matching_mount) return matching_mount->find(path);
+  return target;
 }
 
 endpoint_ptr kernel_state::find(std::string_view path) const {
@@ -160,25 +160,25 @@ std::size_t kernel_state::actor_count() const {
 
 // --- shutdown ---
 
-kernel_state::step kernel_state::advance(directory& locked) {
-  if (locked.current_phase == phase::stopping_user && locked.user.empty()) {
+kernel_state::shutdown_step kernel_state::advance(directory& locked) {
+  if (locked.current_phase == phase::stopping_user && locked.user_actors.empty()) {
     locked.current_phase = phase::stopping_system;
   }
   if (locked.current_phase != phase::stopping_system) return {};
-  if (locked.system.empty()) {
-    if (!locked.user.empty()) return {};  // some user actors are still busy
+  if (locked.system_actors.empty()) {
+    if (!locked.user_actors.empty()) return {};  // some user actors are still busy
     locked.current_phase = phase::stopped;
-    return {.stop = {}, .is_finished = true};
+    return {.targets = {}, .is_finished = true};
   }
   // Stop the newest system actor first, because it may depend on older ones.
-  const auto& [number, newest] = *locked.system.rbegin();
-  if (std::exchange(locked.awaited, number) == number) return {};
-  return {.stop = {endpoint_ptr{newest}}, .when = locked.stop_mode};
+  const auto& [number, newest] = *locked.system_actors.rbegin();
+  if (std::exchange(locked.awaited_actor, number) == number) return {};
+  return {.targets = {endpoint_ptr{newest}}, .stop_mode = locked.stop_mode};
 }
 
-void kernel_state::run_step(const step& next) {
-  for (const auto& target : next.stop) {
-    target->handle_stop(next.when);
+void kernel_state::run_step(const shutdown_step& next) {
+  for (const auto& target : next.targets) {
+    target->handle_stop(next.stop_mode);
   }
   if (next.is_finished) finish();
 }
@@ -198,26 +198,26 @@ void kernel_state::begin_shutdown() {
 
 void kernel_state::stop_users() {
   run_step(directory_.with([](directory& locked) {
-    if (locked.current_phase != phase::leaving) return step{};
+    if (locked.current_phase != phase::leaving) return shutdown_step{};
     locked.current_phase = phase::stopping_user;
-    if (locked.user.empty()) return advance(locked);
-    step next;
-    for (const auto& [number, target] : locked.user) {
-      next.stop.emplace_back(target);
+    if (locked.user_actors.empty()) return advance(locked);
+    shutdown_step next;
+    for (const auto& [number, target] : locked.user_actors) {
+      next.targets.emplace_back(target);
     }
     return next;
   }));
 }
 
-result<void> kernel_state::shutdown(duration bound) {
-  const instant begin = executor_.now();
+result<void> kernel_state::shutdown(duration timeout) {
+  const instant start_time = executor_.now();
   begin_shutdown();
-  if (executor_.wait(stopped_, deadline_after(begin, bound / 10 * 9))) return {};
+  if (executor_.wait(stopped_, deadline_after(start_time, timeout / 10 * 9))) return {};
   stop_draining();
-  if (executor_.wait(stopped_, deadline_after(begin, bound / 20 * 19))) return {};
+  if (executor_.wait(stopped_, deadline_after(start_time, timeout / 20 * 19))) return {};
   skip_busy_users();
-  if (executor_.wait(stopped_, deadline_after(begin, bound))) return {};
-  return give_up(bound);
+  if (executor_.wait(stopped_, deadline_after(start_time, timeout))) return {};
+  return give_up(timeout);
 }
 
 void kernel_state::skip_busy_users() {
@@ -232,15 +232,15 @@ void kernel_state::stop_draining() {
     locked.stop_mode = stop_when::now;
     if (locked.current_phase == phase::leaving) locked.current_phase = phase::stopping_user;
     const std::string_view path_prefix = locked.current_phase == phase::stopping_user ? "/user/" : "/";
-    step next{.stop = {}, .when = stop_when::now};
+    shutdown_step next{.targets = {}, .stop_mode = stop_when::now};
     for (const auto& [path, target] : locked.by_path) {
-      if (path.starts_with(path_prefix)) next.stop.emplace_back(target);
+      if (path.starts_with(path_prefix)) next.targets.emplace_back(target);
     }
     return next;
   }));
 }
 
-result<void> kernel_state::give_up(duration bound) {
+result<void> kernel_state::give_up(duration timeout) {
   bool finished_meanwhile = false;
   std::vector<boost::intrusive_ptr<cell>> busy;
   directory_.with([&](directory& locked) {
@@ -252,15 +252,15 @@ result<void> kernel_state::give_up(duration bound) {
   if (finished_meanwhile) return {};
   std::sort(busy.begin(), busy.end(), [](const auto& a, const auto& b) { return a->path() < b->path(); });
   std::string names;
-  constexpr std::size_t named_max = 10;
-  for (std::size_t i = 0; i < std::min(busy.size(), named_max); ++i) {
+  constexpr std::size_t names_max = 10;
+  for (std::size_t i = 0; i < std::min(busy.size(), names_max); ++i) {
     names += (i == 0 ? "" : ", ") + busy[i]->path();
   }
-  if (busy.size() > named_max) names += ", ...";
+  if (busy.size() > names_max) names += ", ...";
   error timeout_error{
       errc::timed_out,
       fmt::format("in the actor system '{}', {} of the actors did not stop within {} ms: {}", options_.name,
-                  busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(bound).count(), names)};
+                  busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), names)};
   write(event{severity::error, "actors_given_up"}.with("system", options_.name).with("actors", names));
   for (const auto& target : busy) {
     target->give_up();
@@ -279,7 +279,7 @@ void kernel_state::finish() {
     pending->handle_system_stopped();
   }
   set_route(nullptr);
-  letters_.close();
+  dead_letters_.close();
   // The program owns the log and may destroy it once the system has stopped. So the system counts as stopped only after
   // the last write to the log.
   log_->close([self = shared_from_this()] {

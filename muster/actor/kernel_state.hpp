@@ -45,10 +45,12 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] const std::string& name() const noexcept { return options_.name; }
   [[nodiscard]] std::size_t batch_max() const noexcept { return options_.batch_max; }
   [[nodiscard]] actor_executor& executor() noexcept { return executor_; }
-  [[nodiscard]] dead_letters& dead_letter_sink() noexcept { return letters_; }
+  [[nodiscard]] dead_letters& dead_letter_sink() noexcept { return dead_letters_; }
   [[nodiscard]] timer_queue& timers() noexcept { return *timers_; }
   /// Returns a unique number for an actor, a timer or a `pending_ask`.
-  [[nodiscard]] std::uint64_t next_number() noexcept { return numbers_.fetch_add(1, std::memory_order_relaxed) + 1; }
+  [[nodiscard]] std::uint64_t next_number() noexcept {
+    return last_number_.fetch_add(1, std::memory_order_relaxed) + 1;
+  }
   void write(const event& entry) { log_->write(entry); }
 
   [[nodiscard]] actor_node node() const;
@@ -80,10 +82,10 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
-  /// Begins the shutdown if necessary and waits for it. After 90% of `bound`, queued messages are dropped. After 95%,
+  /// Begins the shutdown if necessary and waits for it. After 90% of `timeout`, queued messages are dropped. After 95%,
   /// the system actors (those made by `spawn_system`) stop even if user actors are busy, so that the node still leaves
-  /// its cluster. When `bound` has passed, the call gives up on the busy actors and names them in a `timed_out` error.
-  [[nodiscard]] result<void> shutdown(duration bound);
+  /// its cluster. After `timeout`, the call gives up on the busy actors and names them in a `timed_out` error.
+  [[nodiscard]] result<void> shutdown(duration timeout);
   /// After a shutdown, waits for the last write to the log. The log may then be destroyed.
   void wait_for_log();
 
@@ -101,18 +103,18 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   struct directory {
     // The keys point into the cells' paths.
     std::unordered_map<std::string_view, boost::intrusive_ptr<cell>> by_path;
-    std::map<std::uint64_t, cell*> user;  // by incarnation: the order of spawning
-    std::map<std::uint64_t, cell*> system;
+    std::map<std::uint64_t, cell*> user_actors;  // by incarnation: the order of spawning
+    std::map<std::uint64_t, cell*> system_actors;
     std::map<std::uint64_t, boost::intrusive_ptr<pending_ask>> asks;
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
     phase current_phase{phase::running};
-    std::uint64_t awaited{0};  // the system actor that was last asked to stop
+    std::uint64_t awaited_actor{0};  // the system actor that was last asked to stop
     stop_when stop_mode{stop_when::drained};
   };
-  struct step {
-    std::vector<endpoint_ptr> stop;
-    stop_when when{stop_when::drained};
+  struct shutdown_step {
+    std::vector<endpoint_ptr> targets;
+    stop_when stop_mode{stop_when::drained};
     bool is_finished{false};
   };
 
@@ -122,22 +124,22 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] static std::vector<std::function<void()>> observers_of(const directory& locked, std::string_view path);
 
   /// Returns the next step of the shutdown. The step is empty while the shutdown waits for an actor to stop.
-  [[nodiscard]] static step advance(directory& locked);
-  void run_step(const step& next);
+  [[nodiscard]] static shutdown_step advance(directory& locked);
+  void run_step(const shutdown_step& next);
   void stop_users();
   /// Makes actors stop after their current message, so that their queued messages become dead letters.
   void stop_draining();
   /// Begins to stop the system actors without waiting for busy user actors.
   void skip_busy_users();
-  [[nodiscard]] result<void> give_up(duration bound);
+  [[nodiscard]] result<void> give_up(duration timeout);
   void finish();
 
   const options options_;
   actor_executor& executor_;
   const std::shared_ptr<log_relay> log_;
-  dead_letters letters_;
+  dead_letters dead_letters_;
   const std::shared_ptr<timer_queue> timers_;
-  std::atomic<std::uint64_t> numbers_{0};
+  std::atomic<std::uint64_t> last_number_{0};
   std::atomic<bool> stopped_{false};
   guarded<directory> directory_;
   guarded<actor_node> node_;

@@ -12,7 +12,7 @@ namespace muster::actor_kernel {
 /// the actor and its children stop without `on_stop`. One thread sets the expiry; any thread may read it.
 class lease {
  public:
-  void set_expiry(instant when) noexcept { expiry_.store(when, std::memory_order_release); }
+  void set_expiry(instant expiry) noexcept { expiry_.store(expiry, std::memory_order_release); }
 
   [[nodiscard]] bool has_expired(const actor_executor& clock) const {
     const instant expiry = expiry_.load(std::memory_order_acquire);

@@ -18,32 +18,32 @@ namespace muster::actor_kernel {
 /// use the relay.
 class log_relay final : public event_log, public runnable, public std::enable_shared_from_this<log_relay> {
  public:
-  /// `to` may be null: then nothing is logged.
-  log_relay(event_log* to, actor_executor& runs_on) noexcept : to_{to}, executor_{runs_on} {}
+  /// `sink` may be null: then nothing is logged.
+  log_relay(event_log* sink, actor_executor& runs_on) noexcept : sink_{sink}, executor_{runs_on} {}
 
-  [[nodiscard]] bool wants(severity) const noexcept override { return to_ != nullptr; }
+  [[nodiscard]] bool wants(severity) const noexcept override { return sink_ != nullptr; }
   void write(const event& entry) override;
 
-  /// Stops accepting events. Calls `then` after the last queued event is written. If no event is queued, that happens
-  /// inside this call. Call it once.
-  void close(std::function<void()> then);
+  /// Stops accepting events. Calls `on_closed` after the last queued event is written. If no event is queued, that
+  /// happens inside this call. Call it once.
+  void close(std::function<void()> on_closed);
 
   void run() noexcept override;
 
  private:
   struct state {
-    std::deque<event> waiting;
-    std::uint64_t lost{0};
+    std::deque<event> queue;
+    std::uint64_t lost_count{0};
     bool has_turn{false};  ///< a turn is running or scheduled
     bool is_closed{false};
-    std::function<void()> when_done;
+    std::function<void()> on_closed;
   };
 
   /// Returns null if nothing is left to write.
-  [[nodiscard]] std::unique_ptr<event> next();
+  [[nodiscard]] std::unique_ptr<event> pop_event();
   void write_to_log(const event& entry) const noexcept;
 
-  event_log* const to_;
+  event_log* const sink_;
   actor_executor& executor_;
   guarded<state> state_;
 };

@@ -28,10 +28,10 @@ class callback_log final : public event_log {
 TEST(a_log, that_tells_an_actor_which_has_stopped_does_not_deadlock) {
   const auto executor = std::make_shared<manual_executor>();
   actor_ref<std::string> writer;
-  std::vector<std::string> seen;
+  std::vector<std::string> event_names;
   callback_log log{[&](const event& entry) {
-    seen.emplace_back(entry.name);
-    if (seen.size() < 10) writer.tell(std::string{entry.name});
+    event_names.emplace_back(entry.name);
+    if (event_names.size() < 10) writer.tell(std::string{entry.name});
   }};
   actor_system system{"shop", {.runs_on = executor, .log = &log}};
   writer = system.spawn<std::string>("writer", [](const std::string&) {});
@@ -39,22 +39,22 @@ TEST(a_log, that_tells_an_actor_which_has_stopped_does_not_deadlock) {
   executor->run();
   writer.tell("late");
   executor->run();
-  EXPECT_EQ(seen, std::vector<std::string>(10, "dead_letter")) << "its own dead letters are logged, too";
+  EXPECT_EQ(event_names, std::vector<std::string>(10, "dead_letter")) << "its own dead letters are logged, too";
   writer = {};
 }
 
 TEST(a_log, that_throws_still_gets_later_events) {
   const auto executor = std::make_shared<manual_executor>();
-  int written = 0;
+  int writes = 0;
   callback_log log{[&](const event&) {
-    ++written;
+    ++writes;
     throw std::runtime_error{"the disk is full"};
   }};
   actor_system system{"shop", {.runs_on = executor, .log = &log}};
   system.write(event{severity::info, "one"});
   system.write(event{severity::info, "two"});
   executor->run();
-  EXPECT_EQ(written, 2);
+  EXPECT_EQ(writes, 2);
 }
 
 TEST(a_log, that_is_slow_loses_events_and_is_told_how_many) {

@@ -7,8 +7,8 @@ namespace muster::actor_kernel {
 envelope* mailbox::oldest_first(envelope* newest) noexcept {
   envelope* oldest = nullptr;
   while (newest != nullptr) {
-    envelope* before = std::exchange(newest->next, oldest);
-    oldest = std::exchange(newest, before);
+    envelope* older = std::exchange(newest->next, oldest);
+    oldest = std::exchange(newest, older);
   }
   return oldest;
 }
@@ -30,8 +30,8 @@ mailbox::close_result mailbox::close() noexcept {
 }
 
 mailbox::~mailbox() {
-  for (envelope* waiting = close().waiting; waiting != nullptr;) {
-    delete std::exchange(waiting, waiting->next);
+  for (envelope* item = close().waiting; item != nullptr;) {
+    delete std::exchange(item, item->next);
   }
 }
 

@@ -77,7 +77,7 @@ class mailbox {
   static envelope* oldest_first(envelope* newest) noexcept;
 
   struct alignas(envelope) mark {
-    char nothing;
+    char unused;
   };
   static inline mark marks[2];
 

@@ -69,8 +69,8 @@ namespace actor_kernel {
 template <typename T>
 consteval std::string_view compiler_name() {
   constexpr std::string_view signature = __PRETTY_FUNCTION__;
-  constexpr std::string_view before = "T = ";
-  constexpr auto begin = signature.find(before) + before.size();
+  constexpr std::string_view marker = "T = ";
+  constexpr auto begin = signature.find(marker) + marker.size();
   constexpr auto end = signature.find_first_of(";]", begin);
   return signature.substr(begin, end - begin);
 }

@@ -16,7 +16,7 @@ class mount {
   virtual ~mount() = default;
 
   /// The endpoint for the part of a path after the prefix, or null.
-  [[nodiscard]] virtual endpoint_ptr find(std::string_view rest) = 0;
+  [[nodiscard]] virtual endpoint_ptr find(std::string_view suffix) = 0;
 };
 
 }  // namespace muster::actor_kernel

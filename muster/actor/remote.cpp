@@ -11,8 +11,8 @@ remote_target::remote_target(std::shared_ptr<kernel_state> kernel, const actor_a
 
 namespace {
 
-tell_outcome outcome_of(errc why) noexcept {
-  switch (why) {
+tell_outcome outcome_of(errc code) noexcept {
+  switch (code) {
     case errc::limit_exceeded: return tell_outcome::full;
     case errc::invalid_argument: return tell_outcome::too_large;
     default: return tell_outcome::unreachable;
@@ -27,17 +27,17 @@ void remote_target::expect_answer() {
 
 remote_target::~remote_target() {
   if (!owes_answer_.load(std::memory_order_relaxed)) return;
-  class unanswered final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
+  class notice final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
    public:
     [[nodiscard]] std::string_view name() const override { return unanswered_name; }
     void write(byte_writer&) const override {}
   };
   // This is the `reply_to` of an ask, and it was dropped without an answer, so notify the asker. If the notice is lost,
   // the ask fails later, at its timeout.
-  if (const auto route = kernel_->route()) (void)route->tell({node_, path(), incarnation()}, unanswered{});
+  if (const auto route = kernel_->route()) (void)route->tell({node_, path(), incarnation()}, notice{});
 }
 
-tell_outcome remote_target::send(const outbound_message& message, const message_type& type, on_refusal otherwise) {
+tell_outcome remote_target::send(const outbound_message& message, const message_type& type, on_refusal refusal_mode) {
   owes_answer_.store(false, std::memory_order_relaxed);
   const auto route = kernel_->route();
   tell_outcome outcome = tell_outcome::unreachable;
@@ -46,14 +46,14 @@ tell_outcome remote_target::send(const outbound_message& message, const message_
     if (sent) return tell_outcome::accepted;
     outcome = outcome_of(sent.error().code);
   }
-  if (otherwise == on_refusal::dead_letter) {
+  if (refusal_mode == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome));
   }
   return outcome;
 }
 
-tell_outcome remote_target::refuse(const message_type& type, on_refusal otherwise) {
-  if (otherwise == on_refusal::dead_letter) {
+tell_outcome remote_target::refuse(const message_type& type, on_refusal refusal_mode) {
+  if (refusal_mode == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::unsendable);
   }
   return tell_outcome::unsendable;
@@ -73,8 +73,8 @@ void remote_target::remove_watcher(const endpoint_ptr& watcher) {
   if (const auto route = kernel_->route()) route->unwatch({this, watcher});
 }
 
-void remote_target::handle_stop(stop_when when) {
-  if (const auto route = kernel_->route()) route->stop(address(), when);
+void remote_target::handle_stop(stop_when stop_mode) {
+  if (const auto route = kernel_->route()) route->stop(address(), stop_mode);
 }
 
 }  // namespace muster::actor_kernel

@@ -20,7 +20,7 @@ class outbound_message {
   outbound_message& operator=(const outbound_message&) = delete;
 
   [[nodiscard]] virtual std::string_view name() const = 0;
-  virtual void write(byte_writer& into) const = 0;
+  virtual void write(byte_writer& out) const = 0;
 
  protected:
   ~outbound_message() = default;
@@ -65,11 +65,11 @@ class remote_route {
   virtual void unwatch(const death_watch& subscription) = 0;
 
   /// Asks the actor's node to stop it, like `actor_system::stop`.
-  virtual void stop(const actor_address& target, stop_when when) = 0;
+  virtual void stop(const actor_address& target, stop_when stop_mode) = 0;
 
-  /// Tells other nodes to stop sending to this system, which is shutting down. Calls `then` once, on any thread, when
-  /// they have stopped or a timeout expires. `then` may run before this function returns.
-  virtual void begin_leave(std::function<void()> then) { then(); }
+  /// Tells other nodes to stop sending to this system, which is shutting down. Calls `on_done` once, on any thread,
+  /// when they have stopped or a timeout expires. `on_done` may run before this function returns.
+  virtual void begin_leave(std::function<void()> on_done) { on_done(); }
 };
 
 namespace actor_kernel {
@@ -88,7 +88,7 @@ class remote_target : public endpoint {
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
   void add_watcher(const endpoint_ptr& watcher) override;
   void remove_watcher(const endpoint_ptr& watcher) override;
-  void handle_stop(stop_when when) override;
+  void handle_stop(stop_when stop_mode) override;
   void handle_ref_sent() override { owes_answer_.store(false, std::memory_order_relaxed); }
   ~remote_target() override;
 
@@ -100,8 +100,8 @@ class remote_target : public endpoint {
  protected:
   remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address);
   /// Refuses a message that cannot leave the process.
-  [[nodiscard]] tell_outcome refuse(const message_type& type, on_refusal otherwise);
-  [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal otherwise);
+  [[nodiscard]] tell_outcome refuse(const message_type& type, on_refusal refusal_mode);
+  [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal refusal_mode);
 
  private:
   const std::shared_ptr<kernel_state> kernel_;

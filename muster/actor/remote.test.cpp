@@ -24,14 +24,14 @@ struct greeting {
 struct farewell {
   static constexpr std::string_view message_name = "test.farewell";
 };
-using talk = std::variant<greeting, farewell>;
+using peer_message = std::variant<greeting, farewell>;
 
-struct talk_codec {
-  static std::string_view name(const talk& message) {
+struct peer_codec {
+  static std::string_view name(const peer_message& message) {
     return std::visit([]<typename A>(const A&) { return message_name<A>; }, message);
   }
-  static void write(const talk& message, byte_writer& into) {
-    if (const auto* said = std::get_if<greeting>(&message)) into.string(said->text);
+  static void write(const peer_message& message, byte_writer& out) {
+    if (const auto* content = std::get_if<greeting>(&message)) out.string(content->text);
   }
 };
 
@@ -40,9 +40,9 @@ class recording_route final : public remote_route {
  public:
   result<void> tell(const actor_address& to, const outbound_message& outbound) override {
     if (refusal) return fail(*refusal, "failure requested by the test");
-    byte_writer into;
-    outbound.write(into);
-    sent.push_back(fmt::format("{} {} {} bytes", to, outbound.name(), std::move(into).take().size()));
+    byte_writer out;
+    outbound.write(out);
+    sent.push_back(fmt::format("{} {} {} bytes", to, outbound.name(), std::move(out).take().size()));
     return {};
   }
   void watch(const death_watch& entry) override { watches.push_back(entry); }
@@ -58,16 +58,16 @@ class recording_route final : public remote_route {
 class remote : public ::testing::Test {
  protected:
   remote() {
-    t_.system.set_node({"here", node_incarnation{1}});
-    t_.system.set_route(route_);
+    env_.system.set_node({"here", node_incarnation{1}});
+    env_.system.set_route(route_);
   }
-  actor_ref<talk> remote_peer(std::uint64_t incarnation = 9) {
-    return *remote_ref<talk, talk_codec>(
-        t_.system, {{"there", node_incarnation{5}}, "/user/peer", actor_incarnation{incarnation}});
+  actor_ref<peer_message> remote_peer(std::uint64_t incarnation = 9) {
+    return *remote_ref<peer_message, peer_codec>(
+        env_.system, {{"there", node_incarnation{5}}, "/user/peer", actor_incarnation{incarnation}});
   }
 
   std::shared_ptr<recording_route> route_{std::make_shared<recording_route>()};
-  test_system t_;
+  test_system env_;
 };
 
 TEST_F(remote, ref_sends_its_messages_through_the_route) {
@@ -77,17 +77,17 @@ TEST_F(remote, ref_sends_its_messages_through_the_route) {
   EXPECT_EQ(route_->sent, (std::vector<std::string>{"there/user/peer#9 test.greeting 6 bytes",
                                                     "there/user/peer#9 test.farewell 0 bytes"}));
   EXPECT_TRUE(greetings.is_remote());
-  EXPECT_FALSE(t_.system.owns(greetings));
+  EXPECT_FALSE(env_.system.owns(greetings));
 }
 
 TEST_F(remote, refs_are_equal_by_node_path_and_incarnations) {
   EXPECT_EQ(remote_peer(), remote_peer());
   EXPECT_NE(remote_peer(9), remote_peer(10));
   EXPECT_EQ((std::unordered_set<any_ref>{remote_peer(), remote_peer(), remote_peer(10)}.size()), 2U);
-  const auto restarted =
-      remote_ref<talk, talk_codec>(t_.system, {{"there", node_incarnation{6}}, "/user/peer", actor_incarnation{9}});
+  const auto restarted = remote_ref<peer_message, peer_codec>(
+      env_.system, {{"there", node_incarnation{6}}, "/user/peer", actor_incarnation{9}});
   EXPECT_NE(remote_peer(), *restarted) << "a node restarted under its name is a different node";
-  probe<talk> local{t_.system};
+  probe<peer_message> local{env_.system};
   EXPECT_NE(local.ref(), remote_peer());
   EXPECT_LT(local.ref(), remote_peer()) << "refs are ordered by node first";
 }
@@ -95,74 +95,75 @@ TEST_F(remote, refs_are_equal_by_node_path_and_incarnations) {
 TEST_F(remote, failed_send_makes_a_dead_letter_or_returns_an_error) {
   route_->refusal = errc::limit_exceeded;
   remote_peer().tell(farewell{});
-  EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U);
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U);
   EXPECT_EQ(remote_peer().try_tell(farewell{}).error().code, errc::limit_exceeded);
   route_->refusal = errc::invalid_argument;
   remote_peer().tell(farewell{});
-  EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unsendable), 1U);
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unsendable), 1U);
   EXPECT_EQ(remote_peer().try_tell(farewell{}).error().message,
             "the message for there/user/peer#9 is too large to send; shorten it or raise cluster.frame-bytes-max");
   route_->refusal = errc::unavailable;
   remote_peer().tell(farewell{});
   EXPECT_EQ(remote_peer().try_tell(farewell{}).error().code, errc::unavailable);
-  t_.system.set_route(nullptr);
+  env_.system.set_route(nullptr);
   remote_peer().tell(farewell{});
-  EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unreachable), 2U);
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 2U);
 }
 
 TEST_F(remote, watch_delivers_exactly_one_terminated) {
-  std::vector<any_ref> heard;
-  const auto watcher = t_.system.spawn<std::variant<int, terminated>>(
+  std::vector<any_ref> terminated_refs;
+  const auto watcher = env_.system.spawn<std::variant<int, terminated>>(
       "w", [&](actor_context<std::variant<int, terminated>>& self, const std::variant<int, terminated>& message) {
-        if (const auto* gone = std::get_if<terminated>(&message)) return heard.push_back(gone->ref);
+        if (const auto* notice = std::get_if<terminated>(&message)) return terminated_refs.push_back(notice->ref);
         if (std::get<int>(message) == 1) self.watch(remote_peer());
         if (std::get<int>(message) == 2) self.unwatch(remote_peer());
       });
   watcher.tell(1);
   watcher.tell(1);
-  t_.run();
+  env_.run();
   ASSERT_EQ(route_->watches.size(), 1U);
-  const auto kept = route_->watches[0];
-  EXPECT_EQ(to_string(kept.target()), "there/user/peer#9");
-  kept.terminated();
-  kept.terminated();
-  t_.run();
-  EXPECT_EQ(heard, std::vector<any_ref>{remote_peer()});
+  const auto subscription = route_->watches[0];
+  EXPECT_EQ(to_string(subscription.target()), "there/user/peer#9");
+  subscription.terminated();
+  subscription.terminated();
+  env_.run();
+  EXPECT_EQ(terminated_refs, std::vector<any_ref>{remote_peer()});
 
   watcher.tell(1);
   watcher.tell(2);
-  t_.run();
+  env_.run();
   EXPECT_TRUE(route_->watches.empty());
-  kept.terminated();
-  t_.run();
-  EXPECT_EQ(heard.size(), 1U) << "the watch has ended";
+  subscription.terminated();
+  env_.run();
+  EXPECT_EQ(terminated_refs.size(), 1U) << "the watch has ended";
 }
 
 TEST_F(remote, watch_is_removed_when_the_watcher_stops) {
-  const auto watcher = t_.system.spawn<int>("w", [&](actor_context<int>& self, int) { self.watch(remote_peer(), 1); });
+  const auto watcher =
+      env_.system.spawn<int>("w", [&](actor_context<int>& self, int) { self.watch(remote_peer(), 1); });
   watcher.tell(1);
-  t_.run();
+  env_.run();
   EXPECT_EQ(route_->watches.size(), 1U);
-  t_.system.stop(watcher);
-  t_.run();
+  env_.system.stop(watcher);
+  env_.run();
   EXPECT_TRUE(route_->watches.empty());
 }
 
 TEST_F(remote, actor_without_a_route_counts_as_terminated) {
-  t_.system.set_route(nullptr);
-  std::vector<int> seen;
-  const auto watcher = t_.system.spawn<int>("w", [&](actor_context<int>& self, int message) {
+  env_.system.set_route(nullptr);
+  std::vector<int> received;
+  const auto watcher = env_.system.spawn<int>("w", [&](actor_context<int>& self, int message) {
     if (message == 0) self.watch(remote_peer(), 1);
-    seen.push_back(message);
+    received.push_back(message);
   });
   watcher.tell(0);
-  t_.run();
-  EXPECT_EQ(seen, (std::vector{0, 1}));
+  env_.run();
+  EXPECT_EQ(received, (std::vector{0, 1}));
 }
 
 TEST_F(remote, ask_fails_when_the_node_of_its_target_is_gone) {
-  auto answer = t_.system.ask<int>(
-      remote_peer(), [](const actor_ref<int>&) { return talk{farewell{}}; }, 1h);
+  auto answer = env_.system.ask<int>(
+      remote_peer(), [](const actor_ref<int>&) { return peer_message{farewell{}}; }, 1h);
   ASSERT_EQ(route_->watches.size(), 1U);
   const auto watch = route_->watches[0];
   watch.terminated();
@@ -172,59 +173,59 @@ TEST_F(remote, ask_fails_when_the_node_of_its_target_is_gone) {
 }
 
 TEST_F(remote, stop_request_is_sent_through_the_route) {
-  t_.system.stop(remote_peer());
+  env_.system.stop(remote_peer());
   EXPECT_EQ(route_->stops, std::vector<std::string>{"there/user/peer#9"});
 }
 
 TEST_F(remote, local_address_resolves_to_the_local_actor) {
-  probe<talk> local{t_.system, {.name = "near"}};
+  probe<peer_message> local{env_.system, {.name = "near"}};
   const auto address = local.ref().address();
   EXPECT_EQ(to_string(address), "here/user/near#1");
-  const auto resolved = remote_ref<talk, talk_codec>(t_.system, address);
+  const auto resolved = remote_ref<peer_message, peer_codec>(env_.system, address);
   ASSERT_TRUE(resolved);
   EXPECT_EQ(*resolved, local.ref());
-  EXPECT_TRUE(t_.system.owns(*resolved));
-  const auto narrow = t_.system.resolve<farewell>(address);
+  EXPECT_TRUE(env_.system.owns(*resolved));
+  const auto narrow = env_.system.resolve<farewell>(address);
   ASSERT_TRUE(narrow);
   narrow->tell({});
-  t_.run();
+  env_.run();
   EXPECT_EQ(local.messages().size(), 1U);
-  EXPECT_EQ(t_.system.resolve<int>(address).error().code, errc::incompatible);
-  EXPECT_EQ(t_.system.resolve<talk>(remote_peer().address()).error().code, errc::invalid_argument);
+  EXPECT_EQ(env_.system.resolve<int>(address).error().code, errc::incompatible);
+  EXPECT_EQ(env_.system.resolve<peer_message>(remote_peer().address()).error().code, errc::invalid_argument);
 }
 
 TEST_F(remote, address_of_a_stopped_actor_gives_a_stopped_ref) {
-  probe<talk> local{t_.system, {.name = "near"}};
-  const any_ref old = local.ref();
-  t_.system.stop(local.ref());
-  t_.run();
-  probe<talk> next{t_.system, {.name = "near"}};
-  const auto resolved = t_.system.resolve<talk>(old.address());
+  probe<peer_message> local{env_.system, {.name = "near"}};
+  const any_ref old_ref = local.ref();
+  env_.system.stop(local.ref());
+  env_.run();
+  probe<peer_message> successor{env_.system, {.name = "near"}};
+  const auto resolved = env_.system.resolve<peer_message>(old_ref.address());
   ASSERT_TRUE(resolved);
   EXPECT_TRUE(resolved->is_stopped());
-  EXPECT_EQ(*resolved, old);
-  EXPECT_EQ(resolved->hash(), old.hash());
-  EXPECT_NE(*resolved, next.ref());
+  EXPECT_EQ(*resolved, old_ref);
+  EXPECT_EQ(resolved->hash(), old_ref.hash());
+  EXPECT_NE(*resolved, successor.ref());
   const actor_ref<greeting> narrow = *resolved;
   narrow.tell({"hello"});
-  EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::stopped), 1U);
-  EXPECT_TRUE(t_.system.resolve(old.address())->is_stopped());
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::stopped), 1U);
+  EXPECT_TRUE(env_.system.resolve(old_ref.address())->is_stopped());
 }
 
 TEST_F(remote, answer_may_come_from_another_node_by_address) {
   actor_address reply_to;
-  auto answer = t_.system.ask<int>(
+  auto answer = env_.system.ask<int>(
       remote_peer(),
       [&](const actor_ref<int>& to) {
         reply_to = to.address();
-        return talk{greeting{"how many?"}};
+        return peer_message{greeting{"how many?"}};
       },
       1h);
-  const auto resolved = t_.system.resolve<int>(reply_to);
+  const auto resolved = env_.system.resolve<int>(reply_to);
   ASSERT_TRUE(resolved);
   resolved->tell(3);
   EXPECT_EQ(answer.get(), result<int>{3});
-  EXPECT_TRUE(t_.system.resolve<int>(reply_to)->is_stopped());
+  EXPECT_TRUE(env_.system.resolve<int>(reply_to)->is_stopped());
 }
 
 }  // namespace

@@ -13,9 +13,9 @@ namespace muster {
 
 /// A codec that names and serialises messages of type M.
 template <typename Codec, typename M>
-concept message_writer = requires(const M& message, byte_writer& into) {
+concept message_writer = requires(const M& message, byte_writer& out) {
   { Codec::name(message) } -> std::convertible_to<std::string_view>;
-  Codec::write(message, into);
+  Codec::write(message, out);
 };
 
 namespace actor_kernel {
@@ -25,7 +25,7 @@ class outbound final : public outbound_message {  // NOLINT(cppcoreguidelines-vi
  public:
   explicit outbound(const M& message) noexcept : message_{message} {}
   [[nodiscard]] std::string_view name() const override { return Codec::name(message_); }
-  void write(byte_writer& into) const override { Codec::write(message_, into); }
+  void write(byte_writer& out) const override { Codec::write(message_, out); }
 
  private:
   const M& message_;
@@ -39,9 +39,9 @@ class remote_endpoint final : public remote_target {
       : remote_target{std::move(kernel), target_address} {}
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& message, on_refusal otherwise) {
-    const M whole = widen<M>(std::forward<A>(message));
-    return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{whole}, type_of<A>, otherwise);
+  static tell_outcome accept(endpoint& to, A&& message, on_refusal refusal_mode) {
+    const M widened = widen<M>(std::forward<A>(message));
+    return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{widened}, type_of<A>, refusal_mode);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
     return select_acceptor<M, remote_endpoint>(type);

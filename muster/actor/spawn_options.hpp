@@ -26,7 +26,7 @@ struct mailbox_options {
 enum class actor_threads : std::uint8_t {
   shared,    ///< the common pool, for actors that do not block
   blocking,  ///< a separate pool, for actors that often wait for a database, a file or another process
-  own,       ///< one dedicated thread for the actor's whole life, for code that depends on its thread
+  own,       ///< one dedicated thread for the actor's lifetime, for code that depends on its thread
 };
 
 struct spawn_options {

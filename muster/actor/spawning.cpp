@@ -8,9 +8,9 @@
 namespace muster::actor_kernel {
 namespace {
 
-result<void> check_names(std::string_view names, cell::level at) {
+result<void> check_names(std::string_view names, cell::level tree_level) {
   // Only the name of a system actor may have several parts, separated by slashes.
-  while (at == cell::level::system) {
+  while (tree_level == cell::level::system) {
     const auto slash = names.find('/');
     if (slash == std::string_view::npos) break;
     if (auto checked = check_name("the name of an actor", names.substr(0, slash)); !checked) return checked;
@@ -19,21 +19,21 @@ result<void> check_names(std::string_view names, cell::level at) {
   return check_name("the name of an actor", names);
 }
 
-std::string_view prefix_of(const spawn_location& where) {
-  switch (where.tree_level) {
+std::string_view prefix_of(const spawn_location& location) {
+  switch (location.tree_level) {
     case cell::level::user: return "/user";
     case cell::level::system: return "/system";
-    case cell::level::child: return where.parent->path();
+    case cell::level::child: return location.parent->path();
   }
   return {};
 }
 
 }  // namespace
 
-result<cell::init_args> prepare_spawn(const spawn_location& where, const spawn_options& options,
+result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
                                       std::string_view actor_type, bool can_restart) {
   if (!options.name.empty()) {
-    if (const auto checked = check_names(options.name, where.tree_level); !checked) return fail(checked.error());
+    if (const auto checked = check_names(options.name, location.tree_level); !checked) return fail(checked.error());
   }
   if (options.on_failure.on_failure == supervision::action::restart && !can_restart) {
     return fail(errc::invalid_argument,
@@ -48,35 +48,35 @@ result<cell::init_args> prepare_spawn(const spawn_location& where, const spawn_o
                 "the actor '{}' sets is_brief, which needs actor_threads::shared, not actor_threads::{}", options.name,
                 options.threads == actor_threads::own ? "own" : "blocking");
   }
-  const actor_incarnation incarnation{where.kernel->next_number()};
+  const actor_incarnation incarnation{location.kernel->next_number()};
   return cell::init_args{
-      .kernel = where.kernel,
-      .parent = where.parent,
-      .tree_level = where.tree_level,
+      .kernel = location.kernel,
+      .parent = location.parent,
+      .tree_level = location.tree_level,
       // A name that the caller chooses cannot contain '$', so it never collides with a generated name.
-      .path = options.name.empty() ? fmt::format("{}/${}", prefix_of(where), incarnation.value())
-                                   : fmt::format("{}/{}", prefix_of(where), options.name),
+      .path = options.name.empty() ? fmt::format("{}/${}", prefix_of(location), incarnation.value())
+                                   : fmt::format("{}/{}", prefix_of(location), options.name),
       .incarnation = incarnation,
       .options = options,
       .actor_type = actor_type,
   };
 }
 
-result<void> add_and_start(const boost::intrusive_ptr<cell>& made, cell* parent) {
+result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* parent) {
   if (parent != nullptr && !parent->accepts_children()) {
     return fail(errc::unavailable, "{} is stopping and cannot spawn new children", parent->path());
   }
-  auto& executor = made->shared_kernel()->executor();
-  const bool has_thread = made->turns() == turn_kind::own_thread;
+  auto& executor = new_cell->shared_kernel()->executor();
+  const bool has_thread = new_cell->turns() == turn_kind::own_thread;
   if (has_thread) {
-    if (auto admitted = executor.admit(*made); !admitted) return admitted;
+    if (auto admitted = executor.admit(*new_cell); !admitted) return admitted;
   }
-  if (auto added = made->shared_kernel()->add(made); !added) {
-    if (has_thread) executor.dismiss(*made);
+  if (auto added = new_cell->shared_kernel()->add(new_cell); !added) {
+    if (has_thread) executor.dismiss(*new_cell);
     return added;
   }
-  if (parent != nullptr) parent->add_child(made);
-  made->begin();
+  if (parent != nullptr) parent->add_child(new_cell);
+  new_cell->begin();
   return {};
 }
 

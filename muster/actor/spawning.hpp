@@ -43,8 +43,8 @@ class instance_factory {
 /// Creates and starts an actor. Fails with `invalid_argument` for an invalid name or option, `already_exists` if a
 /// sibling has the name, or `unavailable` if the system or the parent is stopping.
 template <typename M>
-[[nodiscard]] result<actor_ref<M>> spawn_at(const spawn_location& where, const spawn_options& options,
-                                            std::string_view actor_type, std::unique_ptr<instance_factory<M>> source);
+[[nodiscard]] result<actor_ref<M>> spawn_at(const spawn_location& location, const spawn_options& options,
+                                            std::string_view actor_type, std::unique_ptr<instance_factory<M>> factory);
 
 /// The `spawn` functions of `actor_system` (top-level actors) and `actor_context` (children).
 ///
@@ -53,7 +53,7 @@ template <typename M>
 /// - `spawn<message>("name", function)` calls `function(self, message)` or `function(message)` for each message. A
 ///   restart begins with a fresh copy of the function.
 /// - `try_spawn` returns an error where `spawn` throws `refused`. Both accept `spawn_options` instead of the name.
-template <typename Where>
+template <typename Derived>
 class spawning {
  public:
   template <typename T, typename... Args>
@@ -66,7 +66,7 @@ class spawning {
   }
   template <typename T, typename... Args>
   [[nodiscard]] auto try_spawn(const spawn_options& options, Args&&... args) {
-    return start<T>(static_cast<const Where&>(*this).here(), options, std::forward<Args>(args)...);
+    return start<T>(static_cast<const Derived&>(*this).here(), options, std::forward<Args>(args)...);
   }
   template <typename T, typename... Args>
   [[nodiscard]] auto try_spawn(std::string_view name, Args&&... args) {
@@ -78,12 +78,12 @@ class spawning {
   ~spawning() = default;
 
   template <typename T, typename... Args>
-  [[nodiscard]] static auto start(const spawn_location& where, const spawn_options& options, Args&&... args);
+  [[nodiscard]] static auto start(const spawn_location& location, const spawn_options& options, Args&&... args);
 
   template <typename M>
-  static actor_ref<M> value_of(result<actor_ref<M>> made) {
-    if (!made) throw refused{std::move(made).error()};
-    return *std::move(made);
+  static actor_ref<M> value_of(result<actor_ref<M>> spawned) {
+    if (!spawned) throw refused{std::move(spawned).error()};
+    return *std::move(spawned);
   }
 };
 

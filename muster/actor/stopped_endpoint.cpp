@@ -4,8 +4,8 @@
 
 namespace muster::actor_kernel {
 
-tell_outcome stopped_target::refuse(const message_type& type, on_refusal otherwise) {
-  if (otherwise == on_refusal::dead_letter) {
+tell_outcome stopped_target::refuse(const message_type& type, on_refusal refusal_mode) {
+  if (refusal_mode == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
   }
   return tell_outcome::stopped;

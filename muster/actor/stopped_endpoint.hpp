@@ -22,7 +22,7 @@ class stopped_target : public endpoint {
   void remove_watcher(const endpoint_ptr&) final {}
 
  protected:
-  tell_outcome refuse(const message_type& type, on_refusal otherwise);
+  tell_outcome refuse(const message_type& type, on_refusal refusal_mode);
 
  private:
   const std::shared_ptr<kernel_state> kernel_;
@@ -36,8 +36,8 @@ class stopped_endpoint final : public stopped_target {
   using stopped_target::stopped_target;
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&&, on_refusal otherwise) {
-    return static_cast<stopped_endpoint&>(to).refuse(type_of<A>, otherwise);
+  static tell_outcome accept(endpoint& to, A&&, on_refusal refusal_mode) {
+    return static_cast<stopped_endpoint&>(to).refuse(type_of<A>, refusal_mode);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
     return select_acceptor<M, stopped_endpoint>(type);

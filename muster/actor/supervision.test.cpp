@@ -16,21 +16,21 @@ using namespace std::chrono_literals;
 
 /// Records the actions of all instances of one actor.
 struct instance_history {
-  int made{0};
+  int created{0};
   int destroyed{0};
   int stopped{0};
-  int fail_starts{0};  ///< the number of instances that will fail to start
+  int failing_starts{0};  ///< the number of instances that will fail to start
   std::vector<int> handled{};
 };
 
 /// Records the numbers that it receives, and throws on a negative number.
 class fragile : public actor<int> {
  public:
-  explicit fragile(instance_history& history) : history_{history} { ++history_.made; }
+  explicit fragile(instance_history& history) : history_{history} { ++history_.created; }
   ~fragile() override { ++history_.destroyed; }
   void on_start(context&) override {
-    if (history_.fail_starts > 0) {
-      --history_.fail_starts;
+    if (history_.failing_starts > 0) {
+      --history_.failing_starts;
       throw std::runtime_error{"no start"};
     }
   }
@@ -44,7 +44,7 @@ class fragile : public actor<int> {
   instance_history& history_;
 };
 
-spawn_options restarting(std::size_t restarts_max = 10, duration backoff = 0s) {
+spawn_options restart_options(std::size_t restarts_max = 10, duration backoff = 0s) {
   return {.name = "fragile",
           .on_failure = {.on_failure = supervision::action::restart,
                          .restarts_max = restarts_max,
@@ -54,184 +54,184 @@ spawn_options restarting(std::size_t restarts_max = 10, duration backoff = 0s) {
 
 TEST(supervision, stops_a_failed_actor_and_turns_its_queued_messages_into_dead_letters) {
   instance_history history;
-  test_system t;
-  const auto ref = t.system.spawn<fragile>("fragile", std::ref(history));
+  test_system env;
+  const auto ref = env.system.spawn<fragile>("fragile", std::ref(history));
   ref.tell(1);
   ref.tell(-1);
   ref.tell(2);
-  t.run();
+  env.run();
   EXPECT_EQ(history.handled, std::vector{1});
   EXPECT_EQ(history.stopped, 1);
   EXPECT_EQ(history.destroyed, 1);
   EXPECT_TRUE(ref.is_stopped());
-  EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 1U);
+  EXPECT_EQ(env.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
 TEST(supervision, logs_a_failure_with_path_type_cause_and_consequence) {
   instance_history history;
-  test_system t;
-  t.system.spawn<fragile>("fragile", std::ref(history)).tell(-7);
-  t.run();
-  EXPECT_EQ(t.log.values("actor_failed", "actor"), std::vector<std::string>{"test/user/fragile#1"});
-  EXPECT_EQ(t.log.values("actor_failed", "cause"), std::vector<std::string>{"cannot take -7"});
-  EXPECT_EQ(t.log.values("actor_failed", "then"), std::vector<std::string>{"stop"});
-  EXPECT_NE(t.log.values("actor_failed", "type").at(0).find("fragile"), std::string::npos);
-  EXPECT_EQ(t.log.values("actor_failed", "doing"), std::vector<std::string>{"int"});
+  test_system env;
+  env.system.spawn<fragile>("fragile", std::ref(history)).tell(-7);
+  env.run();
+  EXPECT_EQ(env.log.values("actor_failed", "actor"), std::vector<std::string>{"test/user/fragile#1"});
+  EXPECT_EQ(env.log.values("actor_failed", "cause"), std::vector<std::string>{"cannot take -7"});
+  EXPECT_EQ(env.log.values("actor_failed", "then"), std::vector<std::string>{"stop"});
+  EXPECT_NE(env.log.values("actor_failed", "type").at(0).find("fragile"), std::string::npos);
+  EXPECT_EQ(env.log.values("actor_failed", "doing"), std::vector<std::string>{"int"});
 }
 
 TEST(supervision, treats_any_thrown_type_as_a_failure) {
-  test_system t;
-  const auto ref = t.system.spawn<int>("odd", [](int message) { throw message; });
+  test_system env;
+  const auto ref = env.system.spawn<int>("odd", [](int message) { throw message; });
   ref.tell(1);
-  t.run();
+  env.run();
   EXPECT_TRUE(ref.is_stopped());
-  EXPECT_EQ(t.log.values("actor_failed", "cause"),
+  EXPECT_EQ(env.log.values("actor_failed", "cause"),
             std::vector<std::string>{"an exception that is not a std::exception"});
 }
 
 TEST(supervision, restart_keeps_the_ref_and_the_queued_messages) {
   instance_history history;
-  test_system t;
-  const auto ref = t.system.spawn<fragile>(restarting(), std::ref(history));
+  test_system env;
+  const auto ref = env.system.spawn<fragile>(restart_options(), std::ref(history));
   for (const int message : {1, -1, 2, -2, 3}) {
     ref.tell(message);
   }
-  t.run();
+  env.run();
   EXPECT_EQ(history.handled, (std::vector{1, 2, 3}));
-  EXPECT_EQ(history.made, 3);
+  EXPECT_EQ(history.created, 3);
   EXPECT_EQ(history.destroyed, 2);
   EXPECT_EQ(history.stopped, 0) << "a restart does not call on_stop";
   EXPECT_FALSE(ref.is_stopped());
-  EXPECT_EQ(t.system.dead_letters().count(), 0U);
+  EXPECT_EQ(env.system.dead_letters().count(), 0U);
 }
 
 TEST(supervision, restarts_a_function_with_its_initial_state) {
-  test_system t;
+  test_system env;
   std::vector<int> counts;
-  const auto ref = t.system.spawn<int>(restarting(), [&counts, count = 0](int message) mutable {
+  const auto ref = env.system.spawn<int>(restart_options(), [&counts, count = 0](int message) mutable {
     counts.push_back(++count);
     if (message < 0) throw std::runtime_error{"enough"};
   });
   for (const int message : {1, 1, -1, 1}) {
     ref.tell(message);
   }
-  t.run();
+  env.run();
   EXPECT_EQ(counts, (std::vector{1, 2, 3, 1}));
 }
 
 TEST(supervision, stops_an_actor_that_fails_too_often_within_the_window) {
   instance_history history;
-  test_system t;
-  const auto ref = t.system.spawn<fragile>(restarting(2), std::ref(history));
+  test_system env;
+  const auto ref = env.system.spawn<fragile>(restart_options(2), std::ref(history));
   for (int i = 0; i < 2; ++i) {
     ref.tell(-1);
   }
-  t.run();
+  env.run();
   EXPECT_FALSE(ref.is_stopped());
-  t.advance(1min);
+  env.advance(1min);
   for (int i = 0; i < 2; ++i) {
     ref.tell(-1);
   }
-  t.run();
+  env.run();
   EXPECT_FALSE(ref.is_stopped()) << "the first two failures are outside the window";
   ref.tell(-1);
-  t.run();
+  env.run();
   EXPECT_TRUE(ref.is_stopped());
-  EXPECT_EQ(t.log.values("actor_failed", "then").back(), "stop");
+  EXPECT_EQ(env.log.values("actor_failed", "then").back(), "stop");
 }
 
 TEST(supervision, counts_failed_starts_towards_the_restart_limit) {
-  test_system t;
-  instance_history history{.fail_starts = 1000};
-  const auto ref = t.system.spawn<fragile>(restarting(3), std::ref(history));
+  test_system env;
+  instance_history history{.failing_starts = 1000};
+  const auto ref = env.system.spawn<fragile>(restart_options(3), std::ref(history));
   ref.tell(1);
-  t.run();
-  EXPECT_EQ(history.made, 4);
+  env.run();
+  EXPECT_EQ(history.created, 4);
   EXPECT_EQ(history.destroyed, 4);
   EXPECT_TRUE(ref.is_stopped());
-  EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 1U);
+  EXPECT_EQ(env.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
 TEST(supervision, keeps_messages_and_their_order_during_the_backoff) {
   instance_history history;
-  test_system t;
-  const auto ref = t.system.spawn<fragile>(restarting(10, 5s), std::ref(history));
+  test_system env;
+  const auto ref = env.system.spawn<fragile>(restart_options(10, 5s), std::ref(history));
   ref.tell(-1);
   ref.tell(1);
-  t.run();
+  env.run();
   ref.tell(2);
-  t.run();
+  env.run();
   EXPECT_TRUE(history.handled.empty());
-  EXPECT_EQ(history.made, 1);
-  t.advance(4s);
-  EXPECT_EQ(history.made, 1);
-  t.advance(1s);
-  EXPECT_EQ(history.made, 2);
+  EXPECT_EQ(history.created, 1);
+  env.advance(4s);
+  EXPECT_EQ(history.created, 1);
+  env.advance(1s);
+  EXPECT_EQ(history.created, 2);
   ref.tell(3);
-  t.run();
+  env.run();
   EXPECT_EQ(history.handled, (std::vector{1, 2, 3}));
 }
 
 TEST(supervision, can_stop_an_actor_during_its_backoff) {
   instance_history history;
-  test_system t;
-  const auto ref = t.system.spawn<fragile>(restarting(10, 5s), std::ref(history));
+  test_system env;
+  const auto ref = env.system.spawn<fragile>(restart_options(10, 5s), std::ref(history));
   ref.tell(-1);
   ref.tell(1);
-  t.run();
-  t.system.stop(ref);
-  t.run();
+  env.run();
+  env.system.stop(ref);
+  env.run();
   EXPECT_TRUE(ref.is_stopped());
   EXPECT_EQ(history.stopped, 0) << "there was no instance on which to call on_stop";
-  t.advance(1min);
-  EXPECT_EQ(history.made, 1);
-  EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 1U);
+  env.advance(1min);
+  EXPECT_EQ(history.created, 1);
+  EXPECT_EQ(env.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
 TEST(supervision, restart_ends_timers_watches_asks_and_children) {
-  test_system t;
+  test_system env;
   struct busy : actor<int> {
-    explicit busy(std::vector<int>& seen, actor_ref<int> slow) : seen_{seen}, slow_{std::move(slow)} {}
+    explicit busy(std::vector<int>& received, actor_ref<int> slow) : received_{received}, slow_{std::move(slow)} {}
     void on_start(context& self) override {
       self.spawn<int>("child", [](int) {});
       self.watch(slow_, 100);
     }
     void receive(context& self, int message) override {
-      seen_.push_back(message);
+      received_.push_back(message);
       if (message != 1) return;
       self.every(1s, 50);
       self.ask<int>(
-          slow_, [](const actor_ref<int>&) { return 1; }, 1s, [this](const result<int>&) { seen_.push_back(999); });
+          slow_, [](const actor_ref<int>&) { return 1; }, 1s, [this](const result<int>&) { received_.push_back(999); });
       throw std::runtime_error{"now"};
     }
-    std::vector<int>& seen_;
+    std::vector<int>& received_;
     const actor_ref<int> slow_;
   };
-  std::vector<int> seen;
-  probe<int> slow{t.system};
-  const auto ref = t.system.spawn<busy>(restarting(), std::ref(seen), slow.ref());
+  std::vector<int> received;
+  probe<int> slow{env.system};
+  const auto ref = env.system.spawn<busy>(restart_options(), std::ref(received), slow.ref());
   ref.tell(1);
-  t.run();
-  t.advance(10s);
-  EXPECT_EQ(seen, std::vector{1}) << "neither timer nor answer of the first instance reaches the second";
-  EXPECT_TRUE(t.system.find("/user/fragile/child")) << "the second instance has a new child of the same name";
-  t.system.stop(slow.ref());
-  t.run();
-  EXPECT_EQ(seen, (std::vector{1, 100})) << "only the second instance's watch is still active";
+  env.run();
+  env.advance(10s);
+  EXPECT_EQ(received, std::vector{1}) << "neither timer nor answer of the first instance reaches the second";
+  EXPECT_TRUE(env.system.find("/user/fragile/child")) << "the second instance has a new child of the same name";
+  env.system.stop(slow.ref());
+  env.run();
+  EXPECT_EQ(received, (std::vector{1, 100})) << "only the second instance's watch is still active";
 }
 
 TEST(supervision, stops_an_actor_even_if_on_stop_throws) {
-  test_system t;
+  test_system env;
   struct throwing : actor<int> {
     void receive(context&, int) override {}
     void on_stop(context&) override { throw std::runtime_error{"ouch"}; }
   };
-  const auto ref = t.system.spawn<throwing>("throwing");
-  t.run();
-  t.system.stop(ref);
-  t.run();
+  const auto ref = env.system.spawn<throwing>("throwing");
+  env.run();
+  env.system.stop(ref);
+  env.run();
   EXPECT_TRUE(ref.is_stopped());
-  EXPECT_EQ(t.log.values("actor_failed", "cause"), std::vector<std::string>{"ouch"});
+  EXPECT_EQ(env.log.values("actor_failed", "cause"), std::vector<std::string>{"ouch"});
 }
 
 }  // namespace

@@ -29,11 +29,11 @@ class manual_executor final : public actor_executor {
     if (seed) random_.emplace(*seed);
   }
 
-  void execute(runnable& work) override { waiting_.push_back(&work); }
+  void execute(runnable& work) override { ready_.push_back(&work); }
   [[nodiscard]] instant now() const override { return now_; }
-  void wake_at(instant when, std::shared_ptr<runnable> work) override {
+  void wake_at(instant wake_time, std::shared_ptr<runnable> work) override {
     std::erase_if(alarms_, [&](const auto& alarm) { return alarm.second == work; });
-    if (when != instant_never) alarms_.emplace(when, std::move(work));
+    if (wake_time != instant_never) alarms_.emplace(wake_time, std::move(work));
   }
   /// Runs turns and advances the time as far as needed.
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override {
@@ -43,10 +43,10 @@ class manual_executor final : public actor_executor {
 
   /// Runs one turn. Returns false if none is scheduled.
   bool step() {
-    if (waiting_.empty()) return false;
-    const std::size_t index = random_ ? random_->below(waiting_.size()) : 0;
-    runnable* next = waiting_[index];
-    waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(index));
+    if (ready_.empty()) return false;
+    const std::size_t index = random_ ? random_->below(ready_.size()) : 0;
+    runnable* next = ready_[index];
+    ready_.erase(ready_.begin() + static_cast<std::ptrdiff_t>(index));
     next->run();
     return true;
   }
@@ -80,7 +80,7 @@ class manual_executor final : public actor_executor {
 
  private:
   instant now_{};
-  std::vector<runnable*> waiting_;
+  std::vector<runnable*> ready_;
   std::multimap<instant, std::shared_ptr<runnable>> alarms_;
   std::optional<prng> random_;
 };
@@ -107,9 +107,9 @@ class recording_log final : public event_log {
 
 /// A single-threaded actor system in virtual time. Actors run only when the test says so: `tell`, `run`, then check.
 ///
-///     test_system t;
-///     auto api = t.system.spawn<api_actor>("api");
-///     t.run();
+///     test_system env;
+///     auto api = env.system.spawn<api_actor>("api");
+///     env.run();
 class test_system {
  public:
   explicit test_system(std::string name = "test", std::optional<std::uint64_t> seed = std::nullopt,
@@ -119,11 +119,11 @@ class test_system {
 
   std::size_t run() { return executor->run(); }
   /// Advances the time, and runs all turns and timers that fall into that period.
-  void advance(duration by) {
-    (void)executor->run_until([] { return false; }, executor->now() + by);
+  void advance(duration period) {
+    (void)executor->run_until([] { return false; }, executor->now() + period);
   }
-  bool run_until(const std::function<bool()>& done, duration bound) {
-    return executor->run_until(done, executor->now() + bound);
+  bool run_until(const std::function<bool()>& done, duration timeout) {
+    return executor->run_until(done, executor->now() + timeout);
   }
 
   recording_log log;
@@ -143,14 +143,14 @@ template <typename M>
 class probe {
  public:
   explicit probe(actor_system& owner, const spawn_options& options = {})
-      : ref_{owner.spawn<M>(options, [kept = kept_](M message) { kept->push_back(std::move(message)); })} {}
+      : ref_{owner.spawn<M>(options, [received = received_](M message) { received->push_back(std::move(message)); })} {}
 
   [[nodiscard]] const actor_ref<M>& ref() const noexcept { return ref_; }
-  [[nodiscard]] const std::vector<M>& messages() const noexcept { return *kept_; }
-  [[nodiscard]] std::vector<M> take() { return std::exchange(*kept_, {}); }
+  [[nodiscard]] const std::vector<M>& messages() const noexcept { return *received_; }
+  [[nodiscard]] std::vector<M> take() { return std::exchange(*received_, {}); }
 
  private:
-  std::shared_ptr<std::vector<M>> kept_{std::make_shared<std::vector<M>>()};
+  std::shared_ptr<std::vector<M>> received_{std::make_shared<std::vector<M>>()};
   actor_ref<M> ref_;
 };
 

@@ -5,7 +5,7 @@
 
 namespace muster::actor_kernel {
 
-void timer_queue::set_alarm(waiting& locked) {
+void timer_queue::set_alarm(state& locked) {
   // Only move the alarm earlier. An alarm for a cancelled timer is harmless, because `run` then just sets the next
   // alarm.
   if (locked.timers.empty() || locked.timers.begin()->first.due >= locked.alarm) return;
@@ -16,7 +16,7 @@ void timer_queue::set_alarm(waiting& locked) {
 }
 
 void timer_queue::add(const timer_key& key, endpoint_ptr target) {
-  waiting_.with([&](waiting& locked) {
+  state_.with([&](state& locked) {
     if (locked.closed) return;
     locked.timers.emplace(key, std::move(target));
     set_alarm(locked);
@@ -26,12 +26,12 @@ void timer_queue::add(const timer_key& key, endpoint_ptr target) {
 void timer_queue::cancel(const timer_key& key) {
   // This may be the last reference to the timer's owner, so release it outside the lock.
   std::map<timer_key, endpoint_ptr>::node_type cancelled;
-  waiting_.with([&](waiting& locked) { cancelled = locked.timers.extract(key); });
+  state_.with([&](state& locked) { cancelled = locked.timers.extract(key); });
 }
 
 void timer_queue::close() {
   std::map<timer_key, endpoint_ptr> dropped;
-  waiting_.with([&](waiting& locked) {
+  state_.with([&](state& locked) {
     locked.closed = true;
     dropped.swap(locked.timers);
     executor_.wake_at(instant_never, shared_from_this());
@@ -40,18 +40,18 @@ void timer_queue::close() {
 
 void timer_queue::run() noexcept {
   const instant now = executor_.now();
-  std::vector<std::pair<std::uint64_t, endpoint_ptr>> due;
-  waiting_.with([&](waiting& locked) {
+  std::vector<std::pair<std::uint64_t, endpoint_ptr>> expired;
+  state_.with([&](state& locked) {
     if (locked.closed) return;
     while (!locked.timers.empty() && locked.timers.begin()->first.due <= now) {
       auto first = locked.timers.begin();
-      due.emplace_back(first->first.number, std::move(first->second));
+      expired.emplace_back(first->first.number, std::move(first->second));
       locked.timers.erase(first);
     }
     locked.alarm = instant_never;
     set_alarm(locked);
   });
-  for (const auto& [number, target] : due) {
+  for (const auto& [number, target] : expired) {
     // The previous timer may have scheduled its actor to run next on this thread. Move that actor to another thread, so
     // that it need not wait for this loop.
     executor_.hand_over();

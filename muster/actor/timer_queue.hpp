@@ -27,17 +27,17 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
   void run() noexcept override;
 
  private:
-  struct waiting {
+  struct state {
     std::map<timer_key, endpoint_ptr> timers;
     /// The time last passed to `wake_at`; never later than the first timer.
     instant alarm{instant_never};
     bool closed{false};
   };
 
-  void set_alarm(waiting& locked);
+  void set_alarm(state& locked);
 
   actor_executor& executor_;
-  guarded<waiting> waiting_;
+  guarded<state> state_;
 };
 
 }  // namespace muster::actor_kernel

@@ -15,31 +15,31 @@ using context = actor_context<int>;
 /// timers.
 class timers : public ::testing::Test {
  protected:
-  static constexpr int go = 0;
+  static constexpr int start_message = 0;
 
-  actor_ref<int> start(std::function<void(context&)> first, std::function<void(context&, int)> then = {}) {
-    const auto ref = t_.system.spawn<int>("timed", [this, first, then](context& self, int message) {
-      if (message == go) return first(self);
-      seen_.push_back(message);
-      if (then) then(self, message);
+  actor_ref<int> start(std::function<void(context&)> on_first, std::function<void(context&, int)> on_timer = {}) {
+    const auto ref = env_.system.spawn<int>("timed", [this, on_first, on_timer](context& self, int message) {
+      if (message == start_message) return on_first(self);
+      received_.push_back(message);
+      if (on_timer) on_timer(self, message);
     });
-    ref.tell(go);
-    t_.run();
+    ref.tell(start_message);
+    env_.run();
     return ref;
   }
 
-  std::vector<int> seen_;
-  test_system t_;
+  std::vector<int> received_;
+  test_system env_;
 };
 
 TEST_F(timers, fire_once_after_their_delay) {
   start([](context& self) { self.after(2s, 7); });
-  t_.advance(1999ms);
-  EXPECT_TRUE(seen_.empty());
-  t_.advance(1ms);
-  EXPECT_EQ(seen_, std::vector{7});
-  t_.advance(1h);
-  EXPECT_EQ(seen_.size(), 1U);
+  env_.advance(1999ms);
+  EXPECT_TRUE(received_.empty());
+  env_.advance(1ms);
+  EXPECT_EQ(received_, std::vector{7});
+  env_.advance(1h);
+  EXPECT_EQ(received_.size(), 1U);
 }
 
 TEST_F(timers, fire_in_order_of_expiry_and_then_of_creation) {
@@ -49,55 +49,56 @@ TEST_F(timers, fire_in_order_of_expiry_and_then_of_creation) {
     self.after(1s, 2);
     self.after(-1s, 10);
   });
-  t_.advance(3s);
-  EXPECT_EQ(seen_, (std::vector{10, 1, 2, 3}));
+  env_.advance(3s);
+  EXPECT_EQ(received_, (std::vector{10, 1, 2, 3}));
 }
 
 TEST_F(timers, that_repeat_fire_after_each_period_until_cancelled) {
-  timer_id ticking;
-  start([&](context& self) { ticking = self.every(1s, 5); },
+  timer_id ticker;
+  start([&](context& self) { ticker = self.every(1s, 5); },
         [&](context& self, int) {
-          if (seen_.size() < 3) return;
-          EXPECT_TRUE(self.cancel(ticking));
+          if (received_.size() < 3) return;
+          EXPECT_TRUE(self.cancel(ticker));
         });
-  t_.advance(10s);
-  EXPECT_EQ(seen_, (std::vector{5, 5, 5}));
+  env_.advance(10s);
+  EXPECT_EQ(received_, (std::vector{5, 5, 5}));
 }
 
 TEST_F(timers, that_repeat_skip_missed_ticks) {
   start([&](context& self) { self.every(1s, 5); },
         [&](context&, int) {
           // The actor is busy for three and a half periods.
-          if (seen_.size() == 1) (void)t_.executor->run_until([] { return false; }, t_.executor->now() + 3500ms);
+          if (received_.size() == 1)
+            (void)env_.executor->run_until([] { return false; }, env_.executor->now() + 3500ms);
         });
-  t_.advance(1s);
-  EXPECT_EQ(t_.executor->now().time_since_epoch(), 4500ms);
-  EXPECT_EQ(seen_.size(), 1U + 1U) << "the ticks at 2, 3 and 4 s are merged into one";
-  t_.advance(500ms);
-  EXPECT_EQ(seen_.size(), 3U) << "the next tick comes on schedule, at 5 s";
+  env_.advance(1s);
+  EXPECT_EQ(env_.executor->now().time_since_epoch(), 4500ms);
+  EXPECT_EQ(received_.size(), 1U + 1U) << "the ticks at 2, 3 and 4 s are merged into one";
+  env_.advance(500ms);
+  EXPECT_EQ(received_.size(), 3U) << "the next tick comes on schedule, at 5 s";
 }
 
 TEST_F(timers, that_are_cancelled_deliver_nothing_even_if_already_expired) {
-  timer_id other;
+  timer_id second_timer;
   start(
       [&](context& self) {
         self.after(1s, 1);
-        other = self.after(1s, 2);
+        second_timer = self.after(1s, 2);
       },
-      [&](context& self, int) { EXPECT_TRUE(self.cancel(other)); });
-  t_.advance(2s);
-  EXPECT_EQ(seen_, std::vector{1});
+      [&](context& self, int) { EXPECT_TRUE(self.cancel(second_timer)); });
+  env_.advance(2s);
+  EXPECT_EQ(received_, std::vector{1});
 }
 
 TEST_F(timers, that_have_fired_cannot_be_cancelled) {
-  timer_id once;
-  start([&](context& self) { once = self.after(1s, 1); },
+  timer_id timer;
+  start([&](context& self) { timer = self.after(1s, 1); },
         [&](context& self, int) {
-          EXPECT_FALSE(self.cancel(once));
+          EXPECT_FALSE(self.cancel(timer));
           EXPECT_FALSE(self.cancel(timer_id{}));
         });
-  t_.advance(1s);
-  EXPECT_EQ(seen_, std::vector{1});
+  env_.advance(1s);
+  EXPECT_EQ(received_, std::vector{1});
 }
 
 TEST_F(timers, end_with_their_actor) {
@@ -107,23 +108,24 @@ TEST_F(timers, end_with_their_actor) {
     self.after(duration::max(), 3);
     self.stop();
   });
-  t_.advance(1h);
-  EXPECT_TRUE(seen_.empty());
-  EXPECT_EQ(t_.system.dead_letters().count(), 0U);
+  env_.advance(1h);
+  EXPECT_TRUE(received_.empty());
+  EXPECT_EQ(env_.system.dead_letters().count(), 0U);
 }
 
 TEST_F(timers, reach_an_actor_whose_mailbox_is_full) {
-  std::vector<int> seen;
-  const auto ref = t_.system.spawn<int>({.name = "full", .mailbox = {.capacity = 1}}, [&](context& self, int message) {
-    if (message == go) self.after(1s, 7);
-    seen.push_back(message);
-  });
-  ref.tell(go);
-  t_.run();
+  std::vector<int> received;
+  const auto ref =
+      env_.system.spawn<int>({.name = "full", .mailbox = {.capacity = 1}}, [&](context& self, int message) {
+        if (message == start_message) self.after(1s, 7);
+        received.push_back(message);
+      });
+  ref.tell(start_message);
+  env_.run();
   ref.tell(1);
   ref.tell(2);
-  t_.advance(1s);
-  EXPECT_EQ(seen, (std::vector{go, 1, 7}));
+  env_.advance(1s);
+  EXPECT_EQ(received, (std::vector{start_message, 1, 7}));
 }
 
 }  // namespace

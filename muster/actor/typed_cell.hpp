@@ -88,21 +88,21 @@ class call_envelope final : public envelope {
 template <typename M>
 class typed_cell final : public cell {
  public:
-  typed_cell(init_args args, std::unique_ptr<instance_factory<M>> source)
-      : cell{std::move(args)}, source_{std::move(source)}, context_{*this} {}
+  typed_cell(init_args args, std::unique_ptr<instance_factory<M>> factory)
+      : cell{std::move(args)}, factory_{std::move(factory)}, context_{*this} {}
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& message, on_refusal otherwise) {
+  static tell_outcome accept(endpoint& to, A&& message, on_refusal refusal_mode) {
     auto& self = static_cast<typed_cell&>(to);
     if constexpr (std::is_same_v<A, M>) {
-      return self.template post<message_envelope<M>>(type_of<A>, otherwise, std::forward<A>(message));
+      return self.template post<message_envelope<M>>(type_of<A>, refusal_mode, std::forward<A>(message));
     } else {
-      return self.template post<message_envelope<M>>(type_of<A>, otherwise, widen<M>(std::forward<A>(message)));
+      return self.template post<message_envelope<M>>(type_of<A>, refusal_mode, widen<M>(std::forward<A>(message)));
     }
   }
   template <typename A>
-  static tell_outcome accept_token(endpoint& to, slot_token<A>&& token, on_refusal otherwise) {
-    return static_cast<typed_cell&>(to).template post<slot_envelope<M, A>>(type_of<slot_token<A>>, otherwise,
+  static tell_outcome accept_token(endpoint& to, slot_token<A>&& token, on_refusal refusal_mode) {
+    return static_cast<typed_cell&>(to).template post<slot_envelope<M, A>>(type_of<slot_token<A>>, refusal_mode,
                                                                            std::move(token));
   }
 
@@ -132,17 +132,17 @@ class typed_cell final : public cell {
   }
 
   void make_instance() override {
-    instance_ = source_->make();
+    instance_ = factory_->make();
     instance_->on_start(context_);
   }
   void call_on_stop() override { instance_->on_stop(context_); }
   void call_on_drained() override { instance_->on_drained(context_); }
   void call_on_terminated(terminated notice) override { instance_->on_terminated(context_, notice); }
   void drop_instance() noexcept override { instance_.reset(); }
-  void drop_source() noexcept override { source_.reset(); }
+  void drop_source() noexcept override { factory_.reset(); }
   [[nodiscard]] bool has_instance() const noexcept override { return instance_ != nullptr; }
 
-  std::unique_ptr<instance_factory<M>> source_;
+  std::unique_ptr<instance_factory<M>> factory_;
   actor_context<M> context_;
   std::unique_ptr<actor<M>> instance_;
 };
@@ -163,30 +163,31 @@ void slot_envelope<M, A>::deliver(cell& to) {
 }
 
 /// Checks the options, and chooses the path and incarnation of a new actor.
-[[nodiscard]] result<cell::init_args> prepare_spawn(const spawn_location& where, const spawn_options& options,
+[[nodiscard]] result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
                                                     std::string_view actor_type, bool can_restart);
 /// Adds the new actor to the actor system under its path, and starts it.
-[[nodiscard]] result<void> add_and_start(const boost::intrusive_ptr<cell>& made, cell* parent);
+[[nodiscard]] result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* parent);
 
 template <typename M>
-result<actor_ref<M>> spawn_at(const spawn_location& where, const spawn_options& options, std::string_view actor_type,
-                              std::unique_ptr<instance_factory<M>> source) {
-  auto prepared = prepare_spawn(where, options, actor_type, source->can_restart());
+result<actor_ref<M>> spawn_at(const spawn_location& location, const spawn_options& options, std::string_view actor_type,
+                              std::unique_ptr<instance_factory<M>> factory) {
+  auto prepared = prepare_spawn(location, options, actor_type, factory->can_restart());
   if (!prepared) return fail(std::move(prepared).error());
-  const boost::intrusive_ptr<typed_cell<M>> made{new typed_cell<M>{*std::move(prepared), std::move(source)}};
-  if (const auto enrolled = add_and_start(made, where.parent.get()); !enrolled) return fail(enrolled.error());
-  return refs::typed<M>(made, &typed_cell<M>::template accept<M>);
+  const boost::intrusive_ptr<typed_cell<M>> new_cell{new typed_cell<M>{*std::move(prepared), std::move(factory)}};
+  if (const auto started = add_and_start(new_cell, location.parent.get()); !started) return fail(started.error());
+  return refs::typed<M>(new_cell, &typed_cell<M>::template accept<M>);
 }
 
 /// Creates instances of the class A, each from the same constructor arguments.
 template <typename A, typename... Args>
 class typed_instance_factory final : public instance_factory<typename A::message_type> {
  public:
-  template <typename... Given>
-  explicit typed_instance_factory(std::in_place_t, Given&&... args) : arguments_{std::forward<Given>(args)...} {}
+  template <typename... Forwarded>
+  explicit typed_instance_factory(std::in_place_t, Forwarded&&... args)
+      : arguments_{std::forward<Forwarded>(args)...} {}
 
   [[nodiscard]] std::unique_ptr<actor<typename A::message_type>> make() override {
-    if constexpr (copies) {
+    if constexpr (is_copyable) {
       return std::apply([](const Args&... args) { return make_as<actor<typename A::message_type>, A>(Args(args)...); },
                         arguments_);
     } else {
@@ -194,10 +195,10 @@ class typed_instance_factory final : public instance_factory<typename A::message
                         arguments_);
     }
   }
-  [[nodiscard]] bool can_restart() const noexcept override { return copies; }
+  [[nodiscard]] bool can_restart() const noexcept override { return is_copyable; }
 
  private:
-  static constexpr bool copies = (std::is_copy_constructible_v<Args> && ...);
+  static constexpr bool is_copyable = (std::is_copy_constructible_v<Args> && ...);
   std::tuple<Args...> arguments_;
 };
 
@@ -220,20 +221,20 @@ class function_actor final : public actor<M> {
   Function function_;
 };
 
-template <typename Where>
+template <typename Derived>
 template <typename T, typename... Args>
-auto spawning<Where>::start(const spawn_location& where, const spawn_options& options, Args&&... args) {
+auto spawning<Derived>::start(const spawn_location& location, const spawn_options& options, Args&&... args) {
   if constexpr (actor_class<T>) {
     return spawn_at<typename T::message_type>(
-        where, options, compiler_name<T>(),
+        location, options, compiler_name<T>(),
         make_as<instance_factory<typename T::message_type>, typed_instance_factory<T, std::decay_t<Args>...>>(
             std::in_place, std::forward<Args>(args)...));
   } else {
     static_assert(sizeof...(Args) == 1,
                   "use spawn<ActorClass>(name, constructor arguments) or spawn<Message>(name, function)");
-    using source_type = typed_instance_factory<function_actor<T, std::decay_t<Args>...>, std::decay_t<Args>...>;
-    return spawn_at<T>(where, options, type_of<T>.log_name,
-                       make_as<instance_factory<T>, source_type>(std::in_place, std::forward<Args>(args)...));
+    using factory_type = typed_instance_factory<function_actor<T, std::decay_t<Args>...>, std::decay_t<Args>...>;
+    return spawn_at<T>(location, options, type_of<T>.log_name,
+                       make_as<instance_factory<T>, factory_type>(std::in_place, std::forward<Args>(args)...));
   }
 }
 
@@ -287,8 +288,8 @@ void actor_context<M>::stop() {
 }
 
 template <typename M>
-void actor_context<M>::stop(const any_ref& target, stop_when when) const {
-  if (target) actor_kernel::refs::target(target)->handle_stop(when);
+void actor_context<M>::stop(const any_ref& target, stop_when stop_mode) const {
+  if (target) actor_kernel::refs::target(target)->handle_stop(stop_mode);
 }
 
 template <typename M>
