@@ -12,14 +12,17 @@ namespace {
 /// The placeholder message type of actors whose real type is unknown. Users cannot send it.
 struct no_message {};
 
-any_ref ref_of(const receptionist::row& listed) {
-  const receptionist::row_resolver& resolver = *listed.origin->resolver;
-  if (!listed.origin->is_own) return message::remote_ref_of<no_message>(resolver.system(), resolver.address_of(listed));
+any_ref ref_of(const receptionist::row& registration) {
+  const receptionist::row_resolver& resolver = *registration.origin->resolver;
+  if (!registration.origin->is_own)
+    return message::remote_ref_of<no_message>(resolver.system(), resolver.address_of(registration));
   using namespace actor_kernel;
-  if (endpoint_ptr found = resolver.system()->find(listed.path.view(), actor_incarnation{listed.incarnation})) {
-    return refs::any(std::move(found));
+  if (endpoint_ptr target =
+          resolver.system()->find(registration.path.view(), actor_incarnation{registration.incarnation})) {
+    return refs::any(std::move(target));
   }
-  return refs::any(endpoint_ptr{new stopped_endpoint<no_message>{resolver.system(), resolver.address_of(listed)}});
+  return refs::any(
+      endpoint_ptr{new stopped_endpoint<no_message>{resolver.system(), resolver.address_of(registration)}});
 }
 
 }  // namespace
@@ -28,8 +31,8 @@ std::vector<any_listing::entry> any_listing::entries() const {
   std::vector<entry> out;
   if (!rows_) return out;
   out.reserve(rows_->size());
-  rows_->for_each([&](const receptionist::row& listed) {
-    out.push_back({ref_of(listed), std::string{listed.type.view()}, rows_->is_reachable(listed)});
+  rows_->for_each([&](const receptionist::row& registration) {
+    out.push_back({ref_of(registration), std::string{registration.type.view()}, rows_->is_reachable(registration)});
   });
   return out;
 }

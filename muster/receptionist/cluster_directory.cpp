@@ -10,8 +10,8 @@ namespace muster::receptionist {
 
 namespace {
 
-reachability::state state_of(cluster::registration_news::reach now) noexcept {
-  switch (now) {
+reachability::state state_of(cluster::registration_news::reach status) noexcept {
+  switch (status) {
     case cluster::registration_news::reach::reachable: return reachability::state::reachable;
     case cluster::registration_news::reach::unreachable: return reachability::state::unreachable;
     case cluster::registration_news::reach::gone: return reachability::state::gone;
@@ -31,13 +31,13 @@ class cluster_directory::listener final : public cluster::registration_observer 
 
   /// A null callback stops the forwarding.
   void set_callback(callback next) {
-    to_.with([&](callback& present) { present.swap(next); });
+    callback_.with([&](callback& current) { current.swap(next); });
   }
 
   void handle_news(const cluster::registration_news& news) override {
     directory_update out;
-    for (const gossip::change& changed : news.changes) {
-      if (changed.origin.node != self_) out.changes.push_back(changed);
+    for (const gossip::change& change : news.changes) {
+      if (change.origin.node != self_) out.changes.push_back(change);
     }
     for (const auto& update : news.nodes)
       out.reachability_changes.push_back({cluster::to_origin(update.node), state_of(update.state)});
@@ -50,33 +50,34 @@ class cluster_directory::listener final : public cluster::registration_observer 
     }
     if (news.closed) out.closed = directory_update::closing{news.closed->reason, news.closed->is_failure};
     out.reopened = news.reopened;
-    if (!out.changes.empty() || !out.reachability_changes.empty() || out.closed || out.reopened) tell(std::move(out));
+    if (!out.changes.empty() || !out.reachability_changes.empty() || out.closed || out.reopened) notify(std::move(out));
   }
 
-  void tell(directory_update news) const {
-    if (const callback to = to_.with([](const callback& present) { return present; })) (*to)(std::move(news));
+  void notify(directory_update update) const {
+    if (const callback on_update = callback_.with([](const callback& current) { return current; }))
+      (*on_update)(std::move(update));
   }
 
  private:
   const gossip::node_id self_;
-  actor_kernel::guarded<callback> to_;
+  actor_kernel::guarded<callback> callback_;
 };
 
 cluster_directory::cluster_directory(std::shared_ptr<cluster::node> cluster_node)
     : node_{std::move(cluster_node)},
       self_{node_->self().name},
       listener_{std::make_shared<listener>(self_)},
-      own_{node_, [to = listener_](const gossip::registration& registration, const error& why) {
-             directory_update out;
-             out.refused.push_back({registration, why.message});
-             to->tell(std::move(out));
-           }} {}
+      registrar_{node_, [observer = listener_](const gossip::registration& registration, const error& cause) {
+                   directory_update out;
+                   out.refused.push_back({registration, cause.message});
+                   observer->notify(std::move(out));
+                 }} {}
 
 cluster_directory::~cluster_directory() = default;
 
 bool cluster_directory::is_same(const directory& other) const noexcept {
-  const auto* const alike = dynamic_cast<const cluster_directory*>(&other);
-  return alike != nullptr && alike->node_->is_same(*node_);
+  const auto* const typed_other = dynamic_cast<const cluster_directory*>(&other);
+  return typed_other != nullptr && typed_other->node_->is_same(*node_);
 }
 
 bool cluster_directory::is_open() const {
@@ -84,20 +85,20 @@ bool cluster_directory::is_open() const {
   return phase != cluster::phase::leaving && phase != cluster::phase::ended;
 }
 
-void cluster_directory::attach(std::function<void(directory_update)> tell) {
-  listener_->set_callback(std::make_shared<const std::function<void(directory_update)>>(std::move(tell)));
-  node_->post([to = listener_](cluster::registrations& all) {
+void cluster_directory::attach(std::function<void(directory_update)> on_update) {
+  listener_->set_callback(std::make_shared<const std::function<void(directory_update)>>(std::move(on_update)));
+  node_->post([observer = listener_](cluster::registrations& registrations) {
     // Remove any registrations that an earlier receptionist left behind.
-    all.withdraw_own();
-    all.observe(to);
+    registrations.withdraw_own();
+    registrations.observe(observer);
   });
 }
 
 void cluster_directory::detach() {
   listener_->set_callback(nullptr);
-  node_->post([from = listener_](cluster::registrations& all) {
-    all.stop_observing(*from);
-    all.withdraw_own();
+  node_->post([observer = listener_](cluster::registrations& registrations) {
+    registrations.stop_observing(*observer);
+    registrations.withdraw_own();
   });
 }
 

@@ -28,15 +28,15 @@ class cluster_directory final : public directory {
     return node_->set_gossip_interval(interval);
   }
 
-  void attach(std::function<void(directory_update)> tell) override;
+  void attach(std::function<void(directory_update)> on_update) override;
   void detach() override;
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override {
-    return own_.add(key, entry);
+    return registrar_.add(key, entry);
   }
-  void remove(const gossip::shared_text& key, const gossip::entry& entry) override { own_.remove(key, entry); }
+  void remove(const gossip::shared_text& key, const gossip::entry& entry) override { registrar_.remove(key, entry); }
   [[nodiscard]] bool is_open() const override;
-  void forget_own() override { own_.reset(); }
-  void commit() override { own_.commit(); }
+  void forget_own() override { registrar_.reset(); }
+  void commit() override { registrar_.commit(); }
 
  private:
   class listener;
@@ -44,7 +44,7 @@ class cluster_directory final : public directory {
   const std::shared_ptr<cluster::node> node_;
   const gossip::node_id self_;
   const std::shared_ptr<listener> listener_;
-  cluster::registrar own_;
+  cluster::registrar registrar_;
 };
 
 }  // namespace muster::receptionist

@@ -39,35 +39,35 @@ class alignas(Item) counted_array {
   template <typename... Args>
   [[nodiscard]] static pointer make(std::span<Item> items, bool marked, Args&&... args) {
     static_assert(std::is_nothrow_move_constructible_v<Item>);
-    void* const space = ::operator new(sizeof(Self) + items.size() * sizeof(Item));
-    Self* const made = ::new (space) Self(std::forward<Args>(args)...);
-    std::uninitialized_move(items.begin(), items.end(), reinterpret_cast<Item*>(made + 1));
-    static_cast<counted_array*>(made)->count_ = static_cast<std::uint32_t>(items.size()) & count_max;
-    static_cast<counted_array*>(made)->marked_ = marked;
-    return pointer{made};
+    void* const storage = ::operator new(sizeof(Self) + items.size() * sizeof(Item));
+    Self* const object = ::new (storage) Self(std::forward<Args>(args)...);
+    std::uninitialized_move(items.begin(), items.end(), reinterpret_cast<Item*>(object + 1));
+    static_cast<counted_array*>(object)->count_ = static_cast<std::uint32_t>(items.size()) & count_max;
+    static_cast<counted_array*>(object)->marked_ = marked;
+    return pointer{object};
   }
   /// Creates an object without items, followed by `bytes` of raw storage that `Self` manages.
   template <typename... Args>
   [[nodiscard]] static Self* make_with_storage(std::size_t bytes, bool marked, Args&&... args) {
-    void* const space = ::operator new(sizeof(Self) + bytes);
-    Self* const made = ::new (space) Self(std::forward<Args>(args)...);
-    static_cast<counted_array*>(made)->marked_ = marked;
-    return made;
+    void* const storage = ::operator new(sizeof(Self) + bytes);
+    Self* const object = ::new (storage) Self(std::forward<Args>(args)...);
+    static_cast<counted_array*>(object)->marked_ = marked;
+    return object;
   }
 
  private:
   friend void intrusive_ptr_add_ref(const Self* object) noexcept {
-    static_cast<const counted_array*>(object)->holders_.fetch_add(1, std::memory_order_relaxed);
+    static_cast<const counted_array*>(object)->ref_count_.fetch_add(1, std::memory_order_relaxed);
   }
   friend void intrusive_ptr_release(const Self* object) noexcept {
-    if (static_cast<const counted_array*>(object)->holders_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+    if (static_cast<const counted_array*>(object)->ref_count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
     const auto items = object->items();
     std::destroy(items.begin(), items.end());
     object->~Self();
     ::operator delete(const_cast<Self*>(object));
   }
 
-  mutable std::atomic<std::uint32_t> holders_{0};
+  mutable std::atomic<std::uint32_t> ref_count_{0};
   static constexpr std::uint32_t count_max = 0x7fff'ffffU;
   std::uint32_t count_ : 31 {0};
   bool marked_ : 1 {false};

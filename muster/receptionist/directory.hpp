@@ -29,7 +29,7 @@ struct reachability {
 /// A local registration that `directory::add` accepted, but that later exceeded a limit.
 struct late_refusal {
   gossip::registration registration;
-  std::string reason;  ///< a sentence that names the limit
+  std::string reason;  ///< a message that names the limit
 };
 
 /// One batch of changes that a directory reports to the receptionist.
@@ -44,7 +44,7 @@ struct directory_update {
   std::vector<late_refusal> refused{};
   /// The directory accepts no more registrations.
   struct closing {
-    std::string reason;      ///< a sentence
+    std::string reason;      ///< a message
     bool is_failure{false};  ///< if true, the existing local registrations are not valid any more
   };
   std::optional<closing> closed{};
@@ -78,10 +78,10 @@ class directory {
   /// May be called only before `attach`. Fails with `invalid_argument` or `conflict`.
   [[nodiscard]] virtual result<void> set_gossip_interval(duration) { return {}; }
 
-  /// Calls `tell` with the current state, and then with each batch of changes, in order. Calls come from any thread,
+  /// Calls `on_update` with the current state, then with each batch of changes, in order. Calls come from any thread,
   /// but never from inside `attach`. A call that has already begun may finish after `detach`.
-  virtual void attach(std::function<void(directory_update)> tell) = 0;
-  /// Stops the calls of `tell` and withdraws all local registrations.
+  virtual void attach(std::function<void(directory_update)> on_update) = 0;
+  /// Stops the calls of `on_update` and withdraws all local registrations.
   virtual void detach() = 0;
 
   /// Adds a new local registration, which the next `commit` sends to other nodes. It can fail with `limit_exceeded` or

@@ -16,26 +16,26 @@ namespace {
 
 class routing : public ::testing::Test {
  protected:
-  test_system t_;
+  test_system env_;
   std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
-  handle receptionist_{start(t_.system, cluster_)};
+  handle receptionist_{start(env_.system, cluster_)};
   std::vector<std::unique_ptr<probe<api_message>>> workers_;
 
-  void SetUp() override { t_.run(); }
+  void SetUp() override { env_.run(); }
   void add_worker() {
-    workers_.push_back(
-        std::make_unique<probe<api_message>>(t_.system, spawn_options{.name = "w" + std::to_string(workers_.size())}));
+    workers_.push_back(std::make_unique<probe<api_message>>(
+        env_.system, spawn_options{.name = "w" + std::to_string(workers_.size())}));
     receptionist_.tell(register_{api_key, workers_.back()->ref()}.while_alive());
-    t_.run();
+    env_.run();
   }
   std::vector<std::size_t> loads() {
-    t_.run();
+    env_.run();
     std::vector<std::size_t> out;
-    for (const auto& one : workers_) out.push_back(one->take().size());
+    for (const auto& worker : workers_) out.push_back(worker->take().size());
     return out;
   }
   [[nodiscard]] static auto by_number() {
-    return group_router<api_message>::by_hash([](const api_message& m) { return std::to_string(m.number); });
+    return group_router<api_message>::by_hash([](const api_message& job) { return std::to_string(job.number); });
   }
 };
 
@@ -47,8 +47,8 @@ TEST_F(routing, by_round_robin_shares_messages_equally_as_actors_come_and_go) {
   add_worker();
   for (int i = 0; i < 9; ++i) router.tell(api_message{i});
   EXPECT_EQ(loads(), (std::vector<std::size_t>{3, 3, 3}));
-  t_.system.stop(workers_[0]->ref());
-  t_.run();
+  env_.system.stop(workers_[0]->ref());
+  env_.run();
   for (int i = 0; i < 6; ++i) router.tell(api_message{i});
   EXPECT_EQ(loads(), (std::vector<std::size_t>{0, 3, 3}));
 }
@@ -81,12 +81,12 @@ TEST_F(routing, by_hash_maps_equal_keys_to_one_actor_and_moves_only_the_keys_of_
     EXPECT_EQ(router.pick(api_message{i}), before[i]);
   }
   EXPECT_EQ(used.size(), 5U);
-  const any_ref gone = workers_[2]->ref();
-  t_.system.stop(gone);
-  t_.run();
+  const any_ref stopped = workers_[2]->ref();
+  env_.system.stop(stopped);
+  env_.run();
   for (const auto& [number, chosen] : before) {
-    if (chosen == gone) {
-      EXPECT_NE(router.pick(api_message{number}), gone);
+    if (chosen == stopped) {
+      EXPECT_NE(router.pick(api_message{number}), stopped);
     } else {
       EXPECT_EQ(router.pick(api_message{number}), chosen);
     }
@@ -98,13 +98,13 @@ TEST_F(routing, by_hash_gives_a_restarted_actor_the_same_keys) {
   for (int i = 0; i < 5; ++i) add_worker();
   std::vector<std::string> before;
   for (int i = 0; i < 500; ++i) before.push_back(router.pick(api_message{i}).path());
-  const any_ref gone = workers_[2]->ref();
-  t_.system.stop(gone);
-  t_.run();
-  const probe<api_message> again{t_.system, {.name = "w2"}};
-  receptionist_.tell(register_{api_key, again.ref()});
-  t_.run();
-  ASSERT_NE(any_ref{again.ref()}, gone);
+  const any_ref stopped = workers_[2]->ref();
+  env_.system.stop(stopped);
+  env_.run();
+  const probe<api_message> restarted{env_.system, {.name = "w2"}};
+  receptionist_.tell(register_{api_key, restarted.ref()});
+  env_.run();
+  ASSERT_NE(any_ref{restarted.ref()}, stopped);
   std::vector<std::string> after;
   for (int i = 0; i < 500; ++i) after.push_back(router.pick(api_message{i}).path());
   EXPECT_EQ(after, before);
@@ -113,17 +113,17 @@ TEST_F(routing, by_hash_gives_a_restarted_actor_the_same_keys) {
 TEST_F(routing, by_hash_does_not_depend_on_the_order_of_the_refs) {
   for (int i = 0; i < 5; ++i) add_worker();
   const auto refs = receptionist_.lookup(api_key).refs;
-  std::vector<actor_ref<api_message>> turned{refs.begin(), refs.end()};
-  std::rotate(turned.begin(), turned.begin() + 2, turned.end());
-  std::swap(turned[0], turned[3]);
+  std::vector<actor_ref<api_message>> shuffled{refs.begin(), refs.end()};
+  std::rotate(shuffled.begin(), shuffled.begin() + 2, shuffled.end());
+  std::swap(shuffled[0], shuffled[3]);
   for (int i = 0; i < 500; ++i) {
-    EXPECT_EQ(turned[by_number()(turned, api_message{i})], refs[by_number()(refs.view(), api_message{i})]);
+    EXPECT_EQ(shuffled[by_number()(shuffled, api_message{i})], refs[by_number()(refs.view(), api_message{i})]);
   }
 }
 
 TEST(rendezvous_rank, depends_on_node_and_path_but_not_on_incarnations) {
-  const auto rank = [](const char* node, std::uint64_t life, const char* path, std::uint64_t actor) {
-    return rendezvous_rank(7, {{node, node_incarnation{life}}, path, actor_incarnation{actor}});
+  const auto rank = [](const char* node, std::uint64_t incarnation, const char* path, std::uint64_t actor) {
+    return rendezvous_rank(7, {{node, node_incarnation{incarnation}}, path, actor_incarnation{actor}});
   };
   EXPECT_EQ(rank("n1", 1, "/user/a", 5), rank("n1", 2, "/user/a", 6));
   EXPECT_NE(rank("n1", 1, "/user/a", 5), rank("n2", 1, "/user/a", 5));
@@ -147,7 +147,7 @@ TEST_F(routing, skips_unreachable_actors) {
   add_worker();
   cluster_->tell("api-service", "n2", "/user/x");
   cluster_->tell("n2", reachability::state::unreachable);
-  t_.run();
+  env_.run();
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 4; ++i) router.tell(api_message{i});
   EXPECT_EQ(loads(), std::vector<std::size_t>{4});
@@ -157,11 +157,11 @@ TEST_F(routing, without_an_actor_gives_a_dead_letter_or_an_error) {
   const group_router<api_message> router{receptionist_, api_key};
   router.tell(api_message{1});
   EXPECT_EQ(router.broadcast(api_message{1}), 0U);
-  EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unreachable), 2U);
-  const auto told = router.try_tell(api_message{1});
-  ASSERT_FALSE(told);
-  EXPECT_EQ(told.error().code, errc::unavailable);
-  EXPECT_EQ(told.error().message, "no reachable actor is registered under 'api-service'");
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 2U);
+  const auto sent = router.try_tell(api_message{1});
+  ASSERT_FALSE(sent);
+  EXPECT_EQ(sent.error().code, errc::unavailable);
+  EXPECT_EQ(sent.error().message, "no reachable actor is registered under 'api-service'");
   EXPECT_FALSE(router.pick(api_message{1}));
   EXPECT_FALSE(router.pick_least_in_flight().first);
 }

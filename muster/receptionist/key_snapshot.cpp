@@ -11,9 +11,9 @@ namespace muster::receptionist {
 namespace {
 
 constexpr std::size_t chunk_rows_max = 256;
-constexpr std::size_t chunk_rows_usual = 128;
+constexpr std::size_t chunk_rows_target = 128;
 /// A chunk with fewer rows than this is merged with the next one, so that removals do not leave many tiny chunks.
-constexpr std::size_t chunk_rows_least = 32;
+constexpr std::size_t chunk_rows_min = 32;
 
 /// Returns true if `visit(origin)` is true for any origin that is in exactly one of the two sets.
 template <typename Visit>
@@ -38,19 +38,19 @@ class builder {
  public:
   explicit builder(std::size_t chunks_before) { chunks_.reserve(chunks_before + 1); }
 
-  [[nodiscard]] bool wants_more() const noexcept { return !rows_.empty() && rows_.size() < chunk_rows_least; }
+  [[nodiscard]] bool is_underfull() const noexcept { return !rows_.empty() && rows_.size() < chunk_rows_min; }
   void add(const row& value) { rows_.push_back(value); }
   void add_all(std::span<const row> rows) { rows_.insert(rows_.end(), rows.begin(), rows.end()); }
-  void share(const chunk_ptr& whole) {
-    cut();
-    chunks_.push_back(whole);
+  void share(const chunk_ptr& unchanged) {
+    flush();
+    chunks_.push_back(unchanged);
   }
   /// Makes chunks of the rows that were added.
-  void cut() {
+  void flush() {
     const std::size_t count = rows_.size();
     const std::size_t pieces = count == 0                ? 0
                                : count <= chunk_rows_max ? 1
-                                                         : (count + chunk_rows_usual - 1) / chunk_rows_usual;
+                                                         : (count + chunk_rows_target - 1) / chunk_rows_target;
     for (std::size_t i = 0; i < pieces; ++i) {
       const std::size_t begin = count * i / pieces;
       const std::size_t end = count * (i + 1) / pieces;
@@ -71,30 +71,30 @@ class builder {
 /// few removed origins have rows at any time.
 class hidden_rows {
  public:
-  hidden_rows(const snapshot_ptr& in, const unreachable_ptr& now) {
-    if (!in || !now) return;
-    for (const origin_ptr& removed : now->gone) {
-      if (in->has_rows_of(removed)) of_.push_back(removed);
+  hidden_rows(const snapshot_ptr& snapshot, const unreachable_ptr& unreachable) {
+    if (!snapshot || !unreachable) return;
+    for (const origin_ptr& removed : unreachable->gone) {
+      if (snapshot->has_rows_of(removed)) origins_.push_back(removed);
     }
   }
-  [[nodiscard]] bool contain(const row& which) const noexcept {
-    return !of_.empty() && std::ranges::find(of_, which.origin) != of_.end();
+  [[nodiscard]] bool contains(const row& value) const noexcept {
+    return !origins_.empty() && std::ranges::find(origins_, value.origin) != origins_.end();
   }
   /// The rows of one origin are adjacent, so a binary search finds them.
-  [[nodiscard]] bool are_in(std::span<const row> rows) const noexcept {
-    return std::ranges::any_of(of_, [&](const origin_ptr& removed) {
+  [[nodiscard]] bool any_in(std::span<const row> rows) const noexcept {
+    return std::ranges::any_of(origins_, [&](const origin_ptr& removed) {
       const auto found = std::ranges::lower_bound(rows, row{removed, {}, 0, {}});
       return found != rows.end() && found->origin == removed;
     });
   }
 
  private:
-  std::vector<origin_ptr> of_;
+  std::vector<origin_ptr> origins_;
 };
 
 void merge(builder& into, std::span<const row> rows, std::span<const edit> edits, const hidden_rows& hidden) {
   const auto keep = [&](const row& old_row) {
-    if (!hidden.contain(old_row)) into.add(old_row);
+    if (!hidden.contains(old_row)) into.add(old_row);
   };
   auto old_row = rows.begin();
   for (const edit& change : edits) {
@@ -109,19 +109,19 @@ void merge(builder& into, std::span<const row> rows, std::span<const edit> edits
 }
 
 /// Compares origins by their ids. Unlike `operator<=>`, it treats two `origin_record`s with the same id as equal.
-std::strong_ordering order_of_content(const row& a, const row& b) noexcept {
+std::strong_ordering compare_content(const row& a, const row& b) noexcept {
   if (a.origin != b.origin) {
     if (const auto origins = a.origin->id <=> b.origin->id; origins != 0) return origins;
   }
   if (!a.path.is_same_block(b.path)) {
     if (const auto paths = a.path <=> b.path; paths != 0) return paths;
   }
-  if (const auto lives = a.incarnation <=> b.incarnation; lives != 0) return lives;
+  if (const auto incarnations = a.incarnation <=> b.incarnation; incarnations != 0) return incarnations;
   return a.type.is_same_block(b.type) ? std::strong_ordering::equal : a.type <=> b.type;
 }
 
 /// False for an actor of another node whose message type has no name. Such a row matches no message type.
-bool is_named(const row& value) noexcept { return value.origin->is_own || !value.type.empty(); }
+bool has_matchable_type(const row& value) noexcept { return value.origin->is_own || !value.type.empty(); }
 
 }  // namespace
 
@@ -130,14 +130,14 @@ std::strong_ordering operator<=>(const row& a, const row& b) noexcept {
     if (const auto origins = a.origin->id <=> b.origin->id; origins != 0) return origins;
     return std::compare_three_way{}(a.origin.get(), b.origin.get());
   }
-  return order_of_content(a, b);
+  return compare_content(a, b);
 }
 
 chunk::pointer chunk::from_rows(std::span<row> rows) { return make(rows, have_one_type(rows)); }
 
 bool chunk::have_one_type(std::span<const row> rows) noexcept {
-  return std::ranges::all_of(rows,
-                             [&](const row& value) { return is_named(value) && value.type == rows.front().type; });
+  return std::ranges::all_of(
+      rows, [&](const row& value) { return has_matchable_type(value) && value.type == rows.front().type; });
 }
 
 origin_record::origin_record(gossip::origin_id origin, bool is_this_node, std::shared_ptr<row_resolver> shared_resolver)
@@ -153,58 +153,58 @@ bool unreachable_origins::is_gone(const origin_ptr& origin) const noexcept {
 
 snapshot_ptr key_snapshot::merged(const gossip::shared_text& key, const snapshot_ptr& base, std::span<const edit> edits,
                                   unreachable_ptr unreachable) {
-  const std::size_t old = base ? base->chunk_count() : 0;
-  builder made{old};
+  const std::size_t base_chunks = base ? base->chunk_count() : 0;
+  builder out{base_chunks};
   const hidden_rows hidden{base, unreachable};
-  if (old == 0) merge(made, {}, edits, hidden);
+  if (base_chunks == 0) merge(out, {}, edits, hidden);
   auto next = edits.begin();
-  for (std::size_t i = 0; i < old; ++i) {
+  for (std::size_t i = 0; i < base_chunks; ++i) {
     // Edits before the first row of the next chunk belong to this chunk.
-    const auto end = i + 1 == old
+    const auto end = i + 1 == base_chunks
                          ? edits.end()
                          : std::lower_bound(next, edits.end(), base->rows_of(i + 1).front(),
                                             [](const edit& change, const row& first) { return change.value < first; });
-    if (next != end || hidden.are_in(base->rows_of(i))) {
-      if (!made.wants_more()) made.cut();
-      merge(made, base->rows_of(i), {next, end}, hidden);
-    } else if (made.wants_more() || base->is_single()) {
-      made.add_all(base->rows_of(i));
+    if (next != end || hidden.any_in(base->rows_of(i))) {
+      if (!out.is_underfull()) out.flush();
+      merge(out, base->rows_of(i), {next, end}, hidden);
+    } else if (out.is_underfull() || base->is_single()) {
+      out.add_all(base->rows_of(i));
     } else {
-      made.share(base->items()[i]);
+      out.share(base->items()[i]);
     }
     next = end;
   }
-  if (row* const only = made.only_row()) return of_one(key, std::move(*only), std::move(unreachable));
-  made.cut();
-  std::vector<chunk_ptr>& chunks = made.chunks();
+  if (row* const only = out.only_row()) return from_row(key, std::move(*only), std::move(unreachable));
+  out.flush();
+  std::vector<chunk_ptr>& chunks = out.chunks();
   if (chunks.empty()) return nullptr;
-  std::size_t rows = 0;
-  for (const chunk_ptr& part : chunks) rows += part->items().size();
+  std::size_t row_count = 0;
+  for (const chunk_ptr& part : chunks) row_count += part->items().size();
   const row& first = chunks.front()->items().front();
   const bool mixed = !std::ranges::all_of(
       chunks, [&](const chunk_ptr& part) { return part->has_one_type() && part->items().front().type == first.type; });
-  return make(chunks, mixed, key, rows, std::move(unreachable));
+  return make(chunks, mixed, key, row_count, std::move(unreachable));
 }
 
 snapshot_ptr key_snapshot::merged_with(const gossip::shared_text& key, const snapshot_ptr& base, const row& value,
                                        bool is_removal, unreachable_ptr unreachable) {
   // Fast paths for adding or removing a key's only row.
-  if (!base) return of_one(key, value, std::move(unreachable));
+  if (!base) return from_row(key, value, std::move(unreachable));
   if (base->is_single() && is_removal) return nullptr;
   const edit single_edit{value, is_removal};
   return merged(key, base, {&single_edit, 1}, std::move(unreachable));
 }
 
-snapshot_ptr key_snapshot::of_one(const gossip::shared_text& key, row value, unreachable_ptr unreachable) {
+snapshot_ptr key_snapshot::from_row(const gossip::shared_text& key, row value, unreachable_ptr unreachable) {
   static_assert(std::is_nothrow_move_constructible_v<row>);
-  key_snapshot* const made =
-      make_with_storage(sizeof(row), !is_named(value), key, std::size_t{1}, std::move(unreachable));
-  ::new (static_cast<void*>(made + 1)) row(std::move(value));
-  return pointer{made};
+  key_snapshot* const snapshot =
+      make_with_storage(sizeof(row), !has_matchable_type(value), key, std::size_t{1}, std::move(unreachable));
+  ::new (static_cast<void*>(snapshot + 1)) row(std::move(value));
+  return pointer{snapshot};
 }
 
-key_snapshot::key_snapshot(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept
-    : rows_{static_cast<std::uint32_t>(rows)}, key_{std::move(key)}, unreachable_{std::move(unreachable)} {}
+key_snapshot::key_snapshot(gossip::shared_text key, std::size_t row_count, unreachable_ptr unreachable) noexcept
+    : row_count_{static_cast<std::uint32_t>(row_count)}, key_{std::move(key)}, unreachable_{std::move(unreachable)} {}
 
 key_snapshot::~key_snapshot() {
   if (is_single()) std::destroy_at(reinterpret_cast<row*>(this + 1));
@@ -220,10 +220,10 @@ key_snapshot::position key_snapshot::lower_bound(const row& registration) const 
       std::ranges::upper_bound(chunks, registration, std::ranges::less{},
                                [](const chunk_ptr& part) -> const row& { return part->items().front(); });
   if (after == chunks.begin()) return {0, 0};
-  const auto number = static_cast<std::size_t>(std::distance(chunks.begin(), after)) - 1;
-  const auto rows = chunks[number]->items();
+  const auto chunk_number = static_cast<std::size_t>(std::distance(chunks.begin(), after)) - 1;
+  const auto rows = chunks[chunk_number]->items();
   const auto found = std::ranges::lower_bound(rows, registration);
-  return {number, static_cast<std::size_t>(std::distance(rows.begin(), found))};
+  return {chunk_number, static_cast<std::size_t>(std::distance(rows.begin(), found))};
 }
 
 bool key_snapshot::is_single() const noexcept { return items().empty(); }
@@ -267,15 +267,15 @@ const snapshot_view* key_snapshot::find_view(const void* kind) const noexcept {
   return view;
 }
 
-const snapshot_view& key_snapshot::keep_view(std::unique_ptr<snapshot_view> made) const noexcept {
+const snapshot_view& key_snapshot::cache_view(std::unique_ptr<snapshot_view> new_view) const noexcept {
   const snapshot_view* first = views_.load(std::memory_order_acquire);
   while (true) {
     for (const snapshot_view* cached = first; cached != nullptr; cached = cached->next_) {
-      if (cached->kind_ == made->kind_) return *cached;
+      if (cached->kind_ == new_view->kind_) return *cached;
     }
-    made->next_ = first;
-    if (views_.compare_exchange_weak(first, made.get(), std::memory_order_acq_rel, std::memory_order_acquire)) {
-      return *made.release();
+    new_view->next_ = first;
+    if (views_.compare_exchange_weak(first, new_view.get(), std::memory_order_acq_rel, std::memory_order_acquire)) {
+      return *new_view.release();
     }
   }
 }
@@ -284,80 +284,85 @@ bool same_origins(const unreachable_origins* a, const unreachable_origins* b) {
   return !any_of_difference(a, b, [](const origin_ptr&) { return true; });
 }
 
-bool reachability_differs(const key_snapshot& rows, const unreachable_origins* now) noexcept {
-  const unreachable_origins* const then = rows.unreachable().get();
-  const auto has_rows = [&](const origin_ptr& one) { return rows.has_rows_of(one); };
-  if (then == now) return false;
-  return any_of_difference(then, now, has_rows) || (now != nullptr && std::ranges::any_of(now->gone, has_rows));
+bool reachability_differs(const key_snapshot& rows, const unreachable_origins* unreachable) noexcept {
+  const unreachable_origins* const previous = rows.unreachable().get();
+  const auto has_rows = [&](const origin_ptr& origin) { return rows.has_rows_of(origin); };
+  if (previous == unreachable) return false;
+  return any_of_difference(previous, unreachable, has_rows) ||
+         (unreachable != nullptr && std::ranges::any_of(unreachable->gone, has_rows));
 }
 
-snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& now) {
-  if (!rows || !reachability_differs(*rows, now.get())) return rows;
-  return key_snapshot::merged(rows->key(), rows, {}, now);
+snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& unreachable) {
+  if (!rows || !reachability_differs(*rows, unreachable.get())) return rows;
+  return key_snapshot::merged(rows->key(), rows, {}, unreachable);
 }
 
 bool same_content(const snapshot_ptr& a, const snapshot_ptr& b) noexcept {
   if (a == b) return true;
   if (!a || !b || a->size() != b->size()) return false;
   const bool share_chunks = a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
-  std::size_t i = 0, j = 0, at = 0, bt = 0;  // chunk and offset on both sides
+  std::size_t i = 0, j = 0, offset_a = 0, offset_b = 0;  // i and j are chunk numbers
   while (i < a->chunk_count() && j < b->chunk_count()) {
-    if (at == 0 && bt == 0 && share_chunks && a->items()[i] == b->items()[j]) {
+    if (offset_a == 0 && offset_b == 0 && share_chunks && a->items()[i] == b->items()[j]) {
       ++i, ++j;
       continue;
     }
-    const row& row_of_a = a->rows_of(i)[at];
-    const row& row_of_b = b->rows_of(j)[bt];
-    if (order_of_content(row_of_a, row_of_b) != 0 || a->is_reachable(row_of_a) != b->is_reachable(row_of_b)) {
+    const row& row_of_a = a->rows_of(i)[offset_a];
+    const row& row_of_b = b->rows_of(j)[offset_b];
+    if (compare_content(row_of_a, row_of_b) != 0 || a->is_reachable(row_of_a) != b->is_reachable(row_of_b)) {
       return false;
     }
-    if (++at == a->rows_of(i).size()) ++i, at = 0;
-    if (++bt == b->rows_of(j).size()) ++j, bt = 0;
+    if (++offset_a == a->rows_of(i).size()) ++i, offset_a = 0;
+    if (++offset_b == b->rows_of(j).size()) ++j, offset_b = 0;
   }
   return true;
 }
 
 bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_view type) noexcept {
-  const auto is_seen = [&](const row& value) { return is_named(value) && value.type.view() == type; };
-  const auto is_seen_whole = [&](const snapshot_ptr& of) { return !of || (!of->is_mixed() && is_seen(of->front())); };
-  if (is_seen_whole(a) && is_seen_whole(b)) return true;
+  const auto has_type = [&](const row& value) { return has_matchable_type(value) && value.type.view() == type; };
+  const auto all_have_type = [&](const snapshot_ptr& snapshot) {
+    return !snapshot || (!snapshot->is_mixed() && has_type(snapshot->front()));
+  };
+  if (all_have_type(a) && all_have_type(b)) return true;
 
   struct cursor {
-    const key_snapshot* in;
+    const key_snapshot* snapshot;
     std::size_t chunk{0};
     std::size_t offset{0};
 
-    [[nodiscard]] bool is_end() const noexcept { return in == nullptr || chunk == in->chunk_count(); }
-    [[nodiscard]] const row& at() const noexcept { return in->rows_of(chunk)[offset]; }
+    [[nodiscard]] bool is_end() const noexcept { return snapshot == nullptr || chunk == snapshot->chunk_count(); }
+    [[nodiscard]] const row& current() const noexcept { return snapshot->rows_of(chunk)[offset]; }
     /// Advances by one row. Returns true on leaving the chunk.
     bool step() noexcept {
-      if (++offset < in->rows_of(chunk).size()) return false;
+      if (++offset < snapshot->rows_of(chunk).size()) return false;
       ++chunk, offset = 0;
       return true;
     }
   };
-  cursor x{a.get()};
-  cursor y{b.get()};
+  cursor left{a.get()};
+  cursor right{b.get()};
   const bool share_chunks = a && b && a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
   // Advances to the next row of this type or to the end, and returns true. If it enters a new chunk first, it stops
   // there and returns false, so that the caller can skip a chunk that both snapshots share.
-  const auto seek = [&](cursor& of) {
-    while (!of.is_end() && !is_seen(of.at())) {
-      if (of.step()) return of.is_end();
+  const auto seek = [&](cursor& side) {
+    while (!side.is_end() && !has_type(side.current())) {
+      if (side.step()) return side.is_end();
     }
     return true;
   };
   while (true) {
-    if (share_chunks && x.offset == 0 && y.offset == 0 && !x.is_end() && !y.is_end() &&
-        a->items()[x.chunk] == b->items()[y.chunk]) {
-      ++x.chunk, ++y.chunk;
+    if (share_chunks && left.offset == 0 && right.offset == 0 && !left.is_end() && !right.is_end() &&
+        a->items()[left.chunk] == b->items()[right.chunk]) {
+      ++left.chunk, ++right.chunk;
       continue;
     }
-    if (!seek(x) || !seek(y)) continue;
-    if (x.is_end() || y.is_end()) return x.is_end() != y.is_end();
-    if (order_of_content(x.at(), y.at()) != 0 || a->is_reachable(x.at()) != b->is_reachable(y.at())) return true;
-    x.step();
-    y.step();
+    if (!seek(left) || !seek(right)) continue;
+    if (left.is_end() || right.is_end()) return left.is_end() != right.is_end();
+    if (compare_content(left.current(), right.current()) != 0 ||
+        a->is_reachable(left.current()) != b->is_reachable(right.current()))
+      return true;
+    left.step();
+    right.step();
   }
 }
 

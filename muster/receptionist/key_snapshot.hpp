@@ -112,7 +112,7 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
   ~key_snapshot();
 
   [[nodiscard]] const gossip::shared_text& key() const noexcept { return key_; }
-  [[nodiscard]] std::size_t size() const noexcept { return rows_; }
+  [[nodiscard]] std::size_t size() const noexcept { return row_count_; }
   [[nodiscard]] bool contains(const row& registration) const noexcept;
   [[nodiscard]] bool is_reachable(const row& registration) const noexcept {
     return unreachable_ == nullptr || !unreachable_->contains(registration.origin);
@@ -127,19 +127,19 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
   /// false.
   template <typename Visit>
   void visit_from(const row& from, Visit&& visit) const {
-    const auto [number, offset] = lower_bound(from);
+    const auto [chunk_number, offset] = lower_bound(from);
     std::size_t begin = offset;
-    for (std::size_t i = number; i < chunk_count(); ++i, begin = 0) {
+    for (std::size_t i = chunk_number; i < chunk_count(); ++i, begin = 0) {
       const auto rows = rows_of(i);
-      for (std::size_t at = begin; at < rows.size(); ++at) {
-        if (!visit(rows[at])) return;
+      for (std::size_t j = begin; j < rows.size(); ++j) {
+        if (!visit(rows[j])) return;
       }
     }
   }
   template <typename Visit>
   void for_each(Visit&& visit) const {
     for (std::size_t i = 0; i < chunk_count(); ++i) {
-      for (const row& each : rows_of(i)) visit(each);
+      for (const row& value : rows_of(i)) visit(value);
     }
   }
 
@@ -147,7 +147,7 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
   template <typename Visit>
   void for_each_type(Visit&& visit) const {
     for (std::size_t i = 0; i < chunk_count(); ++i) {
-      for (const row& each : rows_for_types_of(i)) visit(each);
+      for (const row& value : rows_for_types_of(i)) visit(value);
     }
   }
 
@@ -156,14 +156,14 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
   template <typename Make>
   [[nodiscard]] const snapshot_view& view(const void* kind, Make&& make) const {
     if (const snapshot_view* const found = find_view(kind)) return *found;
-    return keep_view(std::forward<Make>(make)());
+    return cache_view(std::forward<Make>(make)());
   }
 
  private:
   friend counted_array;
-  key_snapshot(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept;
+  key_snapshot(gossip::shared_text key, std::size_t row_count, unreachable_ptr unreachable) noexcept;
 
-  [[nodiscard]] static pointer of_one(const gossip::shared_text& key, row value, unreachable_ptr unreachable);
+  [[nodiscard]] static pointer from_row(const gossip::shared_text& key, row value, unreachable_ptr unreachable);
   /// True if the only row is stored inline.
   [[nodiscard]] bool is_single() const noexcept;
   [[nodiscard]] std::size_t chunk_count() const noexcept;
@@ -179,20 +179,19 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
   };
   [[nodiscard]] position lower_bound(const row& registration) const noexcept;
   [[nodiscard]] const snapshot_view* find_view(const void* kind) const noexcept;
-  [[nodiscard]] const snapshot_view& keep_view(std::unique_ptr<snapshot_view> made) const noexcept;
+  [[nodiscard]] const snapshot_view& cache_view(std::unique_ptr<snapshot_view> new_view) const noexcept;
 
-  const std::uint32_t rows_;
+  const std::uint32_t row_count_;
   const gossip::shared_text key_;
   const unreachable_ptr unreachable_;
   mutable std::atomic<const snapshot_view*> views_{nullptr};
 };
 using snapshot_ptr = key_snapshot::pointer;
 
-/// True if replacing the snapshot's set of unreachable origins with `now` would hide a row or change the reachability
-/// of a row.
-[[nodiscard]] bool reachability_differs(const key_snapshot& rows, const unreachable_origins* now) noexcept;
-/// Returns a snapshot whose set of unreachable origins is `now`, or the same snapshot if that changes nothing.
-[[nodiscard]] snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& now);
+/// True if applying the set `unreachable` to the snapshot would hide a row or change its reachability.
+[[nodiscard]] bool reachability_differs(const key_snapshot& rows, const unreachable_origins* unreachable) noexcept;
+/// Returns a copy with the set `unreachable` applied, or the same snapshot if that changes nothing.
+[[nodiscard]] snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& unreachable);
 
 /// True if both have the same registrations and reachability. Shared chunks are skipped.
 [[nodiscard]] bool same_content(const snapshot_ptr& a, const snapshot_ptr& b) noexcept;

@@ -28,16 +28,16 @@ class ref_list {
 
   [[nodiscard]] std::span<const actor_ref<T>> view() const {
     if (!rows_) return {};
-    const auto& made = receptionist::typed_rows<T>::cached(*rows_);
-    return selection_ == which::all ? made.all() : made.reachable();
+    const auto& typed = receptionist::typed_rows<T>::cached(*rows_);
+    return selection_ == which::all ? typed.all() : typed.reachable();
   }
   [[nodiscard]] bool empty() const { return view().empty(); }
   [[nodiscard]] std::size_t size() const { return view().size(); }
-  /// Aborts unless `number` is below `size()`. A listing can be empty, so check before using `[0]`.
-  [[nodiscard]] const actor_ref<T>& operator[](std::size_t number) const {
-    const auto all = view();
-    MUSTER_INVARIANT(number < all.size(), "the index of a ref is below the size of its listing");
-    return all[number];
+  /// Aborts unless `index` is below `size()`. A listing can be empty, so check before using `[0]`.
+  [[nodiscard]] const actor_ref<T>& operator[](std::size_t index) const {
+    const auto refs = view();
+    MUSTER_INVARIANT(index < refs.size(), "the index of a ref is below the size of its listing");
+    return refs[index];
   }
   [[nodiscard]] auto begin() const { return view().begin(); }
   [[nodiscard]] auto end() const { return view().end(); }

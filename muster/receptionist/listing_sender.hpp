@@ -16,7 +16,7 @@ namespace muster::receptionist {
 
 /// The limit that a subscription would exceed.
 enum class rejection : std::uint8_t { max_subscribers_per_key, max_subscribers_total };
-[[nodiscard]] std::string_view to_string(rejection why) noexcept;
+[[nodiscard]] std::string_view to_string(rejection reason) noexcept;
 
 /// Sends the listings of one key to one subscriber. A new listing replaces one that is still in the mailbox.
 class listing_channel {
@@ -64,10 +64,10 @@ class typed_channel final : public listing_channel {
   bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows) const override {
     // Only typed listings filter changes. An `any_listing` shows them all.
     if constexpr (requires { typename decltype(Listing::key)::message_type; }) {
-      using asked_for = typename decltype(Listing::key)::message_type;
-      if (!differs_for_type(before, rows, message_name<asked_for>)) {
+      using requested_type = typename decltype(Listing::key)::message_type;
+      if (!differs_for_type(before, rows, message_name<requested_type>)) {
         // Log type mismatches even if no listing is sent.
-        if (rows) typed_rows<asked_for>::log_type_mismatches(*rows);
+        if (rows) typed_rows<requested_type>::log_type_mismatches(*rows);
         return false;
       }
     }

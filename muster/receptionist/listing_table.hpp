@@ -43,8 +43,8 @@ class listing_table {
     std::size_t subscribers_total_max{10'000};
   };
 
-  /// `own` is this node's name. `resolver` may be null if rows are never turned into refs.
-  listing_table(const bounds& settings, std::shared_ptr<snapshot_table> snapshots, gossip::node_id own,
+  /// `own_name` is this node's name. `resolver` may be null if rows are never turned into refs.
+  listing_table(const bounds& settings, std::shared_ptr<snapshot_table> snapshots, gossip::node_id own_name,
                 std::shared_ptr<row_resolver> resolver);
   listing_table(const listing_table&) = delete;
   listing_table& operator=(const listing_table&) = delete;
@@ -57,8 +57,12 @@ class listing_table {
   bool add_own(const any_key& key, const gossip::entry& entry);
   bool remove_own(const any_key& key, const gossip::entry& entry);
   /// Unchecked versions, for a caller that already knows whether the entry exists.
-  void add_own_unchecked(const any_key& key, gossip::entry entry) { change(key, own_row(std::move(entry)), false); }
-  void remove_own_unchecked(const any_key& key, gossip::entry entry) { change(key, own_row(std::move(entry)), true); }
+  void add_own_unchecked(const any_key& key, gossip::entry entry) {
+    record_edit(key, own_row(std::move(entry)), false);
+  }
+  void remove_own_unchecked(const any_key& key, gossip::entry entry) {
+    record_edit(key, own_row(std::move(entry)), true);
+  }
   /// The registrations of one local actor under a key: one entry for each type name.
   [[nodiscard]] std::vector<gossip::entry> own_entries(const any_key& key, const gossip::shared_text& path,
                                                        std::uint64_t incarnation) const;
@@ -66,8 +70,8 @@ class listing_table {
   [[nodiscard]] std::vector<gossip::registration> own_registrations() const;
   /// Applies the changes of other nodes, ignoring those of this node. The rows of a removed node are hidden immediately
   /// under all keys. They are then deleted gradually, some in each `poll_notices`.
-  void handle(directory_update news);
-  /// A batch of news that is applied over several calls.
+  void handle(directory_update update);
+  /// An update that is applied over several calls.
   struct pending_update {
     directory_update update;
     std::size_t next{0};  ///< the index of the next change
@@ -85,7 +89,7 @@ class listing_table {
 
   enum class outcome : std::uint8_t {
     subscribed,
-    already_subscribed,  ///< already subscribed; it counts only once
+    already_subscribed,  ///< the subscription counts only once
     over_key_limit,      ///< checked first
     over_total_limit,
   };
@@ -111,17 +115,17 @@ class listing_table {
   };
   /// True if `poll_notices` has work. Large jobs take several calls, so that each stays short.
   [[nodiscard]] bool has_changes() const noexcept {
-    return !touched_.empty() || reach_changed_ || renewal_.has_value();
+    return !touched_.empty() || reachability_changed_ || rebuild_scan_.has_value();
   }
   /// The number of changes since the last `poll_notices`.
-  [[nodiscard]] std::size_t pending() const noexcept { return pending_; }
+  [[nodiscard]] std::size_t pending() const noexcept { return pending_count_; }
   /// The number of published rows.
-  [[nodiscard]] std::size_t row_count() const noexcept { return rows_; }
+  [[nodiscard]] std::size_t row_count() const noexcept { return row_count_; }
   /// Publishes the changes and returns the notices, in the order in which the keys first changed.
   [[nodiscard]] std::vector<notice> poll_notices();
 
   [[nodiscard]] std::size_t subscription_count() const noexcept { return subscription_count_; }
-  [[nodiscard]] std::size_t subscriber_count() const noexcept { return keys_of_.size(); }
+  [[nodiscard]] std::size_t subscriber_count() const noexcept { return keys_by_subscriber_.size(); }
   /// The number of keys with subscribers. Tests use it to find leaks.
   [[nodiscard]] std::size_t subscribed_key_count() const noexcept { return subscriptions_.size(); }
   [[nodiscard]] const listing_table::bounds& limits() const noexcept { return bounds_; }
@@ -129,70 +133,71 @@ class listing_table {
 
  private:
   /// The unpublished changes of a key.
-  struct changes {
+  struct key_changes {
     std::map<row, bool> edits;  ///< differences from the published snapshot; true means removal
     snapshot_ptr preview;       ///< the cached result of the edits, or null
-    std::uint64_t preview_age{0};
+    std::uint64_t preview_version{0};
   };
 
-  struct known_origin {
+  struct origin_entry {
     origin_ptr record;
-    std::size_t rows{0};  ///< including unpublished changes
+    std::size_t row_count{0};  ///< including unpublished changes
   };
 
-  [[nodiscard]] known_origin& origin_of(const gossip::origin_id& id);
+  [[nodiscard]] origin_entry& origin_of(const gossip::origin_id& id);
   [[nodiscard]] row own_row(gossip::entry entry) const {
-    return {own_, std::move(entry.path), entry.incarnation, std::move(entry.type)};
+    return {own_origin_, std::move(entry.path), entry.incarnation, std::move(entry.type)};
   }
-  [[nodiscard]] bool holds(const any_key& key, const row& value) const;
+  [[nodiscard]] bool has_row(const any_key& key, const row& value) const;
   /// Adds or removes the row. Returns false if that changes nothing.
   bool apply(const any_key& key, row value, bool is_removal);
   /// Records an edit. A removed row must exist, and an added row must not.
-  void change(const any_key& key, row value, bool is_removal);
-  changes& touch(const any_key& key);
-  /// Hides and returns each origin that the news reports as removed, provided that the news also deletes all its rows.
-  [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_update& news);
+  void record_edit(const any_key& key, row value, bool is_removal);
+  key_changes& touch(const any_key& key);
+  /// Hides and returns each origin that the update reports as removed, provided that it also deletes all its rows.
+  [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_update& update);
   void hide(const origin_ptr& origin);
   /// Called when the last row of the hidden origins has been deleted.
   void end_hiding();
   [[nodiscard]] bool is_hidden(const origin_ptr& origin) const noexcept {
     return unreachable_ && unreachable_->is_gone(origin);
   }
-  void set_reach(const reachability& update);
+  void set_reachability(const reachability& change);
   /// Publishes the set of unreachable nodes. Only the snapshots of subscribed keys are rebuilt immediately. For any
   /// other key, a lookup applies the new set to a copy of the snapshot.
-  void publish_reach();
-  void renew_some();
-  [[nodiscard]] snapshot_ptr preview(const any_key& key, changes& pending);
-  void collect(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& now, std::vector<notice>& out);
+  void publish_reachability();
+  void rebuild_some();
+  [[nodiscard]] snapshot_ptr preview(const any_key& key, key_changes& unpublished);
+  void collect_notice(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& after,
+                      std::vector<notice>& out);
   void drop_unused_origins();
 
   const listing_table::bounds bounds_;
   const std::shared_ptr<snapshot_table> published_;
   const std::shared_ptr<row_resolver> resolver_;
   const gossip::node_id own_name_;
-  const origin_ptr own_;
-  std::map<gossip::origin_id, known_origin> origins_;
+  const origin_ptr own_origin_;
+  std::map<gossip::origin_id, origin_entry> origins_;
   std::size_t origins_max_{64};  ///< above this count, origins without rows are dropped
 
   unreachable_ptr unreachable_;  ///< including unpublished changes
   unreachable_ptr unreachable_published_;
-  bool reach_changed_{false};
+  bool reachability_changed_{false};
   /// The position of the scan that rebuilds snapshots with outdated reachability.
-  struct renewal {
+  struct rebuild_scan {
     std::size_t next_bucket{0};
-    std::size_t of_buckets{0};
+    std::size_t bucket_count{0};
   };
-  std::optional<renewal> renewal_;
-  std::uint64_t age_{1};  ///< increases when reachability changes, which invalidates previews
+  std::optional<rebuild_scan> rebuild_scan_;
+  std::uint64_t reachability_version_{1};  ///< increases when reachability changes, which invalidates previews
 
   std::vector<any_key> touched_;
-  std::unordered_map<any_key, changes> changes_;
-  std::size_t pending_{0};
-  std::size_t rows_{0};
+  std::unordered_map<any_key, key_changes> changes_;
+  std::size_t pending_count_{0};
+  std::size_t row_count_{0};
 
   std::unordered_map<any_key, std::map<subscriber_id, snapshot_ptr>> subscriptions_;  ///< with the last snapshot sent
-  std::map<subscriber_id, std::set<any_key>> keys_of_;
+  std::map<subscriber_id, std::set<any_key>> keys_by_subscriber_;
   std::size_t subscription_count_{0};
 };
 

@@ -24,9 +24,9 @@ gossip::entry entry_of(std::string_view path, std::uint64_t incarnation = 1, std
 std::vector<std::string> paths_of(const snapshot_ptr& rows) {
   std::vector<std::string> out;
   if (!rows) return out;
-  rows->for_each([&](const row& one) {
-    out.push_back(std::string{one.origin->id.node.view()} + std::string{one.path.view()} +
-                  (rows->is_reachable(one) ? "" : "?"));
+  rows->for_each([&](const row& value) {
+    out.push_back(std::string{value.origin->id.node.view()} + std::string{value.path.view()} +
+                  (rows->is_reachable(value) ? "" : "?"));
   });
   return out;
 }
@@ -35,39 +35,39 @@ using paths = std::vector<std::string>;
 
 class a_listing_table : public ::testing::Test {
  protected:
-  void make(listing_table::bounds limits) {
-    table_ = std::make_unique<listing_table>(limits, shown_, gossip::node_id{"own"}, nullptr);
+  void reset_table(listing_table::bounds limits) {
+    table_ = std::make_unique<listing_table>(limits, snapshots_, gossip::node_id{"own"}, nullptr);
   }
-  void remote(std::string_view key, std::string_view node, std::string_view path, bool vanished = false) {
+  void change_remote(std::string_view key, std::string_view node, std::string_view path, bool vanished = false) {
     table_->handle({{{gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(path), vanished}}, {}, {}});
   }
-  void reach(std::string_view node, reachability::state now) {
-    table_->handle({{}, {{gossip::make_origin(node, 1), now}}, {}});
+  void set_reachability(std::string_view node, reachability::state status) {
+    table_->handle({{}, {{gossip::make_origin(node, 1), status}}, {}});
   }
   /// Returns the subscriber ids and the listed paths of each notice.
   std::vector<std::pair<std::vector<std::uint64_t>, paths>> poll() {
     std::vector<std::pair<std::vector<std::uint64_t>, paths>> out;
-    for (const auto& one : table_->poll_notices()) {
+    for (const auto& notice : table_->poll_notices()) {
       std::vector<std::uint64_t> ids;
-      for (const auto& to : one.to) ids.push_back(to.id.value());
-      out.emplace_back(ids, paths_of(one.rows));
+      for (const auto& to : notice.to) ids.push_back(to.id.value());
+      out.emplace_back(ids, paths_of(notice.rows));
     }
     return out;
   }
-  using told = std::vector<std::pair<std::vector<std::uint64_t>, paths>>;
+  using notices = std::vector<std::pair<std::vector<std::uint64_t>, paths>>;
 
-  std::shared_ptr<snapshot_table> shown_{std::make_shared<snapshot_table>()};
+  std::shared_ptr<snapshot_table> snapshots_{std::make_shared<snapshot_table>()};
   std::unique_ptr<listing_table> table_{
-      std::make_unique<listing_table>(listing_table::bounds{}, shown_, gossip::node_id{"own"}, nullptr)};
+      std::make_unique<listing_table>(listing_table::bounds{}, snapshots_, gossip::node_id{"own"}, nullptr)};
   const any_key api_{"api"};
 };
 
 TEST_F(a_listing_table, shows_a_registration_immediately_and_publishes_it_at_the_end_of_the_turn) {
   EXPECT_TRUE(table_->add_own(api_, entry_of("/user/a")));
   EXPECT_EQ(paths_of(table_->current(api_)), paths{"own/user/a"});
-  EXPECT_EQ(shown_->find(api_), nullptr);
+  EXPECT_EQ(snapshots_->find(api_), nullptr);
   EXPECT_TRUE(poll().empty()) << "there is no subscriber";
-  EXPECT_EQ(paths_of(shown_->find(api_)), paths{"own/user/a"});
+  EXPECT_EQ(paths_of(snapshots_->find(api_)), paths{"own/user/a"});
 }
 
 TEST_F(a_listing_table, gives_a_subscriber_the_current_snapshot_and_then_each_change) {
@@ -76,15 +76,15 @@ TEST_F(a_listing_table, gives_a_subscriber_the_current_snapshot_and_then_each_ch
   EXPECT_EQ(first.status, listing_table::outcome::subscribed);
   EXPECT_EQ(paths_of(first.rows), paths{"own/a"});
   EXPECT_TRUE(poll().empty()) << "the subscriber already has this snapshot";
-  remote("api", "n2", "/b");
-  EXPECT_EQ(poll(), (told{{{1}, {"n2/b", "own/a"}}}));
+  change_remote("api", "n2", "/b");
+  EXPECT_EQ(poll(), (notices{{{1}, {"n2/b", "own/a"}}}));
   EXPECT_TRUE(poll().empty());
 }
 
 TEST_F(a_listing_table, makes_one_notice_of_all_changes_of_a_turn) {
   (void)table_->subscribe(api_, subscriber_id{1});
   for (int i = 0; i < 10; ++i) (void)table_->add_own(api_, entry_of("/" + std::to_string(i)));
-  remote("api", "n2", "/x");
+  change_remote("api", "n2", "/x");
   EXPECT_EQ(poll().size(), 1U);
 }
 
@@ -105,18 +105,18 @@ TEST_F(a_listing_table, updates_a_subscriber_that_joined_during_the_turn) {
   (void)table_->add_own(api_, entry_of("/a"));
   EXPECT_EQ(paths_of(table_->subscribe(api_, subscriber_id{2}).rows), paths{"own/a"});
   (void)table_->remove_own(api_, entry_of("/a"));
-  EXPECT_EQ(poll(), (told{{{2}, {}}})) << "subscriber 1 never saw the registration";
+  EXPECT_EQ(poll(), (notices{{{2}, {}}})) << "subscriber 1 never saw the registration";
 }
 
 TEST_F(a_listing_table, ignores_duplicates_and_removals_of_absent_rows) {
   (void)table_->subscribe(api_, subscriber_id{1});
-  remote("api", "n2", "/never", true);
+  change_remote("api", "n2", "/never", true);
   EXPECT_TRUE(poll().empty());
-  remote("api", "n2", "/a");
+  change_remote("api", "n2", "/a");
   (void)poll();
-  remote("api", "n2", "/a");
+  change_remote("api", "n2", "/a");
   EXPECT_FALSE(table_->add_own(api_, entry_of("/b")) && table_->add_own(api_, entry_of("/b")));
-  EXPECT_EQ(poll(), (told{{{1}, {"n2/a", "own/b"}}}));
+  EXPECT_EQ(poll(), (notices{{{1}, {"n2/a", "own/b"}}}));
 }
 
 TEST_F(a_listing_table, ignores_news_about_its_own_node) {
@@ -125,111 +125,113 @@ TEST_F(a_listing_table, ignores_news_about_its_own_node) {
 }
 
 TEST_F(a_listing_table, keeps_the_rows_of_an_unreachable_node_and_marks_them) {
-  remote("api", "n2", "/a");
-  remote("api", "n3", "/b");
-  remote("other", "n3", "/c");
+  change_remote("api", "n2", "/a");
+  change_remote("api", "n3", "/b");
+  change_remote("other", "n3", "/c");
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->subscribe(any_key{"other"}, subscriber_id{2});
   (void)poll();
-  reach("n2", reachability::state::unreachable);
+  set_reachability("n2", reachability::state::unreachable);
   EXPECT_EQ(paths_of(table_->current(api_)), (paths{"n2/a?", "n3/b"}));
-  EXPECT_EQ(poll(), (told{{{1}, {"n2/a?", "n3/b"}}})) << "keys without rows of that node cause no notice";
-  reach("n2", reachability::state::unreachable);
+  EXPECT_EQ(poll(), (notices{{{1}, {"n2/a?", "n3/b"}}})) << "keys without rows of that node cause no notice";
+  set_reachability("n2", reachability::state::unreachable);
   EXPECT_TRUE(poll().empty());
-  reach("n2", reachability::state::reachable);
-  EXPECT_EQ(poll(), (told{{{1}, {"n2/a", "n3/b"}}}));
+  set_reachability("n2", reachability::state::reachable);
+  EXPECT_EQ(poll(), (notices{{{1}, {"n2/a", "n3/b"}}}));
 }
 
 TEST_F(a_listing_table, sends_no_notice_for_a_node_that_flaps_within_a_turn) {
-  remote("api", "n2", "/a");
+  change_remote("api", "n2", "/a");
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)poll();
-  reach("n2", reachability::state::unreachable);
+  set_reachability("n2", reachability::state::unreachable);
   EXPECT_EQ(paths_of(table_->current(api_)), paths{"n2/a?"});
-  reach("n2", reachability::state::reachable);
+  set_reachability("n2", reachability::state::reachable);
   EXPECT_TRUE(poll().empty());
 }
 
 TEST_F(a_listing_table, marks_new_rows_of_an_unreachable_node_as_unreachable) {
-  reach("n2", reachability::state::unreachable);
+  set_reachability("n2", reachability::state::unreachable);
   (void)poll();
-  remote("api", "n2", "/a");
+  change_remote("api", "n2", "/a");
   (void)poll();
-  EXPECT_EQ(paths_of(shown_->find(api_)), paths{"n2/a?"});
+  EXPECT_EQ(paths_of(snapshots_->find(api_)), paths{"n2/a?"});
 }
 
 TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_rebuilds_their_snapshots_later) {
-  constexpr int keys = 30'000;
-  std::vector<any_key> all;
-  for (int i = 0; i < keys; ++i) {
-    all.emplace_back(std::to_string(i));
-    remote(all.back().id(), "n2", "/a");
+  constexpr int key_count = 30'000;
+  std::vector<any_key> keys;
+  for (int i = 0; i < key_count; ++i) {
+    keys.emplace_back(std::to_string(i));
+    change_remote(keys.back().id(), "n2", "/a");
   }
-  (void)table_->subscribe(all[7], subscriber_id{1});
+  (void)table_->subscribe(keys[7], subscriber_id{1});
   (void)poll();
-  const auto before = shown_->find(all[3]);
-  reach("n2", reachability::state::unreachable);
-  EXPECT_EQ(poll(), (told{{{1}, {"n2/a?"}}}));
-  std::size_t put_already = 0;
-  for (const auto& one : all) {
-    const auto rows = shown_->find(one);
+  const auto before = snapshots_->find(keys[3]);
+  set_reachability("n2", reachability::state::unreachable);
+  EXPECT_EQ(poll(), (notices{{{1}, {"n2/a?"}}}));
+  std::size_t rebuilt_count = 0;
+  for (const auto& key : keys) {
+    const auto rows = snapshots_->find(key);
     ASSERT_EQ(paths_of(rows), paths{"n2/a?"});
-    put_already += rows == shown_->find(one) ? 1U : 0U;
+    rebuilt_count += rows == snapshots_->find(key) ? 1U : 0U;
   }
-  EXPECT_LT(put_already, 10'000U) << "most snapshots are not rebuilt yet, so each lookup corrects a copy";
+  EXPECT_LT(rebuilt_count, 10'000U) << "most snapshots are not rebuilt yet, so each lookup corrects a copy";
   std::size_t turns = 0;
   for (; table_->has_changes(); ++turns) EXPECT_TRUE(poll().empty());
   EXPECT_GT(turns, 4U) << "no turn is long";
-  for (const auto& one : all) ASSERT_EQ(shown_->find(one), shown_->find(one)) << "the stored snapshot was rebuilt";
+  for (const auto& key : keys)
+    ASSERT_EQ(snapshots_->find(key), snapshots_->find(key)) << "the stored snapshot was rebuilt";
   EXPECT_EQ(paths_of(before), paths{"n2/a"}) << "an earlier snapshot does not change";
 }
 
 TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_snapshots_are_rebuilt) {
-  for (int i = 0; i < 20'000; ++i) remote(std::to_string(i), "n2", "/a");
+  for (int i = 0; i < 20'000; ++i) change_remote(std::to_string(i), "n2", "/a");
   (void)poll();
-  reach("n2", reachability::state::unreachable);
+  set_reachability("n2", reachability::state::unreachable);
   (void)poll();
-  for (int i = 0; i < 20'000; ++i) remote("later " + std::to_string(i), "n2", "/a");
+  for (int i = 0; i < 20'000; ++i) change_remote("later " + std::to_string(i), "n2", "/a");
   (void)poll();
-  reach("n2", reachability::state::reachable);
+  set_reachability("n2", reachability::state::reachable);
   while (table_->has_changes()) EXPECT_TRUE(poll().empty());
   for (int i = 0; i < 20'000; ++i) {
-    ASSERT_EQ(paths_of(shown_->find(any_key{std::to_string(i)})), paths{"n2/a"});
-    ASSERT_EQ(paths_of(shown_->find(any_key{"later " + std::to_string(i)})), paths{"n2/a"});
+    ASSERT_EQ(paths_of(snapshots_->find(any_key{std::to_string(i)})), paths{"n2/a"});
+    ASSERT_EQ(paths_of(snapshots_->find(any_key{"later " + std::to_string(i)})), paths{"n2/a"});
   }
 }
 
 TEST_F(a_listing_table, drops_all_rows_of_a_removed_node_in_one_notice) {
-  remote("api", "n2", "/a");
-  remote("api", "n2", "/b");
+  change_remote("api", "n2", "/a");
+  change_remote("api", "n2", "/b");
   (void)table_->add_own(api_, entry_of("/c"));
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)poll();
-  reach("n2", reachability::state::unreachable);
+  set_reachability("n2", reachability::state::unreachable);
   (void)poll();
   table_->handle({{{api_.text(), gossip::make_origin("n2", 1), entry_of("/a"), true},
                    {api_.text(), gossip::make_origin("n2", 1), entry_of("/b"), true}},
                   {{gossip::make_origin("n2", 1), reachability::state::gone}},
                   {}});
-  EXPECT_EQ(poll(), (told{{{1}, {"own/c"}}}));
+  EXPECT_EQ(poll(), (notices{{{1}, {"own/c"}}}));
 }
 
 /// Node n2 has two registrations under each of many keys. Subscriber 1 subscribes to the first three keys.
 class removal_of_a_large_node : public a_listing_table {
  protected:
-  static constexpr std::size_t keys = 6'000;
+  static constexpr std::size_t key_count = 6'000;
 
   removal_of_a_large_node() {
     table_->handle(changes("n2", 1, false));
     for (std::size_t i = 0; i < 3; ++i) (void)table_->subscribe(key(i), subscriber_id{1});
-    remote("k0", "n3", "/stays");
+    change_remote("k0", "n3", "/stays");
     (void)table_->poll_notices();
   }
   static any_key key(std::size_t number) { return any_key{"k" + std::to_string(number)}; }
-  static directory_update changes(std::string_view node, std::uint64_t life, bool vanished) {
+  static directory_update changes(std::string_view node, std::uint64_t incarnation, bool vanished) {
     directory_update out;
-    for (std::size_t i = 0; i < keys * 2; ++i) {
-      out.changes.push_back({key(i / 2).text(), gossip::make_origin(node, life), entry_of("/a", i + 1), vanished});
+    for (std::size_t i = 0; i < key_count * 2; ++i) {
+      out.changes.push_back(
+          {key(i / 2).text(), gossip::make_origin(node, incarnation), entry_of("/a", i + 1), vanished});
     }
     return out;
   }
@@ -238,14 +240,14 @@ class removal_of_a_large_node : public a_listing_table {
     out.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::gone});
     return out;
   }
-  static told sorted(told listings) {
+  static notices sorted(notices listings) {
     std::ranges::sort(listings);
     return listings;
   }
   /// The number of keys with visible rows.
-  [[nodiscard]] std::size_t found() const {
+  [[nodiscard]] std::size_t visible_key_count() const {
     std::size_t out = 0;
-    for (std::size_t i = 0; i < keys; ++i) out += shown_->find(key(i)) ? 1U : 0U;
+    for (std::size_t i = 0; i < key_count; ++i) out += snapshots_->find(key(i)) ? 1U : 0U;
     return out;
   }
   std::size_t turns_until_done() {
@@ -257,11 +259,11 @@ class removal_of_a_large_node : public a_listing_table {
 
 TEST_F(removal_of_a_large_node, is_visible_in_the_same_turn_and_cleaned_up_in_later_turns) {
   table_->handle(removal());
-  EXPECT_EQ(sorted(poll()), (told{{{1}, {}}, {{1}, {}}, {{1}, {"n3/stays"}}}));
-  EXPECT_EQ(found(), 1U);
-  EXPECT_GT(shown_->key_count(), keys / 3) << "deleting all keys in one turn would take too long";
+  EXPECT_EQ(sorted(poll()), (notices{{{1}, {}}, {{1}, {}}, {{1}, {"n3/stays"}}}));
+  EXPECT_EQ(visible_key_count(), 1U);
+  EXPECT_GT(snapshots_->key_count(), key_count / 3) << "deleting all keys in one turn would take too long";
   EXPECT_GT(turns_until_done(), 1U);
-  EXPECT_EQ(shown_->key_count(), 1U);
+  EXPECT_EQ(snapshots_->key_count(), 1U);
   EXPECT_EQ(table_->row_count(), 1U);
   EXPECT_EQ(paths_of(table_->current(key(0))), paths{"n3/stays"});
 }
@@ -271,12 +273,12 @@ TEST_F(removal_of_a_large_node, does_not_affect_its_next_incarnation) {
   (void)table_->poll_notices();
   table_->handle(changes("n2", 2, false));
   EXPECT_EQ(poll().size(), 3U);
-  EXPECT_EQ(found(), keys);
+  EXPECT_EQ(visible_key_count(), key_count);
   (void)turns_until_done();
-  EXPECT_EQ(table_->row_count(), keys * 2 + 1);
-  for (std::size_t i = 0; i < keys; ++i) {
-    shown_->find(key(i))->for_each([](const row& one) {
-      EXPECT_TRUE(one.origin->id != gossip::make_origin("n2", 1)) << "a row of the removed incarnation";
+  EXPECT_EQ(table_->row_count(), key_count * 2 + 1);
+  for (std::size_t i = 0; i < key_count; ++i) {
+    snapshots_->find(key(i))->for_each([](const row& value) {
+      EXPECT_TRUE(value.origin->id != gossip::make_origin("n2", 1)) << "a row of the removed incarnation";
     });
   }
 }
@@ -284,16 +286,16 @@ TEST_F(removal_of_a_large_node, does_not_affect_its_next_incarnation) {
 TEST_F(removal_of_a_large_node, does_not_affect_the_same_incarnation_when_it_rejoins) {
   table_->handle(removal());
   (void)table_->poll_notices();
-  remote("k1", "n2", "/again");
-  EXPECT_EQ(poll(), (told{{{1}, {"n2/again"}}}));
-  remote("k1", "n2", "/again", true);
-  EXPECT_EQ(poll(), (told{{{1}, {}}}));
-  remote("k2", "n2", "/again");
-  EXPECT_EQ(poll(), (told{{{1}, {"n2/again"}}}));
-  reach("n2", reachability::state::unreachable);
-  EXPECT_EQ(poll(), (told{{{1}, {"n2/again?"}}}));
+  change_remote("k1", "n2", "/again");
+  EXPECT_EQ(poll(), (notices{{{1}, {"n2/again"}}}));
+  change_remote("k1", "n2", "/again", true);
+  EXPECT_EQ(poll(), (notices{{{1}, {}}}));
+  change_remote("k2", "n2", "/again");
+  EXPECT_EQ(poll(), (notices{{{1}, {"n2/again"}}}));
+  set_reachability("n2", reachability::state::unreachable);
+  EXPECT_EQ(poll(), (notices{{{1}, {"n2/again?"}}}));
   (void)turns_until_done();
-  EXPECT_EQ(found(), 2U);
+  EXPECT_EQ(visible_key_count(), 2U);
   EXPECT_EQ(table_->row_count(), 2U);
 }
 
@@ -306,44 +308,44 @@ TEST_F(removal_of_a_large_node, shows_no_removed_rows_to_a_new_subscriber) {
 }
 
 TEST_F(removal_of_a_large_node, that_rejoins_within_the_turn_keeps_its_remaining_rows) {
-  directory_update news = removal();
-  std::erase_if(news.changes, [](const gossip::change& one) { return one.key == key(1).text(); });
-  news.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), false});
-  table_->handle(std::move(news));
-  EXPECT_EQ(sorted(poll()), (told{{{1}, {"n2/new"}}, {{1}, {"n3/stays"}}}));
-  EXPECT_EQ(found(), 3U);
+  directory_update update = removal();
+  std::erase_if(update.changes, [](const gossip::change& change) { return change.key == key(1).text(); });
+  update.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), false});
+  table_->handle(std::move(update));
+  EXPECT_EQ(sorted(poll()), (notices{{{1}, {"n2/new"}}, {{1}, {"n3/stays"}}}));
+  EXPECT_EQ(visible_key_count(), 3U);
   EXPECT_EQ(table_->row_count(), 4U);
 }
 
 TEST_F(a_listing_table, applies_a_batch_of_news_in_pieces) {
-  listing_table::pending_update work{{}};
+  listing_table::pending_update batch{{}};
   for (int i = 0; i < 10; ++i) {
-    work.update.changes.push_back(
+    batch.update.changes.push_back(
         {api_.text(), gossip::make_origin("n2", 1), entry_of("/" + std::to_string(i)), false});
   }
-  work.update.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::unreachable});
-  EXPECT_FALSE(table_->handle_some(work, 4));
+  batch.update.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::unreachable});
+  EXPECT_FALSE(table_->handle_some(batch, 4));
   EXPECT_EQ(table_->current(api_)->size(), 4U);
-  EXPECT_FALSE(table_->handle_some(work, 4));
+  EXPECT_FALSE(table_->handle_some(batch, 4));
   EXPECT_TRUE(table_->current(api_)->is_reachable(table_->current(api_)->front())) << "reachability is applied last";
-  EXPECT_TRUE(table_->handle_some(work, 4));
+  EXPECT_TRUE(table_->handle_some(batch, 4));
   EXPECT_EQ(table_->current(api_)->size(), 10U);
   EXPECT_FALSE(table_->current(api_)->is_reachable(table_->current(api_)->front()));
 }
 
 TEST_F(a_listing_table, counts_a_repeated_subscription_once_and_returns_the_snapshot_again) {
-  make({1, 1});
+  reset_table({1, 1});
   EXPECT_EQ(table_->subscribe(api_, subscriber_id{1}).status, listing_table::outcome::subscribed);
   (void)table_->add_own(api_, entry_of("/a"));
-  const auto again = table_->subscribe(api_, subscriber_id{1});
-  EXPECT_EQ(again.status, listing_table::outcome::already_subscribed);
-  EXPECT_EQ(paths_of(again.rows), paths{"own/a"});
+  const auto repeated = table_->subscribe(api_, subscriber_id{1});
+  EXPECT_EQ(repeated.status, listing_table::outcome::already_subscribed);
+  EXPECT_EQ(paths_of(repeated.rows), paths{"own/a"});
   EXPECT_EQ(table_->subscription_count(), 1U);
   EXPECT_TRUE(poll().empty());
 }
 
 TEST_F(a_listing_table, checks_the_limit_per_key_before_the_total_limit) {
-  make({2, 2});
+  reset_table({2, 2});
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->subscribe(api_, subscriber_id{2});
   EXPECT_EQ(table_->subscribe(api_, subscriber_id{3}).status, listing_table::outcome::over_key_limit);
@@ -351,7 +353,7 @@ TEST_F(a_listing_table, checks_the_limit_per_key_before_the_total_limit) {
 }
 
 TEST_F(a_listing_table, frees_the_subscriptions_of_an_unsubscribed_or_stopped_actor) {
-  make({1, 2});
+  reset_table({1, 2});
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->subscribe(any_key{"other"}, subscriber_id{1});
   EXPECT_FALSE(table_->unsubscribe(api_, subscriber_id{2}));
@@ -366,7 +368,7 @@ TEST_F(a_listing_table, frees_the_subscriptions_of_an_unsubscribed_or_stopped_ac
 }
 
 TEST_F(a_listing_table, keeps_nothing_of_10000_rejected_subscriptions_to_fresh_keys) {
-  make({10, 1});
+  reset_table({10, 1});
   (void)table_->subscribe(api_, subscriber_id{1});
   for (std::uint64_t i = 0; i < 10'000; ++i) {
     const auto answer = table_->subscribe(any_key{"fresh-" + std::to_string(i)}, subscriber_id{2 + i});
@@ -393,97 +395,98 @@ TEST_F(a_listing_table, finds_the_registrations_of_an_actor_with_any_type) {
 TEST_F(a_listing_table, forgets_nodes_without_registrations) {
   for (int i = 0; i < 1000; ++i) {
     const std::string node = "n" + std::to_string(i);
-    remote("api", node, "/a");
+    change_remote("api", node, "/a");
     (void)poll();
-    remote("api", node, "/a", true);
+    change_remote("api", node, "/a", true);
     (void)poll();
   }
   EXPECT_LE(table_->origin_count(), 130U);
-  EXPECT_LE(shown_->retired_count(), 4U) << "retired objects are freed continuously";
+  EXPECT_LE(snapshots_->retired_count(), 4U) << "retired objects are freed continuously";
 }
 
 /// For any sequence of inputs and calls of `poll_notices`, the published rows and each subscriber's last listing match
 /// a simple model. Listings are sent only on a change.
 RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t seed)) {
   prng random{seed};
-  const auto shown_rows = std::make_shared<snapshot_table>();
-  listing_table tested{{3, 8}, shown_rows, gossip::node_id{"own"}, nullptr};
+  const auto snapshots = std::make_shared<snapshot_table>();
+  listing_table table{{3, 8}, snapshots, gossip::node_id{"own"}, nullptr};
   std::map<std::string, std::set<std::string>> model;
   std::set<std::string> unreachable;
-  std::map<std::pair<std::string, std::uint64_t>, paths> told;
+  std::map<std::pair<std::string, std::uint64_t>, paths> last_sent;
   const auto expected = [&](const std::string& key) {
     std::vector<std::string> out;
-    for (const auto& one : model[key]) {
-      out.push_back(one + (unreachable.contains(one.substr(0, one.find('/'))) ? "?" : ""));
+    for (const auto& row_text : model[key]) {
+      out.push_back(row_text + (unreachable.contains(row_text.substr(0, row_text.find('/'))) ? "?" : ""));
     }
     return out;
   };
   const std::vector<std::string> nodes{"n1", "n2", "own"};
-  const bool wide = random.chance(1, 4);  // so many rows that a snapshot stores them in several chunks
+  const bool is_large = random.chance(1, 4);  // so many rows that a snapshot stores them in several chunks
   for (int step = 0; step < (tests::sanitized ? 150 : 400); ++step) {
     const std::string key = "k" + std::to_string(random.below(3));
     const std::string node = nodes[random.below(3)];
     // All paths have the same length, so that numeric order and text order agree.
-    const std::string path = "/" + std::to_string(1000 + random.below(wide ? 900 : 6));
-    const subscriber_id listener{random.below(5)};
+    const std::string path = "/" + std::to_string(1000 + random.below(is_large ? 900 : 6));
+    const subscriber_id subscriber{random.below(5)};
     switch (random.below(8)) {
       case 0:
       case 1:
       case 2: {
-        const int burst = wide ? 60 : 1;
+        const int burst = is_large ? 60 : 1;
         for (int i = 0; i < burst; ++i) {
-          const std::string each = wide ? "/" + std::to_string(1000 + random.below(900)) : path;
+          const std::string row_path = is_large ? "/" + std::to_string(1000 + random.below(900)) : path;
           const bool is_removal = random.chance(1, 3);
           if (node == "own") {
-            const bool changed = is_removal ? tested.remove_own(any_key{key}, entry_of(each))
-                                            : tested.add_own(any_key{key}, entry_of(each));
-            RC_ASSERT(changed == (model[key].contains(node + each) == is_removal));
+            const bool changed = is_removal ? table.remove_own(any_key{key}, entry_of(row_path))
+                                            : table.add_own(any_key{key}, entry_of(row_path));
+            RC_ASSERT(changed == (model[key].contains(node + row_path) == is_removal));
           } else {
-            tested.handle(
-                {{{gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(each), is_removal}}, {}, {}});
+            table.handle(
+                {{{gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(row_path), is_removal}}, {}, {}});
           }
-          is_removal ? (void)model[key].erase(node + each) : (void)model[key].insert(node + each);
+          is_removal ? (void)model[key].erase(node + row_path) : (void)model[key].insert(node + row_path);
         }
         break;
       }
       case 3: {
         if (node == "own") break;
-        const bool down = random.chance(1, 2);
-        down ? (void)unreachable.insert(node) : (void)unreachable.erase(node);
-        tested.handle(
-            {{},
-             {{gossip::make_origin(node, 1), down ? reachability::state::unreachable : reachability::state::reachable}},
-             {}});
+        const bool is_down = random.chance(1, 2);
+        is_down ? (void)unreachable.insert(node) : (void)unreachable.erase(node);
+        table.handle({{},
+                      {{gossip::make_origin(node, 1),
+                        is_down ? reachability::state::unreachable : reachability::state::reachable}},
+                      {}});
         break;
       }
       case 4: {
-        const auto outcome = tested.subscribe(any_key{key}, listener);
+        const auto outcome = table.subscribe(any_key{key}, subscriber);
         if (outcome.status == listing_table::outcome::subscribed ||
             outcome.status == listing_table::outcome::already_subscribed) {
-          told[{key, listener.value()}] = paths_of(outcome.rows);
+          last_sent[{key, subscriber.value()}] = paths_of(outcome.rows);
           RC_ASSERT(paths_of(outcome.rows) == expected(key));
         }
         break;
       }
       case 5:
-        RC_ASSERT(tested.unsubscribe(any_key{key}, listener) == (told.erase({key, listener.value()}) == 1));
+        RC_ASSERT(table.unsubscribe(any_key{key}, subscriber) == (last_sent.erase({key, subscriber.value()}) == 1));
         break;
-      case 6: RC_ASSERT(paths_of(tested.current(any_key{key})) == expected(key)); break;
+      case 6: RC_ASSERT(paths_of(table.current(any_key{key})) == expected(key)); break;
       default: {
-        for (const auto& notice : tested.poll_notices()) {
+        for (const auto& notice : table.poll_notices()) {
           for (const auto& to : notice.to) {
-            auto& last = told.at({std::string{notice.key.id()}, to.id.value()});
+            auto& last = last_sent.at({std::string{notice.key.id()}, to.id.value()});
             RC_ASSERT(last == paths_of(to.previous));
             RC_ASSERT(last != paths_of(notice.rows));
             last = paths_of(notice.rows);
           }
         }
-        for (const auto& [subscription, last] : told) RC_ASSERT(last == expected(subscription.first));
-        for (const auto& [each, rows] : model) RC_ASSERT(paths_of(shown_rows->find(any_key{each})) == expected(each));
+        for (const auto& [subscription, last] : last_sent) RC_ASSERT(last == expected(subscription.first));
+        for (const auto& [model_key, rows] : model)
+          RC_ASSERT(paths_of(snapshots->find(any_key{model_key})) == expected(model_key));
       }
     }
-    RC_ASSERT(tested.subscription_count() == told.size());
-    RC_ASSERT(told.size() <= 8U);
+    RC_ASSERT(table.subscription_count() == last_sent.size());
+    RC_ASSERT(last_sent.size() <= 8U);
   }
 }
 

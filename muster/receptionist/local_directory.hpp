@@ -20,7 +20,7 @@ class local_directory final : public directory {
 
   [[nodiscard]] gossip::node_id self() const override { return self_; }
   [[nodiscard]] bool is_shared() const noexcept override { return false; }
-  /// There are no other nodes, so there is no news.
+  /// There are no other nodes, so there are no updates.
   void attach(std::function<void(directory_update)>) override {}
   void detach() override {}
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override;

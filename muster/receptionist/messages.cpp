@@ -3,20 +3,20 @@
 namespace muster::receptionist {
 
 const listing_sender& any_listing_sender() noexcept {
-  static constexpr typed_sender<any_listing, any_subscribe_rejected> all{};
-  return all;
+  static constexpr typed_sender<any_listing, any_subscribe_rejected> sender{};
+  return sender;
 }
 
-std::string_view to_string(rejection why) noexcept {
-  switch (why) {
+std::string_view to_string(rejection reason) noexcept {
+  switch (reason) {
     case rejection::max_subscribers_per_key: return "max_subscribers_per_key";
     case rejection::max_subscribers_total: return "max_subscribers_total";
   }
   return "unknown";
 }
 
-std::string_view to_string(refusal why) noexcept {
-  switch (why) {
+std::string_view to_string(refusal reason) noexcept {
+  switch (reason) {
     case refusal::null_ref: return "null_ref";
     case refusal::stopped: return "stopped";
     case refusal::remote: return "remote";

@@ -40,7 +40,7 @@ enum class refusal : std::uint8_t {
   over_bound,   ///< a limit was reached; `sentence` names it
   closed,       ///< this node is leaving its cluster or has left it; `sentence` says why
 };
-[[nodiscard]] std::string_view to_string(refusal why) noexcept;
+[[nodiscard]] std::string_view to_string(refusal reason) noexcept;
 
 /// The registration failed. If the request's `reply_to` does not accept this type, there are two cases. If `reply_to`
 /// belongs to an `ask`, the `ask` fails with an error. If `reply_to` is an actor, this answer becomes a dead letter and
@@ -86,9 +86,9 @@ class register_ {  // NOLINT(readability-identifier-naming): `register` is a key
   static constexpr bool teller_may_handle = true;
 
   template <typename T>
-  register_(const service_key<T>& under, std::type_identity_t<actor_ref<T>> service,
+  register_(const service_key<T>& requested_key, std::type_identity_t<actor_ref<T>> service,
             actor_ref<registered> answer_to = {})
-      : key{under}, ref{std::move(service)}, type{&actor_kernel::type_of<T>}, reply_to{std::move(answer_to)} {}
+      : key{requested_key}, ref{std::move(service)}, type{&actor_kernel::type_of<T>}, reply_to{std::move(answer_to)} {}
 
   [[nodiscard]] register_ while_alive() && {
     ends_with_actor = true;
@@ -108,8 +108,8 @@ class deregister {
  public:
   static constexpr bool teller_may_handle = true;
 
-  deregister(const any_key& from, any_ref service, actor_ref<deregistered> answer_to = {})
-      : key{from}, ref{std::move(service)}, reply_to{std::move(answer_to)} {}
+  deregister(const any_key& requested_key, any_ref service, actor_ref<deregistered> answer_to = {})
+      : key{requested_key}, ref{std::move(service)}, reply_to{std::move(answer_to)} {}
 
   any_key key;
   any_ref ref;
@@ -145,10 +145,10 @@ class subscribe {
   static constexpr bool teller_may_handle = true;
 
   template <typename T>
-  subscribe(const service_key<T>& to, std::type_identity_t<actor_ref<listing<T>>> listener)
-      : key{to}, subscriber{std::move(listener)}, kind{&sender_of<T>} {}
-  subscribe(const any_key& to, actor_ref<any_listing> listener)
-      : key{to}, subscriber{std::move(listener)}, kind{&any_listing_sender()} {}
+  subscribe(const service_key<T>& requested_key, std::type_identity_t<actor_ref<listing<T>>> listener)
+      : key{requested_key}, subscriber{std::move(listener)}, kind{&sender_of<T>} {}
+  subscribe(const any_key& requested_key, actor_ref<any_listing> listener)
+      : key{requested_key}, subscriber{std::move(listener)}, kind{&any_listing_sender()} {}
 
   any_key key;
   any_ref subscriber;
@@ -160,7 +160,7 @@ class unsubscribe {
  public:
   static constexpr bool teller_may_handle = true;
 
-  unsubscribe(const any_key& from, any_ref listener) : key{from}, subscriber{std::move(listener)} {}
+  unsubscribe(const any_key& requested_key, any_ref listener) : key{requested_key}, subscriber{std::move(listener)} {}
 
   any_key key;
   any_ref subscriber;

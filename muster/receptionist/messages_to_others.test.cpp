@@ -17,8 +17,8 @@ struct wish {
 };
 struct complaint {
   static constexpr std::string_view message_name = "test.complaint";
-  service_key<wish> about;
-  any_key instead;
+  service_key<wish> typed_key;
+  any_key untyped_key;
 };
 struct local_wish {
   static constexpr std::string_view message_name = "test.local_wish";
@@ -29,12 +29,13 @@ using post = std::variant<wish, complaint>;
 /// The key in this function makes its message types decodable, although the function is never called.
 [[maybe_unused]] bool never_called() { return service_key<post>{"post"}.id().empty(); }
 
-class kept_route final : public remote_route {
+class recording_route final : public remote_route {
  public:
   result<void> tell(const actor_address& to, const outbound_message& outbound) override {
-    byte_writer into;
-    outbound.write(into);
-    sent.push_back(fmt::format("{} {} {}", to, outbound.name(), muster::message::testing::hex(std::move(into).take())));
+    byte_writer writer;
+    outbound.write(writer);
+    sent.push_back(
+        fmt::format("{} {} {}", to, outbound.name(), muster::message::testing::hex(std::move(writer).take())));
     return {};
   }
   void watch(const death_watch&) override {}
@@ -47,20 +48,20 @@ class kept_route final : public remote_route {
 class message_by_key : public ::testing::Test {
  protected:
   template <typename T>
-  actor_ref<T> found(const service_key<T>& key) {
+  actor_ref<T> lookup_remote(const service_key<T>& key) {
     cluster_->tell(key.id(), "n2", "/user/x", false, message_name<T>);
-    t_.run();
+    env_.run();
     return receptionist_.lookup(key).refs[0];
   }
 
-  test_system t_;
+  test_system env_;
   std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
-  handle receptionist_{start(t_.system, cluster_)};
-  std::shared_ptr<kept_route> route_{std::make_shared<kept_route>()};
+  handle receptionist_{start(env_.system, cluster_)};
+  std::shared_ptr<recording_route> route_{std::make_shared<recording_route>()};
 
   void SetUp() override {
-    t_.system.set_route(route_);
-    t_.run();
+    env_.system.set_route(route_);
+    env_.run();
   }
 };
 
@@ -72,24 +73,24 @@ TEST_F(message_by_key, is_decodable_from_the_start_of_the_program) {
 }
 
 TEST_F(message_by_key, is_encoded_member_by_member_for_a_remote_actor) {
-  found(service_key<wish>{"wishes"}).tell({"tea"});
+  lookup_remote(service_key<wish>{"wishes"}).tell({"tea"});
   EXPECT_EQ(route_->sent, std::vector<std::string>{"n2/user/x#5 test.wish 01 04 03 74 65 61"});
 }
 
 TEST_F(message_by_key, that_cannot_be_encoded_becomes_an_unsendable_dead_letter) {
-  const auto there = found(service_key<local_wish>{"local"});
-  there.tell({});
+  const auto remote = lookup_remote(service_key<local_wish>{"local"});
+  remote.tell({});
   EXPECT_TRUE(route_->sent.empty());
-  EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unsendable), 1U);
-  EXPECT_EQ(there.try_tell({}).error().code, errc::unsupported);
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unsendable), 1U);
+  EXPECT_EQ(remote.try_tell({}).error().code, errc::unsupported);
 }
 
 TEST_F(message_by_key, may_hold_keys) {
-  const auto read = muster::message::testing::message_of<complaint>(
+  const auto decoded = muster::message::testing::message_of<complaint>(
       muster::message::testing::content_of(complaint{service_key<wish>{"wishes"}, any_key{"tea"}}));
-  ASSERT_TRUE(read);
-  EXPECT_EQ(read->about.id(), "wishes");
-  EXPECT_EQ(read->instead, any_key{"tea"});
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(decoded->typed_key.id(), "wishes");
+  EXPECT_EQ(decoded->untyped_key, any_key{"tea"});
 }
 
 }  // namespace

@@ -10,21 +10,22 @@ namespace {
 /// Sends a greeting to each actor as soon as a listing shows that actor, and records the greetings that it has sent.
 class greeter {
  public:
-  greeter(receptionists& in, const std::string& on)
-      : ref_{in.c.system(on).spawn<listing<text_message>>(
-            "greeter", [told = told_, on, known = std::set<any_ref>{}](const listing<text_message>& shown) mutable {
-              for (const auto& one : shown.refs) {
-                if (!known.insert(one).second) continue;
-                told->insert(on + " greets " + one.address().node.name);
-                one.tell({on + " greets " + one.address().node.name});
+  greeter(receptionists& nodes, const std::string& node)
+      : ref_{nodes.c.system(node).spawn<listing<text_message>>(
+            "greeter",
+            [sent = sent_, node, greeted = std::set<any_ref>{}](const listing<text_message>& update) mutable {
+              for (const auto& ref : update.refs) {
+                if (!greeted.insert(ref).second) continue;
+                sent->insert(node + " greets " + ref.address().node.name);
+                ref.tell({node + " greets " + ref.address().node.name});
               }
             })} {
-    in.at(on).tell(subscribe{texts_key, ref_});
+    nodes.at(node).tell(subscribe{texts_key, ref_});
   }
-  [[nodiscard]] const std::set<std::string>& told() const { return *told_; }
+  [[nodiscard]] const std::set<std::string>& sent() const { return *sent_; }
 
  private:
-  std::shared_ptr<std::set<std::string>> told_{std::make_shared<std::set<std::string>>()};
+  std::shared_ptr<std::set<std::string>> sent_{std::make_shared<std::set<std::string>>()};
   actor_ref<listing<text_message>> ref_;
 };
 
@@ -35,34 +36,36 @@ std::string node_number(std::size_t number) { return "N" + std::to_string(number
 /// With a `host_step` above 1, only the nodes whose number is a multiple of it register an actor.
 void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t newcomers, bool in_order,
                           std::size_t host_step = 1) {
-  receptionists r{seed};
-  r.c.network.link_faults.in_order = in_order;
-  r.c.network.link_faults.delay_max = milliseconds{5};
+  receptionists nodes{seed};
+  nodes.c.network.link_faults.in_order = in_order;
+  nodes.c.network.link_faults.delay_max = milliseconds{5};
   std::map<std::string, greeter> greeters;
-  std::map<std::string, const probe<text_message>*> greeted;
+  std::map<std::string, const probe<text_message>*> hosts;
   const auto start = [&](std::size_t number) {
     const std::string name = node_number(number);
-    r.start(name, {node_number(number < settled ? 0 : r.c.random().below(settled))});
-    if (number % host_step == 0) greeted.emplace(name, &r.add(name, "host"));
-    greeters.emplace(name, greeter{r, name});
+    nodes.start(name, {node_number(number < settled ? 0 : nodes.c.random().below(settled))});
+    if (number % host_step == 0) hosts.emplace(name, &nodes.add(name, "host"));
+    greeters.emplace(name, greeter{nodes, name});
   };
-  const std::size_t all = settled + newcomers;
+  const std::size_t node_count = settled + newcomers;
   for (std::size_t i = 0; i < settled; ++i) start(i);
-  ASSERT_TRUE(r.c.run_until([&] { return r.all_nodes_list(greeted.size()); }, seconds{30}));
-  r.c.run(seconds{5});
-  for (std::size_t i = settled; i < all; ++i) start(i);
+  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(hosts.size()); }, seconds{30}));
+  nodes.c.run(seconds{5});
+  for (std::size_t i = settled; i < node_count; ++i) start(i);
   // Wait for up to a minute. `run_until` would check all nodes after every turn, which is slow with many nodes.
-  for (int i = 0; i < 600 && !r.all_nodes_list(greeted.size()); ++i) r.c.run(milliseconds{100});
-  ASSERT_TRUE(r.all_nodes_list(greeted.size())) << "seed " << seed;
-  r.c.run(seconds{3});
+  for (int i = 0; i < 600 && !nodes.all_nodes_list(hosts.size()); ++i) nodes.c.run(milliseconds{100});
+  ASSERT_TRUE(nodes.all_nodes_list(hosts.size())) << "seed " << seed;
+  nodes.c.run(seconds{3});
 
-  std::set<std::string> told;
-  for (const auto& [name, one] : greeters) told.insert(one.told().begin(), one.told().end());
-  EXPECT_EQ(told.size(), all * greeted.size());
-  for (const auto& [name, one] : greeted) {
-    for (const text_message& heard : one->messages()) EXPECT_EQ(told.erase(heard.text), 1U) << heard.text;
+  std::set<std::string> undelivered;
+  for (const auto& [name, sender] : greeters) undelivered.insert(sender.sent().begin(), sender.sent().end());
+  EXPECT_EQ(undelivered.size(), node_count * hosts.size());
+  for (const auto& [name, host] : hosts) {
+    for (const text_message& received : host->messages())
+      EXPECT_EQ(undelivered.erase(received.text), 1U) << received.text;
   }
-  EXPECT_TRUE(told.empty()) << "seed " << seed << ": " << told.size() << " were lost, such as " << *told.begin();
+  EXPECT_TRUE(undelivered.empty()) << "seed " << seed << ": " << undelivered.size() << " were lost, such as "
+                                   << *undelivered.begin();
 }
 
 TEST(a_newcomer, exchanges_messages_with_all_actors_of_its_first_listing) {

@@ -48,10 +48,10 @@ class options {
   [[nodiscard]] result<settings> resolve(duration gossip_interval = settings{}.gossip_interval) const;
 
  private:
-  std::optional<std::int64_t> per_key_;
-  std::optional<std::int64_t> total_;
-  std::optional<duration> interval_;
-  std::optional<bool> watch_;
+  std::optional<std::int64_t> max_per_key_;
+  std::optional<std::int64_t> max_total_;
+  std::optional<duration> gossip_interval_;
+  std::optional<bool> watch_registered_;
   property_map properties_;
 };
 

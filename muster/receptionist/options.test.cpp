@@ -10,28 +10,28 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST(receptionist_options, have_the_documented_defaults) {
-  const auto found = options{}.resolve();
-  ASSERT_TRUE(found);
-  EXPECT_EQ(found->max_subscribers_per_key, 1000U);
-  EXPECT_EQ(found->max_subscribers_total, 10'000U);
-  EXPECT_EQ(found->gossip_interval, 1s);
-  EXPECT_FALSE(found->watch_registered);
+  const auto resolved = options{}.resolve();
+  ASSERT_TRUE(resolved);
+  EXPECT_EQ(resolved->max_subscribers_per_key, 1000U);
+  EXPECT_EQ(resolved->max_subscribers_total, 10'000U);
+  EXPECT_EQ(resolved->gossip_interval, 1s);
+  EXPECT_FALSE(resolved->watch_registered);
 }
 
 TEST(receptionist_options, an_option_overrides_a_property_which_overrides_the_default) {
-  const auto found = options{}
-                         .configuration({{"cluster.receptionist.max-subscribers-per-key", "5"},
-                                         {"cluster.receptionist.max-subscribers-total", "50"},
-                                         {"cluster.receptionist.gossip-interval", "250ms"},
-                                         {"cluster.receptionist.watch-registered", "true"},
-                                         {"something.else", "x"}})
-                         .max_subscribers_per_key(7)
-                         .resolve();
-  ASSERT_TRUE(found) << found.error().message;
-  EXPECT_EQ(found->max_subscribers_per_key, 7U);
-  EXPECT_EQ(found->max_subscribers_total, 50U);
-  EXPECT_EQ(found->gossip_interval, 250ms);
-  EXPECT_TRUE(found->watch_registered);
+  const auto resolved = options{}
+                            .configuration({{"cluster.receptionist.max-subscribers-per-key", "5"},
+                                            {"cluster.receptionist.max-subscribers-total", "50"},
+                                            {"cluster.receptionist.gossip-interval", "250ms"},
+                                            {"cluster.receptionist.watch-registered", "true"},
+                                            {"something.else", "x"}})
+                            .max_subscribers_per_key(7)
+                            .resolve();
+  ASSERT_TRUE(resolved) << resolved.error().message;
+  EXPECT_EQ(resolved->max_subscribers_per_key, 7U);
+  EXPECT_EQ(resolved->max_subscribers_total, 50U);
+  EXPECT_EQ(resolved->gossip_interval, 250ms);
+  EXPECT_TRUE(resolved->watch_registered);
 }
 
 TEST(receptionist_options, an_option_overrides_even_an_invalid_property) {
@@ -40,9 +40,9 @@ TEST(receptionist_options, an_option_overrides_even_an_invalid_property) {
 }
 
 TEST(receptionist_options, an_empty_property_counts_as_unset) {
-  const auto found = options{}.configuration({{"cluster.receptionist.max-subscribers-total", ""}}).resolve();
-  ASSERT_TRUE(found);
-  EXPECT_EQ(found->max_subscribers_total, 10'000U);
+  const auto resolved = options{}.configuration({{"cluster.receptionist.max-subscribers-total", ""}}).resolve();
+  ASSERT_TRUE(resolved);
+  EXPECT_EQ(resolved->max_subscribers_total, 10'000U);
 }
 
 TEST(receptionist_options, take_durations_with_their_units) {
@@ -73,10 +73,10 @@ TEST(receptionist_options, an_error_names_the_setting_and_the_allowed_values) {
 }
 
 TEST(receptionist_options, refuse_a_misspelled_property) {
-  const auto found = options{}.configuration({{"cluster.receptionist.max-subscriber-per-key", "5"}}).resolve();
-  ASSERT_FALSE(found);
-  EXPECT_EQ(found.error().code, errc::invalid_argument);
-  EXPECT_NE(found.error().message.find("max-subscriber-per-key is '5'"), std::string::npos);
+  const auto resolved = options{}.configuration({{"cluster.receptionist.max-subscriber-per-key", "5"}}).resolve();
+  ASSERT_FALSE(resolved);
+  EXPECT_EQ(resolved.error().code, errc::invalid_argument);
+  EXPECT_NE(resolved.error().message.find("max-subscriber-per-key is '5'"), std::string::npos);
 }
 
 }  // namespace

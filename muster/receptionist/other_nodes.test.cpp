@@ -19,27 +19,27 @@ struct unnamed_message {};
 
 class other_nodes : public ::testing::Test {
  protected:
-  test_system t_;
+  test_system env_;
   std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
-  handle receptionist_{start(t_.system, cluster_)};
-  probe<subscriber_message> subscriber_{t_.system, {.name = "subscriber"}};
-  probe<api_message> api_{t_.system, {.name = "api"}};
+  handle receptionist_{start(env_.system, cluster_)};
+  probe<subscriber_message> subscriber_{env_.system, {.name = "subscriber"}};
+  probe<api_message> api_{env_.system, {.name = "api"}};
 
-  void SetUp() override { t_.run(); }
+  void SetUp() override { env_.run(); }
   listing<api_message> current() { return receptionist_.lookup(api_key); }
 };
 
 TEST_F(other_nodes, receive_a_local_registration_before_it_is_acknowledged) {
-  const auto answers =
-      t_.system.spawn<registered>("answers", [this](const registered&) { cluster_->log.emplace_back("acknowledged"); });
+  const auto answers = env_.system.spawn<registered>(
+      "answers", [this](const registered&) { cluster_->log.emplace_back("acknowledged"); });
   receptionist_.tell(register_{api_key, api_.ref(), answers});
   receptionist_.tell(register_{service_key<api_message>{"other"}, api_.ref()});
-  t_.run();
+  env_.run();
   EXPECT_EQ(cluster_->log, (paths{"add api-service /user/api", "add other /user/api", "commit", "acknowledged"}));
   cluster_->log.clear();
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(deregister{api_key, api_.ref()});
-  t_.run();
+  env_.run();
   EXPECT_EQ(cluster_->log, (paths{"remove api-service /user/api", "commit"}));
 }
 
@@ -47,10 +47,10 @@ TEST_F(other_nodes, are_listed_with_refs_of_their_actors) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x");
-  t_.run();
+  env_.run();
   EXPECT_EQ(paths_of(current().refs), (paths{"n2/user/x", "/user/api"}));
-  const auto far = current().refs[0];
-  EXPECT_EQ(far.address(), (actor_address{{"n2", node_incarnation{1}}, "/user/x", actor_incarnation{5}}));
+  const auto remote = current().refs[0];
+  EXPECT_EQ(remote.address(), (actor_address{{"n2", node_incarnation{1}}, "/user/x", actor_incarnation{5}}));
   EXPECT_EQ(paths_of(std::get<listing<api_message>>(subscriber_.take().back()).refs),
             (paths{"n2/user/x", "/user/api"}));
 }
@@ -59,19 +59,19 @@ TEST_F(other_nodes, that_cannot_be_reached_have_their_actors_in_all_refs_but_not
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x");
-  t_.run();
+  env_.run();
   (void)subscriber_.take();
   cluster_->tell("n2", reachability::state::unreachable);
-  t_.run();
+  env_.run();
   ASSERT_EQ(subscriber_.messages().size(), 1U);
-  const auto news = std::get<listing<api_message>>(subscriber_.take()[0]);
-  EXPECT_EQ(paths_of(news.refs), paths{"/user/api"});
-  EXPECT_EQ(paths_of(news.all_refs), (paths{"n2/user/x", "/user/api"}));
+  const auto update = std::get<listing<api_message>>(subscriber_.take()[0]);
+  EXPECT_EQ(paths_of(update.refs), paths{"/user/api"});
+  EXPECT_EQ(paths_of(update.all_refs), (paths{"n2/user/x", "/user/api"}));
   cluster_->tell("n2", reachability::state::unreachable);
-  t_.run();
+  env_.run();
   EXPECT_TRUE(subscriber_.messages().empty());
   cluster_->tell("n2", reachability::state::reachable);
-  t_.run();
+  env_.run();
   EXPECT_EQ(current().refs.size(), 2U);
   EXPECT_EQ(subscriber_.messages().size(), 1U);
 }
@@ -79,13 +79,13 @@ TEST_F(other_nodes, that_cannot_be_reached_have_their_actors_in_all_refs_but_not
 TEST_F(other_nodes, that_become_unreachable_and_reachable_before_the_receptionist_runs_cause_no_listing) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x");
-  t_.run();
+  env_.run();
   (void)subscriber_.take();
   for (int i = 0; i < 100; ++i) {
     cluster_->tell("n2", reachability::state::unreachable);
     cluster_->tell("n2", reachability::state::reachable);
   }
-  t_.run();
+  env_.run();
   EXPECT_TRUE(subscriber_.messages().empty());
 }
 
@@ -93,20 +93,20 @@ TEST_F(other_nodes, that_are_removed_leave_a_smaller_listing) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x");
-  t_.run();
+  env_.run();
   (void)subscriber_.take();
   cluster_->tell("api-service", "n2", "/user/x", true);
   cluster_->tell("n2", reachability::state::gone);
-  t_.run();
+  env_.run();
   ASSERT_EQ(subscriber_.messages().size(), 1U);
   EXPECT_EQ(paths_of(std::get<listing<api_message>>(subscriber_.messages()[0]).all_refs), paths{"/user/api"});
 }
 
 TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
-  constexpr int many = 10'000;
-  const auto all = [](bool vanished) {
+  constexpr int key_count = 10'000;
+  const auto make_update = [](bool vanished) {
     directory_update out;
-    for (int i = 0; i < many; ++i) {
+    for (int i = 0; i < key_count; ++i) {
       out.changes.push_back({gossip::shared_text{fmt::format("k{}", i)},
                              gossip::make_origin("n2", 1),
                              {gossip::shared_text{"/user/x"}, 5, gossip::shared_text{"test.api"}},
@@ -114,18 +114,18 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
     }
     return out;
   };
-  const service_key<api_message> last_key{fmt::format("k{}", many - 1)};
-  probe<listing<api_message>> asker{t_.system};
-  cluster_->tell(all(false));
+  const service_key<api_message> last_key{fmt::format("k{}", key_count - 1)};
+  probe<listing<api_message>> asker{env_.system};
+  cluster_->tell(make_update(false));
   receptionist_.tell(find{last_key, asker.ref()});
-  t_.run();
+  env_.run();
   EXPECT_EQ(receptionist_.lookup(last_key).all_refs.size(), 1U);
   // The receptionist has a shortcut for a removed node: it hides all of that node's registrations at once. Here n2
   // stays and keeps one registration, so the others must be removed one by one.
   cluster_->tell("k-stays", "n2", "/user/x");
-  cluster_->tell(all(true));
+  cluster_->tell(make_update(true));
   receptionist_.tell(find{last_key, asker.ref()});
-  t_.run();
+  env_.run();
   EXPECT_TRUE(receptionist_.lookup(last_key).all_refs.empty());
   ASSERT_EQ(asker.messages().size(), 2U);
   EXPECT_EQ(asker.messages()[0].all_refs.size(), 0U) << "the find was answered before all rows were added";
@@ -133,20 +133,20 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
 }
 
 TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged_once) {
-  probe<listing<api_message>> asker{t_.system};
+  probe<listing<api_message>> asker{env_.system};
   cluster_->tell("api-service", "n2", "/user/x", false, "test.other");
   cluster_->tell("api-service", "n2", "/user/y", false, "test.other");
   cluster_->tell("api-service", "n3", "/user/z");
   for (int i = 0; i < 3; ++i) receptionist_.tell(find{api_key, asker.ref()});
-  t_.run();
+  env_.run();
   ASSERT_EQ(asker.messages().size(), 3U);
   EXPECT_EQ(paths_of(asker.messages()[0].all_refs), paths{"n3/user/z"});
   cluster_->tell("api-service", "n3", "/user/w");
-  t_.run();
+  env_.run();
   EXPECT_EQ(current().refs.size(), 2U);
-  EXPECT_EQ(t_.log.values("service_type_differs", "registered"), paths{"test.other"});
-  EXPECT_EQ(t_.log.values("service_type_differs", "asked_for"), paths{"test.api"});
-  EXPECT_EQ(t_.log.values("service_type_differs", "first_left_out"), paths{"n2/user/x#5"});
+  EXPECT_EQ(env_.log.values("service_type_differs", "registered"), paths{"test.other"});
+  EXPECT_EQ(env_.log.values("service_type_differs", "asked_for"), paths{"test.api"});
+  EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out"), paths{"n2/user/x#5"});
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
   EXPECT_EQ(paths_of(receptionist_.lookup(service_key<other_message>{"api-service"}).refs),
             (paths{"n2/user/x", "n2/user/y"}));
@@ -155,94 +155,94 @@ TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged
 TEST_F(other_nodes, whose_only_registration_has_another_type_are_counted_without_a_lookup) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x", false, "test.other");
-  t_.run();
+  env_.run();
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
-  EXPECT_EQ(t_.log.values("service_type_differs", "first_left_out"), paths{"n2/user/x#5"});
+  EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out"), paths{"n2/user/x#5"});
 }
 
 TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
-  probe<any_listing> all_types{t_.system};
+  probe<any_listing> all_types{env_.system};
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   receptionist_.tell(subscribe{any_key{"api-service"}, all_types.ref()});
-  const auto heard = [&] {
-    t_.run();
+  const auto take_counts = [&] {
+    env_.run();
     return std::pair{subscriber_.take().size(), all_types.take().size()};
   };
-  using both = std::pair<std::size_t, std::size_t>;
-  EXPECT_EQ(heard(), both(1, 1));
+  using counts = std::pair<std::size_t, std::size_t>;
+  EXPECT_EQ(take_counts(), counts(1, 1));
   const service_key<other_message> other_key{"api-service"};
-  const auto odd = t_.system.spawn<other_message>("odd", [](const other_message&) {});
+  const auto odd = env_.system.spawn<other_message>("odd", [](const other_message&) {});
   receptionist_.tell(register_{other_key, odd});
-  EXPECT_EQ(heard(), both(0, 1)) << "the key's first registration has another type";
+  EXPECT_EQ(take_counts(), counts(0, 1)) << "the key's first registration has another type";
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U) << "counted although no listing is sent";
-  EXPECT_EQ(t_.log.values("service_type_differs", "first_left_out").size(), 1U);
+  EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out").size(), 1U);
   EXPECT_EQ(receptionist_.counters().listings_told, 3U);
   receptionist_.tell(register_{api_key, api_.ref()});
-  EXPECT_EQ(heard(), both(1, 1));
+  EXPECT_EQ(take_counts(), counts(1, 1));
   cluster_->tell("api-service", "n2", "/user/x", false, "test.other");
-  EXPECT_EQ(heard(), both(0, 1)) << "a remote registration of another type";
+  EXPECT_EQ(take_counts(), counts(0, 1)) << "a remote registration of another type";
   cluster_->tell("n2", reachability::state::unreachable);
-  EXPECT_EQ(heard(), both(0, 1)) << "an actor of another type becomes unreachable";
+  EXPECT_EQ(take_counts(), counts(0, 1)) << "an actor of another type becomes unreachable";
   cluster_->tell("api-service", "n3", "/user/y");
-  EXPECT_EQ(heard(), both(1, 1));
+  EXPECT_EQ(take_counts(), counts(1, 1));
   cluster_->tell("n3", reachability::state::unreachable);
-  EXPECT_EQ(heard(), both(1, 1)) << "an actor of the subscribed type becomes unreachable";
+  EXPECT_EQ(take_counts(), counts(1, 1)) << "an actor of the subscribed type becomes unreachable";
   receptionist_.tell(deregister{api_key, odd});
   receptionist_.tell(deregister{api_key, api_.ref()});
-  EXPECT_EQ(heard(), both(1, 1));
+  EXPECT_EQ(take_counts(), counts(1, 1));
   cluster_->tell("api-service", "n3", "/user/y", true);
-  EXPECT_EQ(heard(), both(1, 1)) << "the last registration of the subscribed type is removed";
+  EXPECT_EQ(take_counts(), counts(1, 1)) << "the last registration of the subscribed type is removed";
   cluster_->tell("api-service", "n2", "/user/x", true, "test.other");
-  EXPECT_EQ(heard(), both(0, 1)) << "the key's last registration is removed";
+  EXPECT_EQ(take_counts(), counts(0, 1)) << "the key's last registration is removed";
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
 }
 
 TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unread_listings_expensive) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  directory_update many;
+  directory_update update;
   for (int i = 0; i < 20'000; ++i) {
-    many.changes.push_back({gossip::shared_text{"api-service"},
-                            gossip::make_origin("n2", 1),
-                            {gossip::shared_text{fmt::format("/user/{}", i)}, 5, gossip::shared_text{"test.api"}},
-                            false});
+    update.changes.push_back({gossip::shared_text{"api-service"},
+                              gossip::make_origin("n2", 1),
+                              {gossip::shared_text{fmt::format("/user/{}", i)}, 5, gossip::shared_text{"test.api"}},
+                              false});
   }
-  cluster_->tell(std::move(many));
-  t_.run();
-  const auto changes_cost = [&] {
-    const std::clock_t begin = std::clock();  // the CPU time of this process
+  cluster_->tell(std::move(update));
+  env_.run();
+  const auto measure_changes = [&] {
+    const std::clock_t start_time = std::clock();  // the CPU time of this process
     for (int i = 0; i < 100; ++i) {
       cluster_->tell("api-service", "n3", "/user/x", i % 2 == 1);
-      t_.run();
+      env_.run();
     }
     EXPECT_EQ(subscriber_.take().size(), 100U);
-    return std::clock() - begin;
+    return std::clock() - start_time;
   };
   (void)subscriber_.take();
-  const auto of_one_type = changes_cost();
+  const auto one_type_cost = measure_changes();
   cluster_->tell("api-service", "n1", "/user/odd", false, "test.other");
-  t_.run();
+  env_.run();
   (void)subscriber_.take();
-  EXPECT_EQ(t_.log.values("service_type_differs", "first_left_out"), paths{"n1/user/odd#5"});
-  const auto of_two_types = changes_cost();
-  EXPECT_LT(of_two_types, 20 * of_one_type + CLOCKS_PER_SEC / 100) << "unread listings must not build refs";
+  EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out"), paths{"n1/user/odd#5"});
+  const auto two_types_cost = measure_changes();
+  EXPECT_LT(two_types_cost, 20 * one_type_cost + CLOCKS_PER_SEC / 100) << "unread listings must not build refs";
   EXPECT_EQ(current().refs.size(), 20'000U);
 }
 
 TEST_F(other_nodes, have_their_actors_left_out_if_the_message_type_has_no_name) {
   cluster_->tell("unnamed", "n2", "/user/x", false, "");
-  const auto local = t_.system.spawn<unnamed_message>("u", [](const unnamed_message&) {});
+  const auto local = env_.system.spawn<unnamed_message>("u", [](const unnamed_message&) {});
   const service_key<unnamed_message> key{"unnamed"};
   receptionist_.tell(register_{key, local});
-  t_.run();
+  env_.run();
   EXPECT_EQ(paths_of(receptionist_.lookup(key).refs), paths{"/user/u"}) << "within one process a type needs no name";
-  EXPECT_EQ(t_.log.values("service_stays_on_this_node", "key"), paths{"unnamed"});
+  EXPECT_EQ(env_.log.values("service_stays_on_this_node", "key"), paths{"unnamed"});
 }
 
 TEST_F(other_nodes, never_receive_a_registration_over_the_limit) {
-  probe<outcome> answers{t_.system};
+  probe<outcome> answers{env_.system};
   cluster_->refuses_add = true;
   receptionist_.tell(register_{api_key, api_.ref(), answers.ref()});
-  t_.run();
+  env_.run();
   ASSERT_EQ(answers.messages().size(), 1U);
   const auto& refused = std::get<register_refused>(answers.messages()[0]);
   EXPECT_EQ(refused.reason, refusal::over_bound);
@@ -254,102 +254,102 @@ TEST_F(other_nodes, never_receive_a_registration_over_the_limit) {
 TEST_F(other_nodes, cause_an_accepted_registration_to_be_withdrawn_if_it_exceeds_a_limit_of_the_cluster) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  t_.run();
+  env_.run();
   (void)subscriber_.take();
   const gossip::entry entry{gossip::shared_text{"/user/api"}, api_.ref().address().incarnation.value(),
                             gossip::shared_text{api_message::message_name}};
   cluster_->tell({{}, {}, {{{api_key.text(), entry}, "the cluster has too many registrations"}}});
-  t_.run();
+  env_.run();
   EXPECT_EQ(subscriber_.messages().size(), 1U);
   EXPECT_TRUE(current().refs.empty());
-  EXPECT_EQ(t_.log.values("registration_withdrawn", "cause"), paths{"the cluster has too many registrations"});
+  EXPECT_EQ(env_.log.values("registration_withdrawn", "cause"), paths{"the cluster has too many registrations"});
   EXPECT_EQ(receptionist_.counters().refused, 1U);
 }
 
 TEST_F(other_nodes, whose_directory_throws_do_not_stop_the_receptionist_or_lose_a_registration) {
-  probe<outcome> answers{t_.system};
+  probe<outcome> answers{env_.system};
   cluster_->fails_commit = true;
   receptionist_.tell(register_{api_key, api_.ref(), answers.ref()});
-  t_.run();
+  env_.run();
   EXPECT_EQ(answers.messages().size(), 1U);
   EXPECT_EQ(current().refs.size(), 1U);
   EXPECT_EQ(receptionist_.counters().failures, 1U);
-  EXPECT_EQ(t_.log.values("receptionist_failed", "cause"), paths{"simulated failure"});
+  EXPECT_EQ(env_.log.values("receptionist_failed", "cause"), paths{"simulated failure"});
   EXPECT_FALSE(receptionist_.ref().is_stopped());
 }
 
 TEST_F(other_nodes, cannot_be_sent_a_message_without_a_route) {
   cluster_->tell("api-service", "n2", "/user/x");
-  t_.run();
+  env_.run();
   current().refs[0].tell(api_message{1});
-  EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unreachable), 1U);
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 1U);
 }
 
 TEST_F(other_nodes, are_ignored_after_the_receptionist_has_stopped) {
   EXPECT_TRUE(cluster_->is_attached());
-  t_.system.stop(receptionist_.ref());
-  t_.run();
+  env_.system.stop(receptionist_.ref());
+  env_.run();
   EXPECT_FALSE(cluster_->is_attached());
 }
 
 /// For any messages and any order in which the actors run, the receptionist survives, subscribers end up agreeing with
 /// `lookup`, and no registration is lost.
 RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t seed)) {
-  test_system t{"test", seed};
+  test_system env{"test", seed};
   prng random{seed};
   const auto cluster = std::make_shared<fake_directory>();
-  const auto receptionist = start(t.system, cluster, options{}.max_subscribers_per_key(2).max_subscribers_total(3));
-  t.run();
+  const auto receptionist = start(env.system, cluster, options{}.max_subscribers_per_key(2).max_subscribers_total(3));
+  env.run();
   std::vector<std::unique_ptr<probe<api_message>>> actors;
-  std::vector<bool> expected;
+  std::vector<bool> is_registered;
   std::vector<std::unique_ptr<probe<subscriber_message>>> subscribers;
   for (int i = 0; i < 4; ++i) {
-    actors.push_back(std::make_unique<probe<api_message>>(t.system, spawn_options{.name = "a" + std::to_string(i)}));
-    expected.push_back(false);
-    subscribers.push_back(std::make_unique<probe<subscriber_message>>(t.system));
+    actors.push_back(std::make_unique<probe<api_message>>(env.system, spawn_options{.name = "a" + std::to_string(i)}));
+    is_registered.push_back(false);
+    subscribers.push_back(std::make_unique<probe<subscriber_message>>(env.system));
   }
-  bool far = false;
+  bool has_remote = false;
   for (int step = 0; step < 200; ++step) {
     const auto i = static_cast<std::size_t>(random.below(4));
     switch (random.below(8)) {
       case 0:
         receptionist.tell(register_{api_key, actors[i]->ref()});
-        expected[i] = true;
+        is_registered[i] = true;
         break;
       case 1:
         receptionist.tell(deregister{api_key, actors[i]->ref()});
-        expected[i] = false;
+        is_registered[i] = false;
         break;
       case 2: receptionist.tell(subscribe{api_key, subscribers[i]->ref()}); break;
       case 3: receptionist.tell(unsubscribe{api_key, subscribers[i]->ref()}); break;
       case 4: receptionist.tell(find{api_key, subscribers[i]->ref()}); break;
       case 5:
-        far = random.chance(1, 2);
-        cluster->tell("api-service", "n2", "/user/x", !far);
+        has_remote = random.chance(1, 2);
+        cluster->tell("api-service", "n2", "/user/x", !has_remote);
         break;
       case 6: receptionist.tell(register_{api_key, actor_ref<api_message>{}}); break;
       default:
-        for (auto turns = random.below(4); turns > 0; --turns) (void)t.executor->step();
+        for (auto turns = random.below(4); turns > 0; --turns) (void)env.executor->step();
     }
   }
-  t.run();
-  paths truth;
-  if (far) truth.emplace_back("n2/user/x");
+  env.run();
+  paths expected;
+  if (has_remote) expected.emplace_back("n2/user/x");
   for (std::size_t i = 0; i < 4; ++i) {
-    if (expected[i]) truth.push_back("/user/a" + std::to_string(i));
+    if (is_registered[i]) expected.push_back("/user/a" + std::to_string(i));
   }
-  RC_ASSERT(paths_of(receptionist.lookup(api_key).refs) == truth);
+  RC_ASSERT(paths_of(receptionist.lookup(api_key).refs) == expected);
   RC_ASSERT(receptionist.counters().failures == 0U);
   // Each accepted subscriber must be up to date, before and after the next change.
-  for (const auto& one : subscribers) (void)one->take();
+  for (const auto& subscriber : subscribers) (void)subscriber->take();
   cluster->tell("api-service", "n3", "/user/y");
-  t.run();
+  env.run();
   std::size_t subscribed = 0;
-  for (const auto& one : subscribers) {
-    RC_ASSERT(one->messages().size() <= 1U);
-    subscribed += one->messages().size();
-    for (const auto& news : one->messages()) {
-      RC_ASSERT(std::get<listing<api_message>>(news).refs == receptionist.lookup(api_key).refs);
+  for (const auto& subscriber : subscribers) {
+    RC_ASSERT(subscriber->messages().size() <= 1U);
+    subscribed += subscriber->messages().size();
+    for (const auto& received : subscriber->messages()) {
+      RC_ASSERT(std::get<listing<api_message>>(received).refs == receptionist.lookup(api_key).refs);
     }
   }
   RC_ASSERT(subscribed <= 2U);

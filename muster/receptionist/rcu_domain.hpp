@@ -33,31 +33,31 @@ class rcu_domain {
   /// sequential consistency, so that a new reader cannot find an object that is already retired.
   class read_guard {
    public:
-    explicit read_guard(rcu_domain& in) noexcept
-        : counted_{in.stripes_[own_stripe()].readers[in.column_.load(std::memory_order_relaxed) & 1U]} {
-      counted_.fetch_add(1, std::memory_order_seq_cst);
+    explicit read_guard(rcu_domain& domain) noexcept
+        : counter_{domain.stripes_[own_stripe()].readers[domain.column_.load(std::memory_order_relaxed) & 1U]} {
+      counter_.fetch_add(1, std::memory_order_seq_cst);
     }
     read_guard(const read_guard&) = delete;
     read_guard& operator=(const read_guard&) = delete;
-    ~read_guard() { counted_.fetch_sub(1, std::memory_order_release); }
+    ~read_guard() { counter_.fetch_sub(1, std::memory_order_release); }
 
    private:
-    std::atomic<std::uint64_t>& counted_;
+    std::atomic<std::uint64_t>& counter_;
   };
 
   /// Writer only. Runs `release` after all current readers have finished. Unlink the object first.
   void retire(task release) { retired_.push_back(std::move(release)); }
   /// Writer only. Frees the objects that are safe to free. It costs a few loads; call it with each change.
   void reclaim();
-  [[nodiscard]] std::size_t retired_count() const noexcept { return retired_.size() + leaving_.size(); }
+  [[nodiscard]] std::size_t retired_count() const noexcept { return retired_.size() + draining_.size(); }
 
  private:
   static constexpr std::size_t stripe_count = 16;
 
   [[nodiscard]] static std::size_t own_stripe() noexcept {
     // The address of a thread-local variable serves as a cheap thread id.
-    static thread_local const char here{0};
-    return (reinterpret_cast<std::uintptr_t>(&here) * 0x9e3779b97f4a7c15U) >> 60U;
+    static thread_local const char marker{0};
+    return (reinterpret_cast<std::uintptr_t>(&marker) * 0x9e3779b97f4a7c15U) >> 60U;
   }
   [[nodiscard]] bool is_empty(std::size_t column) const noexcept;
 
@@ -65,7 +65,7 @@ class rcu_domain {
   std::atomic<std::size_t> column_{0};
   // Writer only.
   std::vector<task> retired_;
-  std::vector<task> leaving_;  ///< retired before the current check of the columns began
+  std::vector<task> draining_;  ///< retired before the current check of the columns began
   std::array<bool, 2> seen_empty_{};
 };
 

@@ -14,33 +14,33 @@ namespace muster::receptionist {
 namespace {
 
 constexpr std::string_view receptionist_path = "/system/cluster/receptionist";
-constexpr std::string_view name = "cluster/receptionist";
+constexpr std::string_view receptionist_name = "cluster/receptionist";
 
 /// The receptionists of this process, so that a second `start` returns the running receptionist. An expired entry
 /// belongs to a destroyed actor system, whose memory address may have been reused.
 using running_map = std::map<const actor_kernel::kernel_state*, std::weak_ptr<shared_state>>;
 
 actor_kernel::guarded<running_map>& running_receptionists() {
-  static actor_kernel::guarded<running_map> all;
-  return all;
+  static actor_kernel::guarded<running_map> instances;
+  return instances;
 }
 
-result<handle> present(const std::shared_ptr<shared_state>& state, const actor_ref<message>& target,
-                       const actor_system& system, const directory* wanted) {
-  if (wanted != nullptr && state->is_local) {
+result<handle> existing_handle(const std::shared_ptr<shared_state>& state, const actor_ref<message>& target,
+                               const actor_system& system, const directory* requested_directory) {
+  if (requested_directory != nullptr && state->is_local) {
     return fail(errc::conflict,
                 "the receptionist of '{}' was started for this node alone and cannot join a cluster now: start it with "
                 "the cluster first",
                 system.name());
   }
-  if (wanted != nullptr && !wanted->is_same(*state->directory)) {
+  if (requested_directory != nullptr && !requested_directory->is_same(*state->directory)) {
     return fail(errc::conflict, "the receptionist of '{}' was started with another node of a cluster", system.name());
   }
   return handle{state, target};
 }
 
 result<handle> start_new(actor_system& system, std::shared_ptr<directory> registrations, const settings& requested,
-                         std::weak_ptr<shared_state>& place) {
+                         std::weak_ptr<shared_state>& instance) {
   auto state = std::make_shared<shared_state>();
   state->settings = requested;
   state->is_local = registrations == nullptr;
@@ -49,21 +49,21 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
     gossip::options bounds;
     bounds.gossip_interval = requested.gossip_interval;
     bounds.forgotten_horizon = std::max(bounds.forgotten_horizon, 10 * requested.gossip_interval);
-    auto own = local_directory::make(bounds, system.node().name);
-    if (!own) return fail(std::move(own).error());
-    registrations = *std::move(own);
+    auto local = local_directory::make(bounds, system.node().name);
+    if (!local) return fail(std::move(local).error());
+    registrations = *std::move(local);
   } else if (requested.gossip_interval != registrations->gossip_interval()) {
-    if (auto set = registrations->set_gossip_interval(requested.gossip_interval); !set) {
-      return fail(std::move(set).error());
+    if (auto applied = registrations->set_gossip_interval(requested.gossip_interval); !applied) {
+      return fail(std::move(applied).error());
     }
   }
   state->directory = std::move(registrations);
   state->resolver = std::make_shared<row_resolver>(system.kernel());
   state->snapshots = std::make_shared<snapshot_table>();
-  auto target =
-      system.try_spawn_system<receptionist_actor>(spawn_options{.name = std::string{name}, .is_brief = true}, state);
+  auto target = system.try_spawn_system<receptionist_actor>(
+      spawn_options{.name = std::string{receptionist_name}, .is_brief = true}, state);
   if (!target) return fail(std::move(target).error());
-  place = state;
+  instance = state;
   return handle{std::move(state), *std::move(target)};
 }
 
@@ -106,21 +106,22 @@ result<handle> try_start(actor_system& system, std::shared_ptr<directory> regist
       requested.resolve(registrations ? registrations->gossip_interval() : receptionist::settings{}.gossip_interval);
   if (!settings) return fail(settings.error());
   // Lock order: this lock, then the kernel's locks. Callers hold no kernel lock.
-  return running_receptionists().with([&](running_map& all) -> result<handle> {
-    std::erase_if(all, [](const auto& running) { return running.second.expired(); });
-    std::weak_ptr<shared_state>& place = all[system.kernel().get()];
-    if (const auto state = place.lock()) {
+  return running_receptionists().with([&](running_map& instances) -> result<handle> {
+    std::erase_if(instances, [](const auto& entry) { return entry.second.expired(); });
+    std::weak_ptr<shared_state>& instance = instances[system.kernel().get()];
+    if (const auto state = instance.lock()) {
       // Null if the receptionist has stopped; a new one then replaces it.
-      const any_ref found = system.find(receptionist_path);
-      if (auto target = ref_for<message>(found)) return present(state, target, system, registrations.get());
+      const any_ref existing = system.find(receptionist_path);
+      if (auto target = ref_for<message>(existing)) return existing_handle(state, target, system, registrations.get());
     }
-    return start_new(system, std::move(registrations), *settings, place);
+    return start_new(system, std::move(registrations), *settings, instance);
   });
 }
 
-result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& requested) {
-  if (joined == nullptr) return try_start(system, nullptr, requested);
-  return try_start(system, std::shared_ptr<directory>{std::make_shared<cluster_directory>(joined)}, requested);
+result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node,
+                         const options& requested) {
+  if (cluster_node == nullptr) return try_start(system, nullptr, requested);
+  return try_start(system, std::shared_ptr<directory>{std::make_shared<cluster_directory>(cluster_node)}, requested);
 }
 
 result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested) {
@@ -131,8 +132,8 @@ handle start(actor_system& system, std::nullptr_t, const options& requested) {
   return start(system, std::shared_ptr<directory>{}, requested);
 }
 
-handle start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& requested) {
-  auto started = try_start(system, joined, requested);
+handle start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, const options& requested) {
+  auto started = try_start(system, cluster_node, requested);
   if (!started) throw refused{std::move(started).error()};
   return *std::move(started);
 }

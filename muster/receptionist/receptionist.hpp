@@ -64,7 +64,7 @@ class handle {
 /// - `conflict`: the receptionist was started with no node or with another node, or the node joined with a different
 ///   gossip interval.
 /// - `unavailable`: the system is stopping.
-[[nodiscard]] result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& joined,
+[[nodiscard]] result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node,
                                        const options& requested = {});
 /// The same with a custom `directory`, which holds the registrations. It is for tests and other kinds of cluster.
 [[nodiscard]] result<handle> try_start(actor_system& system, std::shared_ptr<directory> registrations,
@@ -72,7 +72,7 @@ class handle {
 [[nodiscard]] result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested = {});
 
 /// Like `try_start`, but these throw `muster::refused`.
-handle start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& requested = {});
+handle start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, const options& requested = {});
 handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested = {});
 handle start(actor_system& system, std::nullptr_t, const options& requested = {});
 

@@ -19,35 +19,35 @@ constexpr std::size_t turn_changes_max = 1024;
 /// with their number, up to this value.
 constexpr std::size_t scaled_turn_changes_max = 8192;
 
-void add_one(std::atomic<std::uint64_t>& to) noexcept { to.fetch_add(1, std::memory_order_relaxed); }
+void increment(std::atomic<std::uint64_t>& counter) noexcept { counter.fetch_add(1, std::memory_order_relaxed); }
 
 }  // namespace
 
-receptionist_actor::receptionist_actor(std::shared_ptr<shared_state> at)
-    : shared_{std::move(at)},
+receptionist_actor::receptionist_actor(std::shared_ptr<shared_state> state)
+    : shared_{std::move(state)},
       table_{{shared_->settings.max_subscribers_per_key, shared_->settings.max_subscribers_total},
              shared_->snapshots,
              shared_->directory->self(),
              shared_->resolver} {}
 
 template <typename Function>
-void receptionist_actor::guard(context& self, std::string_view doing, Function&& function) noexcept {
-  const auto failed = [&](std::string_view cause) {
-    add_one(shared_->counters.failures);
-    self.write(event{severity::error, "receptionist_failed"}.with("doing", doing).with("cause", cause));
+void receptionist_actor::guard(context& self, std::string_view activity, Function&& function) noexcept {
+  const auto report_failure = [&](std::string_view cause) {
+    increment(shared_->counters.failures);
+    self.write(event{severity::error, "receptionist_failed"}.with("doing", activity).with("cause", cause));
   };
   try {
     function();
-  } catch (const std::exception& thrown) {
-    failed(thrown.what());
+  } catch (const std::exception& exception) {
+    report_failure(exception.what());
   } catch (...) {
-    failed("an exception that is not a std::exception");
+    report_failure("an exception that is not a std::exception");
   }
 }
 
 void receptionist_actor::on_start(context& self) {
   shared_->directory->attach(
-      [to = actor_ref<directory_update>{self.self()}](directory_update news) { to.tell(std::move(news)); });
+      [to = actor_ref<directory_update>{self.self()}](directory_update update) { to.tell(std::move(update)); });
 }
 
 void receptionist_actor::on_stop(context& self) {
@@ -65,10 +65,10 @@ void receptionist_actor::receive(context& self, message incoming) {
 }
 
 void receptionist_actor::schedule(context& self) {
-  const std::size_t happened = std::max(table_.pending(), answers_.size());
-  const bool has_more = !news_.empty() || !to_withdraw_.empty();
-  if (!table_.has_changes() && happened == 0 && !has_more) return;
-  if (happened >= std::clamp(table_.row_count() / 16, turn_changes_max, scaled_turn_changes_max)) {
+  const std::size_t change_count = std::max(table_.pending(), answers_.size());
+  const bool has_more = !pending_updates_.empty() || !to_withdraw_.empty();
+  if (!table_.has_changes() && change_count == 0 && !has_more) return;
+  if (change_count >= std::clamp(table_.row_count() / 16, turn_changes_max, scaled_turn_changes_max)) {
     end_turn(self);
     if (!has_more && !table_.has_changes()) return;
   }
@@ -82,7 +82,7 @@ void receptionist_actor::on_drained(context& self) {
 void receptionist_actor::take_next_turn(context& self) {
   end_turn(self);
   process_backlog(self, turn_changes_max);
-  const bool has_more = table_.has_changes() || !news_.empty() || !to_withdraw_.empty();
+  const bool has_more = table_.has_changes() || !pending_updates_.empty() || !to_withdraw_.empty();
   if (!has_more || is_continue_queued_) return;
   is_continue_queued_ = true;
   self.self().tell(continue_job{});
@@ -99,11 +99,12 @@ void receptionist_actor::end_turn(context& self) {
           [&] { std::visit([](const auto& reply) { reply.first.tell(reply.second); }, queued); });
   }
   for (const listing_table::notice& notice : notices) {
-    for (const auto& to : notice.to) {
+    for (const auto& recipient : notice.to) {
       guard(self, "telling a subscriber", [&] {
-        const watched_actor& subscriber = *by_id_.at(to.id);
-        if (!subscriber.subscriptions.at(notice.key).channel->tell_change(notice.key, to.previous, notice.rows)) return;
-        add_one(shared_->counters.listings_told);
+        const watched_actor& subscriber = *watched_by_id_.at(recipient.id);
+        if (!subscriber.subscriptions.at(notice.key).channel->tell_change(notice.key, recipient.previous, notice.rows))
+          return;
+        increment(shared_->counters.listings_told);
       });
     }
   }
@@ -114,23 +115,23 @@ void receptionist_actor::handle(context& self, continue_job&) {
   take_next_turn(self);
 }
 
-void receptionist_actor::handle(context& self, directory_update& news) {
-  const bool is_first = news_.empty();
-  news_.push_back({std::move(news)});
-  // Apply the news without ending the turn, so that consecutive small batches produce one listing.
+void receptionist_actor::handle(context& self, directory_update& update) {
+  const bool is_first = pending_updates_.empty();
+  pending_updates_.push_back({std::move(update)});
+  // Apply the update without ending the turn, so that consecutive small batches produce one listing.
   if (is_first) process_backlog(self, turn_changes_max);
 }
 
 void receptionist_actor::process_backlog(context& self, std::size_t changes_max) {
   const std::size_t end = table_.pending() + changes_max;
-  while (!news_.empty()) {
-    listing_table::pending_update& first = news_.front();
+  while (!pending_updates_.empty()) {
+    listing_table::pending_update& first = pending_updates_.front();
     const std::size_t before = first.next;
     if (!table_.handle_some(first, changes_max)) return;
     changes_max -= std::min(changes_max, first.next - before);
-    const listing_table::pending_update done = std::move(first);
-    news_.pop_front();
-    end_news(self, done.update);
+    const listing_table::pending_update finished = std::move(first);
+    pending_updates_.pop_front();
+    finish_update(self, finished.update);
   }
   while (!to_withdraw_.empty()) {
     auto& [ref, keys] = to_withdraw_.front();
@@ -142,40 +143,42 @@ void receptionist_actor::process_backlog(context& self, std::size_t changes_max)
   }
 }
 
-void receptionist_actor::end_news(context& self, const directory_update& news) {
-  for (const late_refusal& rejected : news.refused) {
+void receptionist_actor::finish_update(context& self, const directory_update& update) {
+  for (const late_refusal& rejected : update.refused) {
     if (!table_.remove_own(any_key{rejected.registration.key}, rejected.registration.entry)) continue;
-    add_one(shared_->counters.refused);
-    add_one(shared_->counters.deregistered);
+    increment(shared_->counters.refused);
+    increment(shared_->counters.deregistered);
     self.write(event{severity::error, "registration_withdrawn"}
                    .with("key", rejected.registration.key)
                    .with("path", rejected.registration.entry.path)
                    .with("cause", rejected.reason));
   }
   // A registration may have reopened the receptionist already. Doing it again would lose uncommitted removals.
-  if (news.reopened && !closed_.empty()) reopen(self);
-  if (news.closed) close(*news.closed);
+  if (update.reopened && !closed_reason_.empty()) reopen(self);
+  if (update.closed) close(*update.closed);
 }
 
 void receptionist_actor::close(const directory_update::closing& closing) {
-  closed_ = closing.reason;
+  closed_reason_ = closing.reason;
   if (!closing.is_failure || !withheld_.empty()) return;
   withheld_ = table_.own_registrations();
-  for (const gossip::registration& own : withheld_) table_.remove_own_unchecked(any_key{own.key}, own.entry);
+  for (const gossip::registration& registration : withheld_)
+    table_.remove_own_unchecked(any_key{registration.key}, registration.entry);
 }
 
 void receptionist_actor::reopen(context& self) {
-  closed_.clear();
+  closed_reason_.clear();
   shared_->directory->forget_own();
-  for (const gossip::registration& own : std::exchange(withheld_, {})) {
+  for (const gossip::registration& registration : std::exchange(withheld_, {})) {
     // Skip actors that have stopped meanwhile.
-    if (shared_->resolver->system()->find(own.entry.path.view(), actor_incarnation{own.entry.incarnation})) {
-      table_.add_own_unchecked(any_key{own.key}, own.entry);
+    if (shared_->resolver->system()->find(registration.entry.path.view(),
+                                          actor_incarnation{registration.entry.incarnation})) {
+      table_.add_own_unchecked(any_key{registration.key}, registration.entry);
     }
   }
-  for (const gossip::registration& own : table_.own_registrations()) {
-    if (const auto added = shared_->directory->add(own.key, own.entry); !added) {
-      end_news(self, {.refused = {{own, added.error().message}}});
+  for (const gossip::registration& registration : table_.own_registrations()) {
+    if (const auto added = shared_->directory->add(registration.key, registration.entry); !added) {
+      finish_update(self, {.refused = {{registration, added.error().message}}});
     }
   }
   // Commit now. The listings may not have changed, and then `schedule` would not call `end_turn`.
@@ -185,15 +188,15 @@ void receptionist_actor::reopen(context& self) {
 // --- registrations ---
 
 const gossip::shared_text& receptionist_actor::path_of(const any_ref& ref) {
-  gossip::shared_text& kept = recent_paths_[ref.hash() % recent_paths_.size()];
-  if (kept.view() != ref.path()) kept = gossip::shared_text{ref.path()};
-  return kept;
+  gossip::shared_text& cached = recent_paths_[ref.hash() % recent_paths_.size()];
+  if (cached.view() != ref.path()) cached = gossip::shared_text{ref.path()};
+  return cached;
 }
 
 gossip::entry receptionist_actor::entry_of(const any_ref& ref, std::string_view type) {
-  gossip::shared_text& kept = types_[type];
-  if (kept.view() != type) kept = gossip::shared_text{type};
-  return {path_of(ref), actor_kernel::refs::target(ref)->incarnation().value(), kept};
+  gossip::shared_text& cached = types_[type];
+  if (cached.view() != type) cached = gossip::shared_text{type};
+  return {path_of(ref), actor_kernel::refs::target(ref)->incarnation().value(), cached};
 }
 
 void receptionist_actor::handle(context& self, register_& command) {
@@ -216,19 +219,20 @@ void receptionist_actor::handle(context& self, register_& command) {
     return refuse(self, command, refusal::invalid_key,
                   fmt::format("{} cannot be registered under a key without an id", command.ref.address()));
   }
-  if (!closed_.empty() && shared_->directory->is_open()) reopen(self);
-  if (!closed_.empty()) {
-    return refuse(self, command, refusal::closed,
-                  fmt::format("{}: {} cannot be registered under '{}'", closed_, command.ref.address(), command.key));
+  if (!closed_reason_.empty() && shared_->directory->is_open()) reopen(self);
+  if (!closed_reason_.empty()) {
+    return refuse(
+        self, command, refusal::closed,
+        fmt::format("{}: {} cannot be registered under '{}'", closed_reason_, command.ref.address(), command.key));
   }
   gossip::entry entry = entry_of(command.ref, command.type->name);
   if (!table_.has_own(command.key, entry)) {
     if (const auto added = shared_->directory->add(command.key.text(), entry); !added) {
       return refuse(self, command, refusal::over_bound, added.error().message);
     }
-    if (entry.type.empty() && shared_->directory->is_shared()) warn_of_unnamed(self, command);
+    if (entry.type.empty() && shared_->directory->is_shared()) warn_of_unnamed_type(self, command);
     table_.add_own_unchecked(command.key, std::move(entry));
-    add_one(shared_->counters.registered);
+    increment(shared_->counters.registered);
   }
   if (command.ends_with_actor || shared_->settings.watch_registered) {
     watch(self, command.ref).while_alive_keys.insert(command.key);
@@ -236,30 +240,30 @@ void receptionist_actor::handle(context& self, register_& command) {
   if (command.reply_to) answers_.emplace_back(std::pair{command.reply_to, registered{command.key, command.ref}});
 }
 
-void receptionist_actor::warn_of_unnamed(context& self, const register_& command) {
+void receptionist_actor::warn_of_unnamed_type(context& self, const register_& command) {
   constexpr std::size_t warnings_max = 1000;
-  if (warned_of_.size() >= warnings_max || !warned_of_.insert(command.key).second) return;
+  if (warned_keys_.size() >= warnings_max || !warned_keys_.insert(command.key).second) return;
   self.write(event{severity::warning, "service_stays_on_this_node"}
                  .with("key", command.key)
                  .with("cause", "its message type has no name; see message_name.hpp")
                  .with("type", command.type->log_name));
 }
 
-void receptionist_actor::refuse(context& self, const register_& command, refusal why, std::string sentence) {
-  add_one(shared_->counters.refused);
+void receptionist_actor::refuse(context& self, const register_& command, refusal reason, std::string explanation) {
+  increment(shared_->counters.refused);
   if (!command.reply_to) return self.unhandled<register_>();
   if (const auto recipient = command.reply_to.as<register_refused>()) {
-    return recipient->tell(register_refused{command.key, command.ref, why, std::move(sentence)});
+    return recipient->tell(register_refused{command.key, command.ref, reason, std::move(explanation)});
   }
   // If `reply_to` belongs to an `ask`, fail the `ask` with an error.
-  const errc code = why == refusal::over_bound ? errc::limit_exceeded
-                    : why == refusal::closed   ? errc::unavailable
-                                               : errc::invalid_argument;
-  if (actor_kernel::refs::target(command.reply_to)->handle_refusal({code, sentence})) return;
+  const errc code = reason == refusal::over_bound ? errc::limit_exceeded
+                    : reason == refusal::closed   ? errc::unavailable
+                                                  : errc::invalid_argument;
+  if (actor_kernel::refs::target(command.reply_to)->handle_refusal({code, explanation})) return;
   self.write(event{severity::error, "registration_refused"}
                  .with("key", command.key)
-                 .with("reason", to_string(why))
-                 .with("sentence", sentence));
+                 .with("reason", to_string(reason))
+                 .with("sentence", explanation));
   shared_->resolver->system()->dead_letter_sink().publish(command.reply_to, actor_kernel::type_of<register_refused>,
                                                           dead_letter_reason::unhandled);
 }
@@ -268,13 +272,14 @@ void receptionist_actor::withdraw(const any_key& key, const any_ref& ref) {
   const auto& target = actor_kernel::refs::target(ref);
   if (!target || target->is_remote() || &target->kernel() != shared_->resolver->system().get()) return;
   const gossip::shared_text path = path_of(ref);
-  std::erase_if(withheld_, [&](const gossip::registration& own) {
-    return own.entry.incarnation == target->incarnation().value() && own.key == key.text() && own.entry.path == path;
+  std::erase_if(withheld_, [&](const gossip::registration& registration) {
+    return registration.entry.incarnation == target->incarnation().value() && registration.key == key.text() &&
+           registration.entry.path == path;
   });
-  for (gossip::entry& own : table_.own_entries(key, path, target->incarnation().value())) {
-    shared_->directory->remove(key.text(), own);
-    table_.remove_own_unchecked(key, std::move(own));
-    add_one(shared_->counters.deregistered);
+  for (gossip::entry& entry : table_.own_entries(key, path, target->incarnation().value())) {
+    shared_->directory->remove(key.text(), entry);
+    table_.remove_own_unchecked(key, std::move(entry));
+    increment(shared_->counters.deregistered);
   }
 }
 
@@ -291,11 +296,11 @@ void receptionist_actor::handle(context& self, deregister& command) {
 
 void receptionist_actor::handle(context& self, find& command) {
   if (!command.reply_to) {
-    add_one(shared_->counters.messages_without_use);
+    increment(shared_->counters.messages_without_use);
     return self.unhandled<find>();
   }
   command.kind->tell(command.reply_to, command.key, table_.current(command.key));
-  add_one(shared_->counters.listings_told);
+  increment(shared_->counters.listings_told);
   // If the asker is a subscriber of this key, open a new `listing_channel` to it. On the old channel, a newer listing
   // could replace a listing that is queued ahead of this answer. This older answer would then arrive after the newer
   // listing.
@@ -309,7 +314,7 @@ void receptionist_actor::handle(context& self, find& command) {
 
 void receptionist_actor::handle(context& self, subscribe& command) {
   if (!command.subscriber) {
-    add_one(shared_->counters.messages_without_use);
+    increment(shared_->counters.messages_without_use);
     return self.unhandled<subscribe>();
   }
   // Do not subscribe a stopped actor. Only send it the current listing, which becomes a dead letter.
@@ -317,8 +322,8 @@ void receptionist_actor::handle(context& self, subscribe& command) {
     return command.kind->tell(command.subscriber, command.key, table_.current(command.key));
   }
 
-  const auto known = watched_.find(command.subscriber);
-  const subscriber_id id = known != watched_.end() ? known->second.id : subscriber_id{ids_ + 1};
+  const auto found = watched_.find(command.subscriber);
+  const subscriber_id id = found != watched_.end() ? found->second.id : subscriber_id{last_id_ + 1};
   const auto [outcome, rows] = table_.subscribe(command.key, id);
   if (outcome == listing_table::outcome::over_key_limit || outcome == listing_table::outcome::over_total_limit) {
     return reject(self, command, outcome);
@@ -327,12 +332,12 @@ void receptionist_actor::handle(context& self, subscribe& command) {
   auto& subscription = watch(self, command.subscriber).subscriptions[command.key];
   subscription = {command.kind, command.kind->open_channel(command.subscriber)};
   subscription.channel->tell(command.key, rows);
-  add_one(shared_->counters.listings_told);
+  increment(shared_->counters.listings_told);
 }
 
-void receptionist_actor::reject(context& self, const subscribe& command, listing_table::outcome why) {
-  add_one(shared_->counters.subscriptions_rejected);
-  const bool per_key = why == listing_table::outcome::over_key_limit;
+void receptionist_actor::reject(context& self, const subscribe& command, listing_table::outcome outcome) {
+  increment(shared_->counters.subscriptions_rejected);
+  const bool per_key = outcome == listing_table::outcome::over_key_limit;
   const auto reason = per_key ? rejection::max_subscribers_per_key : rejection::max_subscribers_total;
   const std::size_t limit = per_key ? table_.limits().subscribers_per_key_max : table_.limits().subscribers_total_max;
   if (command.kind->reject(command.subscriber, command.key, reason, limit)) return;
@@ -356,8 +361,8 @@ void receptionist_actor::handle(context& self, unsubscribe& command) {
 receptionist_actor::watched_actor& receptionist_actor::watch(context& self, const any_ref& ref) {
   const auto [found, is_new] = watched_.try_emplace(ref);
   if (is_new) {
-    found->second.id = subscriber_id{++ids_};
-    by_id_.emplace(found->second.id, &found->second);
+    found->second.id = subscriber_id{++last_id_};
+    watched_by_id_.emplace(found->second.id, &found->second);
     self.watch(ref);
   }
   return found->second;
@@ -369,7 +374,7 @@ void receptionist_actor::unwatch_if_unused(context& self, const any_ref& ref) {
     return;
   }
   self.unwatch(ref);
-  by_id_.erase(found->second.id);
+  watched_by_id_.erase(found->second.id);
   watched_.erase(found);
 }
 
@@ -379,7 +384,7 @@ void receptionist_actor::on_terminated(context& self, const terminated& notice) 
     if (found == watched_.end()) return;
     to_withdraw_.emplace_back(notice.ref, std::exchange(found->second.while_alive_keys, {}));
     table_.forget(found->second.id);
-    by_id_.erase(found->second.id);
+    watched_by_id_.erase(found->second.id);
     watched_.erase(found);
     if (to_withdraw_.size() == 1) process_backlog(self, turn_changes_max);
   });

@@ -30,21 +30,20 @@ struct continue_job {
 
 using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_update, continue_job>;
 
-/// The actor at /system/cluster/receptionist. It updates `listing_table` from the requests of actors, and from the
-/// `directory_update` that report changes in the cluster. The `directory` is its interface to the registrations of all
-/// nodes.
+/// The actor at /system/cluster/receptionist. It updates `listing_table` from the requests of actors and from each
+/// `directory_update`. The `directory` is its interface to the registrations of all nodes.
 ///
 /// It handles several messages in one *turn*. At the end of a turn it commits local changes to the directory, makes the
 /// changes visible to `lookup`, acknowledges requests and notifies subscribers, in that order. So after `registered`
 /// arrives, every local query finds the actor.
 ///
-/// Turns stay short. Large batches of news, and the registrations of a stopped actor, are processed in pieces between
+/// Turns stay short. Large updates, and the registrations of a stopped actor, are processed in pieces between
 /// other messages.
 ///
 /// An exception while handling a message is logged and counted, and the actor continues.
 class receptionist_actor final : public actor<message> {
  public:
-  explicit receptionist_actor(std::shared_ptr<shared_state> at);
+  explicit receptionist_actor(std::shared_ptr<shared_state> state);
 
   void on_start(context& self) override;
   void receive(context& self, message incoming) override;
@@ -71,11 +70,11 @@ class receptionist_actor final : public actor<message> {
   void handle(context& self, find& command);
   void handle(context& self, subscribe& command);
   void handle(context& self, unsubscribe& command);
-  void handle(context& self, directory_update& news);
+  void handle(context& self, directory_update& update);
   void handle(context& self, continue_job& signal);
 
-  void refuse(context& self, const register_& command, refusal why, std::string sentence);
-  void reject(context& self, const subscribe& command, listing_table::outcome why);
+  void refuse(context& self, const register_& command, refusal reason, std::string explanation);
+  void reject(context& self, const subscribe& command, listing_table::outcome outcome);
   /// Removes all registrations of one actor under a key.
   void withdraw(const any_key& key, const any_ref& ref);
   void end_turn(context& self);
@@ -83,7 +82,7 @@ class receptionist_actor final : public actor<message> {
   void take_next_turn(context& self);
   /// Processes up to `changes_max` changes of the backlog.
   void process_backlog(context& self, std::size_t changes_max);
-  void end_news(context& self, const directory_update& news);
+  void finish_update(context& self, const directory_update& update);
   /// Called when the node has left its cluster or was removed.
   void close(const directory_update::closing& closing);
   /// Called when the node has rejoined. Adds the local registrations to the directory again.
@@ -98,25 +97,25 @@ class receptionist_actor final : public actor<message> {
   /// Caches recent paths, so that the registrations of one actor share a string.
   [[nodiscard]] const gossip::shared_text& path_of(const any_ref& ref);
   [[nodiscard]] gossip::entry entry_of(const any_ref& ref, std::string_view type);
-  void warn_of_unnamed(context& self, const register_& command);
+  void warn_of_unnamed_type(context& self, const register_& command);
 
   template <typename Function>
-  void guard(context& self, std::string_view doing, Function&& function) noexcept;
+  void guard(context& self, std::string_view activity, Function&& function) noexcept;
 
   const std::shared_ptr<shared_state> shared_;
   listing_table table_;
   std::unordered_map<any_ref, watched_actor> watched_;
-  std::unordered_map<subscriber_id, watched_actor*> by_id_;
-  std::uint64_t ids_{0};
+  std::unordered_map<subscriber_id, watched_actor*> watched_by_id_;
+  std::uint64_t last_id_{0};
   std::vector<answer> answers_;
   /// The backlog, oldest first.
-  std::deque<listing_table::pending_update> news_;
+  std::deque<listing_table::pending_update> pending_updates_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;
   bool is_continue_queued_{false};                         // a `continue_job` is queued
   std::map<std::string_view, gossip::shared_text> types_;  // the keys point to static strings
   std::array<gossip::shared_text, 16> recent_paths_;
-  std::set<any_key> warned_of_;
-  std::string closed_;                          ///< why registrations are refused; empty while open
+  std::set<any_key> warned_keys_;
+  std::string closed_reason_;                   ///< why registrations are refused; empty while open
   std::vector<gossip::registration> withheld_;  ///< local registrations, hidden until the node has rejoined
 };
 

@@ -21,75 +21,75 @@ using namespace std::chrono_literals;
 
 class registering : public ::testing::Test {
  protected:
-  test_system t_;
-  handle receptionist_{start(t_.system, nullptr)};
-  probe<api_message> api_{t_.system, {.name = "api"}};
-  probe<outcome> answers_{t_.system};
+  test_system env_;
+  handle receptionist_{start(env_.system, nullptr)};
+  probe<api_message> api_{env_.system, {.name = "api"}};
+  probe<outcome> answers_{env_.system};
 
-  [[nodiscard]] register_refused refused_one() {
-    t_.run();
-    const auto all = answers_.take();
-    EXPECT_EQ(all.size(), 1U);
-    return all.empty() ? register_refused{} : std::get<register_refused>(all.front());
+  [[nodiscard]] register_refused take_refusal() {
+    env_.run();
+    const auto answers = answers_.take();
+    EXPECT_EQ(answers.size(), 1U);
+    return answers.empty() ? register_refused{} : std::get<register_refused>(answers.front());
   }
-  [[nodiscard]] paths found() {
-    probe<listing<api_message>> asker{t_.system};
+  [[nodiscard]] paths find_paths() {
+    probe<listing<api_message>> asker{env_.system};
     receptionist_.tell(find{api_key, asker.ref()});
-    t_.run();
+    env_.run();
     EXPECT_EQ(asker.messages().size(), 1U);
     return paths_of(asker.messages().at(0).refs);
   }
 };
 
 TEST_F(registering, is_handled_by_a_receptionist_at_a_well_known_path) {
-  t_.run();
+  env_.run();
   EXPECT_EQ(receptionist_.ref().path(), "/system/cluster/receptionist");
-  EXPECT_EQ(t_.system.find("/system/cluster/receptionist"), receptionist_.ref());
+  EXPECT_EQ(env_.system.find("/system/cluster/receptionist"), receptionist_.ref());
 }
 
 TEST_F(registering, is_acknowledged_when_both_find_and_lookup_show_the_actor) {
   receptionist_.tell(register_{api_key, api_.ref(), answers_.ref()});
-  t_.run();
+  env_.run();
   ASSERT_EQ(answers_.messages().size(), 1U);
   const auto& answer = std::get<registered>(answers_.messages()[0]);
   EXPECT_EQ(answer.key, api_key);
   EXPECT_EQ(answer.ref, api_.ref());
-  EXPECT_EQ(found(), paths{"/user/api"});
+  EXPECT_EQ(find_paths(), paths{"/user/api"});
   EXPECT_EQ(paths_of(receptionist_.lookup(api_key).refs), paths{"/user/api"});
   EXPECT_EQ(receptionist_.counters().registered, 1U);
 }
 
 TEST_F(registering, is_not_acknowledged_before_lookup_shows_the_actor) {
-  std::size_t seen = 0;
-  const auto asker = t_.system.spawn<registered>(
-      "asker", [&](const registered&) { seen = receptionist_.lookup(api_key).refs.size(); });
+  std::size_t listed_count = 0;
+  const auto asker = env_.system.spawn<registered>(
+      "asker", [&](const registered&) { listed_count = receptionist_.lookup(api_key).refs.size(); });
   receptionist_.tell(register_{api_key, api_.ref(), asker});
-  t_.run();
-  EXPECT_EQ(seen, 1U);
+  env_.run();
+  EXPECT_EQ(listed_count, 1U);
 }
 
 using acknowledgement = std::variant<registered, deregistered>;
 
-/// A `reply_to` that calls `look` inside each `tell`. An actor as `reply_to` could not detect an early
+/// A `reply_to` that calls `on_tell` inside each `tell`. An actor as `reply_to` could not detect an early
 /// acknowledgement, because it would run only after the receptionist has finished its turn.
-class looking_endpoint final : public actor_kernel::stopped_target {
+class callback_endpoint final : public actor_kernel::stopped_target {
  public:
-  looking_endpoint(const actor_system& owner, std::function<void()> look)
+  callback_endpoint(const actor_system& owner, std::function<void()> on_tell)
       : stopped_target{owner.kernel(), {owner.node(), "/user/looking", actor_incarnation{1'000'000}}},
-        look_{std::move(look)} {}
+        on_tell_{std::move(on_tell)} {}
 
   template <typename A>
   static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&&, actor_kernel::on_refusal) {
-    static_cast<looking_endpoint&>(to).look_();
+    static_cast<callback_endpoint&>(to).on_tell_();
     return actor_kernel::tell_outcome::accepted;
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
       const actor_kernel::message_type& type) const noexcept override {
-    return actor_kernel::select_acceptor<acknowledgement, looking_endpoint>(type);
+    return actor_kernel::select_acceptor<acknowledgement, callback_endpoint>(type);
   }
 
  private:
-  const std::function<void()> look_;
+  const std::function<void()> on_tell_;
 };
 
 TEST(an_acknowledgement, is_sent_only_after_the_change_is_committed_and_published) {
@@ -99,228 +99,228 @@ TEST(an_acknowledgement, is_sent_only_after_the_change_is_committed_and_publishe
   const auto receptionist = start(system, cluster);
   const auto api = system.spawn<api_message>("api", [](const api_message&) {});
   executor->run();
-  paths seen;
-  const auto look = [&] {
+  paths observations;
+  const auto observe = [&] {
     const auto rows = receptionist.lookup(api_key).refs.size();
-    seen.push_back(fmt::format("{}, and {} in the lookup", fmt::join(cluster->log, ", "), rows));
+    observations.push_back(fmt::format("{}, and {} in the lookup", fmt::join(cluster->log, ", "), rows));
   };
   const auto reply_to = actor_kernel::refs::typed<acknowledgement>(
-      actor_kernel::endpoint_ptr{new looking_endpoint{system, look}}, &looking_endpoint::accept<acknowledgement>);
+      actor_kernel::endpoint_ptr{new callback_endpoint{system, observe}}, &callback_endpoint::accept<acknowledgement>);
   receptionist.tell(register_{api_key, api, reply_to});
   executor->run();
-  EXPECT_EQ(seen, paths{"add api-service /user/api, commit, and 1 in the lookup"});
-  seen.clear();
+  EXPECT_EQ(observations, paths{"add api-service /user/api, commit, and 1 in the lookup"});
+  observations.clear();
   cluster->log.clear();
   receptionist.tell(deregister{api_key, api, reply_to});
   executor->run();
-  EXPECT_EQ(seen, paths{"remove api-service /user/api, commit, and 0 in the lookup"});
+  EXPECT_EQ(observations, paths{"remove api-service /user/api, commit, and 0 in the lookup"});
 }
 
 TEST_F(registering, works_with_an_ask_from_outside_any_actor) {
-  auto answer = t_.system.ask<outcome>(
+  auto answer = env_.system.ask<outcome>(
       receptionist_.ref(),
       [&](auto reply_to) {
         return register_{api_key, api_.ref(), reply_to};
       },
       1s);
-  t_.run();
+  env_.run();
   EXPECT_TRUE(std::holds_alternative<registered>(*answer.get()));
 }
 
 TEST_F(registering, without_a_reply_to_is_silent) {
   receptionist_.tell(register_{api_key, api_.ref()});
-  t_.run();
-  EXPECT_EQ(found(), paths{"/user/api"});
-  EXPECT_EQ(t_.system.dead_letters().count(), 0U);
+  env_.run();
+  EXPECT_EQ(find_paths(), paths{"/user/api"});
+  EXPECT_EQ(env_.system.dead_letters().count(), 0U);
 }
 
 TEST_F(registering, is_visible_to_the_next_find_without_any_turn_in_between) {
-  probe<listing<api_message>> asker{t_.system};
+  probe<listing<api_message>> asker{env_.system};
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(find{api_key, asker.ref()});
   receptionist_.tell(deregister{api_key, api_.ref()});
   receptionist_.tell(find{api_key, asker.ref()});
-  t_.run();
+  env_.run();
   ASSERT_EQ(asker.messages().size(), 2U);
   EXPECT_EQ(paths_of(asker.messages()[0].refs), paths{"/user/api"});
   EXPECT_TRUE(asker.messages()[1].refs.empty());
 }
 
 TEST_F(registering, twice_is_acknowledged_and_sends_no_new_listing) {
-  probe<listing<api_message>> subscriber{t_.system};
+  probe<listing<api_message>> subscriber{env_.system};
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber.ref()});
-  t_.run();
+  env_.run();
   EXPECT_EQ(subscriber.take().size(), 1U);
   receptionist_.tell(register_{api_key, api_.ref(), answers_.ref()});
-  t_.run();
+  env_.run();
   EXPECT_TRUE(subscriber.messages().empty());
   EXPECT_EQ(answers_.messages().size(), 1U);
 }
 
 TEST_F(registering, allows_many_actors_per_key_and_many_keys_per_actor) {
   const service_key<api_message> other{"other"};
-  probe<api_message> second{t_.system, {.name = "second"}};
+  probe<api_message> second{env_.system, {.name = "second"}};
   for (const auto& key : {api_key, other}) {
     receptionist_.tell(register_{key, api_.ref()});
     receptionist_.tell(register_{key, second.ref()});
   }
-  t_.run();
+  env_.run();
   EXPECT_EQ(paths_of(receptionist_.lookup(api_key).refs), (paths{"/user/api", "/user/second"}));
   EXPECT_EQ(paths_of(receptionist_.lookup(other).refs), (paths{"/user/api", "/user/second"}));
 }
 
 TEST_F(registering, accepts_an_actor_whose_message_type_is_a_variant_that_includes_the_type_of_the_key) {
   using wide = std::variant<int, api_message>;
-  probe<wide> actor{t_.system, {.name = "wide"}};
+  probe<wide> actor{env_.system, {.name = "wide"}};
   receptionist_.tell(register_{api_key, actor.ref()});
-  t_.run();
+  env_.run();
   const auto listing = receptionist_.lookup(api_key);
   ASSERT_EQ(listing.refs.size(), 1U);
   listing.refs[0].tell(api_message{7});
-  t_.run();
+  env_.run();
   ASSERT_EQ(actor.messages().size(), 1U);
   EXPECT_EQ(std::get<api_message>(actor.messages()[0]).number, 7);
 }
 
 TEST_F(registering, ends_by_deregister_while_the_actor_lives_on) {
-  probe<deregistered> answers{t_.system};
+  probe<deregistered> answers{env_.system};
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(deregister{api_key, api_.ref(), answers.ref()});
-  t_.run();
+  env_.run();
   EXPECT_TRUE(receptionist_.lookup(api_key).all_refs.empty());
   EXPECT_FALSE(api_.ref().is_stopped());
   ASSERT_EQ(answers.messages().size(), 1U);
   EXPECT_EQ(answers.messages()[0].ref, api_.ref());
   receptionist_.tell(register_{api_key, api_.ref()});
-  t_.run();
-  EXPECT_EQ(found(), paths{"/user/api"}) << "a deregistered actor can register again";
+  env_.run();
+  EXPECT_EQ(find_paths(), paths{"/user/api"}) << "a deregistered actor can register again";
 }
 
 TEST_F(registering, deregister_of_an_absent_registration_does_nothing_and_is_acknowledged) {
-  probe<deregistered> answers{t_.system};
+  probe<deregistered> answers{env_.system};
   receptionist_.tell(deregister{api_key, api_.ref(), answers.ref()});
   receptionist_.tell(deregister{any_key{}, any_ref{}, answers.ref()});
-  t_.run();
+  env_.run();
   EXPECT_EQ(answers.messages().size(), 2U);
   EXPECT_EQ(receptionist_.counters().deregistered, 0U);
 }
 
 TEST_F(registering, refuses_a_null_ref) {
   receptionist_.tell(register_{api_key, actor_ref<api_message>{}, answers_.ref()});
-  const auto answer = refused_one();
+  const auto answer = take_refusal();
   EXPECT_EQ(answer.reason, refusal::null_ref);
   EXPECT_EQ(answer.key, api_key);
   EXPECT_EQ(answer.sentence, "a null ref cannot be registered under 'api-service'");
 }
 
 TEST_F(registering, refuses_an_actor_that_has_stopped) {
-  t_.system.stop(api_.ref());
-  t_.run();
+  env_.system.stop(api_.ref());
+  env_.run();
   receptionist_.tell(register_{api_key, api_.ref(), answers_.ref()});
-  const auto answer = refused_one();
+  const auto answer = take_refusal();
   EXPECT_EQ(answer.reason, refusal::stopped);
   EXPECT_NE(answer.sentence.find("test/user/api#"), std::string::npos) << answer.sentence;
 }
 
 TEST_F(registering, refuses_an_actor_of_another_system_or_node) {
   test_system other{"elsewhere"};
-  probe<api_message> there{other.system, {.name = "there"}};
-  receptionist_.tell(register_{api_key, there.ref(), answers_.ref()});
-  EXPECT_EQ(refused_one().reason, refusal::remote);
-  const auto far = muster::message::remote_ref_of<api_message>(
-      t_.system.kernel(), {{"far", node_incarnation{1}}, "/user/x", actor_incarnation{9}});
-  receptionist_.tell(register_{api_key, far, answers_.ref()});
-  EXPECT_EQ(refused_one().reason, refusal::remote);
-  EXPECT_TRUE(found().empty());
+  probe<api_message> foreign{other.system, {.name = "there"}};
+  receptionist_.tell(register_{api_key, foreign.ref(), answers_.ref()});
+  EXPECT_EQ(take_refusal().reason, refusal::remote);
+  const auto remote = muster::message::remote_ref_of<api_message>(
+      env_.system.kernel(), {{"far", node_incarnation{1}}, "/user/x", actor_incarnation{9}});
+  receptionist_.tell(register_{api_key, remote, answers_.ref()});
+  EXPECT_EQ(take_refusal().reason, refusal::remote);
+  EXPECT_TRUE(find_paths().empty());
 }
 
 TEST_F(registering, refuses_a_key_whose_id_is_empty_or_too_long) {
   receptionist_.tell(register_{service_key<api_message>{""}, api_.ref(), answers_.ref()});
-  EXPECT_EQ(refused_one().reason, refusal::invalid_key);
+  EXPECT_EQ(take_refusal().reason, refusal::invalid_key);
   receptionist_.tell(register_{service_key<api_message>{std::string(5000, 'k')}, api_.ref(), answers_.ref()});
-  const auto answer = refused_one();
+  const auto answer = take_refusal();
   EXPECT_EQ(answer.reason, refusal::over_bound);
   EXPECT_FALSE(answer.sentence.empty());
   EXPECT_EQ(receptionist_.counters().refused, 2U);
 }
 
 TEST_F(registering, that_is_refused_without_a_reply_to_is_a_dead_letter_and_counted) {
-  probe<dead_letter> letters{t_.system};
-  t_.system.dead_letters().subscribe(letters.ref());
+  probe<dead_letter> dead_letter_probe{env_.system};
+  env_.system.dead_letters().subscribe(dead_letter_probe.ref());
   receptionist_.tell(register_{api_key, actor_ref<api_message>{}});
-  t_.run();
-  ASSERT_EQ(letters.messages().size(), 1U);
-  EXPECT_EQ(letters.messages()[0].reason, dead_letter_reason::unhandled);
-  EXPECT_EQ(letters.messages()[0].to, receptionist_.ref());
+  env_.run();
+  ASSERT_EQ(dead_letter_probe.messages().size(), 1U);
+  EXPECT_EQ(dead_letter_probe.messages()[0].reason, dead_letter_reason::unhandled);
+  EXPECT_EQ(dead_letter_probe.messages()[0].to, receptionist_.ref());
   EXPECT_EQ(receptionist_.counters().refused, 1U);
 }
 
 TEST_F(registering, logs_a_refusal_and_makes_it_a_dead_letter_if_reply_to_cannot_receive_refusals) {
-  probe<registered> deaf{t_.system};
-  receptionist_.tell(register_{api_key, actor_ref<api_message>{}, deaf.ref()});
-  t_.run();
-  EXPECT_EQ(t_.log.values("registration_refused", "reason"), paths{"null_ref"});
-  EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unhandled), 1U);
+  probe<registered> success_only{env_.system};
+  receptionist_.tell(register_{api_key, actor_ref<api_message>{}, success_only.ref()});
+  env_.run();
+  EXPECT_EQ(env_.log.values("registration_refused", "reason"), paths{"null_ref"});
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unhandled), 1U);
 }
 
 TEST_F(registering, outlives_the_actor_by_default_and_messages_to_it_become_dead_letters) {
   receptionist_.tell(register_{api_key, api_.ref()});
-  t_.system.stop(api_.ref());
-  t_.run();
+  env_.system.stop(api_.ref());
+  env_.run();
   const auto listing = receptionist_.lookup(api_key);
   ASSERT_EQ(listing.refs.size(), 1U);
   EXPECT_EQ(listing.refs[0], api_.ref());
   listing.refs[0].tell(api_message{});
-  EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::stopped), 1U);
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
 TEST_F(registering, while_alive_ends_with_the_actor) {
-  probe<listing<api_message>> subscriber{t_.system};
+  probe<listing<api_message>> subscriber{env_.system};
   receptionist_.tell(register_{api_key, api_.ref()}.while_alive());
   receptionist_.tell(register_{service_key<api_message>{"other"}, api_.ref()}.while_alive());
   receptionist_.tell(subscribe{api_key, subscriber.ref()});
-  t_.run();
+  env_.run();
   EXPECT_EQ(paths_of(subscriber.take().at(0).refs), paths{"/user/api"});
-  t_.system.stop(api_.ref());
-  t_.run();
+  env_.system.stop(api_.ref());
+  env_.run();
   ASSERT_EQ(subscriber.messages().size(), 1U);
   EXPECT_TRUE(subscriber.messages()[0].all_refs.empty());
   EXPECT_TRUE(receptionist_.lookup(service_key<api_message>{"other"}).all_refs.empty());
 }
 
 TEST_F(registering, outlives_the_actor_if_deregister_has_ended_an_earlier_while_alive_registration) {
-  probe<api_message> stranger{t_.system};
-  probe<api_message> deregistered_one{t_.system};
-  for (const auto& one : {api_.ref(), deregistered_one.ref()}) {
-    receptionist_.tell(register_{api_key, one}.while_alive());
-    receptionist_.tell(deregister{api_key, one});
+  probe<api_message> unwatched{env_.system};
+  probe<api_message> deregistered_actor{env_.system};
+  for (const auto& ref : {api_.ref(), deregistered_actor.ref()}) {
+    receptionist_.tell(register_{api_key, ref}.while_alive());
+    receptionist_.tell(deregister{api_key, ref});
   }
   receptionist_.tell(register_{api_key, api_.ref()});
-  t_.run();
-  t_.system.stop(api_.ref());
-  t_.run();
-  EXPECT_EQ(found(), paths{"/user/api"});
-  EXPECT_EQ(turns_to_stop(t_, deregistered_one.ref()), turns_to_stop(t_, stranger.ref()));
+  env_.run();
+  env_.system.stop(api_.ref());
+  env_.run();
+  EXPECT_EQ(find_paths(), paths{"/user/api"});
+  EXPECT_EQ(turns_to_stop(env_, deregistered_actor.ref()), turns_to_stop(env_, unwatched.ref()));
 }
 
 TEST_F(registering, again_with_while_alive_ties_the_registration_to_the_actor) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(register_{api_key, api_.ref()}.while_alive());
-  t_.run();
-  t_.system.stop(api_.ref());
-  t_.run();
-  EXPECT_TRUE(found().empty());
+  env_.run();
+  env_.system.stop(api_.ref());
+  env_.run();
+  EXPECT_TRUE(find_paths().empty());
 }
 
 TEST_F(registering, a_respawned_actor_registers_again_under_the_same_name) {
   receptionist_.tell(register_{api_key, api_.ref()}.while_alive());
-  t_.run();
-  t_.system.stop(api_.ref());
-  t_.run();
-  probe<api_message> next{t_.system, {.name = "api"}};
+  env_.run();
+  env_.system.stop(api_.ref());
+  env_.run();
+  probe<api_message> next{env_.system, {.name = "api"}};
   receptionist_.tell(register_{api_key, next.ref()}.while_alive());
-  t_.run();
+  env_.run();
   const auto listing = receptionist_.lookup(api_key);
   ASSERT_EQ(listing.refs.size(), 1U);
   EXPECT_EQ(listing.refs[0], next.ref());
@@ -328,30 +328,30 @@ TEST_F(registering, a_respawned_actor_registers_again_under_the_same_name) {
 }
 
 TEST(the_watch_registered_option, ends_a_registration_when_its_actor_stops) {
-  test_system t;
-  const auto receptionist = start(t.system, nullptr, options{}.watch_registered(true));
-  probe<api_message> api{t.system};
+  test_system env;
+  const auto receptionist = start(env.system, nullptr, options{}.watch_registered(true));
+  probe<api_message> api{env.system};
   receptionist.tell(register_{api_key, api.ref()});
-  t.run();
+  env.run();
   EXPECT_EQ(receptionist.lookup(api_key).refs.size(), 1U);
-  t.system.stop(api.ref());
-  t.run();
+  env.system.stop(api.ref());
+  env.run();
   EXPECT_TRUE(receptionist.lookup(api_key).all_refs.empty());
 }
 
 TEST_F(registering, 100000_actors_under_one_key_causes_few_listings) {
   constexpr std::size_t count = tests::sanitized ? 10'000 : 100'000;
-  probe<listing<api_message>> subscriber{t_.system};
+  probe<listing<api_message>> subscriber{env_.system};
   receptionist_.tell(subscribe{api_key, subscriber.ref()});
-  t_.run();
+  env_.run();
   EXPECT_EQ(subscriber.take().size(), 1U);
-  std::vector<actor_ref<api_message>> all;
+  std::vector<actor_ref<api_message>> actors;
   for (std::size_t i = 0; i < count; ++i) {
-    all.push_back(t_.system.spawn<api_message>("", [](const api_message&) {}));
-    t_.run();
+    actors.push_back(env_.system.spawn<api_message>("", [](const api_message&) {}));
+    env_.run();
   }
-  for (const auto& one : all) receptionist_.tell(register_{api_key, one});
-  t_.run();
+  for (const auto& ref : actors) receptionist_.tell(register_{api_key, ref});
+  env_.run();
   const auto listings = subscriber.take();
   ASSERT_FALSE(listings.empty());
   EXPECT_LE(listings.size(), 100U) << "changes are batched, and queued listings are replaced";
@@ -362,76 +362,76 @@ TEST_F(registering, 100000_actors_under_one_key_causes_few_listings) {
 // --- starting ---
 
 TEST(starting_a_receptionist, twice_returns_the_same_receptionist) {
-  test_system t;
-  const auto first = start(t.system, nullptr);
-  const auto second = start(t.system, nullptr);
+  test_system env;
+  const auto first = start(env.system, nullptr);
+  const auto second = start(env.system, nullptr);
   EXPECT_EQ(first, second);
-  probe<api_message> api{t.system};
+  probe<api_message> api{env.system};
   first.tell(register_{api_key, api.ref()});
-  t.run();
+  env.run();
   EXPECT_EQ(second.lookup(api_key).refs.size(), 1U);
 }
 
 TEST(starting_a_receptionist, in_two_systems_gives_two_different_receptionists) {
-  test_system one{"one"};
-  test_system other{"other"};
-  EXPECT_NE(start(one.system, nullptr), start(other.system, nullptr));
+  test_system first{"one"};
+  test_system second{"other"};
+  EXPECT_NE(start(first.system, nullptr), start(second.system, nullptr));
 }
 
 TEST(starting_a_receptionist, without_a_cluster_and_then_with_one_fails_and_explains_why) {
-  test_system t;
-  const auto first = start(t.system, nullptr);
-  const auto second = try_start(t.system, std::make_shared<fake_directory>());
+  test_system env;
+  const auto first = start(env.system, nullptr);
+  const auto second = try_start(env.system, std::make_shared<fake_directory>());
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, errc::conflict);
   EXPECT_EQ(second.error().message,
             "the receptionist of 'test' was started for this node alone and cannot join a cluster now: start it with "
             "the cluster first");
-  EXPECT_THROW(start(t.system, std::make_shared<fake_directory>()), muster::refused);
+  EXPECT_THROW(start(env.system, std::make_shared<fake_directory>()), muster::refused);
 }
 
 TEST(starting_a_receptionist, again_with_the_same_cluster_or_with_none_returns_the_first_receptionist) {
-  test_system t;
+  test_system env;
   const auto cluster = std::make_shared<fake_directory>();
-  const auto first = start(t.system, cluster);
-  EXPECT_EQ(start(t.system, cluster), first);
-  EXPECT_EQ(start(t.system, nullptr), first);
-  EXPECT_FALSE(try_start(t.system, std::make_shared<fake_directory>()));
+  const auto first = start(env.system, cluster);
+  EXPECT_EQ(start(env.system, cluster), first);
+  EXPECT_EQ(start(env.system, nullptr), first);
+  EXPECT_FALSE(try_start(env.system, std::make_shared<fake_directory>()));
 }
 
 TEST(starting_a_receptionist, with_invalid_options_fails_and_starts_no_actor) {
-  test_system t;
-  const auto started = try_start(t.system, nullptr, options{}.max_subscribers_total(0));
+  test_system env;
+  const auto started = try_start(env.system, nullptr, options{}.max_subscribers_total(0));
   ASSERT_FALSE(started);
   EXPECT_EQ(started.error().code, errc::invalid_argument);
-  EXPECT_FALSE(t.system.find("/system/cluster/receptionist"));
-  EXPECT_TRUE(try_start(t.system, nullptr));
+  EXPECT_FALSE(env.system.find("/system/cluster/receptionist"));
+  EXPECT_TRUE(try_start(env.system, nullptr));
 }
 
 TEST(starting_a_receptionist, after_it_was_stopped_gives_a_new_one) {
-  test_system t;
-  const auto first = start(t.system, nullptr);
-  t.run();
-  t.system.stop(first.ref());
-  t.run();
-  const auto second = start(t.system, nullptr);
+  test_system env;
+  const auto first = start(env.system, nullptr);
+  env.run();
+  env.system.stop(first.ref());
+  env.run();
+  const auto second = start(env.system, nullptr);
   EXPECT_NE(first, second);
   EXPECT_FALSE(second.ref().is_stopped());
 }
 
 TEST(starting_a_receptionist, keeps_nothing_of_a_system_that_has_ended) {
-  std::weak_ptr<actor_kernel::kernel_state> gone;
+  std::weak_ptr<actor_kernel::kernel_state> weak_kernel;
   {
-    test_system t;
-    gone = t.system.kernel();
-    const auto receptionist = start(t.system, nullptr);
-    probe<listing<api_message>> subscriber{t.system};
+    test_system env;
+    weak_kernel = env.system.kernel();
+    const auto receptionist = start(env.system, nullptr);
+    probe<listing<api_message>> subscriber{env.system};
     receptionist.tell(subscribe{api_key, subscriber.ref()});
-    receptionist.tell(register_{api_key, t.system.spawn<api_message>("a", [](const api_message&) {})});
-    t.run();
+    receptionist.tell(register_{api_key, env.system.spawn<api_message>("a", [](const api_message&) {})});
+    env.run();
     EXPECT_EQ(subscriber.messages().size(), 1U);
   }
-  EXPECT_TRUE(gone.expired());
+  EXPECT_TRUE(weak_kernel.expired());
 }
 
 }  // namespace

@@ -44,46 +44,48 @@ const service_key<later::order> later_key{"orders"};
 class rolling_upgrade : public ::testing::Test {
  protected:
   void SetUp() override {
-    const auto of_the_later = r_.c.codecs;
-    const auto of_the_earlier = std::make_shared<cluster::inbound_codecs>();
-    of_the_earlier->add(message_name<earlier::order>, &muster::message::deliver<earlier::order>);
-    r_.c.codecs = of_the_earlier;
-    r_.start("A");
-    r_.c.codecs = of_the_later;
-    r_.start("B", {"A"});
-    EXPECT_TRUE(r_.c.run_until([&] { return r_.c.all_joined(); }, seconds{20}));
-    old_ = std::make_unique<probe<earlier::order>>(r_.c.system("A"), spawn_options{.name = "old"});
-    new_ = std::make_unique<probe<later::order>>(r_.c.system("B"), spawn_options{.name = "new"});
-    r_.at("A").tell(register_{earlier_key, old_->ref()});
-    r_.at("B").tell(register_{later_key, new_->ref()});
-    EXPECT_TRUE(r_.c.run_until([&] { return on_a().size() == 2 && on_b().size() == 2; }, seconds{2}));
+    const auto later_codecs = nodes_.c.codecs;
+    const auto earlier_codecs = std::make_shared<cluster::inbound_codecs>();
+    earlier_codecs->add(message_name<earlier::order>, &muster::message::deliver<earlier::order>);
+    nodes_.c.codecs = earlier_codecs;
+    nodes_.start("A");
+    nodes_.c.codecs = later_codecs;
+    nodes_.start("B", {"A"});
+    EXPECT_TRUE(nodes_.c.run_until([&] { return nodes_.c.all_joined(); }, seconds{20}));
+    old_actor_ = std::make_unique<probe<earlier::order>>(nodes_.c.system("A"), spawn_options{.name = "old"});
+    new_actor_ = std::make_unique<probe<later::order>>(nodes_.c.system("B"), spawn_options{.name = "new"});
+    nodes_.at("A").tell(register_{earlier_key, old_actor_->ref()});
+    nodes_.at("B").tell(register_{later_key, new_actor_->ref()});
+    EXPECT_TRUE(nodes_.c.run_until([&] { return refs_on_a().size() == 2 && refs_on_b().size() == 2; }, seconds{2}));
   }
-  ref_list<earlier::order> on_a() { return r_.at("A").lookup(earlier_key).refs; }
-  ref_list<later::order> on_b() { return r_.at("B").lookup(later_key).refs; }
+  ref_list<earlier::order> refs_on_a() { return nodes_.at("A").lookup(earlier_key).refs; }
+  ref_list<later::order> refs_on_b() { return nodes_.at("B").lookup(later_key).refs; }
 
-  receptionists r_;
-  std::unique_ptr<probe<earlier::order>> old_;
-  std::unique_ptr<probe<later::order>> new_;
+  receptionists nodes_;
+  std::unique_ptr<probe<earlier::order>> old_actor_;
+  std::unique_ptr<probe<later::order>> new_actor_;
 };
 
 TEST_F(rolling_upgrade, lets_both_builds_see_all_actors_of_the_service) {
-  EXPECT_EQ(paths_of(on_a()), (paths{"/user/old", "B/user/new"}));
-  EXPECT_EQ(paths_of(on_b()), (paths{"A/user/old", "/user/new"}));
+  EXPECT_EQ(paths_of(refs_on_a()), (paths{"/user/old", "B/user/new"}));
+  EXPECT_EQ(paths_of(refs_on_b()), (paths{"A/user/old", "/user/new"}));
   for (const std::string name : {"A", "B"}) {
-    EXPECT_EQ(r_.at(name).counters().mismatched_types, 0U) << name;
-    EXPECT_TRUE(r_.c.at(name).log.values("service_type_differs", "key").empty()) << name;
+    EXPECT_EQ(nodes_.at(name).counters().mismatched_types, 0U) << name;
+    EXPECT_TRUE(nodes_.c.at(name).log.values("service_type_differs", "key").empty()) << name;
   }
 }
 
 TEST_F(rolling_upgrade, lets_each_build_decode_the_messages_of_the_other) {
-  ASSERT_EQ(on_a().size(), 2U);
-  ASSERT_EQ(on_b().size(), 2U);
-  for (const auto& to : on_a()) to.tell(earlier::order{"ann"});
-  for (const auto& to : on_b()) to.tell(later::order{"bob", "USD"});
-  EXPECT_TRUE(r_.c.run_until([&] { return old_->messages().size() == 2 && new_->messages().size() == 2; }, seconds{1}));
-  EXPECT_EQ(old_->messages()[0].customer + old_->messages()[1].customer, "annbob");
-  for (const auto& got : new_->messages()) {
-    EXPECT_EQ(got.currency, got.customer == "ann" ? "EUR" : "USD") << "a missing member gets its default value";
+  ASSERT_EQ(refs_on_a().size(), 2U);
+  ASSERT_EQ(refs_on_b().size(), 2U);
+  for (const auto& to : refs_on_a()) to.tell(earlier::order{"ann"});
+  for (const auto& to : refs_on_b()) to.tell(later::order{"bob", "USD"});
+  EXPECT_TRUE(nodes_.c.run_until(
+      [&] { return old_actor_->messages().size() == 2 && new_actor_->messages().size() == 2; }, seconds{1}));
+  EXPECT_EQ(old_actor_->messages()[0].customer + old_actor_->messages()[1].customer, "annbob");
+  for (const auto& received : new_actor_->messages()) {
+    EXPECT_EQ(received.currency, received.customer == "ann" ? "EUR" : "USD")
+        << "a missing member gets its default value";
   }
 }
 

@@ -40,8 +40,8 @@ class router {
   /// Chooses uniformly at random. The same seed gives the same sequence.
   [[nodiscard]] static choice random(std::uint64_t seed) {
     return [state = std::make_shared<std::atomic<std::uint64_t>>(seed)](auto refs, const T&) {
-      prng draw{state->fetch_add(1, std::memory_order_relaxed)};
-      return static_cast<std::size_t>(draw.below(refs.size()));
+      prng generator{state->fetch_add(1, std::memory_order_relaxed)};
+      return static_cast<std::size_t>(generator.below(refs.size()));
     };
   }
   /// Sends messages with equal keys to the same actor, from every node. When an actor is added or removed, only the
@@ -53,11 +53,11 @@ class router {
       const auto& key = key_of(message);
       const std::uint64_t hash = gossip::hash_text(std::string_view{key});
       std::size_t best = 0;
-      std::uint64_t highest = 0;
+      std::uint64_t best_rank = 0;
       for (std::size_t i = 0; i < refs.size(); ++i) {
         const std::uint64_t rank = receptionist::rendezvous_rank(hash, refs[i].address());
-        if (rank > highest) {
-          highest = rank;
+        if (rank > best_rank) {
+          best_rank = rank;
           best = i;
         }
       }
@@ -80,38 +80,38 @@ class router {
   /// Sends a copy to every reachable actor, and returns their number.
   std::size_t broadcast(const T& message) const requires std::copy_constructible<T> {
     const auto refs = derived().routees();
-    const auto to = refs.view();
-    for (const auto& routee : to) routee.tell(message);
-    if (to.empty()) derived().publish_unrouted();
-    return to.size();
+    const auto routees = refs.view();
+    for (const auto& routee : routees) routee.tell(message);
+    if (routees.empty()) derived().publish_unrouted();
+    return routees.size();
   }
   /// Chooses an actor without sending, for an `ask` or a `watch`. Returns a null ref if there is none.
   [[nodiscard]] actor_ref<T> pick(const T& message) const {
     const auto refs = derived().routees();
-    const auto all = refs.view();
-    return all.empty() ? actor_ref<T>{} : all[choose_(all, message)];
+    const auto routees = refs.view();
+    return routees.empty() ? actor_ref<T>{} : routees[strategy_(routees, message)];
   }
 
   /// Ignores the strategy and chooses the actor with the fewest messages in flight from this router and its copies. The
   /// returned token counts as one more message in flight. Returns a null ref if there is no actor.
   [[nodiscard]] std::pair<actor_ref<T>, in_flight> pick_least_in_flight() const {
     const auto refs = derived().routees();
-    const auto all = refs.view();
-    if (all.empty()) return {};
-    const std::vector<any_ref> candidates{all.begin(), all.end()};
-    const actor_ref<T>& chosen = all[loads_.acquire_least_loaded(candidates)];
+    const auto routees = refs.view();
+    if (routees.empty()) return {};
+    const std::vector<any_ref> candidates{routees.begin(), routees.end()};
+    const actor_ref<T>& chosen = routees[loads_.acquire_least_loaded(candidates)];
     return {chosen, in_flight{static_cast<const void*>(nullptr),
                               [loads = loads_, chosen](const void*) { loads.release(chosen); }}};
   }
   [[nodiscard]] std::size_t in_flight_to(const any_ref& ref) const { return loads_.in_flight(ref); }
 
  protected:
-  explicit router(choice strategy) : choose_{std::move(strategy)} {}
+  explicit router(choice strategy) : strategy_{std::move(strategy)} {}
 
  private:
   [[nodiscard]] const Derived& derived() const noexcept { return static_cast<const Derived&>(*this); }
 
-  choice choose_;
+  choice strategy_;
   receptionist::load_table loads_;
 };
 

@@ -9,8 +9,8 @@ namespace muster::receptionist {
 
 std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& address) noexcept {
   // The hash leaves out the incarnations of node and actor, so the same keys are routed to an actor after it restarts.
-  const std::uint64_t node = gossip::hash_text(address.node.name);
-  return gossip::mixed(key_hash ^ gossip::hash_text(address.path, node));
+  const std::uint64_t node_hash = gossip::hash_text(address.node.name);
+  return gossip::mixed(key_hash ^ gossip::hash_text(address.path, node_hash));
 }
 
 struct load_table::shared {
@@ -27,16 +27,16 @@ std::size_t load_table::acquire_least_loaded(std::span<const any_ref> candidates
   return shared_->loads.with([&](shared::state& loads) {
     const std::size_t first = loads.next % candidates.size();
     std::size_t best = first;
-    std::size_t least = static_cast<std::size_t>(-1);
+    std::size_t best_count = static_cast<std::size_t>(-1);
     for (std::size_t i = 0; i < candidates.size(); ++i) {
-      const std::size_t which = (first + i) % candidates.size();
-      const auto found = loads.counts.find(candidates[which]);
+      const std::size_t index = (first + i) % candidates.size();
+      const auto found = loads.counts.find(candidates[index]);
       const std::size_t count = found == loads.counts.end() ? 0 : found->second;
-      if (count < least) {
-        least = count;
-        best = which;
+      if (count < best_count) {
+        best_count = count;
+        best = index;
       }
-      if (least == 0) break;
+      if (best_count == 0) break;
     }
     loads.next = best + 1;
     ++loads.counts[candidates[best]];

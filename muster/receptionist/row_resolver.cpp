@@ -22,18 +22,19 @@ actor_address row_resolver::address_of(const row& registration) const {
   return {std::move(node), std::string{registration.path.view()}, actor_incarnation{registration.incarnation}};
 }
 
-void row_resolver::record_mismatch(const gossip::shared_text& key, std::string_view asked_for, const row& found) {
-  constexpr std::size_t noted_max = 4096;
-  const bool is_new = noted_.with([&](auto& noted) {
-    return noted.size() < noted_max && noted.emplace(key.view(), asked_for, found.type.view()).second;
+void row_resolver::record_mismatch(const gossip::shared_text& key, std::string_view requested_type,
+                                   const row& registration) {
+  constexpr std::size_t logged_max = 4096;
+  const bool is_new = logged_.with([&](auto& logged) {
+    return logged.size() < logged_max && logged.emplace(key.view(), requested_type, registration.type.view()).second;
   });
   if (!is_new) return;
   mismatches_.fetch_add(1, std::memory_order_relaxed);
   system_->write(event{severity::error, "service_type_differs"}
                      .with("key", key)
-                     .with("asked_for", asked_for)
-                     .with("registered", found.type)
-                     .with("first_left_out", address_of(found)));
+                     .with("asked_for", requested_type)
+                     .with("registered", registration.type)
+                     .with("first_left_out", address_of(registration)));
 }
 
 }  // namespace muster::receptionist

@@ -43,14 +43,14 @@ class row_resolver {
   [[nodiscard]] actor_kernel::endpoint_ptr find_own(const row& registration) const;
 
   /// Records a registration whose type differs from the requested one. Logs once for each combination of key and types.
-  void record_mismatch(const gossip::shared_text& key, std::string_view asked_for, const row& found);
+  void record_mismatch(const gossip::shared_text& key, std::string_view requested_type, const row& registration);
   [[nodiscard]] std::uint64_t mismatches() const noexcept { return mismatches_.load(std::memory_order_relaxed); }
 
  private:
   const std::shared_ptr<actor_kernel::kernel_state> system_;
   std::atomic<std::uint64_t> mismatches_{0};
   /// When this set is full, new mismatches are neither counted nor logged.
-  actor_kernel::guarded<std::set<std::tuple<std::string, std::string, std::string>>> noted_;
+  actor_kernel::guarded<std::set<std::tuple<std::string, std::string, std::string>>> logged_;
 };
 
 }  // namespace muster::receptionist

@@ -5,79 +5,79 @@
 namespace muster::receptionist {
 
 namespace {
-constexpr std::size_t buckets_least = 16;
+constexpr std::size_t buckets_min = 16;
 }
 
-snapshot_table::snapshot_table() : table_{new table{buckets_least}} {}
+snapshot_table::snapshot_table() : table_{new table{buckets_min}} {}
 
 snapshot_table::~snapshot_table() {
-  // No readers are left. Free the tables, then the replaced objects that `grace_` has kept alive for readers.
+  // No readers are left. Free the tables, then the replaced objects that `rcu_` has kept alive for readers.
   for (table* remaining = table_.load(); remaining != nullptr;) {
-    const std::unique_ptr<table> last{std::exchange(remaining, remaining->next.load())};
-    for (auto& bucket : last->buckets) {
-      for (node* link = bucket.load(); link != nullptr && link != &has_moved; link = link->next.load()) {
+    const std::unique_ptr<table> current{std::exchange(remaining, remaining->next.load())};
+    for (auto& bucket : current->buckets) {
+      for (node* link = bucket.load(); link != nullptr && link != &moved_marker; link = link->next.load()) {
         release(link->rows.load());
       }
       delete_chain(bucket.load());
     }
   }
   set_unreachable(nullptr);
-  while (grace_.retired_count() > 0) grace_.reclaim();
+  while (rcu_.retired_count() > 0) rcu_.reclaim();
 }
 
 void snapshot_table::delete_chain(node* first) noexcept {
-  if (first == &has_moved) return;
+  if (first == &moved_marker) return;
   while (first != nullptr) delete std::exchange(first, first->next.load(std::memory_order_relaxed));
 }
 
-std::atomic<snapshot_table::node*>& snapshot_table::bucket_for(table& in, std::uint64_t hash,
+std::atomic<snapshot_table::node*>& snapshot_table::bucket_for(table& first_table, std::uint64_t hash,
                                                                std::memory_order order) noexcept {
-  table* present = &in;
+  table* current = &first_table;
   while (true) {
-    std::atomic<node*>& bucket = present->bucket_of(hash);
-    if (bucket.load(order) != &has_moved) return bucket;
-    present = present->next.load(order);
+    std::atomic<node*>& bucket = current->bucket_of(hash);
+    if (bucket.load(order) != &moved_marker) return bucket;
+    current = current->next.load(order);
   }
 }
 
-const key_snapshot* snapshot_table::find_in(table& in, const any_key& key, std::memory_order order) noexcept {
+const key_snapshot* snapshot_table::find_in(table& first_table, const any_key& key, std::memory_order order) noexcept {
   const node* link = nullptr;
   // The bucket may move between the two loads.
   do {
-    link = bucket_for(in, key.hash(), order).load(order);
-  } while (link == &has_moved);
-  while (link != nullptr && !is_of(*link, key, order)) link = link->next.load(order);
+    link = bucket_for(first_table, key.hash(), order).load(order);
+  } while (link == &moved_marker);
+  while (link != nullptr && !has_key(*link, key, order)) link = link->next.load(order);
   return link == nullptr ? nullptr : link->rows.load(order);
 }
 
 snapshot_ptr snapshot_table::find(const any_key& key) const {
-  const rcu_domain::read_guard here{grace_};
+  const rcu_domain::read_guard guard{rcu_};
   snapshot_ptr rows{find_in(*table_.load(std::memory_order_seq_cst), key, std::memory_order_seq_cst)};
   // Load the set of unreachable cluster members after the rows. The writer publishes a set before any rows that are
   // built with it, so the loaded set is at least as new as the rows.
-  const unreachable_origins* const now = unreachable_.load(std::memory_order_seq_cst);
-  if (!rows || !reachability_differs(*rows, now)) return rows;
-  return with_unreachable(rows, unreachable_ptr{now});
+  const unreachable_origins* const unreachable = unreachable_.load(std::memory_order_seq_cst);
+  if (!rows || !reachability_differs(*rows, unreachable)) return rows;
+  return with_unreachable(rows, unreachable_ptr{unreachable});
 }
 
-void snapshot_table::set_unreachable(unreachable_ptr now) {
-  const unreachable_origins* const before = unreachable_.exchange(now.detach(), std::memory_order_seq_cst);
-  if (before != nullptr) grace_.retire([before] { (void)unreachable_ptr{before, false}; });
+void snapshot_table::set_unreachable(unreachable_ptr unreachable) {
+  const unreachable_origins* const before = unreachable_.exchange(unreachable.detach(), std::memory_order_seq_cst);
+  if (before != nullptr) rcu_.retire([before] { (void)unreachable_ptr{before, false}; });
 }
 
 snapshot_table::outdated_keys snapshot_table::find_outdated(std::size_t from_bucket, std::size_t buckets_max) const {
   outdated_keys out;
-  const table& in = *table_.load(std::memory_order_relaxed);
-  const unreachable_origins* const now = unreachable_.load(std::memory_order_relaxed);
-  const std::size_t end = std::min(in.buckets.size(), from_bucket + buckets_max);
+  const table& current = *table_.load(std::memory_order_relaxed);
+  const unreachable_origins* const unreachable = unreachable_.load(std::memory_order_relaxed);
+  const std::size_t end = std::min(current.buckets.size(), from_bucket + buckets_max);
   for (std::size_t i = from_bucket; i < end; ++i) {
-    for (const node* link = in.buckets[i].load(std::memory_order_relaxed); link != nullptr;
+    for (const node* link = current.buckets[i].load(std::memory_order_relaxed); link != nullptr;
          link = link->next.load(std::memory_order_relaxed)) {
       const key_snapshot& rows = *link->rows.load(std::memory_order_relaxed);
-      if (reachability_differs(rows, now)) out.keys.emplace_back(rows.key());
+      if (reachability_differs(rows, unreachable)) out.keys.emplace_back(rows.key());
     }
   }
-  out.next = end < in.buckets.size() ? end : 0;
+  out.next = end < current.buckets.size() ? end : 0;
   return out;
 }
 
@@ -85,44 +85,46 @@ const key_snapshot* snapshot_table::peek(const any_key& key) const noexcept {
   return find_in(*table_.load(std::memory_order_relaxed), key, std::memory_order_relaxed);
 }
 
-void snapshot_table::put(const any_key& key, snapshot_ptr now) {
+void snapshot_table::put(const any_key& key, snapshot_ptr snapshot) {
   // This rate is enough to finish one resize before the next one is needed.
-  constexpr std::size_t moved_with_each_put = 16;
-  move_buckets(moved_with_each_put);
-  table& in = *table_.load(std::memory_order_relaxed);
-  std::atomic<node*>& first = bucket_for(in, key.hash(), std::memory_order_relaxed);
-  std::atomic<node*>* place = &first;
-  node* found = place->load(std::memory_order_relaxed);
-  while (found != nullptr && !is_of(*found, key, std::memory_order_relaxed)) {
-    place = &found->next;
-    found = place->load(std::memory_order_relaxed);
+  constexpr std::size_t buckets_per_put = 16;
+  move_buckets(buckets_per_put);
+  table& current = *table_.load(std::memory_order_relaxed);
+  std::atomic<node*>& first = bucket_for(current, key.hash(), std::memory_order_relaxed);
+  std::atomic<node*>* link = &first;
+  node* found = link->load(std::memory_order_relaxed);
+  while (found != nullptr && !has_key(*found, key, std::memory_order_relaxed)) {
+    link = &found->next;
+    found = link->load(std::memory_order_relaxed);
   }
   if (found == nullptr) {
-    if (!now) return;
-    first.store(new node{key.hash(), now.detach(), first.load(std::memory_order_relaxed)}, std::memory_order_seq_cst);
-    if (++keys_ > in.buckets.size()) resize(in.buckets.size() * 2);
+    if (!snapshot) return;
+    first.store(new node{key.hash(), snapshot.detach(), first.load(std::memory_order_relaxed)},
+                std::memory_order_seq_cst);
+    if (++key_count_ > current.buckets.size()) resize(current.buckets.size() * 2);
     return;
   }
-  if (now) {
-    const key_snapshot* const before = found->rows.exchange(now.detach(), std::memory_order_seq_cst);
-    grace_.retire([before] { release(before); });
+  if (snapshot) {
+    const key_snapshot* const before = found->rows.exchange(snapshot.detach(), std::memory_order_seq_cst);
+    rcu_.retire([before] { release(before); });
     return;
   }
   // The node's `next` stays intact, so a reader that is on it can continue.
-  place->store(found->next.load(std::memory_order_relaxed), std::memory_order_seq_cst);
-  grace_.retire([found] {
+  link->store(found->next.load(std::memory_order_relaxed), std::memory_order_seq_cst);
+  rcu_.retire([found] {
     release(found->rows.load(std::memory_order_relaxed));
     delete found;
   });
-  --keys_;
-  if (in.buckets.size() > buckets_least && keys_ < in.buckets.size() / 8) resize(in.buckets.size() / 4);
+  --key_count_;
+  if (current.buckets.size() > buckets_min && key_count_ < current.buckets.size() / 8)
+    resize(current.buckets.size() / 4);
 }
 
 void snapshot_table::resize(std::size_t buckets) {
-  table& present = *table_.load(std::memory_order_relaxed);
+  table& current = *table_.load(std::memory_order_relaxed);
   // Do nothing while an earlier resize is in progress. A later `put` tries again.
-  if (present.next.load(std::memory_order_relaxed) != nullptr) return;
-  present.next.store(new table{buckets}, std::memory_order_seq_cst);
+  if (current.next.load(std::memory_order_relaxed) != nullptr) return;
+  current.next.store(new table{buckets}, std::memory_order_seq_cst);
 }
 
 bool snapshot_table::try_finish_resize(std::size_t buckets_max) {
@@ -130,11 +132,11 @@ bool snapshot_table::try_finish_resize(std::size_t buckets_max) {
   return table_.load(std::memory_order_relaxed)->next.load(std::memory_order_relaxed) == nullptr;
 }
 
-void snapshot_table::move_buckets(std::size_t most) {
+void snapshot_table::move_buckets(std::size_t buckets_max) {
   table* const from = table_.load(std::memory_order_relaxed);
   table* const to = from->next.load(std::memory_order_relaxed);
   if (to == nullptr) return;
-  const std::size_t end = std::min(from->buckets.size(), from->moved + most);
+  const std::size_t end = std::min(from->buckets.size(), from->moved + buckets_max);
   for (; from->moved < end; ++from->moved) {
     std::atomic<node*>& bucket = from->buckets[from->moved];
     node* const chain = bucket.load(std::memory_order_relaxed);
@@ -145,12 +147,12 @@ void snapshot_table::move_buckets(std::size_t most) {
           new node{link->hash, link->rows.load(std::memory_order_relaxed), first.load(std::memory_order_relaxed)},
           std::memory_order_seq_cst);
     }
-    bucket.store(&has_moved, std::memory_order_seq_cst);
-    if (chain != nullptr) grace_.retire([chain] { delete_chain(chain); });
+    bucket.store(&moved_marker, std::memory_order_seq_cst);
+    if (chain != nullptr) rcu_.retire([chain] { delete_chain(chain); });
   }
   if (end < from->buckets.size()) return;
   table_.store(to, std::memory_order_seq_cst);
-  grace_.retire([from] { const std::unique_ptr<table> gone{from}; });
+  rcu_.retire([from] { const std::unique_ptr<table> old_table{from}; });
 }
 
 }  // namespace muster::receptionist

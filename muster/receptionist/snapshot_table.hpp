@@ -13,8 +13,8 @@
 
 namespace muster::receptionist {
 
-/// A hash table from each key to its current `key_snapshot`, the snapshot of the key's registrations. It has one
-/// writer, and any thread can read it without blocking.
+/// A hash table from each key to its current `key_snapshot`. It has one writer, and any thread can read it without
+/// blocking.
 ///
 /// During a resize, each change moves only a few buckets to the new table, so no change takes long. A moved bucket
 /// holds a marker that sends readers to the next table.
@@ -37,9 +37,9 @@ class snapshot_table {
   /// Returns the stored snapshot, without correcting it or taking a reference.
   [[nodiscard]] const key_snapshot* peek(const any_key& key) const noexcept;
   /// Replaces the key's snapshot. Null removes the key.
-  void put(const any_key& key, snapshot_ptr now);
+  void put(const any_key& key, snapshot_ptr snapshot);
   /// Replaces the set of unreachable nodes.
-  void set_unreachable(unreachable_ptr now);
+  void set_unreachable(unreachable_ptr unreachable);
   /// The keys in a range of buckets whose snapshots have outdated reachability. The writer rebuilds them, so that
   /// readers do not have to correct them. `next` is the bucket at which to continue, or 0 at the end.
   struct outdated_keys {
@@ -64,9 +64,9 @@ class snapshot_table {
     return table_.load(std::memory_order_relaxed)->buckets.size();
   }
   /// Frees the objects that readers can no longer see.
-  void reclaim() { grace_.reclaim(); }
-  [[nodiscard]] std::size_t key_count() const noexcept { return keys_; }
-  [[nodiscard]] std::size_t retired_count() const noexcept { return grace_.retired_count(); }
+  void reclaim() { rcu_.reclaim(); }
+  [[nodiscard]] std::size_t key_count() const noexcept { return key_count_; }
+  [[nodiscard]] std::size_t retired_count() const noexcept { return rcu_.retired_count(); }
 
  private:
   struct node {
@@ -85,24 +85,26 @@ class snapshot_table {
     }
   };
 
-  [[nodiscard]] static bool is_of(const node& link, const any_key& key, std::memory_order order) noexcept {
+  [[nodiscard]] static bool has_key(const node& link, const any_key& key, std::memory_order order) noexcept {
     return link.hash == key.hash() && link.rows.load(order)->key() == key.text();
   }
   /// The marker in a bucket that has moved.
-  static inline node has_moved{0, nullptr, nullptr};
+  static inline node moved_marker{0, nullptr, nullptr};
 
-  [[nodiscard]] static const key_snapshot* find_in(table& in, const any_key& key, std::memory_order order) noexcept;
+  [[nodiscard]] static const key_snapshot* find_in(table& first_table, const any_key& key,
+                                                   std::memory_order order) noexcept;
   /// Returns the bucket that currently holds the keys with this hash, following moved buckets to the next table.
-  [[nodiscard]] static std::atomic<node*>& bucket_for(table& in, std::uint64_t hash, std::memory_order order) noexcept;
+  [[nodiscard]] static std::atomic<node*>& bucket_for(table& first_table, std::uint64_t hash,
+                                                      std::memory_order order) noexcept;
   void resize(std::size_t buckets);
-  void move_buckets(std::size_t most);
+  void move_buckets(std::size_t buckets_max);
   static void delete_chain(node* first) noexcept;
   static void release(const key_snapshot* rows) noexcept { (void)snapshot_ptr{rows, false}; }
 
-  mutable rcu_domain grace_;
+  mutable rcu_domain rcu_;
   std::atomic<table*> table_;
   std::atomic<const unreachable_origins*> unreachable_{nullptr};  ///< owns one reference
-  std::size_t keys_{0};
+  std::size_t key_count_{0};
 };
 
 }  // namespace muster::receptionist

@@ -28,13 +28,13 @@ inline const service_key<api_message> api_key{"api-service"};
 using subscriber_message = std::variant<listing<api_message>, subscribe_rejected<api_message>>;
 using outcome = std::variant<registered, register_refused>;
 
-/// A fake cluster directory. The test supplies the news of other nodes.
+/// A fake cluster directory. The test supplies the updates from other nodes.
 class fake_directory final : public directory {
  public:
   [[nodiscard]] gossip::node_id self() const override { return gossip::node_id{"test"}; }
   [[nodiscard]] bool is_shared() const noexcept override { return true; }
-  void attach(std::function<void(directory_update)> tell) override { tell_ = std::move(tell); }
-  void detach() override { tell_ = nullptr; }
+  void attach(std::function<void(directory_update)> on_update) override { on_update_ = std::move(on_update); }
+  void detach() override { on_update_ = nullptr; }
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override {
     if (refuses_add) return fail(errc::limit_exceeded, "too many registrations");
     log.push_back("add " + std::string{key.view()} + " " + std::string{entry.path.view()});
@@ -48,7 +48,7 @@ class fake_directory final : public directory {
     if (fails_commit) throw std::runtime_error{"simulated failure"};
   }
 
-  void tell(directory_update news) const { tell_(std::move(news)); }
+  void tell(directory_update update) const { on_update_(std::move(update)); }
   void tell(std::string_view key, std::string_view node, std::string_view path, bool vanished = false,
             std::string_view type = api_message::message_name) const {
     tell({{{gossip::shared_text{key},
@@ -57,24 +57,24 @@ class fake_directory final : public directory {
             vanished}},
           {}});
   }
-  void tell(std::string_view node, reachability::state now) const {
-    tell({{}, {{gossip::make_origin(node, 1), now}}, {}});
+  void tell(std::string_view node, reachability::state status) const {
+    tell({{}, {{gossip::make_origin(node, 1), status}}, {}});
   }
-  [[nodiscard]] bool is_attached() const noexcept { return tell_ != nullptr; }
+  [[nodiscard]] bool is_attached() const noexcept { return on_update_ != nullptr; }
 
   bool refuses_add{false};
   bool fails_commit{false};
   std::vector<std::string> log;
 
  private:
-  std::function<void(directory_update)> tell_;
+  std::function<void(directory_update)> on_update_;
 };
 
 /// Returns the paths of the refs. The path of a remote ref is prefixed with the name of its node.
 template <typename T>
 [[nodiscard]] std::vector<std::string> paths_of(const ref_list<T>& refs) {
   std::vector<std::string> out;
-  for (const auto& listed : refs) out.push_back((listed.is_remote() ? listed.address().node.name : "") + listed.path());
+  for (const auto& ref : refs) out.push_back((ref.is_remote() ? ref.address().node.name : "") + ref.path());
   return out;
 }
 
@@ -82,10 +82,10 @@ using paths = std::vector<std::string>;
 
 /// Stops an actor and returns the number of turns (runs of an actor) that this takes. Each watcher adds a turn, so a
 /// test can detect a leftover watch.
-[[nodiscard]] inline std::size_t turns_to_stop(test_system& in, const any_ref& target) {
-  in.run();
-  in.system.stop(target);
-  return in.run();
+[[nodiscard]] inline std::size_t turns_to_stop(test_system& env, const any_ref& target) {
+  env.run();
+  env.system.stop(target);
+  return env.run();
 }
 
 }  // namespace muster::receptionist::testing

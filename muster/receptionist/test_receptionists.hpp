@@ -61,29 +61,27 @@ class receptionists {
     return subscriber(name).take();
   }
 
-  [[nodiscard]] paths refs(const std::string& at_name) const { return paths_of(at(at_name).lookup(texts_key).refs); }
-  [[nodiscard]] paths all_refs(const std::string& at_name) const {
-    return paths_of(at(at_name).lookup(texts_key).all_refs);
-  }
+  [[nodiscard]] paths refs(const std::string& node) const { return paths_of(at(node).lookup(texts_key).refs); }
+  [[nodiscard]] paths all_refs(const std::string& node) const { return paths_of(at(node).lookup(texts_key).all_refs); }
   /// True if every node lists `count` actors.
   [[nodiscard]] bool all_nodes_list(std::size_t count) const {
     return std::ranges::all_of(handles_,
-                               [&](const auto& one) { return one.second.lookup(texts_key).refs.size() == count; });
+                               [&](const auto& entry) { return entry.second.lookup(texts_key).refs.size() == count; });
   }
-  bool run_until_refs(const std::string& at_name, const paths& expected, duration bound) {
-    return c.run_until([&] { return refs(at_name) == expected; }, bound);
+  bool run_until_refs(const std::string& node, const paths& expected, duration timeout) {
+    return c.run_until([&] { return refs(node) == expected; }, timeout);
   }
 
   /// Spawns an actor that records its messages.
-  probe<text_message>& actor(const std::string& on, const std::string& name) {
+  probe<text_message>& actor(const std::string& node, const std::string& name) {
     return *actors_
-                .insert_or_assign({on, name},
-                                  std::make_unique<probe<text_message>>(c.system(on), spawn_options{.name = name}))
+                .insert_or_assign({node, name},
+                                  std::make_unique<probe<text_message>>(c.system(node), spawn_options{.name = name}))
                 .first->second;
   }
-  probe<text_message>& add(const std::string& on, const std::string& name) {
-    probe<text_message>& spawned = actor(on, name);
-    at(on).tell(register_{texts_key, spawned.ref()});
+  probe<text_message>& add(const std::string& node, const std::string& name) {
+    probe<text_message>& spawned = actor(node, name);
+    at(node).tell(register_{texts_key, spawned.ref()});
     return spawned;
   }
 
@@ -96,7 +94,7 @@ class receptionists {
   void forget(const std::string& name) {
     handles_.erase(name);
     subscribers_.erase(name);
-    std::erase_if(actors_, [&](const auto& one) { return one.first.first == name; });
+    std::erase_if(actors_, [&](const auto& entry) { return entry.first.first == name; });
   }
 
   std::map<std::string, handle> handles_;

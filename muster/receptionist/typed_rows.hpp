@@ -25,20 +25,20 @@ class typed_rows final : public snapshot_view {
 
   /// Logs type mismatches without building refs or visiting every row.
   static void log_type_mismatches(const key_snapshot& rows) {
-    left_out mismatches{rows};
-    rows.for_each_type([&](const row& listed) {
-      if (!has_type(listed)) mismatches.note(listed);
+    mismatch_logger mismatches{rows};
+    rows.for_each_type([&](const row& registration) {
+      if (!has_type(registration)) mismatches.record(registration);
     });
   }
 
   explicit typed_rows(const key_snapshot& rows) : snapshot_view{&kind} {
     all_.reserve(rows.size());
     const bool some_unreachable = rows.unreachable() != nullptr;
-    left_out mismatches{rows};
-    rows.for_each([&](const row& listed) {
-      actor_ref<T> ref = has_type(listed) ? ref_of(listed) : actor_ref<T>{};
-      if (!ref) return mismatches.note(listed);
-      if (some_unreachable && rows.is_reachable(listed)) reachable_.push_back(ref);
+    mismatch_logger mismatches{rows};
+    rows.for_each([&](const row& registration) {
+      actor_ref<T> ref = has_type(registration) ? ref_of(registration) : actor_ref<T>{};
+      if (!ref) return mismatches.record(registration);
+      if (some_unreachable && rows.is_reachable(registration)) reachable_.push_back(ref);
       all_.push_back(std::move(ref));
     });
     all_reachable_ = !some_unreachable || reachable_.size() == all_.size();
@@ -52,13 +52,13 @@ class typed_rows final : public snapshot_view {
   static constexpr char kind{0};  // its address identifies the type T
 
   /// Logs rows that are left out because their actors do not accept T. Adjacent rows of one type are reported once.
-  class left_out {
+  class mismatch_logger {
    public:
-    explicit left_out(const key_snapshot& rows) noexcept : rows_{rows} {}
-    void note(const row& listed) {
-      if (last_ != nullptr && last_->type == listed.type) return;
-      last_ = &listed;
-      listed.origin->resolver->record_mismatch(rows_.key(), actor_kernel::type_of<T>.log_name, listed);
+    explicit mismatch_logger(const key_snapshot& rows) noexcept : rows_{rows} {}
+    void record(const row& registration) {
+      if (last_ != nullptr && last_->type == registration.type) return;
+      last_ = &registration;
+      registration.origin->resolver->record_mismatch(rows_.key(), actor_kernel::type_of<T>.log_name, registration);
     }
 
    private:
@@ -67,23 +67,24 @@ class typed_rows final : public snapshot_view {
   };
 
   /// True if the row's message type is T. If T has no `message_name`, only rows of this node can match.
-  [[nodiscard]] static bool has_type(const row& listed) noexcept {
-    return listed.type.view() == message_name<T> && (listed.origin->is_own || !listed.type.empty());
+  [[nodiscard]] static bool has_type(const row& registration) noexcept {
+    return registration.type.view() == message_name<T> && (registration.origin->is_own || !registration.type.empty());
   }
 
   /// Returns null if a local actor does not accept T, although the type names match.
-  [[nodiscard]] static actor_ref<T> ref_of(const row& listed) {
+  [[nodiscard]] static actor_ref<T> ref_of(const row& registration) {
     using namespace actor_kernel;
-    const auto& system = listed.origin->resolver->system();
-    if (!listed.origin->is_own) {
-      return muster::message::remote_ref_of<T>(system, listed.origin->resolver->address_of(listed));
+    const auto& system = registration.origin->resolver->system();
+    if (!registration.origin->is_own) {
+      return muster::message::remote_ref_of<T>(system, registration.origin->resolver->address_of(registration));
     }
-    if (const endpoint_ptr found = listed.origin->resolver->find_own(listed)) {
-      const auto accept_message = acceptor_of<T>(*found);
-      return accept_message ? refs::typed<T>(found, accept_message) : actor_ref<T>{};
+    if (const endpoint_ptr target = registration.origin->resolver->find_own(registration)) {
+      const auto accept_message = acceptor_of<T>(*target);
+      return accept_message ? refs::typed<T>(target, accept_message) : actor_ref<T>{};
     }
-    return refs::typed<T>(endpoint_ptr{new stopped_endpoint<T>{system, listed.origin->resolver->address_of(listed)}},
-                          &stopped_endpoint<T>::template accept<T>);
+    return refs::typed<T>(
+        endpoint_ptr{new stopped_endpoint<T>{system, registration.origin->resolver->address_of(registration)}},
+        &stopped_endpoint<T>::template accept<T>);
   }
 
   std::vector<actor_ref<T>> all_;
