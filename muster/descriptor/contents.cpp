@@ -21,38 +21,38 @@ class contents_builder {
  public:
   /// Call it once.
   contents build(const IceGrid::ApplicationDescriptor& application) {
-    if (application.name.empty()) found_.problems.emplace_back("invalid application: empty name");
-    descriptor_scope scope{application, found_};
+    if (application.name.empty()) state_.problems.emplace_back("invalid application: empty name");
+    descriptor_scope scope{application, state_};
     scope.define_property_sets(application.propertySets);
     check_templates(scope);
     // Any server may use the property sets and templates, so a problem in them counts as a problem of every server.
-    const auto shared_problem = found_.first_problem;
+    const auto shared_problem = state_.first_problem;
     static_cast<void>(scope.description(application.description));
     expand_distribution(scope, application.distrib);
-    blame({});
+    attribute_problems({});
     for (std::size_t index = 0; const auto& group : application.replicaGroups) {
       add_group(scope, expand_group(scope, group));
-      blame({application_part::kind::replica_group, nullptr, index++});
+      attribute_problems({application_part::kind::replica_group, nullptr, index++});
     }
     for (const auto& [name, node] : application.nodes) {
-      found_.first_problem = shared_problem;
+      state_.first_problem = shared_problem;
       add_node(scope, name, node);
-      blame({application_part::kind::node, &node});
+      attribute_problems({application_part::kind::node, &node});
     }
-    out_.problems = std::move(found_.problems);
-    out_.warnings = std::move(found_.warnings);
+    out_.problems = std::move(state_.problems);
+    out_.warnings = std::move(state_.warnings);
     return std::move(out_);
   }
 
-  [[nodiscard]] const std::vector<application_part>& blamed() const noexcept { return blamed_; }
+  [[nodiscard]] const std::vector<application_part>& problem_parts() const noexcept { return problem_parts_; }
 
  private:
   /// Records `part` as the cause of all problems that were found since the previous call of this function.
-  void blame(const application_part& part) { blamed_.resize(found_.problems.size(), part); }
+  void attribute_problems(const application_part& part) { problem_parts_.resize(state_.problems.size(), part); }
 
   void add_group(const descriptor_scope& application, replica_group_entry group) {
     if (group.id.empty()) return;
-    if (!adapters_.emplace(group.id, "a replica group").second) {
+    if (!adapter_owners_.emplace(group.id, "a replica group").second) {
       application.refuse(fmt::format("duplicate replica group {}", quote_value(group.id)));
     }
     if (!application.spend(group.objects.size() * group.id.size())) return;  // each object's proxy holds the id
@@ -66,28 +66,29 @@ class contents_builder {
     if (!application.spend(application.application().name.size())) return;
     descriptor_scope scope{application, name, node};
     scope.define_property_sets(node.propertySets);
-    server_entry common;
-    common.node = name;
-    common.application = scope.application().name;
-    common.problem = found_.first_problem;
+    server_entry base_entry;
+    base_entry.node = name;
+    base_entry.application = scope.application().name;
+    base_entry.problem = state_.first_problem;
     static_cast<void>(scope.description(node.description));
     const auto factor = scope.text(node.loadFactor, "load-factor");
     if (const auto number = parse_load_factor(factor)) {
-      if (*number >= 0) common.load_factor = fmt::to_string(*number);  // a negative factor means the default
+      if (*number >= 0) base_entry.load_factor = fmt::to_string(*number);  // a negative factor means the default
     } else if (!factor.empty()) {
       scope.refuse_value("load-factor", quote_value(factor) + " is not a number");
     }
-    blame({application_part::kind::node, &node});
-    const auto add_all = [&](const auto& servers, application_part::kind type) {
+    attribute_problems({application_part::kind::node, &node});
+    const auto add_servers = [&](const auto& servers, application_part::kind type) {
       for (std::size_t index = 0; const auto& server : servers) {
-        if (!scope.spend(sizeof common + name.size() + common.application.size() + common.problem.size())) return;
-        found_.first_problem = common.problem;
-        add_server(scope, common, expand_server(scope, server));
-        blame({type, &node, index++});
+        if (!scope.spend(sizeof base_entry + name.size() + base_entry.application.size() + base_entry.problem.size()))
+          return;
+        state_.first_problem = base_entry.problem;
+        add_server(scope, base_entry, expand_server(scope, server));
+        attribute_problems({type, &node, index++});
       }
     };
-    add_all(node.servers, application_part::kind::server);
-    add_all(node.serverInstances, application_part::kind::server_instance);
+    add_servers(node.servers, application_part::kind::server);
+    add_servers(node.serverInstances, application_part::kind::server_instance);
   }
 
   void add_server(const descriptor_scope& node, server_entry entry, const expanded_server& expanded) {
@@ -100,9 +101,9 @@ class contents_builder {
     if (entry.encoded->size() > server_bytes_max) {
       scope.refuse(fmt::format("it expands to more than {} MiB", server_bytes_max >> 20U));
     }
-    if (const auto [first, is_new] = servers_.emplace(entry.id, entry.node); !is_new) {
+    if (const auto [existing, is_new] = server_nodes_.emplace(entry.id, entry.node); !is_new) {
       node.refuse(fmt::format("duplicate server {}: node {} already has it", quote_value(entry.id),
-                              quote_value(first->second)));
+                              quote_value(existing->second)));
     }
     add_adapters(scope, entry, *entry.server, entry.is_from_template);
     for (const auto& instance : services_of(*entry.server)) {
@@ -110,7 +111,7 @@ class contents_builder {
       add_adapters({scope, "service", service.name}, entry, service,
                    entry.is_from_template || expanded.services_from_templates.contains(&service));
     }
-    entry.problem = found_.first_problem;
+    entry.problem = state_.first_problem;
     out_.servers.push_back(std::move(entry));
   }
 
@@ -128,8 +129,10 @@ class contents_builder {
                           .objects = entries_of(adapter.objects),
                           .allocatables = entries_of(adapter.allocatables),
                           .is_from_template = is_from_template};
-      if (const auto [first, is_new] = adapters_.emplace(entry.id, "server " + quote_value(server.id)); !is_new) {
-        scope.refuse(fmt::format("duplicate adapter {}: {} already has this id", quote_value(entry.id), first->second));
+      if (const auto [existing, is_new] = adapter_owners_.emplace(entry.id, "server " + quote_value(server.id));
+          !is_new) {
+        scope.refuse(
+            fmt::format("duplicate adapter {}: {} already has this id", quote_value(entry.id), existing->second));
       }
       claim_objects(scope, entry.objects, entry.allocatables);
       out_.adapters.push_back(std::move(entry));
@@ -140,26 +143,26 @@ class contents_builder {
   /// allocatable.
   void claim_objects(const descriptor_scope& owner, const std::vector<object_entry>& objects,
                      const std::vector<object_entry>& allocatables) {
-    std::set<Ice::Identity> together;
+    std::set<Ice::Identity> owner_ids;
     for (const auto* list : {&objects, &allocatables}) {
-      std::set<Ice::Identity> listed;
+      std::set<Ice::Identity> list_ids;
       for (const auto& object : *list) {
-        if (!objects_.contains(object.id) && listed.insert(object.id).second) continue;
+        if (!object_ids_.contains(object.id) && list_ids.insert(object.id).second) continue;
         owner.refuse(fmt::format("duplicate object {}", quote_value(identity_for_message(object.id))));
       }
-      together.merge(listed);
+      owner_ids.merge(list_ids);
     }
-    objects_.merge(together);
+    object_ids_.merge(owner_ids);
   }
 
-  expansion_state found_;
+  expansion_state state_;
   contents out_;
-  std::vector<application_part> blamed_;
-  std::map<std::string, std::string> servers_;  // server id -> its node
+  std::vector<application_part> problem_parts_;
+  std::map<std::string, std::string> server_nodes_;  // server id -> its node
   // Maps the id of an adapter or replica group to its owner. Both kinds share this map, because the id in a locate
   // request may name either kind.
-  std::map<std::string, std::string> adapters_;
-  std::set<Ice::Identity> objects_;
+  std::map<std::string, std::string> adapter_owners_;
+  std::set<Ice::Identity> object_ids_;
 };
 
 }  // namespace
@@ -177,7 +180,7 @@ contents expand_application(const IceGrid::ApplicationDescriptor& application) {
 std::vector<application_part> parts_with_problems(const IceGrid::ApplicationDescriptor& application) {
   contents_builder builder;
   builder.build(application);
-  return builder.blamed();
+  return builder.problem_parts();
 }
 
 }  // namespace muster::descriptor

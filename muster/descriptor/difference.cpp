@@ -18,17 +18,17 @@ namespace {
   if (before.node != after.node) return lists.restarted;
   // The result must hold on any machine and for any client session that allocates the server. So both calls of
   // `make_plan` get placeholders for the values of the machine and of the session.
-  const node_facts any{.name = after.node,
-                       .os = "<node.os>",
-                       .hostname = "<node.hostname>",
-                       .release = "<node.release>",
-                       .version = "<node.version>",
-                       .machine = "<node.machine>",
-                       .data_directory = "<node.data>"};
+  const node_facts any_node{.name = after.node,
+                            .os = "<node.os>",
+                            .hostname = "<node.hostname>",
+                            .release = "<node.release>",
+                            .version = "<node.version>",
+                            .machine = "<node.machine>",
+                            .data_directory = "<node.data>"};
   const server_owner any_owner{.session = "<session.id>", .allocation = 1};
-  const auto old_plan = make_plan(before, any, any_owner);
+  const auto old_plan = make_plan(before, any_node, any_owner);
   if (!old_plan) return lists.changed;  // a server without a valid plan cannot be running
-  const auto new_plan = make_plan(after, any, any_owner);
+  const auto new_plan = make_plan(after, any_node, any_owner);
   return !new_plan || needs_restart(*old_plan, *new_plan) ? lists.restarted : lists.changed;
 }
 
@@ -39,10 +39,10 @@ difference difference_of(const contents& before, const contents& after) {
   for (const auto& server : before.servers) versions[server.id].first = &server;
   for (const auto& server : after.servers) versions[server.id].second = &server;
   difference lists;
-  for (const auto& [id, both] : versions) {
-    auto& list = both.first == nullptr    ? lists.added
-                 : both.second == nullptr ? lists.removed
-                                          : list_for(*both.first, *both.second, lists);
+  for (const auto& [id, entries] : versions) {
+    auto& list = entries.first == nullptr    ? lists.added
+                 : entries.second == nullptr ? lists.removed
+                                             : list_for(*entries.first, *entries.second, lists);
     list.emplace_back(id);
   }
   return lists;

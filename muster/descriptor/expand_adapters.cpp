@@ -17,8 +17,8 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
   scope.warn(fmt::format("a proxy string must quote or escape the id {}", quote_value(id)));
 }
 
-[[nodiscard]] std::string expand_proxy_options(const descriptor_scope& scope, std::string_view given) {
-  std::string options{trim_blanks(scope.text(given, "proxy-options"))};
+[[nodiscard]] std::string expand_proxy_options(const descriptor_scope& scope, std::string_view text) {
+  std::string options{trim_blanks(scope.text(text, "proxy-options"))};
   if (const auto parsed = parse_proxy_options(options); !parsed) scope.refuse(parsed.error().message);
   return options;
 }
@@ -32,25 +32,25 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
   }
 }
 
-[[nodiscard]] Ice::Identity expand_identity(const descriptor_scope& scope, const Ice::Identity& given) {
-  Ice::Identity id{scope.required(given.name, "identity", variables::use::id),
-                   scope.text(given.category, "identity", variables::use::id)};
+[[nodiscard]] Ice::Identity expand_identity(const descriptor_scope& scope, const Ice::Identity& raw_id) {
+  Ice::Identity id{scope.required(raw_id.name, "identity", variables::use::id),
+                   scope.text(raw_id.category, "identity", variables::use::id)};
   const auto is_plain = [](std::string_view part) { return part.find_first_of("/\\") == std::string_view::npos; };
-  if (id.name.empty() || id == given || (is_plain(id.name) && is_plain(id.category))) return id;
+  if (id.name.empty() || id == raw_id || (is_plain(id.name) && is_plain(id.category))) return id;
   // A variable has expanded to a stringified identity, which may contain a category and escapes. Parse it in the same
   // way as a server that reads the identity from a property.
-  const auto written = scope.text(Ice::identityToString(given), "identity", variables::use::id);
-  auto parsed = identity_or_none(written);
+  const auto text = scope.text(Ice::identityToString(raw_id), "identity", variables::use::id);
+  auto parsed = identity_or_none(text);
   if (!parsed.name.empty()) return parsed;
-  scope.refuse_value("identity", quote_value(written) + " is neither `name' nor `category/name'");
+  scope.refuse_value("identity", quote_value(text) + " is neither `name' nor `category/name'");
   return id;
 }
 
 [[nodiscard]] IceGrid::ObjectDescriptorSeq expand_objects(const descriptor_scope& owner,
-                                                          const IceGrid::ObjectDescriptorSeq& given,
+                                                          const IceGrid::ObjectDescriptorSeq& objects,
                                                           std::string_view default_options) {
   IceGrid::ObjectDescriptorSeq out;
-  for (const auto& object : given) {
+  for (const auto& object : objects) {
     if (!owner.spend(sizeof object + object.id.name.size() + object.id.category.size())) break;
     const descriptor_scope scope{owner, "object", identity_for_message(object.id)};
     auto id = expand_identity(scope, object.id);

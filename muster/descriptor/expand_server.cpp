@@ -18,9 +18,9 @@ namespace {
 constexpr std::size_t directory_name_bytes_max = 230;
 
 /// Expands a name that the node gives to a file or directory.
-[[nodiscard]] std::string expand_directory_name(const descriptor_scope& scope, std::string_view given,
+[[nodiscard]] std::string expand_directory_name(const descriptor_scope& scope, std::string_view text,
                                                 std::string_view attribute) {
-  auto name = scope.required(given, attribute, variables::use::id);
+  auto name = scope.required(text, attribute, variables::use::id);
   const auto is_forbidden = [](char byte) { return byte == '/' || static_cast<unsigned char>(byte) < ' '; };
   if (name == "." || name == ".." || name.size() > directory_name_bytes_max ||
       std::ranges::any_of(name, is_forbidden)) {
@@ -32,12 +32,12 @@ constexpr std::size_t directory_name_bytes_max = 230;
 }
 
 [[nodiscard]] IceGrid::DbEnvDescriptor expand_database(const descriptor_scope& communicator,
-                                                       const IceGrid::DbEnvDescriptor& given) {
-  const auto name = expand_directory_name(communicator, given.name, "dbenv name");
+                                                       const IceGrid::DbEnvDescriptor& database) {
+  const auto name = expand_directory_name(communicator, database.name, "dbenv name");
   const descriptor_scope scope{communicator, "dbenv", name};
   scope.warn("Ice 3.8 has no dbenv; the server still gets its directory and its property");
-  return {name, scope.description(given.description), scope.text(given.dbHome, "home"),
-          scope.properties(given.properties)};
+  return {name, scope.description(database.description), scope.text(database.dbHome, "home"),
+          scope.properties(database.properties)};
 }
 
 void check_endpoints(const descriptor_scope& communicator, const IceGrid::CommunicatorDescriptor& expanded) {
@@ -51,19 +51,19 @@ void check_endpoints(const descriptor_scope& communicator, const IceGrid::Commun
 /// Expands one server. If it comes from a template, the template's parameters must already be set in the scope.
 class server_expansion {
  public:
-  server_expansion(descriptor_scope& scope, const IceGrid::ServerDescriptor& given) : scope_{scope}, given_{given} {}
+  server_expansion(descriptor_scope& scope, const IceGrid::ServerDescriptor& source) : scope_{scope}, source_{source} {}
 
   [[nodiscard]] expanded_server run(const std::string& id, const IceGrid::ServerInstanceDescriptor& instance) && {
     if (id.empty() || !scope_.spend(sizeof(IceGrid::IceBoxDescriptor))) return {};
     scope_.rename("server", id);
     scope_.names().define("server", id);
-    const bool is_box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(&given_) != nullptr;
+    const bool is_box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(&source_) != nullptr;
     const auto box = is_box ? std::make_shared<IceGrid::IceBoxDescriptor>() : nullptr;
     out_.server = is_box ? box : std::make_shared<IceGrid::ServerDescriptor>();
     out_.server->id = id;
     out_.is_from_template = !instance._cpp_template.empty();
     expand_process(*out_.server);
-    expand_communicator(scope_, given_, *out_.server);
+    expand_communicator(scope_, source_, *out_.server);
     scope_.flatten(instance.propertySet, out_.server->propertySet.properties);
     check_endpoints(scope_, *out_.server);
     for (const auto& [service, set] : instance.servicePropertySets) {
@@ -78,60 +78,60 @@ class server_expansion {
 
  private:
   void expand_process(IceGrid::ServerDescriptor& out) {
-    out.activation = scope_.text(given_.activation, "activation");
+    out.activation = scope_.text(source_.activation, "activation");
     const auto mode = parse_activation(out.activation);
     if (!mode) {
       scope_.refuse_value("activation",
                           quote_value(out.activation) + " (allowed values are manual, on-demand, always or session)");
     }
     if (mode == activation_mode::session) scope_.names().defer_session_id();
-    out.iceVersion = scope_.text(given_.iceVersion, "ice-version");
+    out.iceVersion = scope_.text(source_.iceVersion, "ice-version");
     const auto number = parse_ice_version(out.iceVersion);
     if (!number) {
       scope_.refuse_value("ice-version", quote_value(out.iceVersion) + " is not a version such as 3.6 or 3.7.8");
     }
     ice_version_ = number.value_or(0);
-    out.exe = scope_.required(given_.exe, "executable");
-    out.pwd = scope_.text(given_.pwd, "pwd");
-    out.user = scope_.text(given_.user, "user");
-    out.options = scope_.texts(given_.options, "option");
-    out.envs = scope_.texts(given_.envs, "env");
-    out.activationTimeout = expand_timeout(given_.activationTimeout, "activation-timeout");
-    out.deactivationTimeout = expand_timeout(given_.deactivationTimeout, "deactivation-timeout");
-    out.applicationDistrib = given_.applicationDistrib;
-    out.distrib = expand_distribution(scope_, given_.distrib);
-    out.allocatable = given_.allocatable;
+    out.exe = scope_.required(source_.exe, "executable");
+    out.pwd = scope_.text(source_.pwd, "pwd");
+    out.user = scope_.text(source_.user, "user");
+    out.options = scope_.texts(source_.options, "option");
+    out.envs = scope_.texts(source_.envs, "env");
+    out.activationTimeout = expand_timeout(source_.activationTimeout, "activation-timeout");
+    out.deactivationTimeout = expand_timeout(source_.deactivationTimeout, "deactivation-timeout");
+    out.applicationDistrib = source_.applicationDistrib;
+    out.distrib = expand_distribution(scope_, source_.distrib);
+    out.allocatable = source_.allocatable;
   }
 
-  [[nodiscard]] std::string expand_timeout(std::string_view given, std::string_view attribute) const {
-    auto seconds = scope_.integer(given, attribute);
+  [[nodiscard]] std::string expand_timeout(std::string_view text, std::string_view attribute) const {
+    auto seconds = scope_.integer(text, attribute);
     if (seconds.starts_with('-')) {
       scope_.warn(fmt::format("`{}' is negative, so the node's default applies", attribute));
     }
     return seconds;
   }
 
-  void expand_communicator(const descriptor_scope& scope, const IceGrid::CommunicatorDescriptor& given,
+  void expand_communicator(const descriptor_scope& scope, const IceGrid::CommunicatorDescriptor& source,
                            IceGrid::CommunicatorDescriptor& out) const {
-    out.description = scope.description(given.description);
-    scope.flatten(given.propertySet, out.propertySet.properties);
+    out.description = scope.description(source.description);
+    scope.flatten(source.propertySet, out.propertySet.properties);
     const property_index properties{out.propertySet.properties};
-    for (const auto& adapter : given.adapters) {
+    for (const auto& adapter : source.adapters) {
       if (!scope.spend(0)) return;
       auto expanded = expand_adapter(scope, adapter, properties, ice_version_);
       if (!expanded.id.empty()) out.adapters.push_back(std::move(expanded));
     }
-    for (const auto& database : given.dbEnvs) out.dbEnvs.push_back(expand_database(scope, database));
-    for (const auto& path : given.logs) out.logs.push_back(scope.required(path, "log path"));
+    for (const auto& database : source.dbEnvs) out.dbEnvs.push_back(expand_database(scope, database));
+    for (const auto& path : source.logs) out.logs.push_back(scope.required(path, "log path"));
   }
 
   void expand_services(IceGrid::IceBoxDescriptor& box) {
-    std::set<std::string> seen;
-    for (const auto& instance : services_of(given_)) {
+    std::set<std::string> names;
+    for (const auto& instance : services_of(source_)) {
       if (!scope_.spend(sizeof instance + sizeof(IceGrid::ServiceDescriptor))) return;
       auto service = expand_service(instance);
       if (!service) continue;
-      if (!seen.insert(service->name).second) {
+      if (!names.insert(service->name).second) {
         scope_.refuse(fmt::format("duplicate service {}", quote_value(service->name)));
       }
       if (!instance.descriptor) out_.services_from_templates.insert(service.get());
@@ -145,25 +145,25 @@ class server_expansion {
       scope_.refuse("a service needs either a template or a descriptor");
     }
     descriptor_scope scope{scope_, "instance of", instance._cpp_template};
-    const auto* given = instance.descriptor ? instance.descriptor.get() : bind_template(scope, instance);
-    if (given == nullptr) return nullptr;
+    const auto* body = instance.descriptor ? instance.descriptor.get() : bind_template(scope, instance);
+    if (body == nullptr) return nullptr;
     auto out = std::make_shared<IceGrid::ServiceDescriptor>();
-    out->name = expand_directory_name(instance.descriptor ? scope_ : scope, given->name, "service name");
+    out->name = expand_directory_name(instance.descriptor ? scope_ : scope, body->name, "service name");
     scope.rename("service", out->name);
     scope.names().define("service", out->name);
-    out->entry = scope.required(given->entry, "entry");
-    expand_communicator(scope, *given, *out);
+    out->entry = scope.required(body->entry, "entry");
+    expand_communicator(scope, *body, *out);
     auto& properties = out->propertySet.properties;
     scope.flatten(instance.propertySet, properties);
-    if (const auto added = service_properties_.extract(out->name)) {
-      properties.insert(properties.end(), added.mapped().begin(), added.mapped().end());
+    if (const auto overrides = service_properties_.extract(out->name)) {
+      properties.insert(properties.end(), overrides.mapped().begin(), overrides.mapped().end());
     }
     check_endpoints(scope, *out);
     return out;
   }
 
   descriptor_scope& scope_;
-  const IceGrid::ServerDescriptor& given_;
+  const IceGrid::ServerDescriptor& source_;
   std::int32_t ice_version_{0};
   // The properties that the server instance sets for its services, by service name. An entry is removed when its
   // service is expanded.

@@ -16,19 +16,19 @@ constexpr std::size_t application_bytes_max = std::size_t{128} << 20U;
 /// The work that an expansion may still do, counted in bytes. It bounds both time and memory.
 class work_budget {
  public:
-  explicit work_budget(std::size_t bytes_max) noexcept : left_{bytes_max} {}
+  explicit work_budget(std::size_t bytes_max) noexcept : bytes_left_{bytes_max} {}
 
   /// Counts one step that handles `size` bytes. False if the budget is spent.
   bool spend(std::size_t size) noexcept {
-    left_ -= std::min(left_, size + step_bytes);
-    return left_ != 0;
+    bytes_left_ -= std::min(bytes_left_, size + step_bytes);
+    return bytes_left_ != 0;
   }
-  [[nodiscard]] std::size_t left() const noexcept { return left_; }
+  [[nodiscard]] std::size_t left() const noexcept { return bytes_left_; }
 
  private:
   static constexpr std::size_t step_bytes = 32;  // even an empty string takes time and memory
 
-  std::size_t left_;
+  std::size_t bytes_left_;
 };
 
 }  // namespace muster::descriptor

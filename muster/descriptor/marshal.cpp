@@ -28,7 +28,7 @@ concept slice_members = requires(const Value& value) {
 };
 
 template <typename Class, std::uint8_t Tag>
-struct tagged {
+struct tagged_class {
   using type = Class;
   static constexpr std::uint8_t tag = Tag;
 };
@@ -36,12 +36,13 @@ struct tagged {
 /// The classes that a descriptor may contain, each with its tag byte. Derived classes come before their bases. The tags
 /// are part of the format and must never be reused.
 using classes =
-    std::tuple<tagged<IceGrid::IceBoxDescriptor, 3>, tagged<IceGrid::ServerDescriptor, 2>,
-               tagged<IceGrid::ServiceDescriptor, 4>, tagged<IceGrid::CommunicatorDescriptor, 1>,
-               tagged<IceGrid::RandomLoadBalancingPolicy, 6>, tagged<IceGrid::OrderedLoadBalancingPolicy, 7>,
-               tagged<IceGrid::RoundRobinLoadBalancingPolicy, 8>, tagged<IceGrid::AdaptiveLoadBalancingPolicy, 9>,
-               tagged<IceGrid::LoadBalancingPolicy, 5>, tagged<IceGrid::BoxedString, 10>,
-               tagged<IceGrid::BoxedDistributionDescriptor, 11>>;
+    std::tuple<tagged_class<IceGrid::IceBoxDescriptor, 3>, tagged_class<IceGrid::ServerDescriptor, 2>,
+               tagged_class<IceGrid::ServiceDescriptor, 4>, tagged_class<IceGrid::CommunicatorDescriptor, 1>,
+               tagged_class<IceGrid::RandomLoadBalancingPolicy, 6>,
+               tagged_class<IceGrid::OrderedLoadBalancingPolicy, 7>,
+               tagged_class<IceGrid::RoundRobinLoadBalancingPolicy, 8>,
+               tagged_class<IceGrid::AdaptiveLoadBalancingPolicy, 9>, tagged_class<IceGrid::LoadBalancingPolicy, 5>,
+               tagged_class<IceGrid::BoxedString, 10>, tagged_class<IceGrid::BoxedDistributionDescriptor, 11>>;
 
 class descriptor_writer {
  public:
@@ -76,12 +77,12 @@ class descriptor_writer {
 
   template <std::derived_from<Ice::Value> Class>
   void write(const std::shared_ptr<Class>& instance) {
-    const bool written = std::apply(
+    const bool is_written = std::apply(
         [&](auto... candidates) {
           return (this->template try_write<typename decltype(candidates)::type>(instance, candidates.tag) || ...);
         },
         classes{});
-    if (!written) octet(0);
+    if (!is_written) octet(0);
   }
 
   [[nodiscard]] bytes take() && { return std::move(out_).take(); }
@@ -89,10 +90,10 @@ class descriptor_writer {
  private:
   template <typename Class>
   [[nodiscard]] bool try_write(const Ice::ValuePtr& instance, std::uint8_t tag) {
-    const auto* known = dynamic_cast<const Class*>(instance.get());
-    if (known == nullptr) return false;
+    const auto* derived = dynamic_cast<const Class*>(instance.get());
+    if (derived == nullptr) return false;
     octet(tag);
-    write(*known);
+    write(*derived);
     return true;
   }
 
@@ -118,12 +119,12 @@ class descriptor_reader {
 
   template <typename Element>
   void read(std::vector<Element>& value) {
-    for (auto left = in_.count(); left != 0 && !in_.failed(); --left) read(value.emplace_back());
+    for (auto remaining = in_.count(); remaining != 0 && !in_.failed(); --remaining) read(value.emplace_back());
   }
 
   template <typename Element>
   void read(std::map<std::string, Element>& value) {
-    for (auto left = in_.count(); left != 0 && !in_.failed(); --left) {
+    for (auto remaining = in_.count(); remaining != 0 && !in_.failed(); --remaining) {
       std::string key;
       read(key);
       read(value[std::move(key)]);
@@ -156,10 +157,10 @@ class descriptor_reader {
     return const_cast<Member&>(member);
   }
 
-  template <typename Class, typename Wanted>
-  void try_read(std::shared_ptr<Wanted>& instance, bool is_this_class) {
-    // A class that does not derive from `Wanted` leaves `instance` null, so the read fails as for an unknown tag.
-    if constexpr (std::derived_from<Class, Wanted>) {
+  template <typename Class, typename Base>
+  void try_read(std::shared_ptr<Base>& instance, bool is_this_class) {
+    // A class that does not derive from `Base` leaves `instance` null, so the read fails as for an unknown tag.
+    if constexpr (std::derived_from<Class, Base>) {
       if (!is_this_class) return;
       auto read_instance = std::make_shared<Class>();
       read(*read_instance);

@@ -69,9 +69,9 @@ TEST(marshal, round_trips_a_string_of_a_megabyte) {
 TEST(marshal, refuses_truncated_input_and_trailing_bytes) {
   const auto encoded = encode(sample::rich_application("app"));
   for (std::size_t size = 0; size != encoded.size(); ++size) {
-    const auto refused = decode_application(byte_view{encoded}.first(size));
-    ASSERT_FALSE(refused) << "cut to " << size;
-    EXPECT_EQ(refused.error().code, errc::corrupt);
+    const auto decoded = decode_application(byte_view{encoded}.first(size));
+    ASSERT_FALSE(decoded) << "cut to " << size;
+    EXPECT_EQ(decoded.error().code, errc::corrupt);
   }
   auto longer = encoded;
   longer.push_back(0);
@@ -79,10 +79,10 @@ TEST(marshal, refuses_truncated_input_and_trailing_bytes) {
 }
 
 RC_GTEST_PROP(marshal, damaged_descriptors_do_not_crash_the_decoder, ()) {
-  static const auto whole = encode(sample::rich_application("app"));
-  auto damaged = whole;
-  const auto places = *rc::gen::inRange(1, 4);
-  for (int i = 0; i != places; ++i) {
+  static const auto encoded = encode(sample::rich_application("app"));
+  auto damaged = encoded;
+  const auto damage_count = *rc::gen::inRange(1, 4);
+  for (int i = 0; i != damage_count; ++i) {
     damaged[*rc::gen::inRange<std::size_t>(0, damaged.size())] = *rc::gen::arbitrary<std::uint8_t>();
   }
   const auto decoded = decode_application(damaged);
@@ -94,12 +94,12 @@ TEST(marshal, refuses_a_class_of_the_wrong_type) {
   auto encoded = encode(sample::application("app"));
   // The replica group's id is followed by one byte that names the class of its load balancing policy.
   const std::string id = "app-group";
-  const auto at =
+  const auto class_tag =
       std::search(encoded.begin(), encoded.end(), id.begin(), id.end()) + static_cast<std::ptrdiff_t>(id.size());
-  ASSERT_EQ(*at, 8);
-  *at = 10;
+  ASSERT_EQ(*class_tag, 8);
+  *class_tag = 10;
   EXPECT_FALSE(decode_application(encoded)) << "a boxed string is not a load balancing policy";
-  *at = 200;
+  *class_tag = 200;
   EXPECT_FALSE(decode_application(encoded)) << "the class is unknown";
 }
 

@@ -9,9 +9,9 @@ namespace {
 
 /// Updates a dictionary: first removes entries, then replaces and adds others.
 template <typename Dictionary>
-void update_dictionary(Dictionary& dictionary, const Dictionary& given, const std::vector<std::string>& removed) {
+void update_dictionary(Dictionary& dictionary, const Dictionary& updates, const std::vector<std::string>& removed) {
   for (const auto& name : removed) dictionary.erase(name);
-  for (const auto& [name, value] : given) dictionary.insert_or_assign(name, value);
+  for (const auto& [name, value] : updates) dictionary.insert_or_assign(name, value);
 }
 
 void merge_node(IceGrid::NodeDescriptor& node, const IceGrid::NodeUpdateDescriptor& update) {
@@ -24,14 +24,14 @@ void merge_node(IceGrid::NodeDescriptor& node, const IceGrid::NodeUpdateDescript
 /// Checks the update of a node that is not in the application. An update that removes anything from such a node is
 /// refused, because the node's name is probably wrong.
 result<void> check_removals(std::string_view application, const IceGrid::NodeUpdateDescriptor& update) {
-  const char* entries = !update.removeServers.empty()        ? "servers"
-                        : !update.removeVariables.empty()    ? "variables"
-                        : !update.removePropertySets.empty() ? "property sets"
-                                                             : nullptr;
-  if (entries == nullptr) return {};
+  const char* entry_kind = !update.removeServers.empty()        ? "servers"
+                           : !update.removeVariables.empty()    ? "variables"
+                           : !update.removePropertySets.empty() ? "property sets"
+                                                                : nullptr;
+  if (entry_kind == nullptr) return {};
   return fail(errc::invalid_argument,
               "application `{}': can't remove {} from node `{}': the application has no such node", application,
-              entries, update.name);
+              entry_kind, update.name);
 }
 
 }  // namespace
@@ -49,11 +49,11 @@ result<IceGrid::ApplicationDescriptor> merge_update(const IceGrid::ApplicationDe
 
   for (const auto& name : update.removeNodes) after.nodes.erase(name);
   for (const auto& node : update.nodes) {
-    const auto stored = before.nodes.find(node.name);
-    if (stored == before.nodes.end()) {
-      if (auto possible = check_removals(before.name, node); !possible) return fail(possible.error());
+    const auto existing = before.nodes.find(node.name);
+    if (existing == before.nodes.end()) {
+      if (auto checked = check_removals(before.name, node); !checked) return fail(checked.error());
     } else {
-      after.nodes.insert(*stored);  // a node that is both removed and updated remains
+      after.nodes.insert(*existing);  // a node that is both removed and updated remains
     }
     auto& merged = after.nodes[node.name];
     merge_node(merged, node);

@@ -21,10 +21,10 @@ using server_merge = std::function<void(const IceGrid::ApplicationDescriptor& af
                                                                   const IceGrid::ApplicationUpdateDescriptor& update,
                                                                   const server_merge& merge_servers);
 
-/// Removes the unwanted elements, and puts `additions` first.
+/// Removes the elements that match `should_remove`, and puts `additions` first.
 template <typename Sequence, typename Predicate>
-void merge_sequence(Sequence& sequence, const Sequence& additions, const Predicate& is_unwanted) {
-  std::erase_if(sequence, is_unwanted);
+void merge_sequence(Sequence& sequence, const Sequence& additions, const Predicate& should_remove) {
+  std::erase_if(sequence, should_remove);
   sequence.insert(sequence.begin(), additions.begin(), additions.end());
 }
 

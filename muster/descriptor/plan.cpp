@@ -33,8 +33,8 @@ class second_pass {
   }
 
   template <typename Class>
-  [[nodiscard]] std::shared_ptr<Class> finished(const Class& given) {
-    auto copy = std::make_shared<Class>(given);
+  [[nodiscard]] std::shared_ptr<Class> resolve(const Class& source) {
+    auto copy = std::make_shared<Class>(source);
     visit(*copy);
     return copy;
   }
@@ -44,7 +44,7 @@ class second_pass {
   void visit(std::string& text) {
     if (text.find("${") != std::string::npos) text = substitute_deferred(text, facts_, budget_);
   }
-  void visit(IceGrid::ServiceInstanceDescriptor& instance) { instance.descriptor = finished(*instance.descriptor); }
+  void visit(IceGrid::ServiceInstanceDescriptor& instance) { instance.descriptor = resolve(*instance.descriptor); }
   template <typename Element>
   void visit(std::vector<Element>& elements) {
     for (auto& element : elements) visit(element);
@@ -80,7 +80,7 @@ class configuration_writer {
  public:
   configuration_writer(const IceGrid::ServerDescriptor& server, const node_facts& facts, server_plan& plan)
       : server_{server},
-        given_{server.propertySet.properties},
+        descriptor_properties_{server.propertySet.properties},
         directory_{facts.data_directory + "/servers/" + server.id},
         plan_{plan} {}
 
@@ -91,7 +91,7 @@ class configuration_writer {
     set("Ice.ProgramName", server_.id);
     if (dynamic_cast<const IceGrid::IceBoxDescriptor*>(&server_) != nullptr) write_icebox();
     write_communicator(server_, "Server");
-    const auto own_adapters = plan_.adapters.size();
+    const auto first_service_adapter = plan_.adapters.size();
     for (const auto& instance : services_of(server_)) {
       plan_.communicators.push_back({.service = instance.descriptor->name});
       write_communicator(*instance.descriptor, "Service");
@@ -100,7 +100,7 @@ class configuration_writer {
     // is active, because an administrator can stop a single service. The node need not wait for them at the start
     // either: IceBox registers its process only after all services have started.
     if (!has_admin_object() || !plan_.registers_process) return;
-    for (auto i = own_adapters; i != plan_.adapters.size(); ++i) plan_.adapters[i].has_server_lifetime = false;
+    for (auto i = first_service_adapter; i != plan_.adapters.size(); ++i) plan_.adapters[i].has_server_lifetime = false;
   }
 
  private:
@@ -112,7 +112,7 @@ class configuration_writer {
   }
   /// Sets the property unless the descriptor sets it. Returns the value that the server will see.
   std::string_view set_default(const std::string& name, std::string_view value) {
-    if (given_.contains(name)) return given_[name];
+    if (descriptor_properties_.contains(name)) return descriptor_properties_[name];
     set(name, value);
     return value;
   }
@@ -121,43 +121,44 @@ class configuration_writer {
     set(has_admin_object() ? "Ice.Admin.ServerId" : "Ice.ServerId", server_.id);
     if (!has_admin_object()) {
       plan_.registers_process = false;
-    } else if (given_.contains("Ice.Admin.Enabled")) {
-      plan_.registers_process = parse_integer(given_["Ice.Admin.Enabled"]).value_or(0) > 0;
+    } else if (descriptor_properties_.contains("Ice.Admin.Enabled")) {
+      plan_.registers_process = parse_integer(descriptor_properties_["Ice.Admin.Enabled"]).value_or(0) > 0;
     } else {
       plan_.registers_process = !set_default("Ice.Admin.Endpoints", "tcp -h localhost").empty();
     }
   }
 
   void write_icebox() {
-    std::string order;
+    std::string load_order;
     for (const auto& instance : services_of(server_)) {
       const auto& service = *instance.descriptor;
       set("IceBox.Service." + service.name,
           fmt::format("{} {}", service.entry, config_argument(directory_ + "/config/config_" + service.name)));
-      order.append(order.empty() ? "" : " ").append(service.name);
+      load_order.append(load_order.empty() ? "" : " ").append(service.name);
     }
-    set("IceBox.LoadOrder", order);
+    set("IceBox.LoadOrder", load_order);
     if (!has_admin_object()) {
       plan_.registers_process = set_default("IceBox.ServiceManager.RegisterProcess", "1") != "0";
       set_default("IceBox.ServiceManager.Endpoints", "tcp -h 127.0.0.1");
     }
-    if (given_.contains("IceBox.ServiceManager.Endpoints")) set_default("IceBox.InstanceName", server_.id);
+    if (descriptor_properties_.contains("IceBox.ServiceManager.Endpoints"))
+      set_default("IceBox.InstanceName", server_.id);
   }
 
   void write_communicator(const IceGrid::CommunicatorDescriptor& communicator, std::string_view kind) {
     const property_index properties{communicator.propertySet.properties};
-    std::set<std::string> written;
+    std::set<std::string> written_names;
     for (const auto& adapter : communicator.adapters) {
       set("# Object adapter " + adapter.name);
       const auto endpoints = adapter.name + ".Endpoints";
-      if (written.insert(endpoints).second) set(endpoints, properties[endpoints]);
+      if (written_names.insert(endpoints).second) set(endpoints, properties[endpoints]);
       write_adapter(adapter);
     }
     for (const auto& database : communicator.dbEnvs) write_database(database);
     plan_.logs.insert(plan_.logs.end(), communicator.logs.begin(), communicator.logs.end());
     bool has_heading = false;
     for (const auto& entry : communicator.propertySet.properties) {
-      if (written.contains(entry.name)) continue;
+      if (written_names.contains(entry.name)) continue;
       if (!std::exchange(has_heading, true)) set(fmt::format("# {} descriptor properties", kind));
       set(entry.name, entry.value);
     }
@@ -183,7 +184,7 @@ class configuration_writer {
   }
 
   const IceGrid::ServerDescriptor& server_;
-  property_index given_;
+  property_index descriptor_properties_;
   std::string directory_;
   server_plan& plan_;
 };
@@ -196,7 +197,7 @@ result<std::shared_ptr<IceGrid::ServerDescriptor>> resolved_descriptor(const ser
   if (!entry.problem.empty()) return fail(error{errc::invalid_argument, entry.problem});
   second_pass pass{facts, session};
   const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get());
-  auto server = box != nullptr ? pass.finished(*box) : pass.finished(*entry.server);
+  auto server = box != nullptr ? pass.resolve(*box) : pass.resolve(*entry.server);
   if (pass.is_complete()) return server;
   return fail(errc::invalid_argument, "application {}: node {}: server {}: the node's variables add more than {} MiB",
               quote_value(entry.application), quote_value(entry.node), quote_value(entry.id), server_bytes_max >> 20U);

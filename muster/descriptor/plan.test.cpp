@@ -8,10 +8,10 @@ namespace muster::descriptor {
 namespace {
 
 [[nodiscard]] server_entry entry_for(const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
-  IceGrid::ApplicationDescriptor described;
-  described.name = "app";
-  described.nodes["n"].servers = {server};
-  return expand_application(described).servers.at(0);
+  IceGrid::ApplicationDescriptor application;
+  application.name = "app";
+  application.nodes["n"].servers = {server};
+  return expand_application(application).servers.at(0);
 }
 
 [[nodiscard]] server_plan plan_for(const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
@@ -34,14 +34,14 @@ TEST(plan, holds_the_executable_environment_and_properties_of_a_server) {
   server->iceVersion = "3.6.3";
   server->propertySet.properties.push_back({"Dir", "${server.data}"});
   server->dbEnvs = {{"own", "", "", {}}, {"elsewhere", "", "/db", {}}};
-  const auto made = plan_for(server);
-  EXPECT_EQ(made.executable, "/data/distrib/app/Linux");
-  EXPECT_EQ(made.environment.at(0), "X=$HOME/${node.os}");
-  EXPECT_EQ(made.activation, activation_mode::on_demand);
-  EXPECT_EQ(made.activation_timeout_s, 7);
-  EXPECT_EQ(made.ice_version, 30603);
-  EXPECT_EQ(made.databases.size(), 1U);
-  EXPECT_EQ(lines_of(made.communicators.at(0)), R"(Ice.Admin.ServerId=s
+  const auto plan = plan_for(server);
+  EXPECT_EQ(plan.executable, "/data/distrib/app/Linux");
+  EXPECT_EQ(plan.environment.at(0), "X=$HOME/${node.os}");
+  EXPECT_EQ(plan.activation, activation_mode::on_demand);
+  EXPECT_EQ(plan.activation_timeout_s, 7);
+  EXPECT_EQ(plan.ice_version, 30603);
+  EXPECT_EQ(plan.databases.size(), 1U);
+  EXPECT_EQ(lines_of(plan.communicators.at(0)), R"(Ice.Admin.ServerId=s
 Ice.Admin.Endpoints=tcp -h localhost
 Ice.ProgramName=s
 Hello.Endpoints=tcp -h 127.0.0.1
@@ -54,17 +54,17 @@ Dir=/data/servers/s/data
 }
 
 TEST(plan, expects_the_server_to_register_its_process_object_unless_ice_admin_is_off) {
-  const auto registers = [](const char* name, const char* value) {
+  const auto registers_with = [](const char* name, const char* value) {
     const auto server = sample::server("s");
     server->propertySet.properties.push_back({name, value});
-    const auto made = plan_for(server);
-    EXPECT_EQ(lines_of(made.communicators.at(0)).find("localhost"), std::string::npos);
-    return made.registers_process;
+    const auto plan = plan_for(server);
+    EXPECT_EQ(lines_of(plan.communicators.at(0)).find("localhost"), std::string::npos);
+    return plan.registers_process;
   };
-  EXPECT_TRUE(registers("Ice.Admin.Endpoints", "ssl"));
-  EXPECT_FALSE(registers("Ice.Admin.Endpoints", ""));
-  EXPECT_TRUE(registers("Ice.Admin.Enabled", "1"));
-  EXPECT_FALSE(registers("Ice.Admin.Enabled", "0"));
+  EXPECT_TRUE(registers_with("Ice.Admin.Endpoints", "ssl"));
+  EXPECT_FALSE(registers_with("Ice.Admin.Endpoints", ""));
+  EXPECT_TRUE(registers_with("Ice.Admin.Enabled", "1"));
+  EXPECT_FALSE(registers_with("Ice.Admin.Enabled", "0"));
 }
 
 TEST(plan, gives_each_service_a_file_and_leaves_the_entry_unchanged) {
@@ -78,13 +78,13 @@ TEST(plan, gives_each_service_a_file_and_leaves_the_entry_unchanged) {
   box->services.emplace_back().descriptor = service;
   const auto entry = entry_for(box);
   ASSERT_TRUE(make_plan(entry, {.data_directory = "/other"}));
-  const auto made = make_plan(entry, {.data_directory = "/data"}).value();
-  EXPECT_TRUE(lines_of(made.communicators.at(0))
+  const auto plan = make_plan(entry, {.data_directory = "/data"}).value();
+  EXPECT_TRUE(lines_of(plan.communicators.at(0))
                   .ends_with("IceBox.Service.One=lib:create --Ice.Config='/data/servers/b/config/config_One'\n"
                              "IceBox.LoadOrder=One\n"));
-  EXPECT_EQ(lines_of(made.communicators.at(1)),
+  EXPECT_EQ(lines_of(plan.communicators.at(1)),
             "Hello.Endpoints=tcp\nHello.AdapterId=b.One\nDir=/data/servers/b/data_One\n");
-  EXPECT_FALSE(made.adapters.at(0).has_server_lifetime);
+  EXPECT_FALSE(plan.adapters.at(0).has_server_lifetime);
 }
 
 TEST(plan, is_refused_if_the_server_is_invalid_or_expands_too_much) {

@@ -20,7 +20,7 @@ class word_reader {
     const auto start = rest_.find_first_not_of(" \t\r\n");
     if (start == std::string_view::npos) return std::nullopt;
     rest_.remove_prefix(start);
-    if (rest_.front() == '"' || rest_.front() == '\'') return quoted();
+    if (rest_.front() == '"' || rest_.front() == '\'') return read_quoted();
     const auto end = rest_.find_first_of(" \t\r\n");
     const auto word = rest_.substr(0, end);
     rest_.remove_prefix(word.size());
@@ -28,7 +28,7 @@ class word_reader {
   }
 
  private:
-  [[nodiscard]] result<std::optional<std::string>> quoted() {
+  [[nodiscard]] result<std::optional<std::string>> read_quoted() {
     const char quote = rest_.front();
     std::string word;
     for (std::size_t i = 1; i < rest_.size(); ++i) {

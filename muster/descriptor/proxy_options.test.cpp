@@ -12,8 +12,8 @@ TEST(proxy_options, an_empty_text_gives_the_defaults) {
 }
 
 TEST(proxy_options, are_read_in_any_order) {
-  const auto read = parse_proxy_options("-s -e 1.0 -o -f facet -p 1.0").value();
-  EXPECT_EQ(read, (proxy_options{.facet = "facet", .mode = proxy_mode::oneway, .secure = true, .encoding = {1, 0}}));
+  const auto parsed = parse_proxy_options("-s -e 1.0 -o -f facet -p 1.0").value();
+  EXPECT_EQ(parsed, (proxy_options{.facet = "facet", .mode = proxy_mode::oneway, .secure = true, .encoding = {1, 0}}));
 }
 
 TEST(proxy_options, may_quote_a_facet) {
@@ -24,10 +24,10 @@ TEST(proxy_options, may_quote_a_facet) {
 TEST(proxy_options, an_error_quotes_the_invalid_text) {
   for (const auto* text :
        {"-x", "oneway", "-f", "-e", "-e 2.0", "-e 1", "-e 1.1.1", "-f \"open", ":tcp", "@ adapter"}) {
-    const auto refused = parse_proxy_options(text);
-    ASSERT_FALSE(refused) << text;
-    EXPECT_EQ(refused.error().code, errc::invalid_argument);
-    EXPECT_NE(refused.error().message.find(text), std::string::npos) << refused.error().message;
+    const auto parsed = parse_proxy_options(text);
+    ASSERT_FALSE(parsed) << text;
+    EXPECT_EQ(parsed.error().code, errc::invalid_argument);
+    EXPECT_NE(parsed.error().message.find(text), std::string::npos) << parsed.error().message;
   }
 }
 

@@ -9,7 +9,7 @@ namespace muster::descriptor {
 
 namespace {
 
-constexpr std::size_t sentence_cost_bytes = 512;
+constexpr std::size_t problem_cost_bytes = 512;
 
 /// Most values have no variables, and need no substitution.
 [[nodiscard]] bool is_plain_text(std::string_view value) noexcept {
@@ -18,8 +18,8 @@ constexpr std::size_t sentence_cost_bytes = 512;
 
 }  // namespace
 
-descriptor_scope::descriptor_scope(const IceGrid::ApplicationDescriptor& application, expansion_state& found)
-    : application_{application}, found_{found}, kind_{"application"}, cited_name_{quote_value(application.name)} {
+descriptor_scope::descriptor_scope(const IceGrid::ApplicationDescriptor& application, expansion_state& state)
+    : application_{application}, state_{state}, kind_{"application"}, quoted_name_{quote_value(application.name)} {
   names_.define("application", application.name);
   names_.define("application.distrib", "${node.data}/distrib/${application}");
   names_.define("server.distrib", "${node.data}/servers/${server}/distrib");
@@ -37,10 +37,10 @@ descriptor_scope::descriptor_scope(const descriptor_scope& application, const st
 
 descriptor_scope::descriptor_scope(const descriptor_scope& outer, std::string_view kind, std::string_view name)
     : application_{outer.application_},
-      found_{outer.found_},
+      state_{outer.state_},
       outer_{&outer},
       kind_{kind},
-      cited_name_{quote_value(name)},
+      quoted_name_{quote_value(name)},
       names_{outer.names_} {}
 
 void descriptor_scope::define_variables(const IceGrid::StringStringDict& definitions) {
@@ -53,24 +53,24 @@ void descriptor_scope::define_variables(const IceGrid::StringStringDict& definit
       names_.define(name, value);
     }
   }
-  const auto checked = names_.check_nesting(found_.budget);
+  const auto checked = names_.check_nesting(state_.budget);
   if (spend(0) && !checked) refuse(checked.error().message);
 }
 
 void descriptor_scope::rename(std::string_view kind, std::string_view name) {
   kind_ = kind;
-  cited_name_ = quote_value(name);
+  quoted_name_ = quote_value(name);
 }
 
 std::string descriptor_scope::place() const {
-  return fmt::format("{}{} {}: ", outer_ != nullptr ? outer_->place() : "", kind_, cited_name_);
+  return fmt::format("{}{} {}: ", outer_ != nullptr ? outer_->place() : "", kind_, quoted_name_);
 }
 
 void descriptor_scope::refuse(std::string_view reason) const {
-  if (found_.is_over_budget) return;
-  found_.budget.spend(sentence_cost_bytes);
-  if (found_.first_problem.empty()) found_.first_problem = place().append(reason);
-  if (found_.problems.size() < diagnostics_max) found_.problems.push_back(place().append(reason));
+  if (state_.is_over_budget) return;
+  state_.budget.spend(problem_cost_bytes);
+  if (state_.first_problem.empty()) state_.first_problem = place().append(reason);
+  if (state_.problems.size() < diagnostics_max) state_.problems.push_back(place().append(reason));
 }
 
 void descriptor_scope::refuse_value(std::string_view attribute, std::string_view reason) const {
@@ -78,35 +78,35 @@ void descriptor_scope::refuse_value(std::string_view attribute, std::string_view
 }
 
 void descriptor_scope::warn(std::string_view reason) const {
-  if (found_.warnings.size() < diagnostics_max) {
-    found_.warnings.push_back(place().append(reason));
-  } else if (found_.warnings.size() == diagnostics_max) {
-    found_.warnings.push_back(
+  if (state_.warnings.size() < diagnostics_max) {
+    state_.warnings.push_back(place().append(reason));
+  } else if (state_.warnings.size() == diagnostics_max) {
+    state_.warnings.push_back(
         fmt::format("application {}: further warnings are left out", quote_value(application_.name)));
   }
 }
 
 bool descriptor_scope::spend(std::size_t size) const {
-  if (found_.budget.spend(size)) return true;
-  if (!found_.is_over_budget) {
+  if (state_.budget.spend(size)) return true;
+  if (!state_.is_over_budget) {
     refuse(fmt::format("the application expands to more than {} MiB", application_bytes_max >> 20U));
   }
-  found_.is_over_budget = true;
+  state_.is_over_budget = true;
   return false;
 }
 
 std::optional<std::string> descriptor_scope::substitute(std::string_view value, std::string_view attribute,
-                                                        variables::use as) const {
-  if (found_.is_over_budget) return std::nullopt;
+                                                        variables::use usage) const {
+  if (state_.is_over_budget) return std::nullopt;
   if (is_plain_text(value)) return spend(value.size()) ? std::optional<std::string>{value} : std::nullopt;
-  auto expanded = names_.substitute(value, found_.budget, as);
+  auto expanded = names_.substitute(value, state_.budget, usage);
   if (expanded) return std::move(*expanded);
   if (spend(0)) refuse_value(attribute, fmt::format("{}: {}", quote_value(value), expanded.error().message));
   return std::nullopt;
 }
 
-std::string descriptor_scope::text(std::string_view value, std::string_view attribute, variables::use as) const {
-  return substitute(value, attribute, as).value_or("");
+std::string descriptor_scope::text(std::string_view value, std::string_view attribute, variables::use usage) const {
+  return substitute(value, attribute, usage).value_or("");
 }
 
 std::string descriptor_scope::description(std::string_view value) const {
@@ -114,8 +114,8 @@ std::string descriptor_scope::description(std::string_view value) const {
   return std::string{spend(value.size()) ? value : std::string_view{}};
 }
 
-std::string descriptor_scope::required(std::string_view value, std::string_view attribute, variables::use as) const {
-  auto expanded = substitute(value, attribute, as);
+std::string descriptor_scope::required(std::string_view value, std::string_view attribute, variables::use usage) const {
+  auto expanded = substitute(value, attribute, usage);
   if (expanded && expanded->empty()) {
     refuse_value(attribute, value.empty() ? "empty string" : quote_value(value) + " expands to an empty string");
   }
@@ -184,13 +184,13 @@ bool descriptor_scope::append_property_set(const std::string& name, std::vector<
   if (!spend(name.size() + path.size() * sizeof(std::string_view))) return false;
   const auto* set = find_property_set(name);
   if (set == nullptr) {
-    const auto user = path.empty() ? "" : fmt::format("property set {}: ", quote_value(path.back()));
-    refuse(fmt::format("{}unknown property set {}", user, quote_value(name)));
+    const auto referrer = path.empty() ? "" : fmt::format("property set {}: ", quote_value(path.back()));
+    refuse(fmt::format("{}unknown property set {}", referrer, quote_value(name)));
     return false;
   }
-  if (auto step = std::ranges::find(path, name); step != path.end()) {
+  if (auto it = std::ranges::find(path, name); it != path.end()) {
     std::string cycle;
-    for (; step != path.end(); ++step) cycle += quote_value(*step) + " -> ";
+    for (; it != path.end(); ++it) cycle += quote_value(*it) + " -> ";
     refuse(fmt::format("property sets refer to themselves: {}{}", cycle, quote_value(name)));
     return false;
   }

@@ -29,7 +29,7 @@ struct expansion_state {
 /// the expansion continues, and finds the valid entries of an invalid application.
 class descriptor_scope {
  public:
-  descriptor_scope(const IceGrid::ApplicationDescriptor& application, expansion_state& found);
+  descriptor_scope(const IceGrid::ApplicationDescriptor& application, expansion_state& state);
   descriptor_scope(const descriptor_scope& application, const std::string& name, const IceGrid::NodeDescriptor& node);
   /// `kind` must be a literal.
   descriptor_scope(const descriptor_scope& outer, std::string_view kind, std::string_view name);
@@ -51,9 +51,9 @@ class descriptor_scope {
 
   // These functions return the value of an attribute after the first pass of expansion (see variables.hpp).
   [[nodiscard]] std::string text(std::string_view value, std::string_view attribute,
-                                 variables::use as = variables::use::text) const;
+                                 variables::use usage = variables::use::text) const;
   [[nodiscard]] std::string required(std::string_view value, std::string_view attribute,
-                                     variables::use as = variables::use::text) const;
+                                     variables::use usage = variables::use::text) const;
   /// Returns the integer in its shortest form. Returns an empty string if the value is empty or invalid.
   [[nodiscard]] std::string integer(std::string_view value, std::string_view attribute) const;
   /// Like `text`, but the length limit for a value does not apply to a description without variables.
@@ -71,17 +71,17 @@ class descriptor_scope {
   void define_variables(const IceGrid::StringStringDict& definitions);
   [[nodiscard]] std::string place() const;
   [[nodiscard]] std::optional<std::string> substitute(std::string_view value, std::string_view attribute,
-                                                      variables::use as) const;
+                                                      variables::use usage) const;
   [[nodiscard]] const IceGrid::PropertySetDescriptor* find_property_set(const std::string& name) const;
   /// Returns false if it finds a problem. `path` holds the sets that are being appended.
   bool append_property_set(const std::string& name, std::vector<std::string_view>& path,
                            IceGrid::PropertyDescriptorSeq& out) const;
 
   const IceGrid::ApplicationDescriptor& application_;
-  expansion_state& found_;
+  expansion_state& state_;
   const descriptor_scope* outer_{nullptr};
   std::string_view kind_;
-  std::string cited_name_;
+  std::string quoted_name_;
   variables names_;
   IceGrid::PropertySetDescriptorDict property_sets_;
 };

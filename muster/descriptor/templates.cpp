@@ -19,9 +19,10 @@ void check_definitions(const descriptor_scope& application, std::string_view kin
     if (dynamic_cast<const Body*>(definition.descriptor.get()) == nullptr) {
       scope.refuse("its body is missing or of another kind");
     }
-    std::set<std::string_view> seen;
+    std::set<std::string_view> parameter_names;
     for (const auto& parameter : definition.parameters) {
-      if (!seen.insert(parameter).second) scope.refuse(fmt::format("duplicate parameter {}", quote_value(parameter)));
+      if (!parameter_names.insert(parameter).second)
+        scope.refuse(fmt::format("duplicate parameter {}", quote_value(parameter)));
     }
   }
 }
@@ -30,20 +31,20 @@ void check_definitions(const descriptor_scope& application, std::string_view kin
 /// not the other parameters of this instance.
 [[nodiscard]] variables::values parameters_of(const descriptor_scope& scope,
                                               const IceGrid::TemplateDescriptor& definition,
-                                              const IceGrid::StringStringDict& given) {
+                                              const IceGrid::StringStringDict& arguments) {
   variables::values parameters;
   for (const auto& name : definition.parameters) {
     if (!scope.spend(name.size())) break;
     const descriptor_scope inner{scope, "parameter", name};
     if (is_predefined(name)) inner.refuse("reserved variable name");
-    const auto& source = given.contains(name) ? given : definition.parameterDefaults;
+    const auto& source = arguments.contains(name) ? arguments : definition.parameterDefaults;
     if (const auto value = source.find(name); value != source.end()) {
       parameters.emplace(name, inner.text(value->second, "value"));
     } else {
       inner.refuse("it has no value and no default");
     }
   }
-  for (const auto& [name, value] : given) {
+  for (const auto& [name, value] : arguments) {
     if (!scope.spend(name.size())) break;
     if (!parameters.contains(name)) scope.refuse(fmt::format("unknown parameter {}", quote_value(name)));
   }
@@ -66,9 +67,9 @@ template <typename Body, typename Instance>
 }  // namespace
 
 void check_templates(const descriptor_scope& application) {
-  const auto& given = application.application();
-  check_definitions<IceGrid::ServerDescriptor>(application, "server template", given.serverTemplates);
-  check_definitions<IceGrid::ServiceDescriptor>(application, "service template", given.serviceTemplates);
+  const auto& definitions = application.application();
+  check_definitions<IceGrid::ServerDescriptor>(application, "server template", definitions.serverTemplates);
+  check_definitions<IceGrid::ServiceDescriptor>(application, "service template", definitions.serviceTemplates);
 }
 
 const IceGrid::ServerDescriptor* bind_template(descriptor_scope& scope,

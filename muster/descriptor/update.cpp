@@ -17,23 +17,23 @@ namespace {
 /// the update with the new variables.
 class entry_merge {
  public:
-  explicit entry_merge(const IceGrid::ApplicationDescriptor& before) : old_scope_{before, old_findings_} {}
+  explicit entry_merge(const IceGrid::ApplicationDescriptor& before) : old_scope_{before, old_state_} {}
 
   void merge_servers(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
                      const IceGrid::NodeUpdateDescriptor& update) {
-    if (!new_scope_) new_scope_.emplace(after, new_findings_);
+    if (!new_scope_) new_scope_.emplace(after, new_state_);
     const auto& old_nodes = old_scope_.application().nodes;
-    const auto stored = old_nodes.find(update.name);
-    const descriptor_scope old_node{old_scope_, update.name, stored != old_nodes.end() ? stored->second : node};
+    const auto existing = old_nodes.find(update.name);
+    const descriptor_scope old_node{old_scope_, update.name, existing != old_nodes.end() ? existing->second : node};
     const descriptor_scope new_node{*new_scope_, update.name, node};
     // One set holds the ids of both plain servers and instances, because a plain server may become an instance of a
     // template, or the reverse.
-    std::set<std::string> unwanted{update.removeServers.begin(), update.removeServers.end()};
-    for (const auto& server : update.servers) unwanted.insert(server_id(new_node, server));
-    for (const auto& instance : update.serverInstances) unwanted.insert(server_id(new_node, instance));
-    const auto is_unwanted = [&](const auto& server) {
+    std::set<std::string> ids_to_remove{update.removeServers.begin(), update.removeServers.end()};
+    for (const auto& server : update.servers) ids_to_remove.insert(server_id(new_node, server));
+    for (const auto& instance : update.serverInstances) ids_to_remove.insert(server_id(new_node, instance));
+    const auto should_remove = [&](const auto& server) {
       const auto old_id = server_id(old_node, server);
-      if (unwanted.contains(old_id)) return true;
+      if (ids_to_remove.contains(old_id)) return true;
       const auto new_id = server_id(new_node, server);
       if (!old_id.empty() && !new_id.empty() && old_id != new_id && outcome_) {
         outcome_ = fail(errc::invalid_argument,
@@ -43,18 +43,18 @@ class entry_merge {
       }
       return false;
     };
-    merge_sequence(node.servers, update.servers, is_unwanted);
-    merge_sequence(node.serverInstances, update.serverInstances, is_unwanted);
+    merge_sequence(node.servers, update.servers, should_remove);
+    merge_sequence(node.serverInstances, update.serverInstances, should_remove);
   }
 
   /// Call it after all calls of `merge_servers`. Ice's tools refer to a group by its unexpanded id, so both the
   /// unexpanded and the expanded id match.
   void merge_groups(IceGrid::ApplicationDescriptor& after, const IceGrid::ApplicationUpdateDescriptor& update) {
-    const auto& scope = new_scope_.emplace(after, new_findings_);
-    std::set<std::string> unwanted{update.removeReplicaGroups.begin(), update.removeReplicaGroups.end()};
-    for (const auto& group : update.replicaGroups) unwanted.insert({group.id, scope.text(group.id, "id")});
+    const auto& scope = new_scope_.emplace(after, new_state_);
+    std::set<std::string> ids_to_remove{update.removeReplicaGroups.begin(), update.removeReplicaGroups.end()};
+    for (const auto& group : update.replicaGroups) ids_to_remove.insert({group.id, scope.text(group.id, "id")});
     merge_sequence(after.replicaGroups, update.replicaGroups, [&](const auto& group) {
-      return unwanted.contains(group.id) || unwanted.contains(old_scope_.text(group.id, "id"));
+      return ids_to_remove.contains(group.id) || ids_to_remove.contains(old_scope_.text(group.id, "id"));
     });
   }
 
@@ -62,14 +62,14 @@ class entry_merge {
   /// ignored here, because the update may remove their cause. If they remain, the validation of the merged descriptor
   /// reports them.
   [[nodiscard]] result<void> outcome() const {
-    if (!old_findings_.is_over_budget && !new_findings_.is_over_budget) return outcome_;
+    if (!old_state_.is_over_budget && !new_state_.is_over_budget) return outcome_;
     return fail(errc::invalid_argument, "application {}: its ids expand to more than {} MiB",
                 quote_value(old_scope_.application().name), application_bytes_max >> 20U);
   }
 
  private:
-  expansion_state old_findings_;
-  expansion_state new_findings_;
+  expansion_state old_state_;
+  expansion_state new_state_;
   descriptor_scope old_scope_;
   std::optional<descriptor_scope> new_scope_;
   result<void> outcome_;
@@ -96,23 +96,23 @@ result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDe
 result<IceGrid::ApplicationUpdateDescriptor> make_instance_update(const IceGrid::ApplicationDescriptor& application,
                                                                   const std::string& node,
                                                                   const IceGrid::ServerInstanceDescriptor& instance) {
-  if (const auto stored = application.nodes.find(node); stored != application.nodes.end()) {
+  if (const auto existing = application.nodes.find(node); existing != application.nodes.end()) {
     expansion_state ignored;  // the validation of the update reports these problems
     const descriptor_scope outer{application, ignored};
-    const descriptor_scope scope{outer, node, stored->second};
+    const descriptor_scope scope{outer, node, existing->second};
     const auto id = server_id(scope, instance);
     const auto has_id = [&](const auto& server) { return !id.empty() && server_id(scope, server) == id; };
-    if (std::ranges::any_of(stored->second.servers, has_id) ||
-        std::ranges::any_of(stored->second.serverInstances, has_id)) {
+    if (std::ranges::any_of(existing->second.servers, has_id) ||
+        std::ranges::any_of(existing->second.serverInstances, has_id)) {
       return fail(errc::invalid_argument, "application {}: node {}: duplicate server {}", quote_value(application.name),
                   quote_value(node), quote_value(id));
     }
   }
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = application.name;
-  auto& changed = update.nodes.emplace_back();
-  changed.name = node;
-  changed.serverInstances = {instance};
+  auto& node_update = update.nodes.emplace_back();
+  node_update.name = node;
+  node_update.serverInstances = {instance};
   return update;
 }
 

@@ -38,9 +38,9 @@ namespace {
 
 TEST(update, without_content_changes_nothing) {
   const auto before = sample::rich_application("app");
-  IceGrid::ApplicationUpdateDescriptor nothing;
-  nothing.name = "app";
-  EXPECT_EQ(encode(updated(before, nothing)), encode(before));
+  IceGrid::ApplicationUpdateDescriptor empty_update;
+  empty_update.name = "app";
+  EXPECT_EQ(encode(updated(before, empty_update)), encode(before));
 }
 
 TEST(update, changes_only_the_optional_members_that_are_set) {
@@ -138,21 +138,21 @@ TEST(update, a_plain_server_replaces_an_instance_with_the_same_id) {
 }
 
 TEST(update, refuses_to_remove_entries_from_an_unknown_node) {
-  const auto refusal_of = [](const IceGrid::NodeUpdateDescriptor& node) {
+  const auto error_for = [](const IceGrid::NodeUpdateDescriptor& node) {
     const auto after = apply_update(sample::application("app"), update_of_node(node));
     return after ? "not refused" : after.error().message;
   };
   auto node = node_update("mistaken");
-  EXPECT_EQ(refusal_of(node), "not refused") << "the update adds the node";
+  EXPECT_EQ(error_for(node), "not refused") << "the update adds the node";
   node.removeServers = {"app-server1"};
-  EXPECT_EQ(refusal_of(node),
+  EXPECT_EQ(error_for(node),
             "application `app': can't remove servers from node `mistaken': the application has no such node");
   node = node_update("mistaken");
   node.removeVariables = {"x"};
-  EXPECT_NE(refusal_of(node), "not refused");
+  EXPECT_NE(error_for(node), "not refused");
   node = node_update("mistaken");
   node.removePropertySets = {"x"};
-  EXPECT_NE(refusal_of(node), "not refused");
+  EXPECT_NE(error_for(node), "not refused");
 }
 
 TEST(update, of_a_variable_in_a_server_id_is_refused_unless_it_removes_the_server_by_its_old_id) {
@@ -161,10 +161,10 @@ TEST(update, of_a_variable_in_a_server_id_is_refused_unless_it_removes_the_serve
   before.nodes["node1"].servers = {sample::server("${v}")};
   auto update = update_of_node(node_update("node1"));
   update.variables["v"] = "new";
-  const std::string sentence =
+  const std::string message =
       "application `app': node `node1': the update changes the id of server `old' to `new'; remove the server and add "
       "it again";
-  EXPECT_EQ(apply_update(before, update).error().message, sentence);
+  EXPECT_EQ(apply_update(before, update).error().message, message);
   update.nodes[0].removeServers = {"old"};
   EXPECT_TRUE(updated(before, update).nodes.at("node1").servers.empty());
   EXPECT_EQ(replay_update(before, update).value().nodes.at("node1").servers.size(), 1U)

@@ -18,7 +18,7 @@ class logged_variables {
  public:
   explicit logged_variables(const logged_variables* outer) noexcept : outer_{outer} {}
 
-  void define(const IceGrid::StringStringDict& values) { own_.insert(values.begin(), values.end()); }
+  void define(const IceGrid::StringStringDict& values) { values_.insert(values.begin(), values.end()); }
 
   [[nodiscard]] std::optional<std::string> substitute(std::string_view text) const {
     std::string out;
@@ -29,7 +29,7 @@ class logged_variables {
 
  private:
   [[nodiscard]] const std::string* find(const std::string& name) const {
-    if (const auto found = own_.find(name); found != own_.end()) return &found->second;
+    if (const auto found = values_.find(name); found != values_.end()) return &found->second;
     return outer_ != nullptr ? outer_->find(name) : nullptr;
   }
 
@@ -43,18 +43,18 @@ class logged_variables {
         text.remove_prefix(dollar + 2);
         continue;
       }
-      const auto close = text.find('}', dollar);
-      if (close == std::string_view::npos) return false;
-      const auto* value = find(std::string{text.substr(dollar + 2, close - dollar - 2)});
+      const auto closing_brace = text.find('}', dollar);
+      if (closing_brace == std::string_view::npos) return false;
+      const auto* value = find(std::string{text.substr(dollar + 2, closing_brace - dollar - 2)});
       if (value == nullptr || !append(out, *value, depth + 1, budget)) return false;
-      text.remove_prefix(close + 1);
+      text.remove_prefix(closing_brace + 1);
     }
     out.append(text);
     return true;
   }
 
   const logged_variables* outer_;
-  IceGrid::StringStringDict own_;
+  IceGrid::StringStringDict values_;
 };
 
 [[nodiscard]] logged_variables logged_scope(const logged_variables* outer, const std::string& kind,
@@ -87,13 +87,14 @@ void replay_servers(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDe
   const auto outer = logged_scope(nullptr, "application", after.name, after.variables);
   const auto scope = logged_scope(&outer, "node", update.name, node.variables);
   const auto id_of = [&](const auto& server) { return server ? scope.substitute(server->id) : std::nullopt; };
-  std::set<std::optional<std::string>> unwanted(update.removeServers.begin(), update.removeServers.end());
-  for (const auto& server : update.servers) unwanted.insert(id_of(server));
-  for (const auto& instance : update.serverInstances) unwanted.insert(logged_id(after, scope, instance));
-  unwanted.erase(std::nullopt);
-  merge_sequence(node.servers, update.servers, [&](const auto& server) { return unwanted.contains(id_of(server)); });
+  std::set<std::optional<std::string>> ids_to_remove(update.removeServers.begin(), update.removeServers.end());
+  for (const auto& server : update.servers) ids_to_remove.insert(id_of(server));
+  for (const auto& instance : update.serverInstances) ids_to_remove.insert(logged_id(after, scope, instance));
+  ids_to_remove.erase(std::nullopt);
+  merge_sequence(node.servers, update.servers,
+                 [&](const auto& server) { return ids_to_remove.contains(id_of(server)); });
   merge_sequence(node.serverInstances, update.serverInstances,
-                 [&](const auto& instance) { return unwanted.contains(logged_id(after, scope, instance)); });
+                 [&](const auto& instance) { return ids_to_remove.contains(logged_id(after, scope, instance)); });
 }
 
 }  // namespace
@@ -103,11 +104,12 @@ result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationD
   auto after = merge_update(before, update, replay_servers);
   if (!after) return after;
   const auto scope = logged_scope(nullptr, "application", after->name, after->variables);
-  std::set<std::optional<std::string>> unwanted(update.removeReplicaGroups.begin(), update.removeReplicaGroups.end());
-  for (const auto& group : update.replicaGroups) unwanted.insert(scope.substitute(group.id));
-  unwanted.erase(std::nullopt);
+  std::set<std::optional<std::string>> ids_to_remove(update.removeReplicaGroups.begin(),
+                                                     update.removeReplicaGroups.end());
+  for (const auto& group : update.replicaGroups) ids_to_remove.insert(scope.substitute(group.id));
+  ids_to_remove.erase(std::nullopt);
   merge_sequence(after->replicaGroups, update.replicaGroups,
-                 [&](const auto& group) { return unwanted.contains(scope.substitute(group.id)); });
+                 [&](const auto& group) { return ids_to_remove.contains(scope.substitute(group.id)); });
   return after;
 }
 

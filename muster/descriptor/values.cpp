@@ -9,7 +9,7 @@ namespace muster::descriptor {
 namespace {
 
 template <typename Number>
-[[nodiscard]] std::optional<Number> parse_whole_text(std::string_view text) noexcept {
+[[nodiscard]] std::optional<Number> parse_number(std::string_view text) noexcept {
   text = trim_blanks(text);
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
   Number value{};
@@ -22,17 +22,15 @@ template <typename Number>
 }  // namespace
 
 std::string_view trim_blanks(std::string_view text) noexcept {
-  constexpr std::string_view white = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(white), text.size()));
-  return text.substr(0, text.find_last_not_of(white) + 1);
+  constexpr std::string_view blanks = " \t\r\n";
+  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
+  return text.substr(0, text.find_last_not_of(blanks) + 1);
 }
 
-std::optional<std::int32_t> parse_integer(std::string_view text) noexcept {
-  return parse_whole_text<std::int32_t>(text);
-}
+std::optional<std::int32_t> parse_integer(std::string_view text) noexcept { return parse_number<std::int32_t>(text); }
 
 std::optional<float> parse_load_factor(std::string_view text) noexcept {
-  const auto factor = parse_whole_text<float>(text);
+  const auto factor = parse_number<float>(text);
   return factor && std::isfinite(*factor) ? factor : std::nullopt;
 }
 

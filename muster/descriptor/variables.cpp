@@ -43,10 +43,10 @@ struct text_piece {
   piece.literal = text.substr(0, brace - piece.dollars + piece.dollars / 2);
   text.remove_prefix(brace);
   if (piece.dollars % 2 == 0) return piece;
-  const auto close = text.find('}');
-  piece.is_unclosed = close == std::string_view::npos;
-  if (!piece.is_unclosed) piece.reference = text.substr(1, close - 1);
-  text.remove_prefix(piece.is_unclosed ? text.size() : close + 1);
+  const auto closing_brace = text.find('}');
+  piece.is_unclosed = closing_brace == std::string_view::npos;
+  if (!piece.is_unclosed) piece.reference = text.substr(1, closing_brace - 1);
+  text.remove_prefix(piece.is_unclosed ? text.size() : closing_brace + 1);
   return piece;
 }
 
@@ -56,9 +56,9 @@ struct text_piece {
 
 /// Appends `name` to the variables that are being expanded, unless that makes a cycle or too long a chain.
 [[nodiscard]] result<void> enter_variable(std::vector<std::string_view>& path, std::string_view name) {
-  if (auto step = std::ranges::find(path, name); step != path.end()) {
+  if (auto it = std::ranges::find(path, name); it != path.end()) {
     std::string cycle;
-    for (; step != path.end(); ++step) cycle += quote_value(*step) + " -> ";
+    for (; it != path.end(); ++it) cycle += quote_value(*it) + " -> ";
     return fail(errc::invalid_argument, "variables refer to themselves: {}{}", cycle, quote_value(name));
   }
   if (path.size() == nesting_max) return nests_too_deeply(path.front());
@@ -71,10 +71,11 @@ struct text_piece {
 /// Runs `substitute` on one text. This is the first pass of expansion; `substitute_deferred` is the second.
 class variables::substitution {
  public:
-  substitution(const variables& scope, work_budget& budget, use as) : scope_{scope}, budget_{budget}, as_{as} {}
+  substitution(const variables& scope, work_budget& budget, use usage)
+      : scope_{scope}, budget_{budget}, usage_{usage} {}
 
   [[nodiscard]] result<void> append(std::string_view text, bool sees_parameters) {
-    if (!own_budget_.spend(text.size()) || !budget_.spend(text.size())) {
+    if (!text_budget_.spend(text.size()) || !budget_.spend(text.size())) {
       return fail(errc::invalid_argument, "it expands to more than {} MiB", text_bytes_max >> 20U);
     }
     while (!text.empty()) {
@@ -83,7 +84,7 @@ class variables::substitution {
         return fail(errc::invalid_argument, "`${{' has no closing `}}'; for a literal `${{', write `$${{'");
       }
       // Replicas of earlier versions expand three or more `$` differently, and all replicas must agree on ids.
-      if (as_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
+      if (usage_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
       if (piece.literal.starts_with('{')) escape_trailing_dollars();
       out_ += piece.literal;
       if (!piece.reference) continue;
@@ -111,7 +112,7 @@ class variables::substitution {
   }
 
   [[nodiscard]] result<void> defer(std::string_view name) {
-    if (as_ == use::id) {
+    if (usage_ == use::id) {
       return fail(errc::invalid_argument, "variable {} is not allowed here, because it has no value at deployment",
                   quote_value(name));
     }
@@ -124,8 +125,8 @@ class variables::substitution {
 
   const variables& scope_;
   work_budget& budget_;
-  work_budget own_budget_{text_bytes_max};
-  use as_;
+  work_budget text_budget_{text_bytes_max};
+  use usage_;
   std::vector<std::string_view> path_;
   std::string out_;
 };
@@ -139,24 +140,24 @@ class variables::nesting_check {
   [[nodiscard]] result<std::size_t> depth_of(std::string_view name) {
     const auto* value = scope_.find(name);
     if (value == nullptr) return 0U;  // an inner scope may define it
-    if (const auto known = depths_.find(value); known != depths_.end()) return known->second;
+    if (const auto cached = depths_.find(value); cached != depths_.end()) return cached->second;
     if (value->size() > text_bytes_max) {
       return fail(errc::invalid_argument, "variable {} is larger than {} MiB", quote_value(name),
                   text_bytes_max >> 20U);
     }
     if (auto entered = enter_variable(path_, name); !entered) return fail(entered.error());
     budget_.spend(value->size());
-    std::size_t below = 0;
+    std::size_t child_depth = 0;
     for (std::string_view rest = *value; !rest.empty() && budget_.spend(0);) {
       const auto piece = take_piece(rest);
       if (!piece.reference) continue;
       auto depth = depth_of(*piece.reference);
       if (!depth) return depth;
-      below = std::max(below, *depth);
+      child_depth = std::max(child_depth, *depth);
     }
     path_.pop_back();
-    if (below == nesting_max) return nests_too_deeply(name);
-    return depths_[value] = below + 1;
+    if (child_depth == nesting_max) return nests_too_deeply(name);
+    return depths_[value] = child_depth + 1;
   }
 
  private:
@@ -171,15 +172,15 @@ void variables::set_parameters(values parameters) {
   parameters_ = &own_parameters_;
 }
 
-result<std::string> variables::substitute(std::string_view text, work_budget& budget, use as) const {
-  substitution pass{*this, budget, as};
+result<std::string> variables::substitute(std::string_view text, work_budget& budget, use usage) const {
+  substitution pass{*this, budget, usage};
   if (auto appended = pass.append(text, true); !appended) return fail(std::move(appended).error());
   return std::move(pass).take();
 }
 
 result<void> variables::check_nesting(work_budget& budget) const {
   nesting_check check{*this, budget};
-  for (const auto& [name, value] : own_) {
+  for (const auto& [name, value] : values_) {
     if (const auto depth = check.depth_of(name); !depth) return fail(depth.error());
   }
   return {};
@@ -187,7 +188,7 @@ result<void> variables::check_nesting(work_budget& budget) const {
 
 const std::string* variables::find(std::string_view name) const {
   for (const auto* scope = this; scope != nullptr; scope = scope->outer_) {
-    if (const auto found = scope->own_.find(name); found != scope->own_.end()) return &found->second;
+    if (const auto found = scope->values_.find(name); found != scope->values_.end()) return &found->second;
   }
   return nullptr;
 }

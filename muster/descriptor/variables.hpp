@@ -15,8 +15,7 @@ namespace muster::descriptor {
 ///
 /// Expansion has two passes, because only a running node knows the values that describe its machine. `substitute` is
 /// the first pass, and `substitute_deferred` the second. Both passes use the same escapes. In a run of `$` characters
-/// before
-/// `{`, each `$$` stands for one `$`, and a remaining single `$` begins a reference.
+/// before `{`, each `$$` stands for one `$`, and a remaining single `$` begins a reference.
 class variables {
  public:
   using values = std::map<std::string, std::string, std::less<>>;
@@ -27,7 +26,7 @@ class variables {
   variables& operator=(const variables&) = delete;
   ~variables() = default;
 
-  void define(std::string name, std::string value) { own_.insert_or_assign(std::move(name), std::move(value)); }
+  void define(std::string name, std::string value) { values_.insert_or_assign(std::move(name), std::move(value)); }
   /// Sets the parameters of a template. They replace the parameters of an enclosing template. A parameter hides a
   /// variable of the same name, except inside the value of another variable.
   void set_parameters(values parameters);
@@ -37,7 +36,7 @@ class variables {
   /// Replaces each `${name}` with its value, recursively. The result still contains escapes, and the references that
   /// only the second pass can resolve, such as `${node.os}` and `${session.id}`. With `use::id` (the text is an id),
   /// such a reference is an error. The error says what is wrong, but not where.
-  [[nodiscard]] result<std::string> substitute(std::string_view text, work_budget& budget, use as = use::text) const;
+  [[nodiscard]] result<std::string> substitute(std::string_view text, work_budget& budget, use usage = use::text) const;
 
   /// Checks that the variables of this scope, used or not, form no cycle and do not nest too deeply.
   [[nodiscard]] result<void> check_nesting(work_budget& budget) const;
@@ -49,7 +48,7 @@ class variables {
   [[nodiscard]] const std::string* find(std::string_view name) const;
 
   const variables* outer_{nullptr};
-  values own_;
+  values values_;
   values own_parameters_;
   const values* parameters_{&own_parameters_};
 };

@@ -8,11 +8,11 @@ namespace {
 
 /// The text after both passes of the expansion (`substitute`, then `substitute_deferred`), or the error.
 [[nodiscard]] std::string both_passes(const variables& scope, std::string_view text,
-                                      variables::use as = variables::use::text) {
+                                      variables::use usage = variables::use::text) {
   work_budget budget{application_bytes_max};
-  const auto first = scope.substitute(text, budget, as);
-  return first ? substitute_deferred(*first, {{"node.os", "Linux"}, {"node.data", "/${odd}"}}, budget)
-               : first.error().message;
+  const auto first_pass = scope.substitute(text, budget, usage);
+  return first_pass ? substitute_deferred(*first_pass, {{"node.os", "Linux"}, {"node.data", "/${odd}"}}, budget)
+                    : first_pass.error().message;
 }
 
 [[nodiscard]] std::string nesting_error(const variables& scope) {
@@ -103,8 +103,8 @@ RC_GTEST_PROP(variables, the_first_pass_is_idempotent, ()) {
   variables scope;
   scope.define("a", *rc::gen::element<std::string>("", "$", "{", "$${"));
   work_budget budget{application_bytes_max};
-  const auto once = scope.substitute(text, budget);
-  if (once) RC_ASSERT(scope.substitute(*once, budget).value() == *once);
+  const auto first_pass = scope.substitute(text, budget);
+  if (first_pass) RC_ASSERT(scope.substitute(*first_pass, budget).value() == *first_pass);
 }
 
 }  // namespace

@@ -23,117 +23,120 @@ Ice::Identity parse_identity(element_reader& reader, const std::string& text) {
 }
 
 /// If the element has the attribute `property="NAME"`, sets the property NAME to `value`.
-void imply_property(element_reader& reader, const scope& inside, const std::string& value) {
-  if (reader.has("property")) inside.implied_properties->push_back({reader.required("property"), value});
+void imply_property(element_reader& reader, const scope& context, const std::string& value) {
+  if (reader.has("property")) context.implied_properties->push_back({reader.required("property"), value});
 }
 
 IceGrid::PropertyDescriptor read_property(element_reader& reader) {
   return {reader.required("name"), reader.optional("value")};
 }
 
-void read_reference(element_reader& reader, const scope& inside) {
-  inside.property_set->references.push_back(reader.required("refid"));
-  if (!inside.property_set->properties.empty()) {
+void read_reference(element_reader& reader, const scope& context) {
+  context.property_set->references.push_back(reader.required("refid"));
+  if (!context.property_set->properties.empty()) {
     reader.refuse("a reference to a property set must come before the first <property>");
   }
-  reader.read_children(inside);
+  reader.read_children(context);
 }
 
 /// Returns the set that a `<properties>` element defines or adds to.
-IceGrid::PropertySetDescriptor& destination_set(element_reader& reader, const scope& inside) {
-  if (inside.service_instance) return inside.service_instance->propertySet;
-  if (inside.server_instance && reader.has("service")) {
-    return inside.server_instance->servicePropertySets[reader.required("service")];
+IceGrid::PropertySetDescriptor& destination_set(element_reader& reader, const scope& context) {
+  if (context.service_instance) return context.service_instance->propertySet;
+  if (context.server_instance && reader.has("service")) {
+    return context.server_instance->servicePropertySets[reader.required("service")];
   }
-  if (inside.server_instance) return inside.server_instance->propertySet;
-  if (inside.communicator) return inside.communicator->propertySet;
-  auto& named = inside.node ? inside.node->propertySets : inside.application->propertySets;
+  if (context.server_instance) return context.server_instance->propertySet;
+  if (context.communicator) return context.communicator->propertySet;
+  auto& named_sets = context.node ? context.node->propertySets : context.application->propertySets;
   const std::string id = reader.required("id");
-  if (named.contains(id)) reader.refuse("the property set '{}' is already defined", excerpt(id));
-  return named[id];
+  if (named_sets.contains(id)) reader.refuse("the property set '{}' is already defined", excerpt(id));
+  return named_sets[id];
 }
 
 }  // namespace
 
-void adapter(element_reader& reader, scope inside) {
-  auto& added = inside.communicator->adapters.emplace_back();
-  added.name = reader.required("name");
-  const std::string owner = inside.service ? "${server}.${service}." : "${server}.";
-  added.id = reader.has("id") ? reader.required("id") : owner + added.name;
-  added.replicaGroupId = reader.optional("replica-group");
-  added.priority = reader.optional("priority");
-  added.registerProcess = reader.boolean("register-process", false);
-  added.serverLifetime = reader.boolean("server-lifetime", true);
-  inside.implied_properties->push_back({added.name + ".Endpoints", reader.optional("endpoints", "default")});
+void adapter(element_reader& reader, scope context) {
+  auto& new_adapter = context.communicator->adapters.emplace_back();
+  new_adapter.name = reader.required("name");
+  const std::string id_prefix = context.service ? "${server}.${service}." : "${server}.";
+  new_adapter.id = reader.has("id") ? reader.required("id") : id_prefix + new_adapter.name;
+  new_adapter.replicaGroupId = reader.optional("replica-group");
+  new_adapter.priority = reader.optional("priority");
+  new_adapter.registerProcess = reader.boolean("register-process", false);
+  new_adapter.serverLifetime = reader.boolean("server-lifetime", true);
+  context.implied_properties->push_back({new_adapter.name + ".Endpoints", reader.optional("endpoints", "default")});
   if (reader.has("proxy-options")) {
-    inside.implied_properties->push_back({added.name + ".ProxyOptions", reader.optional("proxy-options")});
+    context.implied_properties->push_back({new_adapter.name + ".ProxyOptions", reader.optional("proxy-options")});
   }
-  inside.adapter = &added;
-  inside.description = &added.description;
-  reader.read_children(inside);
+  context.adapter = &new_adapter;
+  context.description = &new_adapter.description;
+  reader.read_children(context);
 }
 
-void object(element_reader& reader, scope inside) {
+void object(element_reader& reader, scope context) {
   const std::string identity = reader.required("identity");
-  IceGrid::ObjectDescriptor added{parse_identity(reader, identity), reader.optional("type"),
-                                  reader.optional("proxy-options")};
+  IceGrid::ObjectDescriptor new_object{parse_identity(reader, identity), reader.optional("type"),
+                                       reader.optional("proxy-options")};
   const bool is_allocatable = reader.name() == "allocatable";
-  if (inside.replica_group && !is_allocatable) {
-    inside.replica_group->objects.push_back(std::move(added));
+  if (context.replica_group && !is_allocatable) {
+    context.replica_group->objects.push_back(std::move(new_object));
   } else {
-    (is_allocatable ? inside.adapter->allocatables : inside.adapter->objects).push_back(std::move(added));
-    imply_property(reader, inside, identity);
+    (is_allocatable ? context.adapter->allocatables : context.adapter->objects).push_back(std::move(new_object));
+    imply_property(reader, context, identity);
   }
-  reader.read_children(inside);
+  reader.read_children(context);
 }
 
-void log(element_reader& reader, scope inside) {
-  imply_property(reader, inside, inside.communicator->logs.emplace_back(reader.required("path")));
-  reader.read_children(inside);
+void log(element_reader& reader, scope context) {
+  imply_property(reader, context, context.communicator->logs.emplace_back(reader.required("path")));
+  reader.read_children(context);
 }
 
-void property(element_reader& reader, scope inside) {
-  auto& set = inside.property_set ? *inside.property_set : inside.communicator->propertySet;
+void property(element_reader& reader, scope context) {
+  auto& set = context.property_set ? *context.property_set : context.communicator->propertySet;
   set.properties.push_back(read_property(reader));
-  reader.read_children(inside);
+  reader.read_children(context);
 }
 
-void property_set(element_reader& reader, scope inside) {
-  if (inside.property_set) return read_reference(reader, inside);
-  auto& whole = destination_set(reader, inside);
+void property_set(element_reader& reader, scope context) {
+  if (context.property_set) return read_reference(reader, context);
+  auto& destination = destination_set(reader, context);
   // `read_reference` refuses a reference that follows a property. That rule applies within one element only, so collect
   // this element's content in a separate set.
-  IceGrid::PropertySetDescriptor part;
-  inside.property_set = &part;
-  reader.read_children(inside);
-  whole.references.insert(whole.references.end(), part.references.begin(), part.references.end());
-  whole.properties.insert(whole.properties.end(), part.properties.begin(), part.properties.end());
+  IceGrid::PropertySetDescriptor element_set;
+  context.property_set = &element_set;
+  reader.read_children(context);
+  destination.references.insert(destination.references.end(), element_set.references.begin(),
+                                element_set.references.end());
+  destination.properties.insert(destination.properties.end(), element_set.properties.begin(),
+                                element_set.properties.end());
 }
 
-void database(element_reader& reader, scope inside) {
+void database(element_reader& reader, scope context) {
   const std::string name = reader.required("name");
-  auto& all = inside.communicator->dbEnvs;
+  auto& databases = context.communicator->dbEnvs;
   // A second <dbenv> with the same name adds to the first, and moves it to the end of the list.
-  if (const auto found = std::ranges::find(all, name, &IceGrid::DbEnvDescriptor::name); found != all.end()) {
-    std::rotate(found, found + 1, all.end());
+  if (const auto found = std::ranges::find(databases, name, &IceGrid::DbEnvDescriptor::name);
+      found != databases.end()) {
+    std::rotate(found, found + 1, databases.end());
   } else {
-    all.emplace_back().name = name;
+    databases.emplace_back().name = name;
   }
-  if (all.size() > databases_max) {
+  if (databases.size() > databases_max) {
     return reader.refuse("a server or service may have at most {} <dbenv> elements", databases_max);
   }
-  inside.database = &all.back();
-  if (inside.database->dbHome.empty()) inside.database->dbHome = reader.optional("home");
-  inside.description = &inside.database->description;
-  reader.read_children(inside);
+  context.database = &databases.back();
+  if (context.database->dbHome.empty()) context.database->dbHome = reader.optional("home");
+  context.description = &context.database->description;
+  reader.read_children(context);
 }
 
-void database_property(element_reader& reader, scope inside) {
-  if (!inside.database->dbHome.empty()) {
+void database_property(element_reader& reader, scope context) {
+  if (!context.database->dbHome.empty()) {
     return reader.refuse("<dbproperty> is allowed only in a <dbenv> without the attribute 'home'");
   }
-  inside.database->properties.push_back(read_property(reader));
-  reader.read_children(inside);
+  context.database->properties.push_back(read_property(reader));
+  reader.read_children(context);
 }
 
 }  // namespace muster::descriptor::xml::rules

@@ -17,12 +17,13 @@ namespace {
 
 // This line is put before the text. Without `standalone`, expat would silently drop undefined entities from a file that
 // names an external DTD.
-constexpr std::string_view own_declaration = "<?xml version='1.0' standalone='yes'?>\n";
+constexpr std::string_view standalone_declaration = "<?xml version='1.0' standalone='yes'?>\n";
 
 /// Names the usual causes of expat's "invalid token". `rest` begins with the character that expat refused.
 std::string explain_invalid_token(std::string_view before, std::string_view rest) {
-  const std::size_t last_mark = before.find_last_of("&;<>\"' \t\r\n");
-  if (last_mark != std::string_view::npos && before[last_mark] == '&') return "write the character & as &amp;";
+  const std::size_t last_delimiter = before.find_last_of("&;<>\"' \t\r\n");
+  if (last_delimiter != std::string_view::npos && before[last_delimiter] == '&')
+    return "write the character & as &amp;";
   if (before.ends_with("--")) return "a comment must not contain two hyphens in a row";
   if (before.ends_with('=')) return "the value of an attribute must be in straight quotes, \" or '";
   if (rest.starts_with('<') || before.ends_with('<')) {
@@ -56,23 +57,24 @@ class tree_builder {
   }
 
   [[nodiscard]] result<document> build() {
-    const std::string input = fmt::format("{}{}", own_declaration, text_);
+    const std::string input = fmt::format("{}{}", standalone_declaration, text_);
     if (XML_Parse(parser_.get(), input.data(), static_cast<int>(input.size()), XML_TRUE) == XML_STATUS_OK) {
-      return document{std::move(open_.front().children.front()), tree_bytes_};
+      return document{std::move(open_elements_.front().children.front()), tree_bytes_};
     }
-    return fail(error{errc::invalid_argument, refusal_ ? *refusal_ : with_position(file_, here(), explain_error())});
+    return fail(error{errc::invalid_argument,
+                      error_message_ ? *error_message_ : with_position(file_, current_position(), explain_error())});
   }
 
  private:
   static tree_builder& builder_of(void* self) { return *static_cast<tree_builder*>(self); }
 
-  [[nodiscard]] position here() const {
+  [[nodiscard]] position current_position() const {
     return {XML_GetCurrentLineNumber(parser_.get()) - 1, XML_GetCurrentColumnNumber(parser_.get()) + 1};
   }
 
-  void refuse(std::string_view sentence) {
-    if (refusal_) return;
-    refusal_ = with_position(file_, here(), sentence);
+  void refuse(std::string_view message) {
+    if (error_message_) return;
+    error_message_ = with_position(file_, current_position(), message);
     XML_StopParser(parser_.get(), XML_FALSE);
   }
 
@@ -82,47 +84,48 @@ class tree_builder {
     if (tree_bytes_ > tree_bytes_max) {
       refuse(fmt::format("the elements of the file need more than {} MiB of memory", tree_bytes_max / mebibyte));
     }
-    return !refusal_;
+    return !error_message_;
   }
 
   void count_declaration() {
-    if (++declarations_ > declarations_max) {
+    if (++declaration_count_ > declarations_max) {
       refuse(fmt::format("the DOCTYPE declares more than {} entities and attributes", declarations_max));
     }
   }
 
   void open(std::string_view name, const char** values) {
-    if (open_.size() > depth_max) refuse(fmt::format("elements are nested more than {} deep", depth_max));
+    if (open_elements_.size() > depth_max) refuse(fmt::format("elements are nested more than {} deep", depth_max));
     if (!charge(sizeof(element) + name.size())) return;
-    open_.push_back({.at = here(), .name = std::string{name}});
+    open_elements_.push_back({.at = current_position(), .name = std::string{name}});
     for (; *values != nullptr; values += 2) {
-      const auto& added = open_.back().attributes.emplace_back(values[0], values[1]);
-      if (!charge(sizeof(added) + added.first.size() + added.second.size())) return;
+      const auto& attribute = open_elements_.back().attributes.emplace_back(values[0], values[1]);
+      if (!charge(sizeof(attribute) + attribute.first.size() + attribute.second.size())) return;
     }
   }
 
   void close() {
-    if (refusal_) return;  // a stopped expat still reports the end of an empty element
-    element closed = std::move(open_.back());
-    open_.pop_back();
-    open_.back().children.push_back(std::move(closed));
+    if (error_message_) return;  // a stopped expat still reports the end of an empty element
+    element closed = std::move(open_elements_.back());
+    open_elements_.pop_back();
+    open_elements_.back().children.push_back(std::move(closed));
   }
 
   void append(std::string_view part) {
-    auto& siblings = open_.back().children;
-    const bool begins = siblings.empty() || !siblings.back().name.empty();
-    if (!charge(part.size() + (begins ? sizeof(element) : 0))) return;
-    if (begins) siblings.push_back({.at = here()});
+    auto& siblings = open_elements_.back().children;
+    const bool is_new_text = siblings.empty() || !siblings.back().name.empty();
+    if (!charge(part.size() + (is_new_text ? sizeof(element) : 0))) return;
+    if (is_new_text) siblings.push_back({.at = current_position()});
     siblings.back().text += part;
   }
 
   [[nodiscard]] std::string explain_error() const {
-    const auto index = XML_GetCurrentByteIndex(parser_.get()) - std::ssize(own_declaration);
+    const auto index = XML_GetCurrentByteIndex(parser_.get()) - std::ssize(standalone_declaration);
     const std::string_view before = text_.substr(0, static_cast<std::size_t>(std::max<XML_Index>(index, 0)));
-    const std::string innermost = fmt::format("<{}> of line {}", excerpt(open_.back().name), open_.back().at.line);
+    const std::string innermost =
+        fmt::format("<{}> of line {}", excerpt(open_elements_.back().name), open_elements_.back().at.line);
     switch (const XML_Error code = XML_GetErrorCode(parser_.get())) {
       case XML_ERROR_NO_ELEMENTS:
-        if (open_.size() == 1) return "the file has no element; a descriptor begins with <icegrid>";
+        if (open_elements_.size() == 1) return "the file has no element; a descriptor begins with <icegrid>";
         return fmt::format("the file ends before {} is closed", innermost);
       case XML_ERROR_TAG_MISMATCH: return fmt::format("this end tag does not match {}", innermost);
       case XML_ERROR_INVALID_TOKEN: return explain_invalid_token(before, text_.substr(before.size()));
@@ -139,10 +142,10 @@ class tree_builder {
   std::string_view file_;
   std::string_view text_;
   const std::unique_ptr<XML_ParserStruct, void (*)(XML_Parser)> parser_{XML_ParserCreate("UTF-8"), XML_ParserFree};
-  std::vector<element> open_{element{}};  ///< a parent for the root, and then the elements that are not closed yet
+  std::vector<element> open_elements_{element{}};  ///< a parent for the root, then the unclosed elements
   std::size_t tree_bytes_{};
-  std::size_t declarations_{};
-  std::optional<std::string> refusal_;
+  std::size_t declaration_count_{};
+  std::optional<std::string> error_message_;
 };
 
 }  // namespace

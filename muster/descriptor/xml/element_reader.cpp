@@ -8,18 +8,18 @@ namespace muster::descriptor::xml {
 namespace {
 
 /// Editors add these attributes to find a schema.
-bool names_schema(std::string_view attribute) {
+bool is_schema_attribute(std::string_view attribute) {
   return attribute == "xmlns" || attribute.starts_with("xmlns:") || attribute.starts_with("xsi:");
 }
 
 }  // namespace
 
-bool element_reader::knows(std::string_view attribute) const {
-  return std::find(known_.begin(), known_.end(), attribute) != known_.end();
+bool element_reader::is_known(std::string_view attribute) const {
+  return std::find(known_attributes_.begin(), known_attributes_.end(), attribute) != known_attributes_.end();
 }
 
 const std::string* element_reader::find(std::string_view attribute) {
-  if (!knows(attribute)) known_.push_back(attribute);
+  if (!is_known(attribute)) known_attributes_.push_back(attribute);
   for (const auto& [key, value] : element_.attributes) {
     if (key == attribute) return &value;
   }
@@ -54,7 +54,7 @@ std::map<std::string, std::string> element_reader::other_attributes() {
   takes_any_attribute_ = true;
   std::map<std::string, std::string> others;
   for (const auto& [key, value] : element_.attributes) {
-    if (!knows(key)) others.emplace(key, value);
+    if (!is_known(key)) others.emplace(key, value);
   }
   return others;
 }
@@ -62,22 +62,23 @@ std::map<std::string, std::string> element_reader::other_attributes() {
 void element_reader::check_attributes() {
   if (takes_any_attribute_) return;
   for (const auto& [key, value] : element_.attributes) {
-    if (knows(key) || names_schema(key)) continue;
-    if (known_.empty()) return refuse("<{}> takes no attribute here, but has '{}'", name(), excerpt(key));
-    return refuse("<{}> takes no attribute '{}' here; allowed: {}", name(), excerpt(key), fmt::join(known_, ", "));
+    if (is_known(key) || is_schema_attribute(key)) continue;
+    if (known_attributes_.empty()) return refuse("<{}> takes no attribute here, but has '{}'", name(), excerpt(key));
+    return refuse("<{}> takes no attribute '{}' here; allowed: {}", name(), excerpt(key),
+                  fmt::join(known_attributes_, ", "));
   }
 }
 
-void element_reader::read_children(scope inside) {
+void element_reader::read_children(scope context) {
   check_attributes();
-  inside.parent = name();
-  pass_.visit_children(element_, inside);
+  context.parent = name();
+  walk_.visit_children(element_, context);
 }
 
-std::string element_reader::read_text(scope inside) {
+std::string element_reader::read_text(scope context) {
   std::string text;
-  inside.text = &text;
-  read_children(inside);
+  context.text = &text;
+  read_children(context);
   return text;
 }
 

@@ -16,11 +16,11 @@ namespace muster::descriptor::xml {
 /// reports it to the `traversal` and returns an empty value.
 class element_reader {
  public:
-  element_reader(traversal& pass, const element& source) : pass_{pass}, element_{source} {}
+  element_reader(traversal& walk, const element& source) : walk_{walk}, element_{source} {}
 
   [[nodiscard]] const std::string& name() const { return element_.name; }
   [[nodiscard]] position start() const { return element_.at; }
-  [[nodiscard]] traversal& walk() const { return pass_; }
+  [[nodiscard]] traversal& walk() const { return walk_; }
 
   [[nodiscard]] bool has(const char* attribute) { return find(attribute) != nullptr; }
   /// The attribute must be present and not empty.
@@ -32,22 +32,22 @@ class element_reader {
   /// Refuses attributes that were not asked for. `read_children` and `read_text` call this function.
   void check_attributes();
 
-  void read_children(scope inside);
+  void read_children(scope context);
   /// The content as text, with all its white space.
-  [[nodiscard]] std::string read_text(scope inside);
+  [[nodiscard]] std::string read_text(scope context);
 
   template <typename... Args>
-  void refuse(fmt::format_string<Args...> sentence, Args&&... args) {
-    pass_.refuse(start(), fmt::format(sentence, std::forward<Args>(args)...));
+  void refuse(fmt::format_string<Args...> message, Args&&... args) {
+    walk_.refuse(start(), fmt::format(message, std::forward<Args>(args)...));
   }
 
  private:
   [[nodiscard]] const std::string* find(std::string_view attribute);
-  [[nodiscard]] bool knows(std::string_view attribute) const;
+  [[nodiscard]] bool is_known(std::string_view attribute) const;
 
-  traversal& pass_;
+  traversal& walk_;
   const element& element_;
-  std::vector<std::string_view> known_;
+  std::vector<std::string_view> known_attributes_;
   bool takes_any_attribute_{};
 };
 

@@ -17,11 +17,11 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::string_view utf8_mark = "\xEF\xBB\xBF";
+constexpr std::string_view utf8_bom = "\xEF\xBB\xBF";
 
 /// Detects the encoding from the first bytes (XML 1.0, appendix F). Returns an empty name if they do not determine it.
-std::string_view evident_encoding(std::string_view content) {
-  if (content.starts_with(utf8_mark)) return "UTF-8";
+std::string_view detect_encoding(std::string_view content) {
+  if (content.starts_with(utf8_bom)) return "UTF-8";
   if (content.size() < 4) return {};
   if (content.starts_with("\0\0"sv)) return "UTF-32BE";
   if (content.substr(2).starts_with("\0\0"sv)) return "UTF-32LE";
@@ -51,35 +51,35 @@ std::string declared_encoding(std::string_view content) {
   if (quote == std::string_view::npos) return "UTF-8";
   // The name ends at a slash, because iconv would read the rest as options.
   std::string name{declaration.substr(quote + 1, declaration.find_first_of("\"'/", quote + 1) - quote - 1)};
-  for (char& letter : name) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
+  for (char& character : name) character = static_cast<char>(std::toupper(static_cast<unsigned char>(character)));
   if (name == "LATIN-1") return "ISO-8859-1";
   // The declaration was readable as ASCII, so the file is not UTF-16 or UTF-32, even if it declares that.
   return name.empty() || name.starts_with("UTF") ? "UTF-8" : name;
 }
 
 result<std::string> convert(std::string_view file, std::string_view content, const std::string& encoding) {
-  iconv_t opened = iconv_open("UTF-8", encoding.c_str());
-  if (reinterpret_cast<std::intptr_t>(opened) == -1) {
+  iconv_t handle = iconv_open("UTF-8", encoding.c_str());
+  if (reinterpret_cast<std::intptr_t>(handle) == -1) {
     return fail(errc::invalid_argument, "{}:1:1: the encoding '{}' is unknown; save and declare the file as UTF-8",
                 file, excerpt(encoding));
   }
-  const std::unique_ptr<void, int (*)(iconv_t)> converter{opened, iconv_close};
+  const std::unique_ptr<void, int (*)(iconv_t)> converter{handle, iconv_close};
   std::string text;
   char* input = const_cast<char*>(content.data());  // iconv only reads it
   std::size_t input_left = content.size();
   while (input_left != 0) {
-    std::array<char, 16384> part{};
-    char* output = part.data();
-    std::size_t output_left = part.size();
+    std::array<char, 16384> buffer{};
+    char* output = buffer.data();
+    std::size_t output_left = buffer.size();
     const bool is_invalid =
         iconv(converter.get(), &input, &input_left, &output, &output_left) == SIZE_MAX && errno != E2BIG;
-    text.append(part.data(), output);
+    text.append(buffer.data(), output);
     if (!is_invalid) continue;
-    const auto sentence = fmt::format(
+    const auto message = fmt::format(
         "the byte 0x{:02X} is not valid {}; save the file as UTF-8, or name its encoding in the first line, such as "
         "<?xml version=\"1.0\" encoding=\"windows-1252\"?>",
         static_cast<unsigned char>(*input), encoding);
-    return fail(error{errc::invalid_argument, with_position(file, position_after(text), sentence)});
+    return fail(error{errc::invalid_argument, with_position(file, position_after(text), message)});
   }
   return text;
 }
@@ -95,15 +95,15 @@ void blank_declaration(std::string& text) {
 }  // namespace
 
 result<std::string> decode_text(std::string_view file, std::string_view content, std::vector<std::string>& warnings) {
-  const std::string evident{evident_encoding(content)};
-  const std::string encoding = evident.empty() ? declared_encoding(content) : evident;
+  const std::string detected{detect_encoding(content)};
+  const std::string encoding = detected.empty() ? declared_encoding(content) : detected;
   auto text = convert(file, content, encoding);
   if (!text) return text;
-  if (evident.empty() && *text != content && utf8_prefix(content) == content.size()) {
+  if (detected.empty() && *text != content && utf8_prefix(content) == content.size()) {
     warnings.push_back(with_position(
         file, {}, fmt::format("the file looks like UTF-8, but is read as {} because it declares that", encoding)));
   }
-  if (text->starts_with(utf8_mark)) text->erase(0, utf8_mark.size());
+  if (text->starts_with(utf8_bom)) text->erase(0, utf8_bom.size());
   if (text->ends_with('\x1A')) text->pop_back();  // the end-of-file mark that Windows' `copy` command appends
   blank_declaration(*text);
   return text;

@@ -15,7 +15,7 @@ using ::testing::StartsWith;
 constexpr const char* utf8_file = "<icegrid><application name='café'/></icegrid>";
 constexpr const char* latin1_file = "<icegrid><application name='caf\xE9'/></icegrid>";
 
-std::string declaring(std::string_view encoding) {
+std::string declaration_for(std::string_view encoding) {
   return fmt::format("<?xml version='1.0' encoding='{}'?>\n", encoding);
 }
 
@@ -28,11 +28,11 @@ std::string widened(std::string_view latin1, std::size_t zeros_before, std::size
 
 TEST(xml_encoding, gives_the_same_application_however_the_file_was_saved) {
   for (const std::string& content : {
-           "\xEF\xBB\xBF" + declaring("ISO-8859-1") + utf8_file,
-           "\r\n<!-- Licence -->\r\n" + declaring("latin-1") + latin1_file,
-           declaring("windows-1252") + latin1_file + "\x1A",
-           declaring("utf-16") + utf8_file,
-           "\xFF\xFE" + widened(declaring("UTF-8") + latin1_file, 0, 1),
+           "\xEF\xBB\xBF" + declaration_for("ISO-8859-1") + utf8_file,
+           "\r\n<!-- Licence -->\r\n" + declaration_for("latin-1") + latin1_file,
+           declaration_for("windows-1252") + latin1_file + "\x1A",
+           declaration_for("utf-16") + utf8_file,
+           "\xFF\xFE" + widened(declaration_for("UTF-8") + latin1_file, 0, 1),
            "\xFE\xFF" + widened(latin1_file, 1, 0),
            widened(latin1_file, 0, 1),
            widened(latin1_file, 0, 3),
@@ -47,8 +47,9 @@ TEST(xml_encoding, gives_the_same_application_however_the_file_was_saved) {
 
 TEST(xml_encoding, is_not_guessed) {
   EXPECT_THAT(refusal_of({{"a.xml", latin1_file}}), StartsWith("a.xml:1:32: the byte 0xE9 is not valid UTF-8; save"));
-  EXPECT_THAT(refusal_of({{"a.xml", declaring("runes") + utf8_file}}), HasSubstr("the encoding 'RUNES' is unknown"));
-  EXPECT_THAT(read_from({{"a.xml", declaring("ISO-8859-1") + utf8_file}}).value().warnings,
+  EXPECT_THAT(refusal_of({{"a.xml", declaration_for("runes") + utf8_file}}),
+              HasSubstr("the encoding 'RUNES' is unknown"));
+  EXPECT_THAT(read_from({{"a.xml", declaration_for("ISO-8859-1") + utf8_file}}).value().warnings,
               ElementsAre(HasSubstr("looks like UTF-8")));
 }
 

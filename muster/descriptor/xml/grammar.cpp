@@ -15,21 +15,24 @@ struct placement {
   bool (*allows)(const scope&);
 };
 
-bool is_top_of_application(const scope& in) {
-  return in.application && !in.node && !in.any_template() && !in.replica_group && !in.property_set;
+bool is_top_of_application(const scope& context) {
+  return context.application && !context.node && !context.any_template() && !context.replica_group &&
+         !context.property_set;
 }
 
-bool takes_server(const scope& in) { return (in.node || in.server_template) && !in.server && !in.server_instance; }
-
-bool takes_service(const scope& in) {
-  return (in.icebox || in.service_template) && !in.service && !in.service_instance;
+bool takes_server(const scope& context) {
+  return (context.node || context.server_template) && !context.server && !context.server_instance;
 }
 
-bool takes_adapter(const scope& in) { return in.service || (in.server && !in.icebox); }
+bool takes_service(const scope& context) {
+  return (context.icebox || context.service_template) && !context.service && !context.service_instance;
+}
+
+bool takes_adapter(const scope& context) { return context.service || (context.server && !context.icebox); }
 
 constexpr placement in_application{"<application>", is_top_of_application};
 constexpr placement in_node_or_template{"<node> or <server-template>", takes_server};
-constexpr placement in_server{"<server> or <icebox>", [](const scope& in) { return in.server != nullptr; }};
+constexpr placement in_server{"<server> or <icebox>", [](const scope& context) { return context.server != nullptr; }};
 
 struct element_kind {
   std::string_view name;
@@ -40,76 +43,83 @@ struct element_kind {
 constexpr auto element_kinds = std::to_array<element_kind>({
     {"adapter",
      rules::adapter,
-     {"<server> or <service>", [](const scope& in) { return takes_adapter(in) && !in.adapter; }}},
-    {"allocatable", rules::object, {"<adapter>", [](const scope& in) { return in.adapter != nullptr; }}},
-    {"application", rules::application, {"<icegrid>", [](const scope& in) { return !in.application; }}},
+     {"<server> or <service>", [](const scope& context) { return takes_adapter(context) && !context.adapter; }}},
+    {"allocatable", rules::object, {"<adapter>", [](const scope& context) { return context.adapter != nullptr; }}},
+    {"application", rules::application, {"<icegrid>", [](const scope& context) { return !context.application; }}},
     {"dbenv",
      rules::database,
-     {"<server> or <service>", [](const scope& in) { return takes_adapter(in) && !in.database; }}},
-    {"dbproperty", rules::database_property, {"<dbenv>", [](const scope& in) { return in.database != nullptr; }}},
-    {"description", rules::description, {"<application>", [](const scope& in) { return in.description != nullptr; }}},
-    {"directory", rules::directory, {"<distrib>", [](const scope& in) { return in.distribution != nullptr; }}},
+     {"<server> or <service>", [](const scope& context) { return takes_adapter(context) && !context.database; }}},
+    {"dbproperty",
+     rules::database_property,
+     {"<dbenv>", [](const scope& context) { return context.database != nullptr; }}},
+    {"description",
+     rules::description,
+     {"<application>", [](const scope& context) { return context.description != nullptr; }}},
+    {"directory",
+     rules::directory,
+     {"<distrib>", [](const scope& context) { return context.distribution != nullptr; }}},
     {"distrib",
      rules::distribution,
      {"<application>, <server> or <icebox>",
-      [](const scope& in) { return is_top_of_application(in) || (in.server && !in.service); }}},
+      [](const scope& context) { return is_top_of_application(context) || (context.server && !context.service); }}},
     {"env", rules::environment, in_server},
     {"icebox", rules::server, in_node_or_template},
     {"load-balancing",
      rules::load_balancing,
-     {"<replica-group>", [](const scope& in) { return in.replica_group != nullptr; }}},
+     {"<replica-group>", [](const scope& context) { return context.replica_group != nullptr; }}},
     {"log",
      rules::log,
-     {"<server>, <icebox> or <service>", [](const scope& in) { return in.communicator != nullptr; }}},
+     {"<server>, <icebox> or <service>", [](const scope& context) { return context.communicator != nullptr; }}},
     {"node", rules::node, in_application},
     {"object",
      rules::object,
-     {"<adapter> or <replica-group>", [](const scope& in) { return in.adapter || in.replica_group; }}},
+     {"<adapter> or <replica-group>", [](const scope& context) { return context.adapter || context.replica_group; }}},
     {"option", rules::option, in_server},
     {"parameter",
      rules::parameter,
-     {"<server-template> or <service-template>", [](const scope& in) { return in.any_template() != nullptr; }}},
+     {"<server-template> or <service-template>",
+      [](const scope& context) { return context.any_template() != nullptr; }}},
     {"properties",
      rules::property_set,
      {"<application>, <node>, a server, a service or an instance",
-      [](const scope& in) { return in.communicator || (in.application && !in.any_template()); }}},
+      [](const scope& context) { return context.communicator || (context.application && !context.any_template()); }}},
     {"property",
      rules::property,
      {"<properties>, <server>, <icebox> or <service>",
-      [](const scope& in) { return in.property_set || in.communicator; }}},
+      [](const scope& context) { return context.property_set || context.communicator; }}},
     {"replica-group",
      rules::replica_group,
-     {"<application>", [](const scope& in) { return in.application && !in.replica_group; }}},
+     {"<application>", [](const scope& context) { return context.application && !context.replica_group; }}},
     {"server", rules::server, in_node_or_template},
     {"server-instance",
      rules::server_instance,
-     {"<node>", [](const scope& in) { return in.node && takes_server(in); }}},
+     {"<node>", [](const scope& context) { return context.node && takes_server(context); }}},
     {"server-template", rules::any_template, in_application},
     {"service", rules::service, {"<icebox> or <service-template>", takes_service}},
     {"service-instance",
      rules::service_instance,
-     {"<icebox>", [](const scope& in) { return in.icebox && takes_service(in); }}},
+     {"<icebox>", [](const scope& context) { return context.icebox && takes_service(context); }}},
     {"service-template", rules::any_template, in_application},
     {"variable",
      rules::variable,
-     {"<application> or <node>", [](const scope& in) { return in.application != nullptr; }}},
+     {"<application> or <node>", [](const scope& context) { return context.application != nullptr; }}},
 });
 
 }  // namespace
 
-void read_element(element_reader& reader, const scope& inside) {
+void read_element(element_reader& reader, const scope& context) {
   for (const element_kind& kind : element_kinds) {
     if (kind.name != reader.name()) continue;
-    if (kind.place.allows(inside)) return kind.rule(reader, inside);
-    return reader.refuse("<{}> is not allowed in <{}>; it belongs in {}{}", kind.name, inside.parent,
+    if (kind.place.allows(context)) return kind.rule(reader, context);
+    return reader.refuse("<{}> is not allowed in <{}>; it belongs in {}{}", kind.name, context.parent,
                          kind.place.parents,
-                         inside.application ? "" : ", unless this file is meant to be included by another");
+                         context.application ? "" : ", unless this file is meant to be included by another");
   }
   std::vector<std::string_view> allowed;
   for (const element_kind& kind : element_kinds) {
-    if (kind.place.allows(inside)) allowed.push_back(kind.name);
+    if (kind.place.allows(context)) allowed.push_back(kind.name);
   }
-  reader.refuse("<{}> takes no element <{}>; allowed: {}, include, target", inside.parent, excerpt(reader.name()),
+  reader.refuse("<{}> takes no element <{}>; allowed: {}, include, target", context.parent, excerpt(reader.name()),
                 fmt::join(allowed, ", "));
 }
 

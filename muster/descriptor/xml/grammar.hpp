@@ -6,7 +6,7 @@
 namespace muster::descriptor::xml {
 
 /// Checks that the element is known and allowed in this scope, and calls its function in `rules`.
-void read_element(element_reader& reader, const scope& inside);
+void read_element(element_reader& reader, const scope& context);
 
 /// A rule adds one element, with its content, to the descriptors of the scope. A rule may assume that the element is
 /// inside a parent that `element_kinds` in grammar.cpp allows for it. It gets a copy of the scope, which it extends for
@@ -14,33 +14,33 @@ void read_element(element_reader& reader, const scope& inside);
 namespace rules {
 
 // application_rules.cpp
-void application(element_reader& reader, scope inside);
-void node(element_reader& reader, scope inside);
-void variable(element_reader& reader, scope inside);
-void description(element_reader& reader, scope inside);
-void replica_group(element_reader& reader, scope inside);
-void load_balancing(element_reader& reader, scope inside);
-void any_template(element_reader& reader, scope inside);
-void parameter(element_reader& reader, scope inside);
-void distribution(element_reader& reader, scope inside);
-void directory(element_reader& reader, scope inside);
+void application(element_reader& reader, scope context);
+void node(element_reader& reader, scope context);
+void variable(element_reader& reader, scope context);
+void description(element_reader& reader, scope context);
+void replica_group(element_reader& reader, scope context);
+void load_balancing(element_reader& reader, scope context);
+void any_template(element_reader& reader, scope context);
+void parameter(element_reader& reader, scope context);
+void distribution(element_reader& reader, scope context);
+void directory(element_reader& reader, scope context);
 
 // server_rules.cpp
-void server(element_reader& reader, scope inside);
-void service(element_reader& reader, scope inside);
-void server_instance(element_reader& reader, scope inside);
-void service_instance(element_reader& reader, scope inside);
-void option(element_reader& reader, scope inside);
-void environment(element_reader& reader, scope inside);
+void server(element_reader& reader, scope context);
+void service(element_reader& reader, scope context);
+void server_instance(element_reader& reader, scope context);
+void service_instance(element_reader& reader, scope context);
+void option(element_reader& reader, scope context);
+void environment(element_reader& reader, scope context);
 
 // communicator_rules.cpp
-void adapter(element_reader& reader, scope inside);
-void object(element_reader& reader, scope inside);
-void log(element_reader& reader, scope inside);
-void property(element_reader& reader, scope inside);
-void property_set(element_reader& reader, scope inside);
-void database(element_reader& reader, scope inside);
-void database_property(element_reader& reader, scope inside);
+void adapter(element_reader& reader, scope context);
+void object(element_reader& reader, scope context);
+void log(element_reader& reader, scope context);
+void property(element_reader& reader, scope context);
+void property_set(element_reader& reader, scope context);
+void database(element_reader& reader, scope context);
+void database_property(element_reader& reader, scope context);
 
 }  // namespace rules
 }  // namespace muster::descriptor::xml

@@ -11,16 +11,16 @@ namespace muster::descriptor::xml {
 using memory_files = std::map<std::string, std::string>;
 
 /// Reads "a.xml".
-inline result<loaded_application> read_from(const memory_files& files, const options& chosen = {}) {
+inline result<loaded_application> read_from(const memory_files& files, const options& read_options = {}) {
   const auto source = [&](const std::string& path, std::size_t) -> result<source_file> {
     if (!files.contains(path)) return fail(errc::not_found, "cannot read '{}'", path);
     return source_file{path, files.at(path)};
   };
-  return read_application("a.xml", source, chosen);
+  return read_application("a.xml", source, read_options);
 }
 
-inline std::string refusal_of(const memory_files& files, const options& chosen = {}) {
-  const auto loaded = read_from(files, chosen);
+inline std::string refusal_of(const memory_files& files, const options& read_options = {}) {
+  const auto loaded = read_from(files, read_options);
   return loaded ? "not refused" : loaded.error().message;
 }
 

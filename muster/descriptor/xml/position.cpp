@@ -19,8 +19,8 @@ position position_after(std::string_view text, position start) {
   return start;
 }
 
-std::string with_position(std::string_view file, position at, std::string_view sentence) {
-  return fmt::format("{}:{}:{}: {}", file, at.line, at.column, sentence);
+std::string with_position(std::string_view file, position location, std::string_view message) {
+  return fmt::format("{}:{}:{}: {}", file, location.line, location.column, message);
 }
 
 std::string excerpt(std::string_view text) {

@@ -15,8 +15,8 @@ struct position {
 /// The position of the character that follows `text`, which is UTF-8 and begins at `start`.
 [[nodiscard]] position position_after(std::string_view text, position start = {});
 
-/// `file:line:column: sentence`, the form that editors understand.
-[[nodiscard]] std::string with_position(std::string_view file, position at, std::string_view sentence);
+/// `file:line:column: message`, the form that editors understand.
+[[nodiscard]] std::string with_position(std::string_view file, position location, std::string_view message);
 
 /// The beginning of `text`, short enough to be quoted in a message of one line.
 [[nodiscard]] std::string excerpt(std::string_view text);

@@ -5,19 +5,20 @@
 namespace muster::descriptor::xml {
 
 options options_from(std::span<const std::string> words) {
-  options chosen;
+  options read_options;
   for (const std::string& word : words) {
     if (const std::size_t equals = word.find('='); equals != std::string::npos) {
-      chosen.variables[word.substr(0, equals)] = word.substr(equals + 1);
+      read_options.variables[word.substr(0, equals)] = word.substr(equals + 1);
     } else {
-      chosen.targets.push_back(word);
+      read_options.targets.push_back(word);
     }
   }
-  return chosen;
+  return read_options;
 }
 
-result<loaded_application> read_application(const std::string& path, const file_source& files, const options& chosen) {
-  return traversal{files, chosen}.read(path);
+result<loaded_application> read_application(const std::string& path, const file_source& files,
+                                            const options& read_options) {
+  return traversal{files, read_options}.read(path);
 }
 
 }  // namespace muster::descriptor::xml

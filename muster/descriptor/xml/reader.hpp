@@ -47,6 +47,6 @@ struct loaded_application {
 /// If `path` cannot be read, the error of `files` is returned. Every other error is `invalid_argument` and begins with
 /// `file:line:column`.
 [[nodiscard]] result<loaded_application> read_application(const std::string& path, const file_source& files,
-                                                          const options& chosen = {});
+                                                          const options& read_options = {});
 
 }  // namespace muster::descriptor::xml

@@ -16,8 +16,8 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-std::shared_ptr<IceGrid::ServerDescriptor> only_server(const memory_files& files, const options& chosen = {}) {
-  return read_from(files, chosen).value().descriptor.nodes.at("n.1").servers.at(0);
+std::shared_ptr<IceGrid::ServerDescriptor> only_server(const memory_files& files, const options& read_options = {}) {
+  return read_from(files, read_options).value().descriptor.nodes.at("n.1").servers.at(0);
 }
 
 TEST(xml_reader, puts_properties_from_attributes_before_property_elements) {
@@ -66,10 +66,11 @@ TEST(xml_reader, lets_a_command_line_variable_override_application_and_node_vari
 }
 
 TEST(xml_reader, fetches_default_templates_only_if_the_file_imports_them) {
-  const options chosen{.default_templates = [] { return fail(errc::unavailable, "no registry"); }};
-  EXPECT_EQ(refusal_of({{"a.xml", in_app("")}}, chosen), "not refused");
-  EXPECT_EQ(refusal_of({{"a.xml", in_fragment("<application name='A' import-default-templates='true'/>")}}, chosen),
-            "a.xml:2:1: the default templates cannot be imported: no registry");
+  const options read_options{.default_templates = [] { return fail(errc::unavailable, "no registry"); }};
+  EXPECT_EQ(refusal_of({{"a.xml", in_app("")}}, read_options), "not refused");
+  EXPECT_EQ(
+      refusal_of({{"a.xml", in_fragment("<application name='A' import-default-templates='true'/>")}}, read_options),
+      "a.xml:2:1: the default templates cannot be imported: no registry");
 }
 
 TEST(xml_reader, warns_when_a_repeated_node_element_drops_the_load_factor) {
@@ -115,8 +116,8 @@ TEST(xml_reader, names_a_cycle_of_includes) {
 /// Each of `length` files includes the next one `times` times.
 memory_files chain_of_includes(std::size_t length, std::size_t times, std::string last) {
   memory_files files{{"a.xml", in_app("<include file='0'/>")}, {std::to_string(length), std::move(last)}};
-  for (std::size_t at = 0; at < length; ++at)
-    files[std::to_string(at)] = in_fragment(repeated(fmt::format("<include file='{}'/>", at + 1), times));
+  for (std::size_t i = 0; i < length; ++i)
+    files[std::to_string(i)] = in_fragment(repeated(fmt::format("<include file='{}'/>", i + 1), times));
   return files;
 }
 

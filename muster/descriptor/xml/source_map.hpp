@@ -14,22 +14,22 @@ namespace muster::descriptor::xml {
 class source_map {
  public:
   /// If several elements describe a part, the position of the first is kept.
-  void add(const application_part& part, const std::string& file, position at) {
+  void add(const application_part& part, const std::string& file, position location) {
     if (files_.empty() || files_.back() != file) files_.push_back(file);
-    places_.emplace(part, place{files_.size() - 1, at});
+    places_.emplace(part, place{files_.size() - 1, location});
   }
 
-  /// Returns `file:line:column: sentence`. A part without a recorded position gets the position of the application
+  /// Returns `file:line:column: message`. A part without a recorded position gets the position of the application
   /// element.
-  [[nodiscard]] std::string locate(const application_part& part, std::string_view sentence) const {
+  [[nodiscard]] std::string locate(const application_part& part, std::string_view message) const {
     const place& found = places_.at(places_.contains(part) ? part : application_part{});
-    return with_position(files_[found.file], found.at, sentence);
+    return with_position(files_[found.file], found.location, message);
   }
 
  private:
   struct place {
     std::size_t file;  ///< an index into `files_`
-    position at;
+    position location;
   };
 
   std::vector<std::string> files_;

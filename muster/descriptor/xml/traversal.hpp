@@ -20,18 +20,20 @@ class element_reader;
 /// its rule in the grammar. It keeps the first error and visits nothing after it, so a rule need not check each step.
 class traversal {
  public:
-  traversal(const file_source& files, const options& chosen) : files_{files}, chosen_{chosen} {}
+  traversal(const file_source& files, const options& read_options) : files_{files}, read_options_{read_options} {}
 
   /// Call it once.
   [[nodiscard]] result<loaded_application> read(const std::string& path);
 
-  void visit_children(const element& parent, const scope& inside);
-  /// `at` is a position in the file that is being visited.
-  void refuse(position at, std::string_view sentence);
-  void warn(position at, std::string_view sentence);
-  void record_position(position at, const application_part& part) { sources_.add(part, open_files_.back().path, at); }
+  void visit_children(const element& parent, const scope& context);
+  /// `location` is a position in the file that is being visited.
+  void refuse(position location, std::string_view message);
+  void warn(position location, std::string_view message);
+  void record_position(position location, const application_part& part) {
+    sources_.add(part, open_files_.back().path, location);
+  }
 
-  [[nodiscard]] const options& read_options() const { return chosen_; }
+  [[nodiscard]] const options& read_options() const { return read_options_; }
   /// Returns the descriptor to fill. Later calls return null, because only one application is allowed.
   [[nodiscard]] IceGrid::ApplicationDescriptor* begin_application();
 
@@ -44,22 +46,22 @@ class traversal {
     std::size_t target_bytes{};     ///< total length of the `targets` attributes that lead to this file
   };
 
-  void visit_file(open_file file, std::string_view content, const scope& inside);
-  void visit_document(const document& parsed, const scope& inside);
-  void visit_element(const element& visited, const scope& inside);
-  void visit_text(const element& text, const scope& inside);
-  void include(element_reader& reader, const scope& inside);
-  [[nodiscard]] bool selects_target(const std::string& name, const scope& inside);
-  void keep_error(std::string message);
+  void visit_file(open_file file, std::string_view content, const scope& context);
+  void visit_document(const document& parsed, const scope& context);
+  void visit_element(const element& child, const scope& context);
+  void visit_text(const element& text, const scope& context);
+  void include(element_reader& reader, const scope& context);
+  [[nodiscard]] bool selects_target(const std::string& name, const scope& context);
+  void record_error(std::string message);
 
   const file_source& files_;
-  const options& chosen_;
+  const options& read_options_;
   std::vector<open_file> open_files_;          ///< each includes the next
   std::map<std::string, document> documents_;  ///< by `source_file::identity`, so that a file is parsed once
   std::set<std::string> used_targets_;
   std::size_t file_bytes_{};
   std::size_t tree_bytes_{};
-  std::size_t includes_{};
+  std::size_t include_count_{};
   std::size_t depth_{};
   std::optional<IceGrid::ApplicationDescriptor> application_;
   std::vector<std::string> warnings_;
