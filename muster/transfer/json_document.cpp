@@ -15,18 +15,17 @@ namespace {
 result<void> check_unique_names(std::string_view text) {
   std::vector<std::set<std::string_view>> open_objects;
   std::string_view last_string;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '"') {
-      const std::size_t start = ++at;
-      while (text[at] != '"') at += text[at] == '\\' ? 2U : 1U;
-      last_string = text.substr(start, at - start);
-    } else if (text[at] == '{') {
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"') {
+      const std::size_t start = ++i;
+      while (text[i] != '"') i += text[i] == '\\' ? 2U : 1U;
+      last_string = text.substr(start, i - start);
+    } else if (text[i] == '{') {
       open_objects.emplace_back();
-    } else if (text[at] == '}') {
+    } else if (text[i] == '}') {
       open_objects.pop_back();
-    } else if (text[at] == ':' && !open_objects.back().insert(last_string).second) {
-      return fail(errc::invalid_argument, "line {}: \"{}\" appears twice in one object", line_at(text, at),
-                  last_string);
+    } else if (text[i] == ':' && !open_objects.back().insert(last_string).second) {
+      return fail(errc::invalid_argument, "line {}: \"{}\" appears twice in one object", line_at(text, i), last_string);
     }
   }
   return {};
@@ -37,25 +36,25 @@ bool is_flat_object(const boost::json::value& value) {
          std::ranges::all_of(value.get_object(), [](const auto& member) { return member.value().is_primitive(); });
 }
 
-void append_indented(std::string& out, const boost::json::value& value, const std::string& margin) {
-  const std::string inner = margin + "  ";
+void append_indented(std::string& out, const boost::json::value& value, const std::string& indent) {
+  const std::string inner_indent = indent + "  ";
   if (const auto* object = value.if_object(); object != nullptr && !object->empty()) {
     for (const auto& member : *object) {
-      out += fmt::format("{}\n{}{}: ", &member == object->begin() ? '{' : ',', inner,
+      out += fmt::format("{}\n{}{}: ", &member == object->begin() ? '{' : ',', inner_indent,
                          boost::json::serialize(member.key()));
-      append_indented(out, member.value(), inner);
+      append_indented(out, member.value(), inner_indent);
     }
-    out += fmt::format("\n{}}}", margin);
+    out += fmt::format("\n{}}}", indent);
   } else if (const auto* list = value.if_array(); list != nullptr && !list->empty()) {
     for (const auto& element : *list) {
-      out += fmt::format("{}\n{}", &element == list->begin() ? '[' : ',', inner);
+      out += fmt::format("{}\n{}", &element == list->begin() ? '[' : ',', inner_indent);
       if (is_flat_object(element)) {
         out += boost::json::serialize(element);
       } else {
-        append_indented(out, element, inner);
+        append_indented(out, element, inner_indent);
       }
     }
-    out += fmt::format("\n{}]", margin);
+    out += fmt::format("\n{}]", indent);
   } else {
     out += boost::json::serialize(value);
   }
@@ -75,13 +74,13 @@ result<boost::json::value> parse_document(std::string_view text) {
   boost::json::parse_options options;
   options.allow_invalid_utf8 = true;
   boost::json::parser parser{{}, options};
-  boost::json::error_code failed;
-  const std::size_t end = parser.write(text.data(), text.size(), failed);
-  if (failed) {
+  boost::json::error_code parse_error;
+  const std::size_t end = parser.write(text.data(), text.size(), parse_error);
+  if (parse_error) {
     return fail(errc::invalid_argument, "line {}: {}; expected one JSON document, as muster db export writes it",
-                line_at(text, end), failed.message());
+                line_at(text, end), parse_error.message());
   }
-  if (auto unique = check_unique_names(text); !unique) return fail(unique.error());
+  if (auto checked = check_unique_names(text); !checked) return fail(checked.error());
   return parser.release();
 }
 

@@ -23,8 +23,8 @@ inline auto members_of(const registry_data& record) {
 
 using name_list = std::vector<std::string_view>;
 
-inline name_list joined(name_list inherited, const name_list& own) {
-  for (const auto name : own) inherited.push_back(name);
+inline name_list concat_names(name_list inherited, const name_list& extra) {
+  for (const auto name : extra) inherited.push_back(name);
   return inherited;
 }
 
@@ -64,15 +64,15 @@ inline name_list names_of(const IceGrid::CommunicatorDescriptor&) {
   return {"adapters", "propertySet", "dbEnvs", "logs", "description"};
 }
 inline name_list names_of(const IceGrid::ServerDescriptor& record) {
-  return joined(names_of(static_cast<const IceGrid::CommunicatorDescriptor&>(record)),
-                {"id", "exe", "iceVersion", "pwd", "options", "envs", "activation", "activationTimeout",
-                 "deactivationTimeout", "applicationDistrib", "distrib", "allocatable", "user"});
+  return concat_names(names_of(static_cast<const IceGrid::CommunicatorDescriptor&>(record)),
+                      {"id", "exe", "iceVersion", "pwd", "options", "envs", "activation", "activationTimeout",
+                       "deactivationTimeout", "applicationDistrib", "distrib", "allocatable", "user"});
 }
 inline name_list names_of(const IceGrid::ServiceDescriptor& record) {
-  return joined(names_of(static_cast<const IceGrid::CommunicatorDescriptor&>(record)), {"name", "entry"});
+  return concat_names(names_of(static_cast<const IceGrid::CommunicatorDescriptor&>(record)), {"name", "entry"});
 }
 inline name_list names_of(const IceGrid::IceBoxDescriptor& record) {
-  return joined(names_of(static_cast<const IceGrid::ServerDescriptor&>(record)), {"services"});
+  return concat_names(names_of(static_cast<const IceGrid::ServerDescriptor&>(record)), {"services"});
 }
 inline name_list names_of(const IceGrid::LoadBalancingPolicy&) { return {"nReplicas"}; }
 inline name_list names_of(const IceGrid::AdaptiveLoadBalancingPolicy&) { return {"nReplicas", "loadSample"}; }
@@ -88,14 +88,14 @@ bool find_class(const Visit& visit) {
                              IceGrid::CommunicatorDescriptor*, IceGrid::RandomLoadBalancingPolicy*,
                              IceGrid::OrderedLoadBalancingPolicy*, IceGrid::RoundRobinLoadBalancingPolicy*,
                              IceGrid::AdaptiveLoadBalancingPolicy*, IceGrid::LoadBalancingPolicy*>;
-  const auto attempt = [&]<typename Class>([[maybe_unused]] Class* candidate) {
+  const auto try_class = [&]<typename Class>([[maybe_unused]] Class* candidate) {
     if constexpr (std::is_base_of_v<Base, Class>) {
       return visit(candidate);
     } else {
       return false;
     }
   };
-  return std::apply([&](auto... candidates) { return (attempt(candidates) || ...); }, classes{});
+  return std::apply([&](auto... candidates) { return (try_class(candidates) || ...); }, classes{});
 }
 
 }  // namespace muster::transfer

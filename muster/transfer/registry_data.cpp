@@ -61,8 +61,8 @@ registry_data to_registry_data(const catalog::state& state, const proxy_text_cod
 result<catalog::state> build_catalog(const std::vector<IceGrid::ApplicationInfo>& applications) {
   catalog::loader loader;
   std::uint64_t row_key = 0;
-  for (const auto& stored : applications) {
-    const auto info = std::make_shared<const IceGrid::ApplicationInfo>(stored);
+  for (const auto& application : applications) {
+    const auto info = std::make_shared<const IceGrid::ApplicationInfo>(application);
     const auto row =
         catalog::row_of(catalog::application{catalog::interned::make(info->descriptor.name), info, nullptr, ++row_key});
     if (const auto added = loader.add(row.table, row.key, row.value.value_or(bytes{})); !added) {

@@ -48,7 +48,7 @@ struct proxy_text_codec {
 struct validated_data {
   catalog::state state;
   std::uint64_t last_row_key{};
-  std::vector<std::string> skipped;  ///< a sentence for each invalid entry
+  std::vector<std::string> skipped;  ///< a message for each invalid entry
 };
 
 /// Builds a catalog of the entries that a master would accept. Applications may refer to each other in any order. If an

@@ -64,9 +64,9 @@ class json_writer {
   static json::value write(const std::shared_ptr<Base>& instance) {
     json::value out;
     find_class<Base>([&]<typename Class>(Class*) {
-      const auto* known = dynamic_cast<const Class*>(instance.get());
-      if (known != nullptr) out = record(*known, json::object{{"class", Class::ice_staticId()}});
-      return known != nullptr;
+      const auto* derived = dynamic_cast<const Class*>(instance.get());
+      if (derived != nullptr) out = record(*derived, json::object{{"class", Class::ice_staticId()}});
+      return derived != nullptr;
     });
     return out;
   }
@@ -79,11 +79,11 @@ class json_reader {
   template <typename Record>
   void record(const json::value& from, Record& to, const std::string& path, const name_list& extra) {
     if (!from.is_object()) return refuse(path, "expected an object");
-    const name_list names = joined(names_of(to), extra);
+    const name_list names = concat_names(names_of(to), extra);
     check_names(from.get_object(), names, path);
     std::size_t index = 0;
     std::apply(
-        [&](const auto&... members) { (this->member(from.get_object(), names.at(index++), members, path), ...); },
+        [&](const auto&... members) { (this->read_member(from.get_object(), names.at(index++), members, path), ...); },
         members_of(std::as_const(to)));
   }
 
@@ -94,23 +94,25 @@ class json_reader {
     if (outcome_) outcome_ = fail(errc::invalid_argument, "{}: {}", path, reason);
   }
 
-  static std::string below(const std::string& path, std::string_view name) { return fmt::format("{}.{}", path, name); }
+  static std::string member_path(const std::string& path, std::string_view name) {
+    return fmt::format("{}.{}", path, name);
+  }
 
   void check_names(const json::object& from, const name_list& names, const std::string& path) {
-    for (const auto& given : from) {
-      const std::string_view name = given.key();
+    for (const auto& entry : from) {
+      const std::string_view name = entry.key();
       if (std::ranges::find(names, name) != names.end()) continue;
-      return refuse(below(path, name), fmt::format("no such member; the members are {}", fmt::join(names, ", ")));
+      return refuse(member_path(path, name), fmt::format("no such member; the members are {}", fmt::join(names, ", ")));
     }
   }
 
   template <typename Member>
-  void member(const json::object& from, std::string_view name, const Member& to, const std::string& path) {
-    if (const auto* given = from.if_contains(name)) {
+  void read_member(const json::object& from, std::string_view name, const Member& to, const std::string& path) {
+    if (const auto* value = from.if_contains(name)) {
       // Ice's tuples hold const references. The record itself is not const, so the cast is safe.
-      read(*given, const_cast<Member&>(to), below(path, name));
+      read(*value, const_cast<Member&>(to), member_path(path, name));
     } else if (std::same_as<Member, bool>) {
-      refuse(below(path, name), "it is missing; it must be true or false");
+      refuse(member_path(path, name), "it is missing; it must be true or false");
     }
   }
 
@@ -147,32 +149,33 @@ class json_reader {
   template <typename Element>
   void read(const json::value& from, std::map<std::string, Element>& to, const std::string& path) {
     if (!from.is_object()) return refuse(path, "expected an object");
-    for (const auto& given : from.get_object())
-      read(given.value(), to[std::string(given.key())], below(path, given.key()));
+    for (const auto& entry : from.get_object())
+      read(entry.value(), to[std::string(entry.key())], member_path(path, entry.key()));
   }
 
   template <typename Base>
   void read(const json::value& from, std::shared_ptr<Base>& to, const std::string& path) {
     if (from.is_null()) return;
-    const auto* named = from.is_object() ? from.get_object().if_contains("class") : nullptr;
-    name_list allowed;
+    const auto* class_name = from.is_object() ? from.get_object().if_contains("class") : nullptr;
+    name_list allowed_classes;
     const bool is_known = find_class<Base>([&]<typename Class>(Class*) {
-      allowed.push_back(Class::ice_staticId());
-      if (named == nullptr || *named != Class::ice_staticId().c_str()) return false;
+      allowed_classes.push_back(Class::ice_staticId());
+      if (class_name == nullptr || *class_name != Class::ice_staticId().c_str()) return false;
       auto instance = std::make_shared<Class>();
       this->record(from, *instance, path, {"class"});
       to = std::move(instance);
       return true;
     });
-    if (!is_known) refuse(below(path, "class"), fmt::format("expected one of {}", fmt::join(allowed, ", ")));
+    if (!is_known)
+      refuse(member_path(path, "class"), fmt::format("expected one of {}", fmt::join(allowed_classes, ", ")));
   }
 
   result<void> outcome_;
 };
 
 bool has_member(const json::value& document, std::string_view name, const json::value& expected) {
-  const auto* given = document.is_object() ? document.get_object().if_contains(name) : nullptr;
-  return given != nullptr && *given == expected;
+  const auto* value = document.is_object() ? document.get_object().if_contains(name) : nullptr;
+  return value != nullptr && *value == expected;
 }
 
 }  // namespace
@@ -197,8 +200,9 @@ result<registry_data> from_text(std::string_view text) {
   if (!has_member(*document, "version", text_format_version)) {
     return fail(errc::incompatible, ".version: this program reads only version {} of the format", text_format_version);
   }
-  if (const auto valid = utf8_prefix(text); valid != text.size() && !has_member(*document, "rawBytes", true)) {
-    return fail(errc::invalid_argument, "line {} is not in UTF-8; save the file as UTF-8", line_at(text, valid));
+  if (const auto valid_bytes = utf8_prefix(text);
+      valid_bytes != text.size() && !has_member(*document, "rawBytes", true)) {
+    return fail(errc::invalid_argument, "line {} is not in UTF-8; save the file as UTF-8", line_at(text, valid_bytes));
   }
   registry_data out;
   json_reader reader;
