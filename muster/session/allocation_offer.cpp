@@ -7,17 +7,17 @@
 
 namespace muster::session {
 
-void allocation_table::handle_offer(offer present) {
-  if (present == offer_) return;
-  offer_ = std::move(present);
+void allocation_table::handle_offer(offer new_offer) {
+  if (new_offer == offer_) return;
+  offer_ = std::move(new_offer);
   index_offer();
   restore_holders();
-  for (auto next = waiters_.begin(); next != waiters_.end();) {
-    const auto& [ticket, request] = *next++;
+  for (auto it = waiters_.begin(); it != waiters_.end();) {
+    const auto& [ticket, request] = *it++;
     if (queues_.contains(request.target)) {
       enqueue(ticket, request);
     } else {
-      finish(ticket, fail(unknown(request.target)));
+      finish(ticket, fail(unknown_target_error(request.target)));
     }
   }
   pending_queues pending;
@@ -30,32 +30,33 @@ void allocation_table::index_offer() {
   objects_.clear();
   servers_.clear();
   for (const auto& server : offer_) {
-    auto& host = servers_[server.id] = {&server, server.is_exclusive || owners_.contains(server.id)};
+    auto& state = servers_[server.id] = {&server, server.is_exclusive || owners_.contains(server.id)};
     for (const auto& offered : server.objects) {
-      auto& object = objects_[offered.id] = {&offered, &host};
-      queues_[offered.id].choices.push_back(&object);
-      queues_[offered.type].choices.push_back(&object);
+      auto& object = objects_[offered.id] = {&offered, &state};
+      queues_[offered.id].candidates.push_back(&object);
+      queues_[offered.type].candidates.push_back(&object);
     }
   }
-  const auto state_of = [](const object_state* object) { return object->host->offered->state; };
+  const auto state_of = [](const object_state* object) { return object->server->offered->state; };
   for (auto& [target, target_queue] : queues_) {
     if (std::holds_alternative<Ice::Identity>(target)) continue;
-    const auto best = state_of(std::ranges::min(target_queue.choices, {}, state_of));
-    const auto chosen = best == availability::unreachable ? best : availability::ready;
-    target_queue.is_enabled = best != availability::disabled;
-    std::erase_if(target_queue.choices, [&](const object_state* object) { return state_of(object) != chosen; });
+    const auto best_state = state_of(std::ranges::min(target_queue.candidates, {}, state_of));
+    const auto eligible_state = best_state == availability::unreachable ? best_state : availability::ready;
+    target_queue.is_enabled = best_state != availability::disabled;
+    std::erase_if(target_queue.candidates,
+                  [&](const object_state* object) { return state_of(object) != eligible_state; });
   }
 }
 
 void allocation_table::restore_holders() {
-  held_ = 0;
-  for (auto& [holder, own] : clients_) {
-    for (const auto& id : std::exchange(own.objects, {})) {
+  held_count_ = 0;
+  for (auto& [holder, state] : sessions_) {
+    for (const auto& id : std::exchange(state.objects, {})) {
       effects_.changed_sessions.insert(holder);
       if (const auto found = objects_.find(id); found != objects_.end()) hold(holder, found->second);
     }
   }
-  for (auto next = owners_.begin(); next != owners_.end();) update_owner(std::string{(next++)->first});
+  for (auto it = owners_.begin(); it != owners_.end();) update_owner(std::string{(it++)->first});
   for (const auto& server : offer_) update_owner(server.id);
 }
 

@@ -5,7 +5,7 @@
 namespace muster::session {
 namespace {
 
-error held_already() { return {errc::conflict, "already allocated by the session"}; }
+error already_held_error() { return {errc::conflict, "already allocated by the session"}; }
 
 }  // namespace
 
@@ -14,11 +14,11 @@ error held_already() { return {errc::conflict, "already allocated by the session
 allocation_ticket allocation_table::handle_request(session_id requester, const allocation_target& target,
                                                    instant deadline) {
   const allocation_ticket ticket{++last_ticket_};
-  if (auto allowed = check(requester, target); !allowed) {
-    effects_.answers.push_back({ticket, requester, fail(std::move(allowed).error())});
+  if (auto checked = check(requester, target); !checked) {
+    effects_.answers.push_back({ticket, requester, fail(std::move(checked).error())});
     return ticket;
   }
-  auto& tickets = clients_[requester].tickets;
+  auto& tickets = sessions_[requester].tickets;
   tickets.insert(ticket);
   if (deadline != instant_never) deadlines_.emplace(deadline, ticket);
   enqueue(ticket, waiters_[ticket] = {requester, target, deadline});
@@ -36,16 +36,16 @@ allocation_ticket allocation_table::handle_request(session_id requester, const a
 
 result<void> allocation_table::check(session_id requester, const allocation_target& target) const {
   const auto target_queue = queues_.find(target);
-  if (target_queue == queues_.end()) return fail(unknown(target));
+  if (target_queue == queues_.end()) return fail(unknown_target_error(target));
   if (const auto* id = std::get_if<Ice::Identity>(&target)) {
-    if (objects_of(requester).contains(*id)) return fail(held_already());
+    if (objects_of(requester).contains(*id)) return fail(already_held_error());
   } else if (!target_queue->second.is_enabled) {
     return fail(errc::unavailable, "no allocatable objects with type `{}' enabled", std::get<std::string>(target));
   }
   return {};
 }
 
-error allocation_table::unknown(const allocation_target& target) {
+error allocation_table::unknown_target_error(const allocation_target& target) {
   if (const auto* type = std::get_if<std::string>(&target)) {
     return {errc::unavailable, fmt::format("no allocatable objects with type `{}' registered", *type)};
   }
@@ -65,7 +65,7 @@ void allocation_table::finish(allocation_ticket ticket, result<Ice::Identity> ou
     target_queue->second.tickets.erase(ticket);
     target_queue->second.by_session.erase({request.requester, ticket});
   }
-  clients_.at(request.requester).tickets.erase(ticket);
+  sessions_.at(request.requester).tickets.erase(ticket);
   deadlines_.erase({request.deadline, ticket});
   effects_.answers.push_back({ticket, request.requester, std::move(outcome)});
   waiters_.erase(ticket);
@@ -77,7 +77,7 @@ void allocation_table::fail_all_requests(const error& cause) {
 
 // --- Grants ---
 
-std::optional<allocation_ticket> allocation_table::queue::first_of(session_id requester) const {
+std::optional<allocation_ticket> allocation_table::queue::first_ticket_of(session_id requester) const {
   const auto first = by_session.lower_bound({requester, allocation_ticket{}});
   if (first == by_session.end() || first->first != requester) return std::nullopt;
   return first->second;
@@ -92,48 +92,50 @@ void allocation_table::schedule(const queue& target_queue, pending_queues& pendi
 // request is missed in this way, because a grant never makes an older request grantable.
 void allocation_table::serve(pending_queues pending) {
   while (!pending.empty()) {
-    const auto [place, target_queue] = *pending.begin();
+    const auto [ticket, target_queue] = *pending.begin();
     pending.erase(pending.begin());
-    const auto found = first_match(*target_queue);
-    if (!found) continue;
-    if (found->ticket == place) grant(*found);
-    pending.emplace(found->ticket, target_queue);
+    const auto next_match = first_match(*target_queue);
+    if (!next_match) continue;
+    if (next_match->ticket == ticket) grant(*next_match);
+    pending.emplace(next_match->ticket, target_queue);
   }
 }
 
 std::optional<allocation_table::match> allocation_table::first_match(const queue& target_queue) {
   if (target_queue.tickets.empty()) return std::nullopt;
   std::optional<match> oldest;
-  std::uint64_t equals = 0;
-  for (auto* object : target_queue.choices) {
+  std::uint64_t ties = 0;
+  for (auto* object : target_queue.candidates) {
     if (object->is_held) continue;
-    const auto& holders = object->host->holders;
-    const bool is_reserved = object->host->is_exclusive && !holders.empty();
+    const auto& holders = object->server->holders;
+    const bool is_reserved = object->server->is_exclusive && !holders.empty();
     if (is_reserved && holders.size() > 1) continue;
-    const auto ticket = is_reserved ? target_queue.first_of(holders.begin()->first) : *target_queue.tickets.begin();
+    const auto ticket =
+        is_reserved ? target_queue.first_ticket_of(holders.begin()->first) : *target_queue.tickets.begin();
     if (!ticket || (oldest && *ticket > oldest->ticket)) continue;
-    if (oldest && *ticket < oldest->ticket) equals = 0;
+    if (oldest && *ticket < oldest->ticket) ties = 0;
     // Reservoir sampling: each object that the request could get is equally likely.
-    if (random_.chance(1, ++equals)) oldest = match{*ticket, object};
+    if (random_.chance(1, ++ties)) oldest = match{*ticket, object};
   }
   return oldest;
 }
 
-void allocation_table::grant(const match& found) {
-  const auto requester = waiters_.at(found.ticket).requester;
-  const auto& id = found.object->offered->id;
-  hold(requester, *found.object);
-  update_owner(found.object->host->offered->id);
-  finish(found.ticket, id);
+void allocation_table::grant(const match& next_match) {
+  const auto requester = waiters_.at(next_match.ticket).requester;
+  const auto& id = next_match.object->offered->id;
+  hold(requester, *next_match.object);
+  update_owner(next_match.object->server->offered->id);
+  finish(next_match.ticket, id);
   // The session's other requests for this object fail. Otherwise they would wait for an object that the session holds.
-  while (const auto repeated = queues_.at(id).first_of(requester)) finish(*repeated, fail(held_already()));
+  while (const auto duplicate = queues_.at(id).first_ticket_of(requester))
+    finish(*duplicate, fail(already_held_error()));
 }
 
 void allocation_table::hold(session_id holder, object_state& object) {
   object.is_held = true;
-  ++object.host->holders[holder];
-  ++held_;
-  clients_.at(holder).objects.insert(object.offered->id);
+  ++object.server->holders[holder];
+  ++held_count_;
+  sessions_.at(holder).objects.insert(object.offered->id);
   effects_.changed_sessions.insert(holder);
 }
 
@@ -158,43 +160,43 @@ void allocation_table::update_owner(const std::string& server) {
 
 result<bool> allocation_table::handle_release(session_id holder, const Ice::Identity& id) {
   const auto object = objects_.find(id);
-  if (object == objects_.end()) return fail(unknown(id));
+  if (object == objects_.end()) return fail(unknown_target_error(id));
   if (!objects_of(holder).contains(id)) return fail(errc::conflict, "can't release object which is not allocated");
   pending_queues pending;
-  vacate(holder, object->second, pending);
-  const bool frees_server = object->second.host->holders.empty();
+  release(holder, object->second, pending);
+  const bool frees_server = object->second.server->holders.empty();
   serve(std::move(pending));
   return frees_server;
 }
 
-void allocation_table::handle_ended(session_id ended) {
-  const auto found = clients_.find(ended);
-  if (found == clients_.end()) return;
-  const auto& own = found->second;
-  while (!own.tickets.empty()) finish(*own.tickets.begin(), fail(errc::unavailable, "session destroyed"));
+void allocation_table::handle_ended(session_id session) {
+  const auto found = sessions_.find(session);
+  if (found == sessions_.end()) return;
+  const auto& state = found->second;
+  while (!state.tickets.empty()) finish(*state.tickets.begin(), fail(errc::unavailable, "session destroyed"));
   pending_queues pending;
-  while (!own.objects.empty()) vacate(ended, objects_.at(*own.objects.begin()), pending);
-  clients_.erase(found);
+  while (!state.objects.empty()) release(session, objects_.at(*state.objects.begin()), pending);
+  sessions_.erase(found);
   serve(std::move(pending));
 }
 
-void allocation_table::vacate(session_id holder, object_state& object, pending_queues& pending) {
-  const auto offer_again = [&](const offered_object& freed) {
+void allocation_table::release(session_id holder, object_state& object, pending_queues& pending) {
+  const auto schedule_queues_of = [&](const offered_object& freed) {
     schedule(queues_.at(freed.id), pending);
     schedule(queues_.at(freed.type), pending);
   };
   object.is_held = false;
-  --held_;
-  clients_.at(holder).objects.erase(object.offered->id);
+  --held_count_;
+  sessions_.at(holder).objects.erase(object.offered->id);
   effects_.changed_sessions.insert(holder);
-  offer_again(*object.offered);
+  schedule_queues_of(*object.offered);
 
-  auto& host = *object.host;
-  if (--host.holders.at(holder) != 0) return;
-  host.holders.erase(holder);
-  if (!host.is_exclusive) return;
-  update_owner(host.offered->id);
-  for (const auto& sibling : host.offered->objects) offer_again(sibling);
+  auto& server = *object.server;
+  if (--server.holders.at(holder) != 0) return;
+  server.holders.erase(holder);
+  if (!server.is_exclusive) return;
+  update_owner(server.offered->id);
+  for (const auto& sibling : server.offered->objects) schedule_queues_of(sibling);
 }
 
 // --- Effects and state ---
@@ -212,8 +214,8 @@ instant allocation_table::next_deadline() const noexcept {
 
 const std::set<Ice::Identity>& allocation_table::objects_of(session_id holder) const {
   static const std::set<Ice::Identity> none;
-  const auto found = clients_.find(holder);
-  return found == clients_.end() ? none : found->second.objects;
+  const auto found = sessions_.find(holder);
+  return found == sessions_.end() ? none : found->second.objects;
 }
 
 std::optional<session_id> allocation_table::owner_of(const std::string& server) const {

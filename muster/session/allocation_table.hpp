@@ -69,14 +69,14 @@ class allocation_table {
 
   /// Replaces the `offer`, the list of servers and objects that sessions can allocate. A waiting request fails if its
   /// object or type is not in the new offer. All other requests keep their places in the queues.
-  void handle_offer(offer present);
+  void handle_offer(offer new_offer);
   /// If the request is not granted, it fails in the first `poll_effects` at or after `deadline`.
   [[nodiscard]] allocation_ticket handle_request(session_id requester, const allocation_target& target,
                                                  instant deadline);
   /// Releases an object. Returns true if no object of its server is held afterwards. `not_found`: no such object.
   /// `conflict`: the session does not hold it.
   [[nodiscard]] result<bool> handle_release(session_id holder, const Ice::Identity& id);
-  void handle_ended(session_id ended);
+  void handle_ended(session_id session);
   void fail_all_requests(const error& cause);
 
   [[nodiscard]] allocation_effects poll_effects(instant now);
@@ -85,10 +85,10 @@ class allocation_table {
   [[nodiscard]] const std::set<Ice::Identity>& objects_of(session_id holder) const;
   /// The object must be in the current offer.
   [[nodiscard]] const std::string& server_of(const Ice::Identity& id) const {
-    return objects_.at(id).host->offered->id;
+    return objects_.at(id).server->offered->id;
   }
   [[nodiscard]] std::optional<session_id> owner_of(const std::string& server) const;
-  [[nodiscard]] std::size_t held_count() const noexcept { return held_; }
+  [[nodiscard]] std::size_t held_count() const noexcept { return held_count_; }
   [[nodiscard]] std::size_t waiting_count() const noexcept { return waiters_.size(); }
 
  private:
@@ -99,24 +99,24 @@ class allocation_table {
   };
   struct object_state {
     const offered_object* offered{nullptr};
-    server_state* host{nullptr};
+    server_state* server{nullptr};
     bool is_held{false};
   };
   /// The requests for one target, and the objects that they may get.
   struct queue {
-    std::vector<object_state*> choices;
+    std::vector<object_state*> candidates;
     bool is_enabled{false};
     std::set<allocation_ticket> tickets;
     std::set<std::pair<session_id, allocation_ticket>> by_session;
 
-    [[nodiscard]] std::optional<allocation_ticket> first_of(session_id requester) const;
+    [[nodiscard]] std::optional<allocation_ticket> first_ticket_of(session_id requester) const;
   };
   struct waiter {
     session_id requester;
     allocation_target target;
     instant deadline;
   };
-  struct client {
+  struct session_state {
     std::set<Ice::Identity> objects;
     std::set<allocation_ticket> tickets;
   };
@@ -133,15 +133,15 @@ class allocation_table {
   void restore_holders();
 
   [[nodiscard]] result<void> check(session_id requester, const allocation_target& target) const;
-  [[nodiscard]] static error unknown(const allocation_target& target);
+  [[nodiscard]] static error unknown_target_error(const allocation_target& target);
   void enqueue(allocation_ticket ticket, const waiter& request);
   void finish(allocation_ticket ticket, result<Ice::Identity> outcome);
   static void schedule(const queue& target_queue, pending_queues& pending);
   void serve(pending_queues pending);
   [[nodiscard]] std::optional<match> first_match(const queue& target_queue);
-  void grant(const match& found);
+  void grant(const match& next_match);
   void hold(session_id holder, object_state& object);
-  void vacate(session_id holder, object_state& object, pending_queues& pending);
+  void release(session_id holder, object_state& object, pending_queues& pending);
   void update_owner(const std::string& server);
 
   const allocation_limits limits_;
@@ -153,11 +153,11 @@ class allocation_table {
   std::map<Ice::Identity, object_state> objects_;
   std::map<allocation_target, queue> queues_;
 
-  std::map<session_id, client> clients_;
+  std::map<session_id, session_state> sessions_;
   std::map<std::string, session_id> owners_;
   std::map<allocation_ticket, waiter> waiters_;
   std::set<std::pair<instant, allocation_ticket>> deadlines_;
-  std::size_t held_{0};
+  std::size_t held_count_{0};
   std::uint64_t last_ticket_{0};
   allocation_effects effects_;
 };

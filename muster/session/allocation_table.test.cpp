@@ -15,7 +15,7 @@ class allocating : public ::testing::Test {
   }
 
   /// Makes a request. Returns the name of the granted object, the error message, or "waits".
-  std::string ask(std::uint64_t requester, const allocation_target& target) {
+  std::string allocate(std::uint64_t requester, const allocation_target& target) {
     (void)table_.handle_request(session_id{requester}, target, instant_never);
     const auto effects = table_.poll_effects({});
     if (effects.answers.empty()) return "waits";
@@ -28,28 +28,28 @@ class allocating : public ::testing::Test {
 };
 
 TEST_F(allocating, refuses_too_many_waiters_but_still_grants_free_objects) {
-  EXPECT_EQ(ask(1, seat_), "seat");
-  EXPECT_EQ(ask(2, seat_), "waits");
-  EXPECT_EQ(ask(2, seat_), "waits");
-  EXPECT_EQ(ask(2, seat_), "2 allocations of this session are already waiting");
-  EXPECT_EQ(ask(3, seat_), "waits");
-  EXPECT_EQ(ask(4, seat_), "3 allocations are already waiting at this registry");
-  EXPECT_EQ(ask(2, "::Seat"), "stool");
+  EXPECT_EQ(allocate(1, seat_), "seat");
+  EXPECT_EQ(allocate(2, seat_), "waits");
+  EXPECT_EQ(allocate(2, seat_), "waits");
+  EXPECT_EQ(allocate(2, seat_), "2 allocations of this session are already waiting");
+  EXPECT_EQ(allocate(3, seat_), "waits");
+  EXPECT_EQ(allocate(4, seat_), "3 allocations are already waiting at this registry");
+  EXPECT_EQ(allocate(2, "::Seat"), "stool");
 }
 
 TEST_F(allocating, by_type_spreads_evenly) {
   int seats = 0;
   for (std::uint64_t requester = 1; requester <= 1000; ++requester) {
-    if (ask(requester, "::Seat") == "seat") ++seats;
+    if (allocate(requester, "::Seat") == "seat") ++seats;
     table_.handle_ended(session_id{requester});
   }
   EXPECT_NEAR(seats, 500, 60);
 }
 
 TEST_F(allocating, reports_a_new_owner_even_if_the_same_session_gets_the_server_again) {
-  EXPECT_EQ(ask(2, Ice::Identity{"stool", ""}), "stool");
-  EXPECT_EQ(ask(1, "::Seat"), "seat");
-  EXPECT_EQ(ask(1, "::Seat"), "waits");
+  EXPECT_EQ(allocate(2, Ice::Identity{"stool", ""}), "stool");
+  EXPECT_EQ(allocate(1, "::Seat"), "seat");
+  EXPECT_EQ(allocate(1, "::Seat"), "waits");
   EXPECT_TRUE(table_.handle_release(session_id{1}, seat_).value());
   const auto effects = table_.poll_effects({});
   ASSERT_EQ(effects.owner_changes.size(), 2U);

@@ -5,16 +5,16 @@ namespace muster::session {
 std::vector<filter_call> router_filter::update(filter_entries allocated) {
   constexpr std::size_t length_bytes = 10;  // the most that Ice needs for the lengths of two strings
   allocated.insert(permanent_.begin(), permanent_.end());
-  const auto former = std::exchange(present_, std::move(allocated));
+  const auto previous = std::exchange(current_, std::move(allocated));
 
   std::vector<filter_call> calls;
   std::size_t call_bytes = 0;
   for (const bool is_add : {false, true}) {
-    for (const auto& entry : is_add ? present_ : former) {
-      if ((is_add ? former : present_).contains(entry)) continue;
+    for (const auto& entry : is_add ? current_ : previous) {
+      if ((is_add ? previous : current_).contains(entry)) continue;
       const auto entry_bytes = entry.name.size() + entry.category.size() + length_bytes;
-      const bool continues = !calls.empty() && calls.back().kind == entry.kind && calls.back().is_add == is_add;
-      if (!continues || call_bytes + entry_bytes > call_bytes_max_) {
+      const bool matches_last_call = !calls.empty() && calls.back().kind == entry.kind && calls.back().is_add == is_add;
+      if (!matches_last_call || call_bytes + entry_bytes > call_bytes_max_) {
         calls.push_back({entry.kind, is_add});
         call_bytes = 0;
       }

@@ -47,7 +47,7 @@ class router_filter {
  private:
   filter_entries permanent_;
   std::size_t call_bytes_max_;
-  filter_entries present_;
+  filter_entries current_;
 };
 
 }  // namespace muster::session

@@ -39,7 +39,7 @@ result<session_id> session_table::create(session_kind kind, std::string user, du
   session.last_keep_alive = now;
 
   const session_id id = session.id;
-  if (const instant end = deadline(session); end != instant_never) deadlines_.emplace(end, id);
+  if (const instant expiry = deadline(session); expiry != instant_never) deadlines_.emplace(expiry, id);
   sessions_.emplace_hint(sessions_.end(), id, std::move(session));
   ++count;
   return id;
@@ -50,18 +50,18 @@ result<void> session_table::keep_alive(session_id id, instant now) {
   if (found == sessions_.end()) return fail(errc::not_found, "the session has ended");
   session_info& session = found->second;
 
-  const instant old_end = deadline(session);
-  if (old_end <= now) return fail(errc::not_found, "the session has ended: no keep-alive came in time");
+  const instant old_deadline = deadline(session);
+  if (old_deadline <= now) return fail(errc::not_found, "the session has ended: no keep-alive came in time");
   // Concurrent keep-alives may arrive out of order: an older one must not shorten the session.
   session.last_keep_alive = std::max(session.last_keep_alive, now);
-  const instant new_end = deadline(session);
-  if (new_end == old_end) return {};
+  const instant new_deadline = deadline(session);
+  if (new_deadline == old_deadline) return {};
 
   // Reuses the set's node of the old deadline, so that a keep-alive allocates nothing.
-  auto node = deadlines_.extract({old_end, id});
+  auto node = deadlines_.extract({old_deadline, id});
   MUSTER_INVARIANT(!node.empty(), "each session with a timeout has a deadline");
-  if (new_end != instant_never) {
-    node.value().first = new_end;
+  if (new_deadline != instant_never) {
+    node.value().first = new_deadline;
     deadlines_.insert(std::move(node));
   }
   return {};
@@ -70,7 +70,7 @@ result<void> session_table::keep_alive(session_id id, instant now) {
 session_info session_table::take(table::iterator position) {
   session_info session = std::move(position->second);
   sessions_.erase(position);
-  if (const instant end = deadline(session); end != instant_never) deadlines_.erase({end, session.id});
+  if (const instant expiry = deadline(session); expiry != instant_never) deadlines_.erase({expiry, session.id});
   --counts_[static_cast<std::size_t>(session.kind)];
   return session;
 }

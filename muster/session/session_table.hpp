@@ -28,7 +28,7 @@ inline constexpr std::size_t session_kind_count = 2;
 
 [[nodiscard]] std::string_view to_string(session_kind kind) noexcept;
 
-/// The present state of one session.
+/// The current state of one session.
 struct session_info {
   session_id id;
   session_kind kind{};

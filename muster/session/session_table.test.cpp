@@ -76,15 +76,15 @@ TEST(session_table, a_keep_alive_after_the_end_does_not_revive_the_session) {
 
 TEST(session_table, a_session_without_a_timeout_lives_until_it_is_destroyed) {
   session_table table;
-  const auto none = table.create(session_kind::admin, "alice", seconds{0}, at(0));
+  const auto zero = table.create(session_kind::admin, "alice", seconds{0}, at(0));
   const auto negative = table.create(session_kind::admin, "bob", seconds{-1}, at(0));
   const auto endless = table.create(session_kind::admin, "carol", duration::max(), at(3));
   EXPECT_EQ(table.next_deadline(), instant_never);
   EXPECT_TRUE(table.expire(at(1'000'000'000)).empty());
-  EXPECT_TRUE(table.keep_alive(*none, at(1'000'000'000)));
+  EXPECT_TRUE(table.keep_alive(*zero, at(1'000'000'000)));
   EXPECT_TRUE(table.keep_alive(*negative, at(1'000'000'000)));
   EXPECT_TRUE(table.keep_alive(*endless, at(1'000'000'000)));
-  EXPECT_TRUE(table.destroy(*none));
+  EXPECT_TRUE(table.destroy(*zero));
   EXPECT_EQ(table.size(), 2U);
 }
 
@@ -94,9 +94,9 @@ TEST(session_table, a_session_is_destroyed_once) {
   const auto ended = table.destroy(*id);
   ASSERT_TRUE(ended);
   EXPECT_EQ(ended->user, "bob");
-  const auto again = table.destroy(*id);
-  ASSERT_FALSE(again);
-  EXPECT_EQ(again.error().code, errc::not_found);
+  const auto second_destroy = table.destroy(*id);
+  ASSERT_FALSE(second_destroy);
+  EXPECT_EQ(second_destroy.error().code, errc::not_found);
   EXPECT_TRUE(table.expire(at(100)).empty()) << "a destroyed session does not expire as well";
 }
 
@@ -135,7 +135,7 @@ TEST(session_table, an_id_is_never_reused) {
 
 TEST(session_table, a_hundred_thousand_ended_sessions_leave_no_memory_behind) {
   session_table table;
-  const auto cycles = [&table](int count, std::int64_t from) {
+  const auto run_cycles = [&table](int count, std::int64_t from) {
     for (int i = 0; i < count; ++i) {
       const auto id = table.create(i % 2 == 0 ? session_kind::client : session_kind::admin,
                                    "a user name that is too long for a small string " + std::to_string(i), seconds{30},
@@ -148,9 +148,9 @@ TEST(session_table, a_hundred_thousand_ended_sessions_leave_no_memory_behind) {
       (void)table.expire(at(from + i));
     }
   };
-  cycles(10'000, 0);
+  run_cycles(10'000, 0);
   const auto before = mallinfo2().uordblks;
-  cycles(100'000, 10'000);
+  run_cycles(100'000, 10'000);
   const auto after = mallinfo2().uordblks;
   EXPECT_LE(table.size(), 31U);
   EXPECT_LT(after, before + 64UL * 1024) << "bytes in use grew with the number of past sessions";
@@ -161,14 +161,14 @@ RC_GTEST_PROP(session_table, agrees_with_a_map_of_deadlines, ()) {
   session_table table{{.sessions_max_per_kind = 8}};
   struct model_session {
     std::int64_t timeout;
-    std::int64_t last;
+    std::int64_t last_keep_alive;
   };
   std::map<std::uint64_t, model_session> model;
   std::map<std::uint64_t, session_kind> kinds;
   std::int64_t now = 0;
-  const auto live = [&](std::uint64_t id) {
+  const auto is_live = [&](std::uint64_t id) {
     const auto& session = model.at(id);
-    return session.timeout == 0 || session.last + session.timeout > now;
+    return session.timeout == 0 || session.last_keep_alive + session.timeout > now;
   };
   const auto steps = *rc::gen::inRange(1, 60);
   for (int step = 0; step < steps; ++step) {
@@ -178,20 +178,20 @@ RC_GTEST_PROP(session_table, agrees_with_a_map_of_deadlines, ()) {
       case 0: {
         const auto kind = *rc::gen::element(session_kind::client, session_kind::admin);
         const auto timeout = *rc::gen::inRange<std::int64_t>(0, 12);
-        std::size_t of_kind = 0;
-        for (const auto& [known, session] : model) of_kind += kinds[known] == kind ? 1U : 0U;
-        const auto made = table.create(kind, "user", seconds{timeout}, at(now));
-        RC_ASSERT(made.has_value() == (of_kind < 8U));
-        if (made) {
-          model[made->value()] = {timeout, now};
-          kinds[made->value()] = kind;
+        std::size_t kind_count = 0;
+        for (const auto& [model_id, session] : model) kind_count += kinds[model_id] == kind ? 1U : 0U;
+        const auto new_id = table.create(kind, "user", seconds{timeout}, at(now));
+        RC_ASSERT(new_id.has_value() == (kind_count < 8U));
+        if (new_id) {
+          model[new_id->value()] = {timeout, now};
+          kinds[new_id->value()] = kind;
         }
         break;
       }
       case 1: {
-        const bool known = model.contains(id) && live(id);
-        RC_ASSERT(table.keep_alive(session_id{id}, at(now)).has_value() == known);
-        if (known) model[id].last = now;
+        const bool is_open = model.contains(id) && is_live(id);
+        RC_ASSERT(table.keep_alive(session_id{id}, at(now)).has_value() == is_open);
+        if (is_open) model[id].last_keep_alive = now;
         break;
       }
       case 2:
@@ -201,14 +201,14 @@ RC_GTEST_PROP(session_table, agrees_with_a_map_of_deadlines, ()) {
       default: {
         const auto ended = table.expire(at(now));
         std::size_t overdue = 0;
-        for (const auto& [known, session] : model) overdue += live(known) ? 0U : 1U;
+        for (const auto& [model_id, session] : model) overdue += is_live(model_id) ? 0U : 1U;
         RC_ASSERT(ended.size() == overdue);
         for (const auto& session : ended) RC_ASSERT(model.erase(session.id.value()) == 1U);
       }
     }
     instant earliest = instant_never;
-    for (const auto& [known, session] : model) {
-      if (session.timeout != 0) earliest = std::min(earliest, at(session.last + session.timeout));
+    for (const auto& [model_id, session] : model) {
+      if (session.timeout != 0) earliest = std::min(earliest, at(session.last_keep_alive + session.timeout));
     }
     RC_ASSERT(table.next_deadline() == earliest);
     RC_ASSERT(table.size() == model.size());

@@ -53,9 +53,9 @@ TEST(update_lock, can_be_released_only_by_its_holder) {
   EXPECT_EQ(while_free.error().as_error().message,
             "this session does not hold the update lock: call startUpdate first");
   ASSERT_TRUE(lock.acquire(alice, "alice"));
-  const auto other = lock.release(bob);
-  ASSERT_FALSE(other);
-  EXPECT_EQ(other.error().holder, "alice");
+  const auto while_held = lock.release(bob);
+  ASSERT_FALSE(while_held);
+  EXPECT_EQ(while_held.error().holder, "alice");
   EXPECT_TRUE(lock.release(alice));
   EXPECT_TRUE(lock.acquire(bob, "bob"));
 }
