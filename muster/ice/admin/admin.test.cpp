@@ -25,7 +25,7 @@ class admin : public ::testing::Test {
   std::shared_ptr<Ice::ObjectPrx> proxy(const std::string& text) const { return joe_.proxy(text); }
   std::string text(const std::shared_ptr<Ice::ObjectPrx>& proxy) const { return joe_.text(proxy); }
 
-  std::vector<std::string> listed(const std::string& expression) const {
+  std::vector<std::string> list_objects(const std::string& expression) const {
     std::vector<std::string> names;
     for (const auto& info : admin_->getAllObjectInfos(expression)) {
       names.push_back(Ice::identityToString(info.proxy->ice_getIdentity()));
@@ -33,8 +33,8 @@ class admin : public ::testing::Test {
     return names;
   }
 
-  administered_replica at_;
-  administrator joe_{at_};
+  administered_replica master_;
+  administrator joe_{master_};
   std::shared_ptr<IceGrid::AdminPrx> admin_{joe_.admin()};
 };
 
@@ -42,15 +42,15 @@ class admin : public ::testing::Test {
 class silent_listener {
  public:
   silent_listener() : socket_{::socket(AF_INET, SOCK_STREAM, 0)} {
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof at;
-    if (::bind(socket_, reinterpret_cast<const sockaddr*>(&at), size) != 0 || ::listen(socket_, 16) != 0 ||
-        ::getsockname(socket_, reinterpret_cast<sockaddr*>(&at), &size) != 0) {
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof address;
+    if (::bind(socket_, reinterpret_cast<const sockaddr*>(&address), size) != 0 || ::listen(socket_, 16) != 0 ||
+        ::getsockname(socket_, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
       throw std::runtime_error{"cannot listen on a loopback socket"};
     }
-    port_ = ntohs(at.sin_port);
+    port_ = ntohs(address.sin_port);
   }
   silent_listener(const silent_listener&) = delete;
   silent_listener& operator=(const silent_listener&) = delete;
@@ -95,40 +95,41 @@ TEST_F(admin, refuses_null_proxies_and_reserved_names) {
   EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->addObjectWithType(nullptr, "::T"); }), "proxy is null");
   EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->updateObject(nullptr); }), "proxy is null");
   const auto reserved = proxy("T/foo:tcp -h 127.0.0.1 -p 1");
-  const std::string rest = " object `T/foo' is not allowed:\nobjects with identity category `T' are managed by IceGrid";
-  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->addObject(reserved); }), "adding" + rest);
-  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->addObjectWithType(reserved, "::T"); }), "adding" + rest);
-  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->updateObject(reserved); }), "updating" + rest);
-  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->removeObject({"foo", "T"}); }), "removing" + rest);
+  const std::string suffix =
+      " object `T/foo' is not allowed:\nobjects with identity category `T' are managed by IceGrid";
+  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->addObject(reserved); }), "adding" + suffix);
+  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->addObjectWithType(reserved, "::T"); }), "adding" + suffix);
+  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->updateObject(reserved); }), "updating" + suffix);
+  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->removeObject({"foo", "T"}); }), "removing" + suffix);
 }
 
 TEST_F(admin, lists_objects_in_the_order_of_icegrid) {
-  EXPECT_THAT(listed("*"),
+  EXPECT_THAT(list_objects("*"),
               ElementsAre("T/Query", "T/Locator", "T/Registry", "T/LocatorRegistry", "T/InternalRegistry-Master"));
   for (const auto* name : {"zz", "b", "a", "cat/a", "aaa"}) {
     admin_->addObjectWithType(proxy(std::string{name} + ":tcp -h 127.0.0.1 -p 1"), "::T");
   }
-  EXPECT_THAT(listed("a*"), ElementsAre("a", "aaa"));
-  EXPECT_THAT(listed("cat/*"), ElementsAre("cat/a"));
-  EXPECT_THAT(listed("b"), ElementsAre("b"));
-  EXPECT_EQ(listed("").size(), 10U);
+  EXPECT_THAT(list_objects("a*"), ElementsAre("a", "aaa"));
+  EXPECT_THAT(list_objects("cat/*"), ElementsAre("cat/a"));
+  EXPECT_THAT(list_objects("b"), ElementsAre("b"));
+  EXPECT_EQ(list_objects("").size(), 10U);
   EXPECT_EQ(admin_->getObjectInfosByType("::T").size(), 5U);
   EXPECT_EQ(admin_->getObjectInfosByType("::IceGrid::Query").size(), 1U);
   EXPECT_TRUE(admin_->getObjectInfosByType("::Nothing").empty());
 }
 
 TEST_F(admin, asks_an_object_for_its_type) {
-  class typed final : public Ice::Object {
+  class typed_object final : public Ice::Object {
     std::string ice_id(const Ice::Current&) const override { return "::Demo::Typed"; }
   };
   const Ice::CommunicatorHolder server{Ice::InitializationData{}};
   const auto adapter = server->createObjectAdapterWithEndpoints("Hello", "tcp -h 127.0.0.1");
   adapter->activate();
-  const auto other = adapter->add(std::make_shared<typed>(), {"typed", ""});
-  admin_->addObject(proxy(server->proxyToString(other)));
+  const auto object = adapter->add(std::make_shared<typed_object>(), {"typed", ""});
+  admin_->addObject(proxy(server->proxyToString(object)));
   EXPECT_EQ(admin_->getObjectInfo({"typed", ""}).type, "::Demo::Typed");
   admin_->addObject(
-      proxy(server->proxyToString(adapter->add(std::make_shared<typed>(), {"oneway", ""})))->ice_oneway());
+      proxy(server->proxyToString(adapter->add(std::make_shared<typed_object>(), {"oneway", ""})))->ice_oneway());
   EXPECT_EQ(text(admin_->getObjectInfo({"oneway", ""}).proxy).substr(0, 9), "oneway -o")
       << "the proxy is stored as it was given";
 }
@@ -146,74 +147,74 @@ TEST_F(admin, explains_why_it_could_not_get_an_objects_type) {
 }
 
 TEST(admin_of_a_silent_object, gives_up_in_time_and_serves_others_meanwhile) {
-  administered_replica at{accepts_all_users({{"Muster.Registry.ProbeTimeout", "2000"}})};
-  const administrator joe{at};
+  administered_replica master{accepts_all_users({{"Muster.Registry.ProbeTimeout", "2000"}})};
+  const administrator joe{master};
   const auto admin = joe.admin();
-  const silent_listener silent;
+  const silent_listener listener;
   std::vector<std::future<void>> pending;
-  const auto begin = std::chrono::steady_clock::now();
+  const auto start_time = std::chrono::steady_clock::now();
   for (int i = 0; i < 20; ++i) {
-    pending.push_back(admin->addObjectAsync(joe.proxy("o" + std::to_string(i) + ":" + silent.endpoint())));
+    pending.push_back(admin->addObjectAsync(joe.proxy("o" + std::to_string(i) + ":" + listener.endpoint())));
   }
   admin->addObjectWithType(joe.proxy("quick:tcp -h 127.0.0.1 -p 1"), "::T");
   EXPECT_EQ(admin->getObjectInfo({"quick", ""}).type, "::T");
   for (auto& answer : pending) {
     EXPECT_THAT(reason_of<DeploymentException>([&] { answer.get(); }), HasSubstr("Timeout"));
   }
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds{10});
+  EXPECT_LT(std::chrono::steady_clock::now() - start_time, std::chrono::seconds{10});
 }
 
 TEST(admin_of_a_silent_object, does_not_delay_the_end_of_the_replica) {
-  administered_replica at{accepts_all_users({{"Muster.Registry.ProbeTimeout", "3600000"}})};
-  const administrator joe{at};
+  administered_replica master{accepts_all_users({{"Muster.Registry.ProbeTimeout", "3600000"}})};
+  const administrator joe{master};
   const auto admin = joe.admin();
-  const silent_listener silent;
-  auto pending = admin->addObjectAsync(joe.proxy("o:" + silent.endpoint()));
+  const silent_listener listener;
+  auto pending = admin->addObjectAsync(joe.proxy("o:" + listener.endpoint()));
   EXPECT_NO_THROW(admin->ice_ping());
-  const auto begin = std::chrono::steady_clock::now();
-  at.replica.stop();
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds{10});
+  const auto start_time = std::chrono::steady_clock::now();
+  master.replica.stop();
+  EXPECT_LT(std::chrono::steady_clock::now() - start_time, std::chrono::seconds{10});
   EXPECT_ANY_THROW(pending.get());
 }
 
 TEST(admin_of_a_large_catalog, sends_lists_larger_than_its_own_message_size_limit) {
-  administered_replica at{accepts_all_users({{"Ice.MessageSizeMax", "16"}})};
-  const administrator joe{at};
+  administered_replica master{accepts_all_users({{"Ice.MessageSizeMax", "16"}})};
+  const administrator joe{master};
   const auto admin = joe.admin();
   for (int i = 0; i < 400; ++i) {
     const auto name = "object-with-a-name-" + std::to_string(i);
-    at.replica.propose(catalog::add_object{"::T", to_encoded(joe.proxy(name + ":tcp -h 127.0.0.1 -p 1"))}).value();
+    master.replica.propose(catalog::add_object{"::T", to_encoded(joe.proxy(name + ":tcp -h 127.0.0.1 -p 1"))}).value();
   }
   for (int i = 0; i < 200; ++i) {
     const auto name = std::string(100, 'a') + std::to_string(i);
-    at.replica.propose(catalog::set_adapter{name, "group", to_encoded(joe.proxy("dummy:tcp -h 127.0.0.1 -p 1"))})
+    master.replica.propose(catalog::set_adapter{name, "group", to_encoded(joe.proxy("dummy:tcp -h 127.0.0.1 -p 1"))})
         .value();
   }
   EXPECT_EQ(admin->getAllObjectInfos("object*").size(), 400U);
   EXPECT_EQ(admin->getObjectInfosByType("::T").size(), 400U);
   EXPECT_EQ(admin->getAllAdapterIds().size(), 201U);
   EXPECT_EQ(admin->getAdapterInfo("group").size(), 200U);
-  const auto query = Ice::uncheckedCast<IceGrid::QueryPrx>(joe.proxy(at.replica.client_proxy("T/Query")));
+  const auto query = Ice::uncheckedCast<IceGrid::QueryPrx>(joe.proxy(master.replica.client_proxy("T/Query")));
   EXPECT_EQ(query->findAllObjectsByType("::T").size(), 400U);
   EXPECT_EQ(admin->getAllObjectInfos("object-with-a-name-1*").size(), 111U);
 }
 
 TEST(admin_with_traces, logs_requests_and_changes_with_their_user) {
-  administered_replica at{
+  administered_replica master{
       accepts_all_users({{"IceGrid.Registry.Trace.Admin", "1"}, {"IceGrid.Registry.Trace.Object", "1"}})};
-  const administrator joe{at};
+  const administrator joe{master};
   joe.admin()->addObjectWithType(joe.proxy("traced:tcp -h 127.0.0.1 -p 1"), "::T");
-  EXPECT_TRUE(at.replica.log.wait_for("admin_request", "user=joe", "operation=addObjectWithType"));
-  EXPECT_TRUE(at.replica.log.wait_for("changed", "user=joe", "traced"));
+  EXPECT_TRUE(master.replica.log.wait_for("admin_request", "user=joe", "operation=addObjectWithType"));
+  EXPECT_TRUE(master.replica.log.wait_for("changed", "user=joe", "traced"));
 }
 
 TEST_F(admin, lists_and_removes_adapters) {
-  const auto set = [&](const std::string& id, const std::string& group, const std::string& endpoint) {
-    at_.replica.propose(catalog::set_adapter{id, group, to_encoded(proxy("dummy:" + endpoint))}).value();
+  const auto set_adapter = [&](const std::string& id, const std::string& group, const std::string& endpoint) {
+    master_.replica.propose(catalog::set_adapter{id, group, to_encoded(proxy("dummy:" + endpoint))}).value();
   };
-  set("A", "", "tcp -h 127.0.0.1 -p 1");
-  set("G2", "G", "tcp -h 127.0.0.1 -p 2");
-  set("G1", "G", "tcp -h 127.0.0.1 -p 3");
+  set_adapter("A", "", "tcp -h 127.0.0.1 -p 1");
+  set_adapter("G2", "G", "tcp -h 127.0.0.1 -p 2");
+  set_adapter("G1", "G", "tcp -h 127.0.0.1 -p 3");
   EXPECT_THAT(admin_->getAllAdapterIds(), ElementsAre("A", "G1", "G2", "G"));
   const auto single = admin_->getAdapterInfo("A");
   ASSERT_EQ(single.size(), 1U);
@@ -244,12 +245,12 @@ TEST_F(admin, lists_and_shuts_down_registries) {
   EXPECT_THROW(admin_->shutdownRegistry("zz"), IceGrid::RegistryNotExistException);
   EXPECT_TRUE(admin_->getSliceChecksums().empty());
   EXPECT_NO_THROW(admin_->shutdownRegistry("Master"));
-  EXPECT_TRUE(at_.replica.log.wait_for("must_end"));
+  EXPECT_TRUE(master_.replica.log.wait_for("must_end"));
 }
 
 TEST_F(admin, shuts_down_the_replica_that_gets_the_request) {
   EXPECT_NO_THROW(admin_->shutdown());
-  EXPECT_TRUE(at_.replica.log.wait_for("must_end"));
+  EXPECT_TRUE(master_.replica.log.wait_for("must_end"));
 }
 
 TEST(admin_of_a_slave, refuses_changes_and_describes_itself) {

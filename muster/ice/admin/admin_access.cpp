@@ -50,9 +50,9 @@ std::shared_ptr<Ice::ObjectPrx> admin_access::callback_template() {
 void admin_access::open_file(const registry::process_name& process, const node_protocol::file_read& request,
                              file_reply response, session_host::exception_callback exception) {
   auto on_found = [self = shared_from_this(), process, request, response = std::move(response),
-                   exception](const node_protocol::file_chunk& start) {
+                   exception](const node_protocol::file_chunk& chunk) {
     try {
-      const auto id = self->add_iterator(process, {request.kind, request.log, start.next});
+      const auto id = self->add_iterator(process, {request.kind, request.log, chunk.next});
       response(Ice::uncheckedCast<IceGrid::FileIteratorPrx>(self->proxy_of(id)));
     } catch (const Ice::Exception&) {
       exception(std::current_exception());
@@ -61,9 +61,9 @@ void admin_access::open_file(const registry::process_name& process, const node_p
   host_->administration().read_file(process, request, reply_callback(std::move(on_found), std::move(exception)));
 }
 
-Ice::Identity admin_access::add_iterator(const registry::process_name& process, node_protocol::file_read first) {
+Ice::Identity admin_access::add_iterator(const registry::process_name& process, node_protocol::file_read first_read) {
   Ice::Identity id{Ice::generateUUID(), category_};
-  const auto iterator = std::make_shared<file_iterator>(host_, process, std::move(first),
+  const auto iterator = std::make_shared<file_iterator>(host_, process, std::move(first_read),
                                                         [self = shared_from_this(), id] { self->remove_iterator(id); });
   const std::lock_guard lock{mutex_};
   if (is_closed_) throw Ice::ObjectNotExistException{__FILE__, __LINE__};

@@ -35,7 +35,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
  private:
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy_of(const Ice::Identity& id) const;
   /// Serves a new iterator. On failure it throws the exception that the remote caller should get.
-  [[nodiscard]] Ice::Identity add_iterator(const registry::process_name& process, node_protocol::file_read first);
+  [[nodiscard]] Ice::Identity add_iterator(const registry::process_name& process, node_protocol::file_read first_read);
   void remove_iterator(const Ice::Identity& id);
 
   const std::shared_ptr<session_host> host_;

@@ -14,9 +14,10 @@ namespace {
 // Runs outside the dispatch thread, because a replica group may have very many members.
 void answer_adapters(const session_host& host, const std::vector<locator::adapter_entry>& entries,
                      const std::function<void(const IceGrid::AdapterInfoSeq&)>& response) {
-  std::size_t bytes = 0;
-  for (const auto& entry : entries) bytes += entry.id.size() + entry.proxy.size() + entry.replica_group.size() + 10;
-  log_if_large_reply(host.communicator(), "getAdapterInfo", bytes);
+  std::size_t reply_bytes = 0;
+  for (const auto& entry : entries)
+    reply_bytes += entry.id.size() + entry.proxy.size() + entry.replica_group.size() + 10;
+  log_if_large_reply(host.communicator(), "getAdapterInfo", reply_bytes);
   IceGrid::AdapterInfoSeq infos;
   infos.reserve(entries.size());
   for (const auto& entry : entries) {
@@ -32,9 +33,9 @@ void admin_servant::getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterIn
                                         exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, id = std::move(id), response = std::move(response), exception] {
-        const auto at = host->service().current();
-        if (const auto found = locator::find_adapter_entries(at->view, id)) {
-          answer_adapters(*host, *found, response);
+        const auto state = host->service().current();
+        if (const auto entries = locator::find_adapter_entries(state->view, id)) {
+          answer_adapters(*host, *entries, response);
         } else {
           exception(std::make_exception_ptr(IceGrid::AdapterNotExistException{id}));
         }
@@ -51,8 +52,8 @@ void admin_servant::getAllAdapterIdsAsync(reply<Ice::StringSeq> response, except
                                           const Ice::Current&) const {
   in_background(
       [host = host_, response = std::move(response)] {
-        const auto at = host->service().current();
-        const auto ids = locator::list_adapter_ids(at->view);
+        const auto state = host->service().current();
+        const auto ids = locator::list_adapter_ids(state->view);
         answer_names(*host, {ids.begin(), ids.end()}, "getAllAdapterIds", response);
       },
       exception);

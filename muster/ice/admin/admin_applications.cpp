@@ -86,34 +86,34 @@ void admin_servant::patchServerAsync(std::string id, bool, done response, except
 
 void admin_servant::getApplicationInfoAsync(std::string name, reply<IceGrid::ApplicationInfo> response,
                                             exception_callback exception, const Ice::Current&) const {
-  const auto found = administration().application_info(name);
-  if (!found) return exception(to_admin_exception(found.error()));
-  answer_description(*host_, **found, "getApplicationInfo", response);
+  const auto info = administration().application_info(name);
+  if (!info) return exception(to_admin_exception(info.error()));
+  answer_description(*host_, **info, "getApplicationInfo", response);
 }
 
 void admin_servant::getServerInfoAsync(std::string id, reply<IceGrid::ServerInfo> response,
                                        exception_callback exception, const Ice::Current&) const {
-  const auto found = administration().server_info(id);
-  if (!found) return exception(to_admin_exception(found.error()));
-  answer_description(*host_, *found, "getServerInfo", response);
+  const auto info = administration().server_info(id);
+  if (!info) return exception(to_admin_exception(info.error()));
+  answer_description(*host_, *info, "getServerInfo", response);
 }
 
 void admin_servant::getDefaultApplicationDescriptorAsync(reply<IceGrid::ApplicationDescriptor> response,
                                                          exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, response = std::move(response), exception] {
-        const auto found = host->administration().default_templates();
-        if (!found) return exception(to_admin_exception(found.error()));
-        answer_description(*host, *found, "getDefaultApplicationDescriptor", response);
+        const auto templates = host->administration().default_templates();
+        if (!templates) return exception(to_admin_exception(templates.error()));
+        answer_description(*host, *templates, "getDefaultApplicationDescriptor", response);
       },
       exception);
 }
 
 void admin_servant::getAllApplicationNamesAsync(reply<Ice::StringSeq> response, exception_callback,
                                                 const Ice::Current&) const {
-  const auto at = snapshot();
+  const auto state = snapshot();
   Ice::StringSeq names;
-  for (const auto& application : at->view.state.applications()) names.emplace_back(application.id());
+  for (const auto& application : state->view.state.applications()) names.emplace_back(application.id());
   std::ranges::sort(names);
   answer_names(*host_, names, "getAllApplicationNames", response);
 }

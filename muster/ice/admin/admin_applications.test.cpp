@@ -16,8 +16,8 @@ using ::testing::HasSubstr;
 
 class admin_applications : public ::testing::Test {
  protected:
-  administered_replica at_;
-  administrator joe_{at_};
+  administered_replica master_;
+  administrator joe_{master_};
   std::shared_ptr<IceGrid::AdminPrx> admin_{joe_.admin()};
   const IceGrid::ApplicationDescriptor app_ = descriptor::sample::application("app");
 };
@@ -41,24 +41,26 @@ TEST_F(admin_applications, are_added_as_icegridadmin_adds_them) {
 TEST_F(admin_applications, are_returned_with_the_derived_descriptor_classes_that_they_were_added_with) {
   const auto rich = descriptor::sample::rich_application("rich");
   admin_->addApplication(rich);
-  const auto back = admin_->getApplicationInfo("rich").descriptor;
-  EXPECT_EQ(back.serverTemplates.size(), rich.serverTemplates.size());
-  EXPECT_NE(std::dynamic_pointer_cast<IceGrid::IceBoxDescriptor>(back.nodes.at("node1").servers.back()), nullptr);
-  EXPECT_NE(std::dynamic_pointer_cast<IceGrid::AdaptiveLoadBalancingPolicy>(back.replicaGroups.back().loadBalancing),
+  const auto returned_app = admin_->getApplicationInfo("rich").descriptor;
+  EXPECT_EQ(returned_app.serverTemplates.size(), rich.serverTemplates.size());
+  EXPECT_NE(std::dynamic_pointer_cast<IceGrid::IceBoxDescriptor>(returned_app.nodes.at("node1").servers.back()),
             nullptr);
+  EXPECT_NE(
+      std::dynamic_pointer_cast<IceGrid::AdaptiveLoadBalancingPolicy>(returned_app.replicaGroups.back().loadBalancing),
+      nullptr);
 }
 
 TEST_F(admin_applications, count_their_revisions) {
   admin_->addApplication(app_);
-  const administrator ann{at_};
-  const auto anns = ann.admin("ann");
-  anns->syncApplication(app_);
+  const administrator ann{master_};
+  const auto ann_admin = ann.admin("ann");
+  ann_admin->syncApplication(app_);
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = "app";
   update.description = std::make_shared<IceGrid::BoxedString>("new words");
-  anns->updateApplication(update);
-  anns->syncApplicationWithoutRestart(admin_->getApplicationInfo("app").descriptor);
-  anns->updateApplicationWithoutRestart(update);
+  ann_admin->updateApplication(update);
+  ann_admin->syncApplicationWithoutRestart(admin_->getApplicationInfo("app").descriptor);
+  ann_admin->updateApplicationWithoutRestart(update);
   const auto info = admin_->getApplicationInfo("app");
   EXPECT_EQ(info.revision, 5);
   EXPECT_EQ(info.createUser, "joe");
@@ -71,7 +73,7 @@ TEST_F(admin_applications, that_do_not_exist_are_named_in_the_exception) {
   update.name = "zz";
   auto other = app_;
   other.name = "zz";
-  const std::vector<std::function<void()>> all{
+  const std::vector<std::function<void()>> calls{
       [&] { admin_->syncApplication(other); },
       [&] { admin_->syncApplicationWithoutRestart(other); },
       [&] { admin_->updateApplication(update); },
@@ -81,30 +83,30 @@ TEST_F(admin_applications, that_do_not_exist_are_named_in_the_exception) {
       [&] { admin_->instantiateServer("zz", "node1", {}); },
       [&] { (void)admin_->getApplicationInfo("zz"); },
   };
-  for (const auto& call : all) {
+  for (const auto& call : calls) {
     try {
       call();
       ADD_FAILURE() << "nothing was thrown";
-    } catch (const ApplicationNotExistException& refused) {
-      EXPECT_EQ(refused.name, "zz");
+    } catch (const ApplicationNotExistException& exception) {
+      EXPECT_EQ(exception.name, "zz");
     }
   }
 }
 
 TEST_F(admin_applications, that_are_invalid_are_refused_with_a_reason_and_change_nothing) {
   admin_->addApplication(app_);
-  const auto reason = [&](const IceGrid::ApplicationDescriptor& wrong) {
-    return reason_of<DeploymentException>([&] { admin_->addApplication(wrong); });
+  const auto refusal_of = [&](const IceGrid::ApplicationDescriptor& invalid_app) {
+    return reason_of<DeploymentException>([&] { admin_->addApplication(invalid_app); });
   };
-  EXPECT_EQ(reason(app_), "application `app' already exists");
+  EXPECT_EQ(refusal_of(app_), "application `app' already exists");
   IceGrid::ApplicationDescriptor nameless;
-  EXPECT_EQ(reason(nameless), "invalid application: empty name");
+  EXPECT_EQ(refusal_of(nameless), "invalid application: empty name");
   auto same_server = descriptor::sample::application("two");
   same_server.nodes["node1"].servers[0]->id = "app-server1";
-  EXPECT_THAT(reason(same_server), HasSubstr("server `app-server1' is already registered by application `app'"));
+  EXPECT_THAT(refusal_of(same_server), HasSubstr("server `app-server1' is already registered by application `app'"));
   auto no_group = descriptor::sample::application("two");
   no_group.nodes["node1"].servers[0]->adapters[0].replicaGroupId = "NOPE";
-  EXPECT_THAT(reason(no_group), HasSubstr("couldn't find replica group `NOPE'"));
+  EXPECT_THAT(refusal_of(no_group), HasSubstr("couldn't find replica group `NOPE'"));
   auto with_unknown_group = no_group;
   with_unknown_group.name = "app";
   EXPECT_THAT(reason_of<DeploymentException>([&] { admin_->syncApplication(with_unknown_group); }), HasSubstr("NOPE"))
@@ -115,12 +117,12 @@ TEST_F(admin_applications, that_are_invalid_are_refused_with_a_reason_and_change
 
 TEST_F(admin_applications, own_objects_and_adapters_that_cannot_be_changed_or_removed_directly) {
   admin_->addApplication(app_);
-  const std::string object =
+  const std::string suffix =
       " object `app-single' is not allowed: the object was added with the application "
       "descriptor `app'";
-  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->removeObject({"app-single", ""}); }), "removing" + object);
+  EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->removeObject({"app-single", ""}); }), "removing" + suffix);
   EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->updateObject(joe_.proxy("app-single@x")); }),
-            "updating" + object);
+            "updating" + suffix);
   EXPECT_THROW(admin_->addObjectWithType(joe_.proxy("app-single@x"), "::T"), IceGrid::ObjectExistsException);
   EXPECT_EQ(reason_of<DeploymentException>([&] { admin_->removeAdapter("app-adapter1"); }),
             "removing adapter `app-adapter1' is not allowed: the adapter was added with the application descriptor "
@@ -146,7 +148,7 @@ TEST_F(admin_applications, list_their_servers_but_refuse_commands_while_the_node
   EXPECT_EQ(admin_->getServerAdminCategory(), "T-RegistryServerAdminRouter");
   EXPECT_NO_THROW(admin_->patchServer("app-server1", true)) << "there is nothing to patch";
 
-  const auto of_server = [&](const std::string& id) -> std::vector<std::function<void()>> {
+  const auto calls_for_server = [&](const std::string& id) -> std::vector<std::function<void()>> {
     return {[=, this] { (void)admin_->getServerState(id); },
             [=, this] { (void)admin_->getServerPid(id); },
             [=, this] { (void)admin_->getServerAdmin(id); },
@@ -156,26 +158,26 @@ TEST_F(admin_applications, list_their_servers_but_refuse_commands_while_the_node
             [=, this] { admin_->stopServer(id); },
             [=, this] { admin_->sendSignal(id, "SIGTERM"); }};
   };
-  for (const auto& call : of_server("app-server1")) {
+  for (const auto& call : calls_for_server("app-server1")) {
     EXPECT_EQ(reason_of<IceGrid::NodeUnreachableException>(call), "node 'node1' is not active");
   }
-  auto of_unknown_server = of_server("zz");
-  of_unknown_server.push_back([&] { (void)admin_->getServerInfo("zz"); });
-  of_unknown_server.push_back([&] { admin_->patchServer("zz", true); });
-  for (const auto& call : of_unknown_server) EXPECT_THROW(call(), IceGrid::ServerNotExistException);
+  auto unknown_server_calls = calls_for_server("zz");
+  unknown_server_calls.push_back([&] { (void)admin_->getServerInfo("zz"); });
+  unknown_server_calls.push_back([&] { admin_->patchServer("zz", true); });
+  for (const auto& call : unknown_server_calls) EXPECT_THROW(call(), IceGrid::ServerNotExistException);
 
-  const auto of_node = [&](const std::string& name) -> std::vector<std::function<void()>> {
+  const auto calls_for_node = [&](const std::string& name) -> std::vector<std::function<void()>> {
     return {[=, this] { (void)admin_->getNodeInfo(name); }, [=, this] { (void)admin_->getNodeLoad(name); },
             [=, this] { (void)admin_->getNodeHostname(name); }, [=, this] { admin_->shutdownNode(name); },
             [=, this] { (void)admin_->getNodeProcessorSocketCount(name); }};
   };
-  for (const auto& call : of_node("node1")) {
+  for (const auto& call : calls_for_node("node1")) {
     EXPECT_EQ(reason_of<IceGrid::NodeUnreachableException>(call), "node 'node1' is not active");
   }
-  auto of_unknown_node = of_node("zz");
-  of_unknown_node.push_back([&] { (void)admin_->getNodeAdmin("zz"); });
-  of_unknown_node.push_back([&] { (void)admin_->pingNode("zz"); });
-  for (const auto& call : of_unknown_node) EXPECT_THROW(call(), IceGrid::NodeNotExistException);
+  auto unknown_node_calls = calls_for_node("zz");
+  unknown_node_calls.push_back([&] { (void)admin_->getNodeAdmin("zz"); });
+  unknown_node_calls.push_back([&] { (void)admin_->pingNode("zz"); });
+  for (const auto& call : unknown_node_calls) EXPECT_THROW(call(), IceGrid::NodeNotExistException);
 }
 
 TEST_F(admin_applications, with_files_to_distribute_cannot_be_patched) {
@@ -183,7 +185,7 @@ TEST_F(admin_applications, with_files_to_distribute_cannot_be_patched) {
   distributed.distrib.icepatch = "IcePatch2/server";
   distributed.nodes.at("node1").servers.at(0)->applicationDistrib = true;
   admin_->addApplication(distributed);
-  EXPECT_TRUE(at_.replica.log.wait_for("application_warning", "application=app", "distrib"));
+  EXPECT_TRUE(master_.replica.log.wait_for("application_warning", "application=app", "distrib"));
   EXPECT_THROW(admin_->patchApplication("app", true), IceGrid::PatchException);
   EXPECT_THROW(admin_->patchServer("app-server1", true), IceGrid::PatchException);
 }

@@ -22,12 +22,12 @@ constexpr int logout_timeout_ms = 2'000;
 error admin_call_error() {
   try {
     throw;
-  } catch (const IceGrid::ApplicationNotExistException& missing) {
-    return {errc::not_found, fmt::format("the registry has no application '{}'", missing.name)};
-  } catch (const IceGrid::DeploymentException& refused) {
-    return {errc::conflict, to_one_line(refused.reason)};
-  } catch (const IceGrid::AccessDeniedException& locked) {
-    return {errc::locked, fmt::format("the session of '{}' holds the registry's update lock", locked.lockUserId)};
+  } catch (const IceGrid::ApplicationNotExistException& exception) {
+    return {errc::not_found, fmt::format("the registry has no application '{}'", exception.name)};
+  } catch (const IceGrid::DeploymentException& exception) {
+    return {errc::conflict, to_one_line(exception.reason)};
+  } catch (const IceGrid::AccessDeniedException& exception) {
+    return {errc::locked, fmt::format("the session of '{}' holds the registry's update lock", exception.lockUserId)};
   } catch (const Ice::Exception&) {
     return to_error(std::current_exception());
   }
@@ -64,10 +64,10 @@ result<void> request_change(const IceGrid::AdminPrx& admin, const Call& call) {
 std::shared_ptr<IceGrid::RegistryPrx> find_registry_object(IceGrid::LocatorPrx& locator, const std::string& replica) {
   const std::string name = replica.empty() || replica == "Master" ? "Registry" : "Registry-" + replica;
   try {
-    const auto found = locator.findObjectById({name, locator.ice_getIdentity().category});
-    if (!found) return nullptr;
-    found->ice_invocationTimeout(login_timeout_ms)->ice_ping();
-    return Ice::uncheckedCast<IceGrid::RegistryPrx>(found);
+    const auto proxy = locator.findObjectById({name, locator.ice_getIdentity().category});
+    if (!proxy) return nullptr;
+    proxy->ice_invocationTimeout(login_timeout_ms)->ice_ping();
+    return Ice::uncheckedCast<IceGrid::RegistryPrx>(proxy);
   } catch (const Ice::ObjectNotFoundException&) {
     return nullptr;
   }
@@ -86,10 +86,10 @@ bool logs_in_by_certificate(Ice::Properties& properties) {
   return properties.getPropertyAsInt("IceGridAdmin.AuthenticateUsingSSL") > 0;
 }
 
-std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const IceGrid::RegistryPrx& found,
+std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const IceGrid::RegistryPrx& registry_proxy,
                                                                Ice::Properties& properties) {
   // A password should not travel in the clear if the registry has a secure endpoint.
-  const auto registry = found.ice_preferSecure(true)->ice_invocationTimeout(admin_request_timeout_ms);
+  const auto registry = registry_proxy.ice_preferSecure(true)->ice_invocationTimeout(admin_request_timeout_ms);
   const auto session =
       logs_in_by_certificate(properties)
           ? registry->createAdminSessionFromSecureConnection()
@@ -109,16 +109,16 @@ std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const IceGrid::Re
 
 result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose) {
   const std::string replica = communicator->getProperties()->getProperty("IceGridAdmin.Replica");
-  const bool takes_any = replica.empty() && session_purpose == purpose::for_reading;
-  const std::string unnamed = takes_any ? "the registry" : "the master";
-  const std::string peer = replica.empty() ? unnamed : fmt::format("the replica '{}'", replica);
-  const auto configured = Ice::uncheckedCast<IceGrid::LocatorPrx>(communicator->getDefaultLocator());
-  if (!configured) {
+  const bool accepts_any_replica = replica.empty() && session_purpose == purpose::for_reading;
+  const std::string default_peer = accepts_any_replica ? "the registry" : "the master";
+  const std::string peer = replica.empty() ? default_peer : fmt::format("the replica '{}'", replica);
+  const auto default_locator = Ice::uncheckedCast<IceGrid::LocatorPrx>(communicator->getDefaultLocator());
+  if (!default_locator) {
     return fail(errc::invalid_argument, "Ice.Default.Locator is not set; set it as for any client of the registry");
   }
   try {
-    const auto locator = configured->ice_invocationTimeout(login_timeout_ms);
-    const auto registry = takes_any ? find_master_or_any(*locator) : find_registry_object(*locator, replica);
+    const auto locator = default_locator->ice_invocationTimeout(login_timeout_ms);
+    const auto registry = accepts_any_replica ? find_master_or_any(*locator) : find_registry_object(*locator, replica);
     if (!registry) return fail(errc::unavailable, "{} cannot be reached: the locator does not know it", peer);
     admin_client client{create_admin_session(*registry, *communicator->getProperties())};
     client.admin_ = client.session_->getAdmin()->ice_invocationTimeout(admin_request_timeout_ms);
@@ -127,14 +127,14 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
       client.admin_ = client.admin_->ice_fixed(connection);
     }
     return client;
-  } catch (const IceGrid::PermissionDeniedException& denied) {
-    const bool by_certificate = logs_in_by_certificate(*communicator->getProperties());
+  } catch (const IceGrid::PermissionDeniedException& exception) {
+    const bool uses_certificate = logs_in_by_certificate(*communicator->getProperties());
     return fail(errc::permission_denied, "{} refused to create an administrative session: {} (check {})", peer,
-                denied.reason.empty() ? "it does not accept the credentials" : denied.reason,
-                by_certificate ? "IceSSL.CertFile" : "IceGridAdmin.Username and IceGridAdmin.Password");
+                exception.reason.empty() ? "it does not accept the credentials" : exception.reason,
+                uses_certificate ? "IceSSL.CertFile" : "IceGridAdmin.Username and IceGridAdmin.Password");
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "{} cannot be reached: {} (the locator is '{}')", peer,
-                to_text(std::current_exception()), configured->ice_toString());
+                to_text(std::current_exception()), default_locator->ice_toString());
   }
 }
 
@@ -157,17 +157,17 @@ result<IceGrid::ApplicationInfo> admin_client::application(const std::string& na
 result<std::vector<IceGrid::ApplicationInfo>> admin_client::applications() const {
   const auto names = application_names();
   if (!names) return fail(names.error());
-  std::vector<IceGrid::ApplicationInfo> all;
+  std::vector<IceGrid::ApplicationInfo> infos;
   for (const std::string& name : *names) {
-    auto stored = application(name);
-    if (stored) {
-      all.push_back(*std::move(stored));
-    } else if (stored.error().code != errc::not_found) {  // another administrator may just have removed it
-      return fail(stored.error());
+    auto info = application(name);
+    if (info) {
+      infos.push_back(*std::move(info));
+    } else if (info.error().code != errc::not_found) {  // another administrator may just have removed it
+      return fail(info.error());
     }
   }
-  std::ranges::stable_sort(all, {}, &IceGrid::ApplicationInfo::createTime);
-  return all;
+  std::ranges::stable_sort(infos, {}, &IceGrid::ApplicationInfo::createTime);
+  return infos;
 }
 
 result<IceGrid::ApplicationDescriptor> admin_client::default_templates() const {
@@ -178,14 +178,14 @@ result<IceGrid::ServerState> admin_client::server_state(const std::string& id) c
   return request_value([&] { return admin_->getServerState(id); });
 }
 
-result<void> admin_client::add(const IceGrid::ApplicationDescriptor& added) const {
-  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) { admin.addApplication(added); });
+result<void> admin_client::add(const IceGrid::ApplicationDescriptor& descriptor) const {
+  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) { admin.addApplication(descriptor); });
 }
 
-result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& changed, restarts policy) const {
+result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy) const {
   return request_change(*admin_, [&](IceGrid::AdminPrx& admin) {
-    if (policy == restarts::refused) return admin.syncApplicationWithoutRestart(changed);
-    admin.syncApplication(changed);
+    if (policy == restarts::refused) return admin.syncApplicationWithoutRestart(descriptor);
+    admin.syncApplication(descriptor);
   });
 }
 

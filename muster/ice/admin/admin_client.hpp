@@ -43,9 +43,9 @@ class admin_client {
   [[nodiscard]] result<IceGrid::ApplicationDescriptor> default_templates() const;
   [[nodiscard]] result<IceGrid::ServerState> server_state(const std::string& id) const;
 
-  [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& added) const;
+  [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& descriptor) const;
   /// Replaces the application with this name.
-  [[nodiscard]] result<void> sync(const IceGrid::ApplicationDescriptor& changed, restarts policy) const;
+  [[nodiscard]] result<void> sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy) const;
   [[nodiscard]] result<void> remove(const std::string& name) const;
 
  private:

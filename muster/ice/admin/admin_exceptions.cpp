@@ -42,15 +42,15 @@ std::exception_ptr to_permission_denied(const std::string& reason) {
   return std::make_exception_ptr(IceGrid::PermissionDeniedException{reason});
 }
 
-std::string to_denial_text(const std::exception_ptr& thrown) {
+std::string to_denial_text(const std::exception_ptr& exception) {
   try {
-    std::rethrow_exception(thrown);
-  } catch (const IceGrid::PermissionDeniedException& denied) {
-    return to_one_line(denied.reason);
-  } catch (const Glacier2::CannotCreateSessionException& denied) {
-    return to_one_line(denied.reason);
+    std::rethrow_exception(exception);
+  } catch (const IceGrid::PermissionDeniedException& denial) {
+    return to_one_line(denial.reason);
+  } catch (const Glacier2::CannotCreateSessionException& denial) {
+    return to_one_line(denial.reason);
   } catch (...) {
-    return to_text(thrown);
+    return to_text(exception);
   }
 }
 

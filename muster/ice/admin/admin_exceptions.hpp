@@ -35,7 +35,7 @@ template <typename Select, typename Response>
 [[nodiscard]] auto reply_callback_selecting(Select select, Response response,
                                             std::function<void(std::exception_ptr)> exception) {
   return reply_callback(
-      [select, response = std::move(response)](const auto& whole) { response(std::invoke(select, whole)); },
+      [select, response = std::move(response)](const auto& value) { response(std::invoke(select, value)); },
       std::move(exception));
 }
 
@@ -44,6 +44,6 @@ template <typename Select, typename Response>
 
 /// The `reason` member of an exception that denies a session, in one line. `to_text` would omit the reason, because Ice
 /// does not print it. For all other exceptions this function returns the result of `to_text`.
-[[nodiscard]] std::string to_denial_text(const std::exception_ptr& thrown);
+[[nodiscard]] std::string to_denial_text(const std::exception_ptr& exception);
 
 }  // namespace muster::ice

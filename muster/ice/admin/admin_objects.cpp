@@ -19,11 +19,11 @@ IceGrid::ObjectInfo to_info(const Ice::CommunicatorPtr& communicator, const loca
 }
 
 // Runs on the background thread, because converting a long list takes a while.
-void answer_list(const session_host& host, const std::vector<locator::object_entry>& entries,
-                 std::string_view operation, const std::function<void(const IceGrid::ObjectInfoSeq&)>& response) {
-  std::size_t bytes = 0;
-  for (const auto& entry : entries) bytes += entry.proxy.size() + entry.type.size() + 5;
-  log_if_large_reply(host.communicator(), operation, bytes);
+void answer_objects(const session_host& host, const std::vector<locator::object_entry>& entries,
+                    std::string_view operation, const std::function<void(const IceGrid::ObjectInfoSeq&)>& response) {
+  std::size_t reply_bytes = 0;
+  for (const auto& entry : entries) reply_bytes += entry.proxy.size() + entry.type.size() + 5;
+  log_if_large_reply(host.communicator(), operation, reply_bytes);
   IceGrid::ObjectInfoSeq infos;
   infos.reserve(entries.size());
   for (const auto& entry : entries) infos.push_back(to_info(host.communicator(), entry));
@@ -36,13 +36,14 @@ void admin_servant::addObjectAsync(std::shared_ptr<Ice::ObjectPrx> object, done 
                                    const Ice::Current&) {
   const auto proxy = to_encoded(object);
   const registry::administration::done answer = reply_callback(std::move(response), std::move(exception));
-  const auto allowed = administration().may_add_object(proxy);
-  if (!allowed) return answer(registry::refuse(allowed.error()));
-  const auto bound = static_cast<int>(host_->settings().requests.probe_timeout.count());
-  probe_type(object, host_->locator(), bound, [self = shared_from_this(), proxy, answer](result<std::string> type) {
-    if (!type) return answer(registry::refuse(type.error()));
-    self->administration().add_object(self->session_, proxy, *std::move(type), answer);
-  });
+  const auto permission = administration().may_add_object(proxy);
+  if (!permission) return answer(registry::refuse(permission.error()));
+  const auto timeout_ms = static_cast<int>(host_->settings().requests.probe_timeout.count());
+  probe_type(object, host_->locator(), timeout_ms,
+             [self = shared_from_this(), proxy, answer](result<std::string> type) {
+               if (!type) return answer(registry::refuse(type.error()));
+               self->administration().add_object(self->session_, proxy, *std::move(type), answer);
+             });
 }
 
 void admin_servant::addObjectWithTypeAsync(std::shared_ptr<Ice::ObjectPrx> object, std::string type, done response,
@@ -64,10 +65,10 @@ void admin_servant::removeObjectAsync(Ice::Identity id, done response, exception
 
 void admin_servant::getObjectInfoAsync(Ice::Identity id, reply<IceGrid::ObjectInfo> response,
                                        exception_callback exception, const Ice::Current&) const {
-  const auto at = snapshot();
-  const auto found = locator::find_object_entry(at->view, catalog::view_of(id));
-  if (found) {
-    response(to_info(host_->communicator(), *found));
+  const auto state = snapshot();
+  const auto entry = locator::find_object_entry(state->view, catalog::view_of(id));
+  if (entry) {
+    response(to_info(host_->communicator(), *entry));
   } else {
     exception(std::make_exception_ptr(IceGrid::ObjectNotRegisteredException{id}));
   }
@@ -77,8 +78,8 @@ void admin_servant::getObjectInfosByTypeAsync(std::string type, reply<IceGrid::O
                                               exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, type = std::move(type), response = std::move(response)] {
-        const auto at = host->service().current();
-        answer_list(*host, locator::list_objects_of_type(at->view, type), "getObjectInfosByType", response);
+        const auto state = host->service().current();
+        answer_objects(*host, locator::list_objects_of_type(state->view, type), "getObjectInfosByType", response);
       },
       exception);
 }
@@ -87,9 +88,9 @@ void admin_servant::getAllObjectInfosAsync(std::string expression, reply<IceGrid
                                            exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, expression = std::move(expression), response = std::move(response)] {
-        const auto at = host->service().current();
-        answer_list(*host, locator::list_objects(at->view, locator::pattern{expression}), "getAllObjectInfos",
-                    response);
+        const auto state = host->service().current();
+        answer_objects(*host, locator::list_objects(state->view, locator::pattern{expression}), "getAllObjectInfos",
+                       response);
       },
       exception);
 }

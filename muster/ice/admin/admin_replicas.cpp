@@ -28,8 +28,8 @@ void admin_servant::pingRegistryAsync(std::string name, std::function<void(bool)
 
 void admin_servant::getRegistryInfoAsync(std::string name, reply<IceGrid::RegistryInfo> response,
                                          exception_callback exception, const Ice::Current&) const {
-  const auto at = snapshot();
-  if (const auto* replica = at->replicas->find(name)) {
+  const auto state = snapshot();
+  if (const auto* replica = state->replicas->find(name)) {
     response(IceGrid::RegistryInfo{name, replica->host});
   } else {
     exception(no_such_registry(name));
@@ -64,10 +64,10 @@ void admin_servant::shutdownRegistryAsync(std::string name, done response, excep
 // In the order of Ice 3.7: the other replicas by name, then this one.
 void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, exception_callback,
                                              const Ice::Current&) const {
-  const auto at = snapshot();
+  const auto state = snapshot();
   const auto& own_name = host_->settings().replica_name;
   Ice::StringSeq names;
-  for (const auto& replica : at->replicas->replicas) {
+  for (const auto& replica : state->replicas->replicas) {
     if (replica.objects.name != own_name) names.push_back(replica.objects.name);
   }
   std::ranges::sort(names);

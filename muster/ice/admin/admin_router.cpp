@@ -21,51 +21,52 @@ std::string admin_category(const std::string& instance, registry::process_kind k
 }
 
 void admin_router::waiting_calls::add(const Ice::Identity& target) {
-  const auto refusal = [](std::size_t count, std::string_view targets) {
+  const auto limit_exception = [](std::size_t count, std::string_view targets) {
     return Ice::UnknownException{
         __FILE__, __LINE__,
         fmt::format("{} calls from this client or router to {} are already waiting", count, targets)};
   };
   const std::lock_guard lock{mutex_};
-  if (total_ == waiting_calls_max) throw refusal(total_, "administrative objects");
-  auto& of_target = by_target_[target];
-  if (of_target == waiting_calls_per_target_max) throw refusal(of_target, fmt::format("'{}'", target.name));
-  ++of_target;
+  if (total_ == waiting_calls_max) throw limit_exception(total_, "administrative objects");
+  auto& target_count = count_by_target_[target];
+  if (target_count == waiting_calls_per_target_max)
+    throw limit_exception(target_count, fmt::format("'{}'", target.name));
+  ++target_count;
   ++total_;
 }
 
 void admin_router::waiting_calls::remove(const Ice::Identity& target) {
   const std::lock_guard lock{mutex_};
-  if (--by_target_.at(target) == 0) by_target_.erase(target);
+  if (--count_by_target_.at(target) == 0) count_by_target_.erase(target);
   --total_;
 }
 
-admin_router::admin_router(const open_adapters& open, std::shared_ptr<registry::administration> administration)
-    : settings_{open.settings},
-      log_{open.log},
+admin_router::admin_router(const open_adapters& adapters, std::shared_ptr<registry::administration> administration)
+    : settings_{adapters.settings},
+      log_{adapters.log},
       administration_{std::move(administration)},
-      adapter_of_routers_{open.admin_session_manager.get()} {
+      glacier2_adapter_{adapters.admin_session_manager.get()} {
   using registry::process_kind;
   for (const auto kind : {process_kind::server, process_kind::node, process_kind::replica}) {
-    kinds_.emplace(admin_category(settings_.instance_name, kind), kind);
+    kind_by_category_.emplace(admin_category(settings_.instance_name, kind), kind);
   }
 }
 
-std::shared_ptr<admin_router> admin_router::serve(const open_adapters& open,
+std::shared_ptr<admin_router> admin_router::serve(const open_adapters& adapters,
                                                   std::shared_ptr<registry::administration> administration) {
-  auto router = std::make_shared<admin_router>(open, std::move(administration));
-  for (const auto& [category, kind] : router->kinds_) {
-    open.client->addDefaultServant(router, category);
-    if (open.admin_session_manager) open.admin_session_manager->addDefaultServant(router, category);
+  auto router = std::make_shared<admin_router>(adapters, std::move(administration));
+  for (const auto& [category, kind] : router->kind_by_category_) {
+    adapters.client->addDefaultServant(router, category);
+    if (adapters.admin_session_manager) adapters.admin_session_manager->addDefaultServant(router, category);
   }
   return router;
 }
 
 void admin_router::add_session(const session_owner& owner, const registry::requester& session) {
   const std::lock_guard lock{mutex_};
-  auto& known = callers_[{owner.connection, owner.certificate}];
-  if (!known) known = std::make_shared<caller>();
-  known->sessions.emplace(session.id, session);
+  auto& entry = callers_[{owner.connection, owner.certificate}];
+  if (!entry) entry = std::make_shared<caller>();
+  entry->sessions.emplace(session.id, session);
 }
 
 void admin_router::remove_session(const session_owner& owner, session::session_id id) {
@@ -79,7 +80,7 @@ void admin_router::remove_session(const session_owner& owner, session::session_i
 std::pair<std::shared_ptr<admin_router::caller>, registry::requester> admin_router::identify(
     const Ice::Current& current) const {
   if (current.con) {
-    const bool is_router = current.adapter.get() == adapter_of_routers_;
+    const bool is_router = current.adapter.get() == glacier2_adapter_;
     const auto key = is_router ? owner_key{nullptr, peer_certificate(current.con)} : owner_key{current.con, ""};
     const std::lock_guard lock{mutex_};
     if (const auto found = callers_.find(key); found != callers_.end()) {
@@ -94,14 +95,14 @@ std::pair<std::shared_ptr<admin_router::caller>, registry::requester> admin_rout
 
 void admin_router::ice_invokeAsync(byte_range parameters, std::function<void(bool, const byte_range&)> response,
                                    std::function<void(std::exception_ptr)> exception, const Ice::Current& current) {
-  const auto [known, by] = identify(current);
-  known->waiting.add(current.id);
+  const auto [sender, requester] = identify(current);
+  sender->waiting.add(current.id);
   auto trace = event{severity::info, "admin_request_routed"}
-                   .with("user", by.user)
+                   .with("user", requester.user)
                    .with("target", current.id.name)
                    .with("facet", current.facet)
                    .with("operation", current.operation);
-  auto answer = [log = settings_.trace.admin > 0 ? &log_ : nullptr, from = known, target = current.id,
+  auto answer = [log = settings_.trace.admin > 0 ? &log_ : nullptr, from = sender, target = current.id,
                  trace = std::move(trace), response = std::move(response),
                  exception = std::move(exception)](const registry::admin_result<node_protocol::facet_reply>& outcome) {
     from->waiting.remove(target);
@@ -109,7 +110,7 @@ void admin_router::ice_invokeAsync(byte_range parameters, std::function<void(boo
     if (outcome) return response(outcome->is_ok, to_range(outcome->results));
     exception(std::make_exception_ptr(Ice::ObjectNotExistException{__FILE__, __LINE__}));
   };
-  administration_->call_facet(by, {kinds_.at(current.id.category), current.id.name},
+  administration_->call_facet(requester, {kind_by_category_.at(current.id.category), current.id.name},
                               to_facet_call(to_view(parameters), current), std::move(answer));
 }
 

@@ -24,9 +24,9 @@ class admin_router final : public Ice::BlobjectArrayAsync {
  public:
   using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
 
-  admin_router(const open_adapters& open, std::shared_ptr<registry::administration> administration);
+  admin_router(const open_adapters& adapters, std::shared_ptr<registry::administration> administration);
   /// Makes a router and adds it to the adapters that serve administrative sessions.
-  [[nodiscard]] static std::shared_ptr<admin_router> serve(const open_adapters& open,
+  [[nodiscard]] static std::shared_ptr<admin_router> serve(const open_adapters& adapters,
                                                            std::shared_ptr<registry::administration> administration);
 
   /// The owner may send requests through this `admin_router` until all its sessions are removed.
@@ -47,7 +47,7 @@ class admin_router final : public Ice::BlobjectArrayAsync {
 
    private:
     std::mutex mutex_;
-    std::map<Ice::Identity, std::size_t> by_target_;
+    std::map<Ice::Identity, std::size_t> count_by_target_;
     std::size_t total_{0};
   };
   struct caller {
@@ -63,8 +63,8 @@ class admin_router final : public Ice::BlobjectArrayAsync {
   const config::registry_settings& settings_;
   event_log& log_;
   const std::shared_ptr<registry::administration> administration_;
-  const Ice::ObjectAdapter* const adapter_of_routers_;
-  std::map<std::string, registry::process_kind> kinds_;  ///< by category
+  const Ice::ObjectAdapter* const glacier2_adapter_;
+  std::map<std::string, registry::process_kind> kind_by_category_;
 
   mutable std::mutex mutex_;
   std::map<owner_key, std::shared_ptr<caller>> callers_;

@@ -10,8 +10,8 @@ namespace muster::ice {
 
 void admin_servant::answer_admin(const registry::process_name& process, const proxy_reply& response,
                                  const exception_callback& exception) const {
-  const auto known = administration().host_of(process);
-  known ? response(access_->admin_of(process)) : exception(to_admin_exception(known.error()));
+  const auto process_host = administration().host_of(process);
+  process_host ? response(access_->admin_of(process)) : exception(to_admin_exception(process_host.error()));
 }
 
 void admin_servant::in_background(task work, const exception_callback& exception) const {
@@ -22,9 +22,9 @@ void admin_servant::in_background(task work, const exception_callback& exception
 
 void admin_servant::answer_names(const session_host& host, const Ice::StringSeq& names, std::string_view operation,
                                  const reply<Ice::StringSeq>& response) {
-  std::size_t bytes = 0;
-  for (const auto& name : names) bytes += name.size() + (name.size() < 255 ? 1 : 5);
-  log_if_large_reply(host.communicator(), operation, bytes);
+  std::size_t reply_bytes = 0;
+  for (const auto& name : names) reply_bytes += name.size() + (name.size() < 255 ? 1 : 5);
+  log_if_large_reply(host.communicator(), operation, reply_bytes);
   response(names);
 }
 

@@ -42,10 +42,10 @@ void admin_servant::getServerAdminCategoryAsync(reply<std::string> response, exc
 void admin_servant::getServerAdminAsync(std::string id, proxy_reply response, exception_callback exception,
                                         const Ice::Current&) const {
   // As in IceGrid, the server's node must be reachable.
-  const auto if_reachable = [&](const std::shared_ptr<Ice::ObjectPrx>& proxy) {
+  const auto reply_if_reachable = [&](const std::shared_ptr<Ice::ObjectPrx>& proxy) {
     administration().server_status(id, reply_callback([response, proxy] { response(proxy); }, exception));
   };
-  answer_admin({registry::process_kind::server, id}, if_reachable, exception);
+  answer_admin({registry::process_kind::server, id}, reply_if_reachable, exception);
 }
 
 void admin_servant::enableServerAsync(std::string id, bool enabled, done response, exception_callback exception,
@@ -76,9 +76,9 @@ void admin_servant::getAllServerIdsAsync(reply<Ice::StringSeq> response, excepti
                                          const Ice::Current&) const {
   in_background(
       [host = host_, response = std::move(response)] {
-        const auto at = host->service().current();
+        const auto state = host->service().current();
         Ice::StringSeq ids;
-        for (const auto& server : at->view.state.servers()) ids.emplace_back(server.id());
+        for (const auto& server : state->view.state.servers()) ids.emplace_back(server.id());
         std::ranges::sort(ids);
         answer_names(*host, ids, "getAllServerIds", response);
       },

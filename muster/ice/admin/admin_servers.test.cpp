@@ -21,52 +21,52 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-/// Answers pings, and keeps all other messages for the test.
+/// Answers pings, and stores all other messages for the test.
 class fake_node final : public registry::node_transport {
  public:
   void connect(registry::node_registry& replica) {
     replica_ = &replica;
     replica.attach(*this);
     prng random{1};
-    say(protocol::hello{.incarnation = uuid::random(random),
-                        .facts = {"node1", "Linux", "box", "6.1", "#1", "x86_64", "/data", 8, 2}});
+    send_to_replica(protocol::hello{.incarnation = uuid::random(random),
+                                    .facts = {"node1", "Linux", "box", "6.1", "#1", "x86_64", "/data", 8, 2}});
     (void)next<protocol::welcome>();
-    say(protocol::subscription{});
-    say(protocol::applied{next<protocol::assignment>().number});
-    say(protocol::report{});
+    send_to_replica(protocol::subscription{});
+    send_to_replica(protocol::applied{next<protocol::assignment>().number});
+    send_to_replica(protocol::report{});
   }
   void disconnect() { replica_->handle_closed(link); }
-  void say(protocol::to_replica message) { replica_->handle_message(link, "box:1", std::move(message)); }
+  void send_to_replica(protocol::to_replica message) { replica_->handle_message(link, "box:1", std::move(message)); }
 
   /// Waits for the next message of this type.
   template <typename Message>
   [[nodiscard]] Message next() {
-    std::optional<Message> taken;
+    std::optional<Message> next_message;
     EXPECT_TRUE(tests::eventually([&] {
       const std::lock_guard lock{mutex_};
-      for (; !taken && read_ < received_.size(); ++read_) {
-        if (const auto* message = std::get_if<Message>(&received_[read_])) taken = *message;
+      for (; !next_message && read_index_ < received_.size(); ++read_index_) {
+        if (const auto* message = std::get_if<Message>(&received_[read_index_])) next_message = *message;
       }
-      return taken.has_value();
+      return next_message.has_value();
     }));
-    return taken.value();
+    return next_message.value();
   }
 
   /// Answers the next request, which must be of this type.
   template <typename Command>
   Command reply(std::optional<error> failure = {}) {
     const auto request = next<protocol::request>();
-    say(protocol::reply{request.id, std::move(failure)});
+    send_to_replica(protocol::reply{request.id, std::move(failure)});
     return std::get<Command>(request.content);
   }
 
   void send(protocol::link_id, const protocol::to_node& message) override {
     const protocol::pong pong{{1.0F, 5.0F, 15.0F}};
-    if (std::holds_alternative<protocol::ping>(message)) return say(pong);
+    if (std::holds_alternative<protocol::ping>(message)) return send_to_replica(pong);
     const auto* request = std::get_if<protocol::request>(&message);
     if (request != nullptr && std::holds_alternative<protocol::ping_node>(request->content)) {
-      say(pong);
-      return say(protocol::reply{request->id});
+      send_to_replica(pong);
+      return send_to_replica(protocol::reply{request->id});
     }
     const std::lock_guard lock{mutex_};
     received_.push_back(message);
@@ -79,7 +79,7 @@ class fake_node final : public registry::node_transport {
   registry::node_registry* replica_{nullptr};
   std::mutex mutex_;
   std::vector<protocol::to_node> received_;
-  std::size_t read_{0};
+  std::size_t read_index_{0};
 };
 
 class admin_servers : public ::testing::Test {
@@ -90,15 +90,15 @@ class admin_servers : public ::testing::Test {
     servers() = {descriptor::sample::server("up"), descriptor::sample::server("down")};
     servers()[0]->pwd = "${node.data}/work";
     admin_->addApplication(app_);
-    node_.connect(at_.replica.service().nodes());
-    node_.say(protocol::report{
+    node_.connect(master_.replica.service().nodes());
+    node_.send_to_replica(protocol::report{
         {{.id = "up", .state = protocol::server_state::active, .pid = 42}, {.id = "down", .is_enabled = false}}});
     EXPECT_TRUE(admin_->pingNode("node1"));
   }
 
   IceGrid::ServerDescriptorSeq& servers() { return app_.nodes["node1"].servers; }
   void apply(std::future<void> change, std::vector<std::string> failures = {}) {
-    node_.say(protocol::applied{node_.next<protocol::assignment>().number, std::move(failures)});
+    node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number, std::move(failures)});
     change.get();
   }
   std::string refusal_without_restart() {
@@ -112,8 +112,8 @@ class admin_servers : public ::testing::Test {
   }
 
   fake_node node_;
-  administered_replica at_;
-  administrator joe_{at_};
+  administered_replica master_;
+  administrator joe_{master_};
   std::shared_ptr<IceGrid::AdminPrx> admin_{joe_.admin()};
   IceGrid::ApplicationDescriptor app_;
 };
@@ -131,21 +131,21 @@ TEST_F(admin_servers, and_their_node_are_described_as_the_node_reported_them) {
   EXPECT_EQ(admin_->getNodeHostname("node1"), "box");
   EXPECT_EQ(admin_->getNodeProcessorSocketCount("node1"), 2);
   auto removal = admin_->removeApplicationAsync("app");
-  node_.say(protocol::applied{node_.next<protocol::assignment>().number});  // The servers have stopped.
+  node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number});  // The servers have stopped.
   apply(std::move(removal));
   EXPECT_THAT(admin_->getAllNodeNames(), ElementsAre("node1")) << "a connected node needs no application";
 }
 
 TEST_F(admin_servers, get_commands_through_their_node) {
-  auto enabled = admin_->enableServerAsync("up", false);
+  auto enable_reply = admin_->enableServerAsync("up", false);
   EXPECT_FALSE(node_.reply<protocol::enable_server>().is_enabled);
-  enabled.get();
-  auto signalled = admin_->sendSignalAsync("up", "HUP");
+  enable_reply.get();
+  auto signal_reply = admin_->sendSignalAsync("up", "HUP");
   EXPECT_EQ(node_.reply<protocol::signal_server>().signal, "HUP");
-  signalled.get();
-  auto started = admin_->startServerAsync("down");
+  signal_reply.get();
+  auto start_reply = admin_->startServerAsync("down");
   EXPECT_EQ(node_.reply<protocol::start_server>().server, "down");
-  started.get();
+  start_reply.get();
 }
 
 TEST_F(admin_servers, report_a_failed_command_with_the_exception_that_the_admin_operation_declares) {
@@ -158,10 +158,10 @@ TEST_F(admin_servers, report_a_failed_command_with_the_exception_that_the_admin_
                                                               errc::io_error)}) {
     EXPECT_EQ(reason, "the node's reason");
   }
-  auto stopped = admin_->stopServerAsync("up");
+  auto stop_reply = admin_->stopServerAsync("up");
   (void)node_.next<protocol::request>();
   node_.disconnect();
-  EXPECT_THROW(stopped.get(), IceGrid::NodeUnreachableException);
+  EXPECT_THROW(stop_reply.get(), IceGrid::NodeUnreachableException);
 }
 
 TEST_F(admin_servers, delay_the_answer_to_a_change_until_their_silent_node_disconnects) {
@@ -175,7 +175,7 @@ TEST_F(admin_servers, delay_the_answer_to_a_change_until_their_silent_node_disco
   EXPECT_EQ(change.wait_for(std::chrono::seconds{0}), std::future_status::timeout);
   node_.disconnect();
   EXPECT_NO_THROW(change.get());
-  EXPECT_TRUE(at_.replica.log.wait_for("change_unconfirmed", "application=app", "node=node1"));
+  EXPECT_TRUE(master_.replica.log.wait_for("change_unconfirmed", "application=app", "node=node1"));
 }
 
 TEST_F(admin_servers, that_cannot_be_installed_are_named_and_can_be_changed_again) {
@@ -187,7 +187,7 @@ TEST_F(admin_servers, that_cannot_be_installed_are_named_and_can_be_changed_agai
               HasSubstr("node `node1' does not have server `new'"));
   servers().pop_back();
   auto removal = admin_->syncApplicationWithoutRestartAsync(app_);
-  node_.say(protocol::applied{node_.next<protocol::assignment>().number});  // The server has stopped.
+  node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number});  // The server has stopped.
   EXPECT_NO_THROW(apply(std::move(removal)));
 }
 
@@ -210,15 +210,15 @@ TEST_F(admin_servers, are_removed_without_a_restart_only_if_they_are_known_to_be
 
 TEST_F(admin_servers, are_not_restarted_by_a_change_without_restart_that_races_with_another) {
   // The test blocks the strand, so that the replica receives both changes before it commits the first.
-  std::promise<void> sent;
-  at_.replica.service().describe(
-      [released = sent.get_future().share()](const replication::status&) { released.wait(); });
-  const auto original = std::exchange(servers()[0]->exe, "/bin/other");
+  std::promise<void> both_sent;
+  master_.replica.service().describe(
+      [released = both_sent.get_future().share()](const replication::status&) { released.wait(); });
+  const auto original_exe = std::exchange(servers()[0]->exe, "/bin/other");
   auto first = admin_->syncApplicationAsync(app_);
-  servers()[0]->exe = original;
+  servers()[0]->exe = original_exe;
   auto second = admin_->syncApplicationWithoutRestartAsync(app_);
   admin_->ice_ping();  // Requests are dispatched in order, so both have arrived.
-  sent.set_value();
+  both_sent.set_value();
   apply(std::move(first));
   EXPECT_THAT(reason_of<DeploymentException>([&] { second.get(); }), HasSubstr("`up'"));
 }

@@ -20,9 +20,9 @@ using ::testing::HasSubstr;
 
 class admin_session : public ::testing::Test {
  protected:
-  administered_replica at_;
-  administrator joe_{at_};
-  administrator ann_{at_};
+  administered_replica master_;
+  administrator joe_{master_};
+  administrator ann_{master_};
 };
 
 TEST_F(admin_session, answers_as_icegrid_does) {
@@ -62,14 +62,14 @@ TEST_F(admin_session, exists_only_for_the_connection_that_made_it) {
 TEST_F(admin_session, leaves_nothing_behind_when_it_is_destroyed) {
   const auto session = joe_.session();
   const auto admin = session->getAdmin();
-  EXPECT_TRUE(at_.serves(session));
+  EXPECT_TRUE(master_.serves(session));
   session->destroy();
-  EXPECT_FALSE(at_.serves(session));
-  EXPECT_FALSE(at_.serves(admin));
+  EXPECT_FALSE(master_.serves(session));
+  EXPECT_FALSE(master_.serves(admin));
   EXPECT_THROW(session->destroy(), Ice::ObjectNotExistException);
   EXPECT_THROW(session->keepAlive(), Ice::ObjectNotExistException);
   EXPECT_THROW((void)admin->getAllApplicationNames(), Ice::ObjectNotExistException);
-  EXPECT_TRUE(at_.replica.log.wait_for("session_ended", "kind=administrative", "user=joe"));
+  EXPECT_TRUE(master_.replica.log.wait_for("session_ended", "kind=administrative", "user=joe"));
 }
 
 TEST_F(admin_session, ends_with_its_connection_and_releases_its_lock) {
@@ -79,18 +79,18 @@ TEST_F(admin_session, ends_with_its_connection_and_releases_its_lock) {
   session->startUpdate();
   EXPECT_EQ(reason_of<AccessDeniedException>([&] { ann_.session()->startUpdate(); }), "joe");
   joe_.break_connection();
-  EXPECT_TRUE(at_.replica.log.wait_for("session_ended", "user=joe"));
-  EXPECT_TRUE(at_.replica.log.wait_for("session_ended", "user=eve"));
-  EXPECT_FALSE(at_.serves(session));
-  EXPECT_FALSE(at_.serves(second));
-  EXPECT_FALSE(at_.serves(admin));
+  EXPECT_TRUE(master_.replica.log.wait_for("session_ended", "user=joe"));
+  EXPECT_TRUE(master_.replica.log.wait_for("session_ended", "user=eve"));
+  EXPECT_FALSE(master_.serves(session));
+  EXPECT_FALSE(master_.serves(second));
+  EXPECT_FALSE(master_.serves(admin));
   EXPECT_NO_THROW(ann_.session()->startUpdate());
 }
 
 TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions_are_applied) {
   const auto session = joe_.session();
-  auto& service = at_.replica.service();
-  std::promise<void> lock_asked;
+  auto& service = master_.replica.service();
+  std::promise<void> lock_requested;
   std::promise<void> lock_acquired;
   std::promise<void> change_proposed;
   // Another session passes the lock check. Joe then acquires the lock before that session's change is applied, so the
@@ -98,18 +98,18 @@ TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions
   service.sessions().when_not_locked(
       session::session_id{12345},
       [&] {
-        lock_asked.get_future().wait();
+        lock_requested.get_future().wait();
         service.describe([&](const replication::status&) {
           lock_acquired.set_value();
           change_proposed.get_future().wait();
         });
         service.propose(catalog::set_adapter{"late", "", catalog::encoded_proxy::indirect({"o", ""}, "")},
-                        [](const result<replication::serial>& done) { EXPECT_TRUE(done); });
+                        [](const result<replication::serial>& outcome) { EXPECT_TRUE(outcome); });
       },
       [](const session::access_denied&) { ADD_FAILURE(); });
   auto lock = session->startUpdateAsync();
   (void)session->getReplicaName();  // Requests are dispatched in order, so `startUpdate` has arrived.
-  lock_asked.set_value();
+  lock_requested.set_value();
   lock_acquired.get_future().wait();
   (void)session->getReplicaName();
   EXPECT_EQ(lock.wait_for(std::chrono::seconds{0}), std::future_status::timeout) << "the answer came too early";
@@ -120,22 +120,22 @@ TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions
 
 TEST_F(admin_session, logs_a_denial) {
   EXPECT_EQ(reason_of<PermissionDeniedException>([&] { (void)joe_.session(""); }), "empty user id");
-  EXPECT_TRUE(at_.replica.log.wait_for("session_denied", "kind=administrative", "empty user id"));
+  EXPECT_TRUE(master_.replica.log.wait_for("session_denied", "kind=administrative", "empty user id"));
 }
 
 TEST_F(admin_session, holds_a_lock_on_applications_only) {
-  const auto joes = joe_.session("joe");
-  const auto anns = ann_.session("ann");
-  const auto admin = anns->getAdmin();
-  EXPECT_EQ(reason_of<AccessDeniedException>([&] { anns->finishUpdate(); }), "");
-  const int serial = joes->startUpdate();
-  EXPECT_EQ(joes->startUpdate(), serial) << "the holder may acquire it again";
+  const auto joe_session = joe_.session("joe");
+  const auto ann_session = ann_.session("ann");
+  const auto admin = ann_session->getAdmin();
+  EXPECT_EQ(reason_of<AccessDeniedException>([&] { ann_session->finishUpdate(); }), "");
+  const int serial = joe_session->startUpdate();
+  EXPECT_EQ(joe_session->startUpdate(), serial) << "the holder may acquire it again";
 
   const auto app = descriptor::sample::application("app");
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = "app";
-  EXPECT_EQ(reason_of<AccessDeniedException>([&] { anns->startUpdate(); }), "joe");
-  EXPECT_EQ(reason_of<AccessDeniedException>([&] { anns->finishUpdate(); }), "joe");
+  EXPECT_EQ(reason_of<AccessDeniedException>([&] { ann_session->startUpdate(); }), "joe");
+  EXPECT_EQ(reason_of<AccessDeniedException>([&] { ann_session->finishUpdate(); }), "joe");
   EXPECT_EQ(reason_of<AccessDeniedException>([&] { admin->addApplication(app); }), "joe");
   EXPECT_EQ(reason_of<AccessDeniedException>([&] { admin->syncApplication(app); }), "joe");
   EXPECT_EQ(reason_of<AccessDeniedException>([&] { admin->syncApplicationWithoutRestart(app); }), "joe");
@@ -144,12 +144,12 @@ TEST_F(admin_session, holds_a_lock_on_applications_only) {
   EXPECT_NO_THROW(admin->addObjectWithType(ann_.proxy("free:tcp -h 127.0.0.1 -p 1"), "::T"));
   EXPECT_NO_THROW(admin->removeObject({"free", ""}));
 
-  EXPECT_NO_THROW(joes->getAdmin()->addApplication(app));
-  EXPECT_NO_THROW(joes->finishUpdate());
+  EXPECT_NO_THROW(joe_session->getAdmin()->addApplication(app));
+  EXPECT_NO_THROW(joe_session->finishUpdate());
   EXPECT_NO_THROW(admin->removeApplication("app"));
-  joes->startUpdate();
-  joes->destroy();
-  EXPECT_NO_THROW(anns->startUpdate()) << "the lock is released when its session ends";
+  joe_session->startUpdate();
+  joe_session->destroy();
+  EXPECT_NO_THROW(ann_session->startUpdate()) << "the lock is released when its session ends";
 }
 
 TEST_F(admin_session, calls_its_observer_while_another_session_makes_changes) {
@@ -197,18 +197,18 @@ TEST_F(admin_session, leaks_no_memory_over_thousands_of_sessions_on_one_connecti
     session->destroy();
   };
   const auto before = bytes_after(500, cycle);
-  const auto lines = at_.replica.log.lines().size();
+  const auto lines_before = master_.replica.log.lines().size();
   const auto after = bytes_after(2000, cycle);
   // The test's log keeps two lines in memory for each session. A line takes about 100 bytes with its allocations.
-  const auto recorded = (at_.replica.log.lines().size() - lines) * 160;
-  EXPECT_LT(after, before + recorded + 64UL * 1024) << "bytes in use grew with the number of past sessions";
+  const auto log_bytes = (master_.replica.log.lines().size() - lines_before) * 160;
+  EXPECT_LT(after, before + log_bytes + 64UL * 1024) << "bytes in use grew with the number of past sessions";
 }
 
 TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
   // The Ice run time frees closed connections when it next looks for idle ones, here twice a second.
-  administered_replica at{
+  administered_replica master{
       accepts_all_users({{"IceGrid.Registry.Trace.Session", "0"}, {"IceGrid.Registry.Client.ACM.Timeout", "1"}})};
-  const administrator joe{at};
+  const administrator joe{master};
   int number = 0;
   const auto cycle = [&] {
     const auto registry =
@@ -224,7 +224,7 @@ TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
     while (!condition() && std::chrono::steady_clock::now() < deadline) joe.registry()->ice_ping();
     return condition();
   };
-  const auto all_ended = [&] { return at.replica.metrics.sessions[metrics::session_kind::admin].value() == 0; };
+  const auto all_ended = [&] { return master.replica.metrics.sessions[metrics::session_kind::admin].value() == 0; };
   (void)bytes_after(100, cycle);
   ASSERT_TRUE(becomes_true(all_ended));
   const auto before = mallinfo2().uordblks;
@@ -235,37 +235,37 @@ TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
 }
 
 TEST(admin_session_with_a_1_s_timeout, ends_without_a_keep_alive) {
-  administered_replica at{
+  administered_replica master{
       accepts_all_users({{"IceGrid.Registry.SessionTimeout", "1"}, {"IceGrid.Registry.Client.ACM.Timeout", "60"}})};
-  const administrator joe{at};
+  const administrator joe{master};
   EXPECT_EQ(joe.registry()->getSessionTimeout(), 1);
   const auto session = joe.session();
-  ASSERT_TRUE(at.replica.log.wait_for("session_ended", "user=joe"));
+  ASSERT_TRUE(master.replica.log.wait_for("session_ended", "user=joe"));
   EXPECT_THROW(session->keepAlive(), Ice::ObjectNotExistException);
-  EXPECT_FALSE(at.serves(session));
+  EXPECT_FALSE(master.serves(session));
 }
 
 TEST(admin_session_with_a_2_s_timeout, lives_while_it_is_kept_alive_or_pinged) {
-  administered_replica at{
+  administered_replica master{
       accepts_all_users({{"IceGrid.Registry.SessionTimeout", "2"}, {"IceGrid.Registry.Client.ACM.Timeout", "60"}})};
-  const administrator joe{at};
-  const administrator ann{at};
-  const administrator bob{at};
-  const auto kept = joe.session();
+  const administrator joe{master};
+  const administrator ann{master};
+  const administrator bob{master};
+  const auto kept_alive = joe.session();
   const auto pinged = ann.session();
   const auto silent = bob.session();  // made last, so it would end last if all three timed out
   EXPECT_TRUE(tests::eventually([&] {
-    kept->keepAlive();
+    kept_alive->keepAlive();
     pinged->ice_ping();
-    return !at.serves(silent);
+    return !master.serves(silent);
   }));
-  EXPECT_TRUE(at.serves(kept));
-  EXPECT_TRUE(at.serves(pinged));
+  EXPECT_TRUE(master.serves(kept_alive));
+  EXPECT_TRUE(master.serves(pinged));
 }
 
 TEST(registry_without_verifiers, names_the_missing_property) {
-  administered_replica at{{}};
-  const administrator joe{at};
+  administered_replica master{{}};
+  const administrator joe{master};
   auto& registry = *joe.registry();
   EXPECT_EQ(reason_of<PermissionDeniedException>([&] { (void)registry.createSession("joe", ""); }),
             "no permissions verifier configured, use the property\n`IceGrid.Registry.PermissionsVerifier' to "
@@ -282,17 +282,17 @@ TEST(registry_without_verifiers, names_the_missing_property) {
 }
 
 TEST(registry_with_verifiers, explains_why_it_refuses_a_session) {
-  administered_replica at{
+  administered_replica master{
       accepts_all_users({{"IceGrid.Registry.AdminSSLPermissionsVerifier", "T/NullSSLPermissionsVerifier"},
                          {"IceGrid.Registry.SSLPermissionsVerifier", "T/NullSSLPermissionsVerifier"},
                          {"IceGrid.Registry.PermissionsVerifier", "nobody:tcp -h 127.0.0.1 -p 1"}})};
-  const administrator joe{at};
+  const administrator joe{master};
   auto& registry = *joe.registry();
   EXPECT_EQ(reason_of<PermissionDeniedException>([&] { (void)registry.createAdminSession("", "secret"); }),
             "empty user id");
   EXPECT_EQ(reason_of<PermissionDeniedException>([&] { (void)registry.createSession("joe", ""); }),
             "internal server error");
-  EXPECT_TRUE(at.replica.log.wait_for("permissions_verifier_failed", "ConnectionRefused"));
+  EXPECT_TRUE(master.replica.log.wait_for("permissions_verifier_failed", "ConnectionRefused"));
   EXPECT_EQ(reason_of<PermissionDeniedException>([&] { (void)registry.createAdminSessionFromSecureConnection(); }),
             "not ssl connection");
   EXPECT_EQ(reason_of<PermissionDeniedException>([&] { (void)registry.createSessionFromSecureConnection(); }),
@@ -300,8 +300,8 @@ TEST(registry_with_verifiers, explains_why_it_refuses_a_session) {
 }
 
 TEST(registry_with_verifiers, limits_the_sessions_of_each_kind) {
-  administered_replica at{accepts_all_users({{"Muster.Registry.SessionsMax", "2"}})};
-  const administrator joe{at};
+  administered_replica master{accepts_all_users({{"Muster.Registry.SessionsMax", "2"}})};
+  const administrator joe{master};
   const auto first = joe.session();
   const auto second = joe.session();
   EXPECT_THAT(reason_of<PermissionDeniedException>([&] { (void)joe.session(); }), HasSubstr("2 administrative"));

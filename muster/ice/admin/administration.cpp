@@ -31,58 +31,59 @@ class missing_object_watch final : public Ice::ServantLocator {
 
 // Wraps the objects that all clients share, such as the locator, so that a request to one of them keeps alive the
 // sessions of the connection on which it arrives.
-void watch_shared_objects(const open_adapters& open, const session_host& host) {
-  const auto watch = [&](const Ice::ObjectAdapterPtr& adapter, const Ice::Identity& id) {
+void watch_shared_objects(const open_adapters& adapters, const session_host& host) {
+  const auto add_keep_alive = [&](const Ice::ObjectAdapterPtr& adapter, const Ice::Identity& id) {
     adapter->add(host.with_keep_alive(adapter->remove(id)), id);
   };
-  const auto& instance = open.settings.instance_name;
-  watch(open.client, {"Locator", instance});
-  watch(open.client, {"Locator-" + open.settings.replica_name, instance});
-  watch(open.client, {"Query", instance});
-  watch(open.client, {"LocatorFinder", "Ice"});
-  watch(open.server, {"LocatorRegistry", instance});
+  const auto& instance = adapters.settings.instance_name;
+  add_keep_alive(adapters.client, {"Locator", instance});
+  add_keep_alive(adapters.client, {"Locator-" + adapters.settings.replica_name, instance});
+  add_keep_alive(adapters.client, {"Query", instance});
+  add_keep_alive(adapters.client, {"LocatorFinder", "Ice"});
+  add_keep_alive(adapters.server, {"LocatorRegistry", instance});
   using registry::process_kind;
   for (const auto kind : {process_kind::server, process_kind::node, process_kind::replica}) {
     const auto category = admin_category(instance, kind);
-    open.client->addDefaultServant(host.with_keep_alive(open.client->removeDefaultServant(category)), category);
+    adapters.client->addDefaultServant(host.with_keep_alive(adapters.client->removeDefaultServant(category)), category);
   }
-  open.client->addServantLocator(std::make_shared<missing_object_watch>(host.connections()), "");
+  adapters.client->addServantLocator(std::make_shared<missing_object_watch>(host.connections()), "");
 }
 
 }  // namespace
 
-result<void> add_administration(const open_adapters& open, verifier_sources passwords,
+result<void> add_administration(const open_adapters& adapters, verifier_sources passwords,
                                 registry::template_reader read_templates) {
-  passwords.locator = open.locator;
-  auto verifiers = make_verifiers(open.communicator, open.settings, passwords);
+  passwords.locator = adapters.locator;
+  auto verifiers = make_verifiers(adapters.communicator, adapters.settings, passwords);
   if (!verifiers) return fail(std::move(verifiers).error());
 
   const registry::administration::ports ports{
-      .service = open.service,
-      .log = open.log,
+      .service = adapters.service,
+      .log = adapters.log,
       .wall_clock_ms = [] { return IceUtil::Time::now(IceUtil::Time::Realtime).toMilliSeconds(); },
       .make_uuid = [] { return Ice::generateUUID(); },
       .read_templates = std::move(read_templates),
   };
   const auto host =
-      std::make_shared<session_host>(open, std::make_shared<registry::administration>(open.settings, ports));
-  const auto& settings = open.settings;
+      std::make_shared<session_host>(adapters, std::make_shared<registry::administration>(adapters.settings, ports));
+  const auto& settings = adapters.settings;
   const auto& instance = settings.instance_name;
   // The names of a slave's objects end with the replica's name.
   const auto suffix = settings.is_master() ? std::string{} : "-" + settings.replica_name;
 
-  open.client->add(host->with_keep_alive(std::make_shared<registry_servant>(host, *std::move(verifiers), open.client)),
-                   {"Registry" + suffix, instance});
-  watch_shared_objects(open, *host);
-  if (open.session_manager && settings.is_master()) {
-    const auto& adapter = open.session_manager;
+  adapters.client->add(
+      host->with_keep_alive(std::make_shared<registry_servant>(host, *std::move(verifiers), adapters.client)),
+      {"Registry" + suffix, instance});
+  watch_shared_objects(adapters, *host);
+  if (adapters.session_manager && settings.is_master()) {
+    const auto& adapter = adapters.session_manager;
     adapter->add(std::make_shared<session_manager>(host, session::session_kind::client, adapter),
                  {"SessionManager", instance});
     adapter->add(std::make_shared<ssl_session_manager>(host, session::session_kind::client, adapter),
                  {"SSLSessionManager", instance});
   }
-  if (open.admin_session_manager) {
-    const auto& adapter = open.admin_session_manager;
+  if (adapters.admin_session_manager) {
+    const auto& adapter = adapters.admin_session_manager;
     adapter->add(std::make_shared<session_manager>(host, session::session_kind::admin, adapter),
                  {"AdminSessionManager" + suffix, instance});
     adapter->add(std::make_shared<ssl_session_manager>(host, session::session_kind::admin, adapter),

@@ -13,7 +13,7 @@ namespace muster::ice {
 /// `passwords` and the verifiers that the settings name decide who gets a session. This replica's own locator resolves
 /// the verifiers' indirect proxies. If a verifier's proxy cannot be parsed, the call fails with `invalid_argument` and
 /// names the property.
-[[nodiscard]] result<void> add_administration(const open_adapters& open, verifier_sources passwords = {},
+[[nodiscard]] result<void> add_administration(const open_adapters& adapters, verifier_sources passwords = {},
                                               registry::template_reader read_templates = {});
 
 }  // namespace muster::ice

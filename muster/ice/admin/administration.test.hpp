@@ -15,11 +15,11 @@ namespace muster::ice {
 
 /// Properties of a replica that accepts all users and logs its sessions.
 inline config::property_map accepts_all_users(const config::property_map& extra = {}) {
-  config::property_map all{{"IceGrid.Registry.PermissionsVerifier", "T/NullPermissionsVerifier"},
-                           {"IceGrid.Registry.AdminPermissionsVerifier", "T/NullPermissionsVerifier"},
-                           {"IceGrid.Registry.Trace.Session", "1"}};
-  for (const auto& [name, value] : extra) all[name] = value;
-  return all;
+  config::property_map properties{{"IceGrid.Registry.PermissionsVerifier", "T/NullPermissionsVerifier"},
+                                  {"IceGrid.Registry.AdminPermissionsVerifier", "T/NullPermissionsVerifier"},
+                                  {"IceGrid.Registry.Trace.Session", "1"}};
+  for (const auto& [name, value] : extra) properties[name] = value;
+  return properties;
 }
 
 /// A replica with administration, in the test's process.
@@ -29,11 +29,11 @@ class administered_replica {
       const config::property_map& properties = accepts_all_users(),
       std::shared_ptr<tests::store_content> content = std::make_shared<tests::store_content>())
       : replica{properties,
-                {[this](const open_adapters& open) {
-                  client_adapter = open.client;
-                  session_manager = open.session_manager;
-                  admin_session_manager = open.admin_session_manager;
-                  return add_administration(open);
+                {[this](const open_adapters& adapters) {
+                  client_adapter = adapters.client;
+                  session_manager = adapters.session_manager;
+                  admin_session_manager = adapters.admin_session_manager;
+                  return add_administration(adapters);
                 }},
                 std::move(content)} {
     replica.wait_until_ready();
@@ -53,8 +53,8 @@ class administered_replica {
 /// An administrative client. It has its own communicator, so it shares no connection with other clients.
 class administrator {
  public:
-  explicit administrator(administered_replica& at, const std::string& registry = "T/Registry") {
-    registry_ = Ice::checkedCast<IceGrid::RegistryPrx>(proxy(at.replica.client_proxy(registry)));
+  explicit administrator(administered_replica& target, const std::string& registry = "T/Registry") {
+    registry_ = Ice::checkedCast<IceGrid::RegistryPrx>(proxy(target.replica.client_proxy(registry)));
   }
 
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy(const std::string& text) const {
@@ -75,10 +75,10 @@ class administrator {
  private:
   // With a timeout of 0 the Ice run time forgets closed connections immediately, not at its next search for idle ones.
   static Ice::InitializationData without_idle_connections() {
-    Ice::InitializationData start;
-    start.properties = Ice::createProperties();
-    start.properties->setProperty("Ice.ACM.Client.Timeout", "0");
-    return start;
+    Ice::InitializationData init_data;
+    init_data.properties = Ice::createProperties();
+    init_data.properties->setProperty("Ice.ACM.Client.Timeout", "0");
+    return init_data;
   }
 
   const Ice::CommunicatorHolder client_{without_idle_connections()};
@@ -91,13 +91,13 @@ template <typename Refusal, typename Call>
 std::string reason_of(Call&& call) {
   try {
     call();
-  } catch (const Refusal& refused) {
-    if constexpr (requires { refused.reason; }) {
-      return refused.reason;
-    } else if constexpr (requires { refused.lockUserId; }) {
-      return refused.lockUserId;
+  } catch (const Refusal& exception) {
+    if constexpr (requires { exception.reason; }) {
+      return exception.reason;
+    } else if constexpr (requires { exception.lockUserId; }) {
+      return exception.lockUserId;
     } else {
-      return refused.unknown;
+      return exception.unknown;
     }
   }
   return "nothing was thrown";

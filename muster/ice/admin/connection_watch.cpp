@@ -25,12 +25,12 @@ void connection_watch::add_client(const Ice::ConnectionPtr& connection, session:
   if (timeout_ == duration::zero()) return;
   // Ice would close an idle connection before the session's time is up. By default it would also send
   // heartbeats on a timer while a request waits, for example for an allocation. So switch off both behaviours.
-  const auto configured = connection->getACM();
-  const bool is_default = configured.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
+  const auto original_acm = connection->getACM();
+  const bool is_default = original_acm.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
   connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff,
-                     is_default ? Ice::ACMHeartbeat::HeartbeatOff : configured.heartbeat);
+                     is_default ? Ice::ACMHeartbeat::HeartbeatOff : original_acm.heartbeat);
   const std::lock_guard lock{mutex_};
-  connections_.at(connection).configured_acm = configured;
+  connections_.at(connection).configured_acm = original_acm;
 }
 
 void connection_watch::add_router(const Ice::ConnectionPtr& connection, session::session_id id,
@@ -48,24 +48,24 @@ bool connection_watch::add(const Ice::ConnectionPtr& connection, session::sessio
     callbacks.emplace(id, std::move(on_closed));
   }
   // Ice also calls this if the connection is closed already, so no session misses the close.
-  connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
-    if (const auto self = weak.lock()) self->handle_closed(closed);
+  connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed_connection) {
+    if (const auto self = weak.lock()) self->handle_closed(closed_connection);
   });
   return is_first;
 }
 
 void connection_watch::remove(const Ice::ConnectionPtr& connection, session::session_id id) {
-  std::optional<Ice::ACM> configured;
+  std::optional<Ice::ACM> original_acm;
   {
     const std::lock_guard lock{mutex_};
     const auto found = connections_.find(connection);
     if (found == connections_.end()) return;
     found->second.on_closed.erase(id);
     if (!found->second.on_closed.empty()) return;
-    configured = found->second.configured_acm;
+    original_acm = found->second.configured_acm;
     connections_.erase(found);
   }
-  if (configured) connection->setACM(Ice::nullopt, configured->close, configured->heartbeat);
+  if (original_acm) connection->setACM(Ice::nullopt, original_acm->close, original_acm->heartbeat);
 }
 
 void connection_watch::handle_request(const Ice::Current& current) {
@@ -77,14 +77,14 @@ void connection_watch::handle_request(const Ice::Current& current) {
 }
 
 void connection_watch::answer_heartbeats(const Ice::ConnectionPtr& connection) {
-  connection->setHeartbeatCallback([weak = weak_from_this()](const Ice::ConnectionPtr& alive) {
-    if (const auto self = weak.lock()) self->renew(alive);
-    send_heartbeat(alive);
+  connection->setHeartbeatCallback([weak = weak_from_this()](const Ice::ConnectionPtr& sender) {
+    if (const auto self = weak.lock()) self->renew(sender);
+    send_heartbeat(sender);
   });
 }
 
 bool connection_watch::renew(const Ice::ConnectionPtr& connection) {
-  std::vector<session::session_id> alive;
+  std::vector<session::session_id> ids;
   {
     const std::lock_guard lock{mutex_};
     const auto found = connections_.find(connection);
@@ -95,14 +95,14 @@ bool connection_watch::renew(const Ice::ConnectionPtr& connection) {
     // interval is shorter than that extra half.
     found->second.next_renewal =
         now + (timeout_ == duration::zero() ? renewal_interval_max : std::min(timeout_ / 8, renewal_interval_max));
-    for (const auto& [id, callback] : found->second.on_closed) alive.push_back(id);
+    for (const auto& [id, callback] : found->second.on_closed) ids.push_back(id);
   }
-  sessions_.renew(std::move(alive));
+  sessions_.renew(std::move(ids));
   return true;
 }
 
 void connection_watch::handle_closed(const Ice::ConnectionPtr& connection) {
-  decltype(watched::on_closed) callbacks;
+  decltype(connection_state::on_closed) callbacks;
   {
     const std::lock_guard lock{mutex_};
     const auto found = connections_.find(connection);

@@ -39,7 +39,7 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
   void handle_answer(const Ice::ConnectionPtr& connection) { renew(connection); }
 
  private:
-  struct watched {
+  struct connection_state {
     std::map<session::session_id, std::function<void()>> on_closed;
     std::optional<Ice::ACM> configured_acm;  ///< the original settings, while this class overrides them
     instant next_renewal{};
@@ -56,7 +56,7 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
   registry::session_registry& sessions_;
   const duration timeout_;
   std::mutex mutex_;  // No other lock is taken, and no callback called, under it.
-  std::map<Ice::ConnectionPtr, watched> connections_;
+  std::map<Ice::ConnectionPtr, connection_state> connections_;
 };
 
 }  // namespace muster::ice

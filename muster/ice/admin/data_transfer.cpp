@@ -20,15 +20,15 @@ namespace {
 constexpr std::string_view hex_proxy_prefix = "bytes:";
 /// An icegriddb file is in Ice's encoding 1.1. It contains this string, the version of Ice, the lists of applications,
 /// adapters, objects and internal objects (of nodes and replicas), and a serial for each table.
-constexpr std::string_view icegriddb_mark = "IceGrid";
+constexpr std::string_view icegriddb_magic = "IceGrid";
 using table_serials = std::map<std::string, long long>;
 
 result<catalog::encoded_proxy> read_proxy_text(const Ice::CommunicatorPtr& communicator, const std::string& text) {
   if (text.starts_with(hex_proxy_prefix) && text.size() % 2 == 0 &&
       text.find_first_not_of("0123456789abcdef", hex_proxy_prefix.size()) == std::string::npos) {
     bytes content;
-    for (std::size_t at = hex_proxy_prefix.size(); at < text.size(); at += 2) {
-      (void)std::from_chars(&text[at], &text[at + 2], content.emplace_back(), 16);
+    for (std::size_t i = hex_proxy_prefix.size(); i < text.size(); i += 2) {
+      (void)std::from_chars(&text[i], &text[i + 2], content.emplace_back(), 16);
     }
     return catalog::encoded_proxy::read(content);
   }
@@ -42,8 +42,8 @@ result<catalog::encoded_proxy> read_proxy_text(const Ice::CommunicatorPtr& commu
 std::string write_proxy_text(const Ice::CommunicatorPtr& communicator, byte_view encoded) {
   if (const auto proxy = to_proxy(communicator, encoded)) {
     std::string text = communicator->proxyToString(*proxy);
-    const auto again = read_proxy_text(communicator, text);
-    if (again && std::ranges::equal(again->content(), encoded)) return text;
+    const auto decoded = read_proxy_text(communicator, text);
+    if (decoded && std::ranges::equal(decoded->content(), encoded)) return text;
   }
   return fmt::format("{}{:02x}", hex_proxy_prefix, fmt::join(encoded, ""));
 }
@@ -69,11 +69,12 @@ void remove_own_objects(IceGrid::ObjectInfoSeq& objects) {
   });
 }
 
-IceGrid::AdapterInfoSeq dynamic_adapters(IceGrid::AdminPrx& admin, const catalog::state& deployed) {
+IceGrid::AdapterInfoSeq dynamic_adapters(IceGrid::AdminPrx& admin, const catalog::state& deployed_state) {
   IceGrid::AdapterInfoSeq out;
-  const auto listed = admin.getAllAdapterIds();
-  for (const auto& id : std::set<std::string>{listed.begin(), listed.end()}) {
-    if (deployed.find_deployed_adapter(id) != nullptr || deployed.find_replica_group(id) != nullptr) continue;
+  const auto ids = admin.getAllAdapterIds();
+  for (const auto& id : std::set<std::string>{ids.begin(), ids.end()}) {
+    if (deployed_state.find_deployed_adapter(id) != nullptr || deployed_state.find_replica_group(id) != nullptr)
+      continue;
     try {
       // For the id of a replica group, this call returns the members. They are skipped here, because each is also
       // listed under its own id.
@@ -97,8 +98,8 @@ transfer::proxy_text_codec make_proxy_text_codec(const Ice::CommunicatorPtr& com
 result<transfer::registry_data> read_registry(const admin_client& client, const transfer::proxy_text_codec& proxies) {
   auto applications = client.applications();
   if (!applications) return fail(applications.error());
-  const auto deployed = transfer::build_catalog(*applications);
-  if (!deployed) return fail(deployed.error());
+  const auto deployed_state = transfer::build_catalog(*applications);
+  if (!deployed_state) return fail(deployed_state.error());
   transfer::registry_data out{*std::move(applications), {}, {}};
   try {
     IceGrid::AdminPrx& admin = *client.proxy();
@@ -107,9 +108,9 @@ result<transfer::registry_data> read_registry(const admin_client& client, const 
     std::erase_if(objects, [&](const IceGrid::ObjectInfo& object) {
       if (!object.proxy) return true;
       const auto id = object.proxy->ice_getIdentity();
-      return id.category == instance || deployed->find_object(catalog::view_of(id)) != nullptr;
+      return id.category == instance || deployed_state->find_object(catalog::view_of(id)) != nullptr;
     });
-    add_registrations(out, objects, dynamic_adapters(admin, *deployed), proxies);
+    add_registrations(out, objects, dynamic_adapters(admin, *deployed_state), proxies);
     return out;
   } catch (const Ice::Exception&) {
     return fail(to_error(std::current_exception()));
@@ -117,16 +118,16 @@ result<transfer::registry_data> read_registry(const admin_client& client, const 
 }
 
 bool is_icegriddb_file(byte_view content) {
-  return content.size() > icegriddb_mark.size() && content.front() == icegriddb_mark.size() &&
-         std::ranges::equal(content.subspan(1, icegriddb_mark.size()), icegriddb_mark);
+  return content.size() > icegriddb_magic.size() && content.front() == icegriddb_magic.size() &&
+         std::ranges::equal(content.subspan(1, icegriddb_magic.size()), icegriddb_magic);
 }
 
 result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& communicator, byte_view content) {
   try {
     Ice::InputStream in{communicator, Ice::Encoding_1_1, to_range(content)};
-    std::string mark;
+    std::string magic;
     Ice::Int version = 0;
-    in.readAll(mark, version);
+    in.readAll(magic, version);
     if (version / 100 != 306 && version / 100 != 307) {
       return fail(errc::incompatible, "icegriddb {}.{} wrote this file; only 3.6 and 3.7 are supported",
                   version / 10000, version / 100 % 100);
@@ -153,7 +154,7 @@ bytes write_icegriddb_file(const Ice::CommunicatorPtr& communicator, const catal
   Ice::OutputStream out{communicator, Ice::Encoding_1_1};
   IceGrid::ApplicationInfoSeq applications;
   for (const auto& application : state.applications()) applications.push_back(*application.info);
-  out.writeAll(std::string{icegriddb_mark}, Ice::Int{ICE_INT_VERSION}, applications);
+  out.writeAll(std::string{icegriddb_magic}, Ice::Int{ICE_INT_VERSION}, applications);
   out.writeSize(static_cast<Ice::Int>(state.adapters().size()));
   for (const auto& adapter : state.adapters()) {
     out.write(std::string{adapter.id()});

@@ -22,16 +22,16 @@ void call_facet(const std::shared_ptr<Ice::ObjectPrx>& object, const node_protoc
   constexpr auto timeout_ms = static_cast<int>(std::chrono::milliseconds{node_protocol::facet_call_timeout}.count());
   Ice::Context context;
   for (const auto& [name, value] : call.context) context[name] = value;
-  const auto answered = [done](bool is_ok, std::pair<const Ice::Byte*, const Ice::Byte*> results) {
+  const auto on_reply = [done](bool is_ok, std::pair<const Ice::Byte*, const Ice::Byte*> results) {
     done(node_protocol::inspection_result{node_protocol::facet_reply{is_ok, bytes(results.first, results.second)}});
   };
-  const auto failed = [done](const std::exception_ptr& failure) { done(fail(to_error(failure))); };
+  const auto on_failed = [done](const std::exception_ptr& exception) { done(fail(to_error(exception))); };
   try {
     const auto target = object->ice_facet(call.facet)->ice_twoway()->ice_invocationTimeout(timeout_ms);
     target->ice_invokeAsync(call.operation, static_cast<Ice::OperationMode>(call.mode), to_range(call.parameters),
-                            answered, failed, nullptr, context);
+                            on_reply, on_failed, nullptr, context);
   } catch (const Ice::LocalException&) {
-    failed(std::current_exception());
+    on_failed(std::current_exception());
   }
 }
 

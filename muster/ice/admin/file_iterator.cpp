@@ -22,17 +22,20 @@ Ice::StringSeq to_chunk_lines(std::string_view text) {
 /// Clients ask for as many bytes as their Ice.MessageSizeMax allows, so the registry returns a little less, to leave
 /// room for the headers of the reply.
 std::uint32_t chunk_bytes_for(int size) {
-  constexpr std::uint32_t least_message_bytes = 1024;
+  constexpr std::uint32_t message_bytes_min = 1024;
   constexpr std::uint32_t header_bytes = 64;
-  const auto asked = std::min(static_cast<std::uint32_t>(size), node_protocol::chunk_bytes_max);
-  return asked < least_message_bytes ? asked : asked - header_bytes;
+  const auto requested_bytes = std::min(static_cast<std::uint32_t>(size), node_protocol::chunk_bytes_max);
+  return requested_bytes < message_bytes_min ? requested_bytes : requested_bytes - header_bytes;
 }
 
 }  // namespace
 
 file_iterator::file_iterator(std::shared_ptr<session_host> host, registry::process_name owner,
-                             node_protocol::file_read next, std::function<void()> on_destroy)
-    : host_{std::move(host)}, owner_{std::move(owner)}, on_destroy_{std::move(on_destroy)}, next_{std::move(next)} {}
+                             node_protocol::file_read next_read, std::function<void()> on_destroy)
+    : host_{std::move(host)},
+      owner_{std::move(owner)},
+      on_destroy_{std::move(on_destroy)},
+      next_read_{std::move(next_read)} {}
 
 void file_iterator::readAsync(int size, std::function<void(bool, const Ice::StringSeq&)> response,
                               session_host::exception_callback exception, const Ice::Current&) {
@@ -44,14 +47,14 @@ void file_iterator::readAsync(int size, std::function<void(bool, const Ice::Stri
         fmt::format("cannot read {} bytes; the size must be at least {}", size, node_protocol::chunk_bytes_min));
   }
   if (is_reading_.exchange(true)) return refuse("this iterator is still reading; wait for the answer to each read");
-  next_.bytes_max = chunk_bytes_for(size);
+  next_read_.bytes_max = chunk_bytes_for(size);
   auto answer = [self = shared_from_this(), response = std::move(response),
                  refuse](const registry::admin_result<node_protocol::file_chunk>& chunk) {
-    if (chunk) self->next_.from = chunk->next;
+    if (chunk) self->next_read_.from = chunk->next;
     self->is_reading_ = false;
     chunk ? response(chunk->is_at_end, to_chunk_lines(chunk->text)) : refuse(chunk.error().cause.message);
   };
-  host_->administration().read_file(owner_, next_, std::move(answer));
+  host_->administration().read_file(owner_, next_read_, std::move(answer));
 }
 
 void file_iterator::destroyAsync(std::function<void()> response, session_host::exception_callback,

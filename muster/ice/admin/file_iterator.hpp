@@ -15,8 +15,8 @@ namespace muster::ice {
 /// `read` at a time.
 class file_iterator final : public IceGrid::FileIterator, public std::enable_shared_from_this<file_iterator> {
  public:
-  /// `next` names the file and the place at which the first read begins.
-  file_iterator(std::shared_ptr<session_host> host, registry::process_name owner, node_protocol::file_read next,
+  /// `next_read` names the file and the offset at which the first read begins.
+  file_iterator(std::shared_ptr<session_host> host, registry::process_name owner, node_protocol::file_read next_read,
                 std::function<void()> on_destroy);
 
   void readAsync(int size, std::function<void(bool, const Ice::StringSeq&)> response,
@@ -29,7 +29,7 @@ class file_iterator final : public IceGrid::FileIterator, public std::enable_sha
   const registry::process_name owner_;
   const std::function<void()> on_destroy_;
   std::atomic<bool> is_reading_{false};
-  node_protocol::file_read next_;  ///< only the read in progress uses it
+  node_protocol::file_read next_read_;  ///< only the read in progress uses it
 };
 
 }  // namespace muster::ice

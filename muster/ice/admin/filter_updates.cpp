@@ -7,8 +7,8 @@
 namespace muster::ice {
 
 void filter_updates::update(update_done done) {
-  if (!health_) {
-    if (done) done(health_);
+  if (!status_) {
+    if (done) done(status_);
     return;
   }
   if (done) next_round_.push_back(std::move(done));
@@ -42,16 +42,16 @@ void filter_updates::advance() {
 }
 
 void filter_updates::fetch_set(session::filter_kind kind) {
-  const auto keep = [self = shared_from_this(), kind](const std::shared_ptr<Ice::ObjectPrx>& set) {
+  const auto on_fetched = [self = shared_from_this(), kind](const std::shared_ptr<Ice::ObjectPrx>& set) {
     self->ports_.strand.post([self, kind, set] {
       self->sets_.emplace(kind, set);
       self->advance();
     });
   };
   switch (kind) {
-    case session::filter_kind::identity: ports_.control->identitiesAsync(keep, failure_handler()); break;
-    case session::filter_kind::adapter: ports_.control->adapterIdsAsync(keep, failure_handler()); break;
-    case session::filter_kind::category: ports_.control->categoriesAsync(keep, failure_handler()); break;
+    case session::filter_kind::identity: ports_.control->identitiesAsync(on_fetched, failure_handler()); break;
+    case session::filter_kind::adapter: ports_.control->adapterIdsAsync(on_fetched, failure_handler()); break;
+    case session::filter_kind::category: ports_.control->categoriesAsync(on_fetched, failure_handler()); break;
   }
 }
 
@@ -63,8 +63,8 @@ void filter_updates::send(const session::filter_call& call, const std::shared_pt
     });
   };
   const auto on_failed = failure_handler();
-  const auto invoke = [&](const auto& typed, const auto& items) {
-    call.is_add ? typed->addAsync(items, on_done, on_failed) : typed->removeAsync(items, on_done, on_failed);
+  const auto invoke = [&](const auto& typed_set, const auto& items) {
+    call.is_add ? typed_set->addAsync(items, on_done, on_failed) : typed_set->removeAsync(items, on_done, on_failed);
   };
   if (call.kind == session::filter_kind::identity) {
     Ice::IdentitySeq identities;
@@ -78,16 +78,16 @@ void filter_updates::send(const session::filter_call& call, const std::shared_pt
 }
 
 std::function<void(std::exception_ptr)> filter_updates::failure_handler() {
-  return [self = shared_from_this()](const std::exception_ptr& why) {
-    self->ports_.strand.post([self, cause = to_text(why)] { self->fail_all(cause); });
+  return [self = shared_from_this()](const std::exception_ptr& exception) {
+    self->ports_.strand.post([self, cause = to_text(exception)] { self->fail_all(cause); });
   };
 }
 
 void filter_updates::fail_all(const std::string& cause) {
-  health_ = fail(errc::unavailable, "the router's filters cannot be set: {}", cause);
-  ports_.on_failed(health_.error());
+  status_ = fail(errc::unavailable, "the router's filters cannot be set: {}", cause);
+  ports_.on_failed(status_.error());
   for (auto* round : {&this_round_, &next_round_}) {
-    for (const auto& done : std::exchange(*round, {})) done(health_);
+    for (const auto& done : std::exchange(*round, {})) done(status_);
   }
 }
 

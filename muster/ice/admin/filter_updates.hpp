@@ -29,8 +29,8 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
     std::function<void(const error&)> on_failed;
   };
 
-  filter_updates(ports used, session::filter_entries permanent)
-      : ports_{std::move(used)}, filter_{std::move(permanent)} {}
+  filter_updates(ports dependencies, session::filter_entries permanent_entries)
+      : ports_{std::move(dependencies)}, filter_{std::move(permanent_entries)} {}
 
   /// Calls `done`, which may be empty, once the router's filters match the session's current allocations.
   void update(update_done done);
@@ -50,7 +50,7 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
   std::vector<update_done> this_round_;
   std::vector<update_done> next_round_;
   bool is_outdated_{false};
-  result<void> health_;
+  result<void> status_;
 };
 
 }  // namespace muster::ice

@@ -42,51 +42,51 @@ struct observer_parameters {
 
   /// All nodes, or only the named one.
   [[nodiscard]] IceGrid::NodeDynamicInfoSeq nodes(const deployment::grid_state& grid,
-                                                  std::optional<std::string_view> only = {}) const {
-    std::map<std::string_view, IceGrid::NodeDynamicInfo> named;
+                                                  std::optional<std::string_view> only_node = {}) const {
+    std::map<std::string_view, IceGrid::NodeDynamicInfo> by_name;
     for (const auto& node : grid.nodes) {
-      if (!only || node.id() == *only) named[node.id()].info = to_slice(node.facts);
+      if (!only_node || node.id() == *only_node) by_name[node.id()].info = to_slice(node.facts);
     }
     const auto add_server = [&](const deployment::reported_server& server) {
-      const auto node = named.find(server.node);
-      if (node == named.end() || observation::is_gone(server.status)) return;
+      const auto node = by_name.find(server.node);
+      if (node == by_name.end() || observation::is_gone(server.status)) return;
       const auto summary = observation::summary_of(server.status);
       if (summary != observation::server_summary{}) node->second.servers.push_back(info_of(server.status.id, summary));
       for (const auto& adapter : server.status.adapters) node->second.adapters.push_back(info_of(adapter));
     };
     grid.servers.for_each(add_server);
     grid.leaving_servers.for_each(add_server);
-    return values_of(std::move(named));
+    return values_of(std::move(by_name));
   }
 
   [[nodiscard]] static IceGrid::ApplicationInfoSeq applications(const observation::snapshot& state) {
-    std::map<std::string_view, IceGrid::ApplicationInfo> named;
-    for (const auto& application : state.contents.applications()) named.emplace(application.id(), *application.info);
-    return values_of(std::move(named));
+    std::map<std::string_view, IceGrid::ApplicationInfo> by_name;
+    for (const auto& application : state.contents.applications()) by_name.emplace(application.id(), *application.info);
+    return values_of(std::move(by_name));
   }
 
   [[nodiscard]] IceGrid::AdapterInfoSeq adapters(const observation::snapshot& state) const {
-    std::map<std::string_view, IceGrid::AdapterInfo> named;
-    for (const auto& adapter : state.contents.adapters()) named.emplace(adapter.id(), info_of(adapter));
-    return values_of(std::move(named));
+    std::map<std::string_view, IceGrid::AdapterInfo> by_name;
+    for (const auto& adapter : state.contents.adapters()) by_name.emplace(adapter.id(), info_of(adapter));
+    return values_of(std::move(by_name));
   }
 
   [[nodiscard]] IceGrid::ObjectInfoSeq objects(const observation::snapshot& state) const {
-    std::map<std::pair<std::string_view, std::string_view>, IceGrid::ObjectInfo> named;
+    std::map<std::pair<std::string_view, std::string_view>, IceGrid::ObjectInfo> by_name;
     const auto add_object = [&](const catalog::object& object) {
       const auto id = object.identity();
-      if (!object.is_deployed()) named.emplace(std::pair{id.name, id.category}, info_of(object));
+      if (!object.is_deployed()) by_name.emplace(std::pair{id.name, id.category}, info_of(object));
     };
     state.own_objects.for_each(add_object);
     state.contents.objects().for_each(add_object);
-    return values_of(std::move(named));
+    return values_of(std::move(by_name));
   }
 
   template <typename Key, typename Info>
-  [[nodiscard]] static std::vector<Info> values_of(std::map<Key, Info> named) {
+  [[nodiscard]] static std::vector<Info> values_of(std::map<Key, Info> by_name) {
     std::vector<Info> infos;
-    infos.reserve(named.size());
-    for (auto& entry : named) infos.push_back(std::move(entry.second));
+    infos.reserve(by_name.size());
+    for (auto& entry : by_name) infos.push_back(std::move(entry.second));
     return infos;
   }
 };
@@ -100,81 +100,90 @@ struct observer_call {
   using objects = IceGrid::ObjectObserverPrx;
 
   const std::shared_ptr<Ice::ObjectPrx>& observer;
-  const std::function<void()>& returned;
-  const std::function<void(std::exception_ptr)>& failed;
-  observer_parameters convert;
+  const std::function<void()>& on_returned;
+  const std::function<void(std::exception_ptr)>& on_failed;
+  observer_parameters converter;
 
   template <typename Proxy>
-  [[nodiscard]] std::shared_ptr<Proxy> as() const {
+  [[nodiscard]] std::shared_ptr<Proxy> observer_as() const {
     return Ice::uncheckedCast<Proxy>(observer);
   }
 
-  void operator()(const observation::initial_state& first) const {
+  void operator()(const observation::initial_state& initial) const {
     using observation::topic;
-    const auto& state = *first.state;
-    switch (first.subject) {
+    const auto& state = *initial.state;
+    switch (initial.subject) {
       case topic::registries:
-        as<registries>()->registryInitAsync(observer_parameters::registries(state), returned, failed);
+        observer_as<registries>()->registryInitAsync(observer_parameters::registries(state), on_returned, on_failed);
         break;
-      case topic::nodes: as<nodes>()->nodeInitAsync(convert.nodes(state.nodes), returned, failed); break;
+      case topic::nodes:
+        observer_as<nodes>()->nodeInitAsync(converter.nodes(state.nodes), on_returned, on_failed);
+        break;
       case topic::applications:
-        as<applications>()->applicationInitAsync(state.application_serial, observer_parameters::applications(state),
-                                                 returned, failed);
+        observer_as<applications>()->applicationInitAsync(
+            state.application_serial, observer_parameters::applications(state), on_returned, on_failed);
         break;
-      case topic::adapters: as<adapters>()->adapterInitAsync(convert.adapters(state), returned, failed); break;
-      case topic::objects: as<objects>()->objectInitAsync(convert.objects(state), returned, failed); break;
+      case topic::adapters:
+        observer_as<adapters>()->adapterInitAsync(converter.adapters(state), on_returned, on_failed);
+        break;
+      case topic::objects:
+        observer_as<objects>()->objectInitAsync(converter.objects(state), on_returned, on_failed);
+        break;
     }
   }
 
   void operator()(const observation::replica_up& replica) const {
-    as<registries>()->registryUpAsync({replica.name, replica.host}, returned, failed);
+    observer_as<registries>()->registryUpAsync({replica.name, replica.host}, on_returned, on_failed);
   }
   void operator()(const observation::replica_down& replica) const {
-    as<registries>()->registryDownAsync(replica.name, returned, failed);
+    observer_as<registries>()->registryDownAsync(replica.name, on_returned, on_failed);
   }
 
   void operator()(const observation::node_up& node) const {
-    as<nodes>()->nodeUpAsync(convert.nodes(node.nodes, node.name).at(0), returned, failed);
+    observer_as<nodes>()->nodeUpAsync(converter.nodes(node.nodes, node.name).at(0), on_returned, on_failed);
   }
-  void operator()(const observation::node_down& node) const { as<nodes>()->nodeDownAsync(node.name, returned, failed); }
+  void operator()(const observation::node_down& node) const {
+    observer_as<nodes>()->nodeDownAsync(node.name, on_returned, on_failed);
+  }
   void operator()(const observation::server_changed& server) const {
     const auto info = observer_parameters::info_of(server.id, server.summary);
-    as<nodes>()->updateServerAsync(server.node, info, returned, failed);
+    observer_as<nodes>()->updateServerAsync(server.node, info, on_returned, on_failed);
   }
   void operator()(const observation::server_adapter_changed& change) const {
-    as<nodes>()->updateAdapterAsync(change.node, convert.info_of(change.adapter), returned, failed);
+    observer_as<nodes>()->updateAdapterAsync(change.node, converter.info_of(change.adapter), on_returned, on_failed);
   }
 
   void operator()(const observation::application_changed& change) const {
     const auto& [serial, before, after] = change;
     if (!before) {
-      as<applications>()->applicationAddedAsync(serial, *after, returned, failed);
+      observer_as<applications>()->applicationAddedAsync(serial, *after, on_returned, on_failed);
     } else if (!after) {
-      as<applications>()->applicationRemovedAsync(serial, before->descriptor.name, returned, failed);
+      observer_as<applications>()->applicationRemovedAsync(serial, before->descriptor.name, on_returned, on_failed);
     } else {
       const IceGrid::ApplicationUpdateInfo update{after->updateTime, after->updateUser, after->revision,
                                                   observation::update_between(before->descriptor, after->descriptor)};
-      as<applications>()->applicationUpdatedAsync(serial, update, returned, failed);
+      observer_as<applications>()->applicationUpdatedAsync(serial, update, on_returned, on_failed);
     }
   }
 
   void operator()(const observation::adapter_changed& change) const {
     if (!change.before) {
-      as<adapters>()->adapterAddedAsync(convert.info_of(*change.after), returned, failed);
+      observer_as<adapters>()->adapterAddedAsync(converter.info_of(*change.after), on_returned, on_failed);
     } else if (!change.after) {
-      as<adapters>()->adapterRemovedAsync(std::string{change.before->id()}, returned, failed);
+      observer_as<adapters>()->adapterRemovedAsync(std::string{change.before->id()}, on_returned, on_failed);
     } else {
-      as<adapters>()->adapterUpdatedAsync(convert.info_of(*change.after), returned, failed);
+      observer_as<adapters>()->adapterUpdatedAsync(converter.info_of(*change.after), on_returned, on_failed);
     }
   }
 
   void operator()(const observation::object_changed& change) const {
     if (!change.before) {
-      as<objects>()->objectAddedAsync(convert.info_of(*change.after), returned, failed);
+      observer_as<objects>()->objectAddedAsync(converter.info_of(*change.after), on_returned, on_failed);
     } else if (!change.after) {
-      as<objects>()->objectRemovedAsync(catalog::to_identity(change.before->identity()), returned, failed);
+      observer_as<objects>()->objectRemovedAsync(catalog::to_identity(change.before->identity()), on_returned,
+                                                 on_failed);
     } else {
-      as<objects>()->objectUpdatedAsync(convert.info_of(*change.after), returned, failed);
+      observer_as<objects>()->objectUpdatedAsync(converter.info_of(*change.after), on_returned, on_failed);
     }
   }
 };

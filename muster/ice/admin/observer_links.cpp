@@ -22,35 +22,35 @@ class proxy_observer_link final : public registry::observer_link,
         observer_{observer->ice_twoway()->ice_invocationTimeout(
             static_cast<int>(host.settings().sessions.observer_timeout.count()))} {}
 
-  void deliver(observation::notification_list notifications, done finished) override {
-    proceed(std::make_shared<progress>(progress{std::move(notifications), std::move(finished)}));
+  void deliver(observation::notification_list notifications, done on_done) override {
+    proceed(std::make_shared<delivery_state>(delivery_state{std::move(notifications), std::move(on_done)}));
   }
 
   void close() override { is_closed_ = true; }
 
  private:
-  struct progress {
+  struct delivery_state {
     observation::notification_list notifications;
-    done finished;
-    std::size_t next{0};
+    done on_done;
+    std::size_t next_index{0};
   };
 
-  void proceed(const std::shared_ptr<progress>& delivery) {
-    if (delivery->next == delivery->notifications.size()) return delivery->finished({});
+  void proceed(const std::shared_ptr<delivery_state>& delivery) {
+    if (delivery->next_index == delivery->notifications.size()) return delivery->on_done({});
     background_.post([self = shared_from_this(), delivery] { self->call_next(delivery); });
   }
 
-  void call_next(const std::shared_ptr<progress>& delivery) {
+  void call_next(const std::shared_ptr<delivery_state>& delivery) {
     if (is_closed_) return;
-    const auto notification = std::move(delivery->notifications[delivery->next++]);
+    const auto notification = std::move(delivery->notifications[delivery->next_index++]);
     call_observer(
         observer_, *notification,
         [self = shared_from_this(), delivery] {
           self->connections_->handle_answer(self->session_connection_);
           self->proceed(delivery);
         },
-        [delivery](const std::exception_ptr& why) {
-          delivery->finished(fail(errc::unavailable, "a call to the observer failed: {}", to_text(why)));
+        [delivery](const std::exception_ptr& exception) {
+          delivery->on_done(fail(errc::unavailable, "a call to the observer failed: {}", to_text(exception)));
         });
   }
 

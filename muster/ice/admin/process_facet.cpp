@@ -36,8 +36,8 @@ result<void> open_process_administration(const Ice::CommunicatorPtr& communicato
   try {
     // The facet exists only if the properties enable administration and do not leave it out (`Ice.Admin.Facets`).
     if (communicator->findAdminFacet(facet_name)) {
-      auto before = std::dynamic_pointer_cast<Ice::Process>(communicator->removeAdminFacet(facet_name));
-      communicator->addAdminFacet(std::make_shared<process_facet>(std::move(before), std::move(on_shutdown)),
+      auto original = std::dynamic_pointer_cast<Ice::Process>(communicator->removeAdminFacet(facet_name));
+      communicator->addAdminFacet(std::make_shared<process_facet>(std::move(original), std::move(on_shutdown)),
                                   facet_name);
     }
     if (!endpoints.empty()) (void)communicator->getAdmin();

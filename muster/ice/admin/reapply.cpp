@@ -25,14 +25,14 @@ struct overloaded : Kinds... {
 template <typename... Kinds>
 overloaded(Kinds...) -> overloaded<Kinds...>;
 
-class change_maker {
+class change_applier {
  public:
-  change_maker(Ice::CommunicatorPtr communicator, std::shared_ptr<IceGrid::AdminPrx> admin,
-               std::shared_ptr<Ice::LocatorRegistryPrx> registry)
+  change_applier(Ice::CommunicatorPtr communicator, std::shared_ptr<IceGrid::AdminPrx> admin,
+                 std::shared_ptr<Ice::LocatorRegistryPrx> registry)
       : communicator_{std::move(communicator)}, admin_{std::move(admin)}, registry_{std::move(registry)} {}
 
-  /// Makes the change. Returns the content that it replaced or removed, for people to read; empty if there was none.
-  result<std::string> make(const catalog::change& change) const {
+  /// Applies the change. Returns the content that it replaced or removed, for people to read; empty if there was none.
+  result<std::string> apply(const catalog::change& change) const {
     try {
       std::string before = replaced_content(change);
       std::visit(
@@ -51,8 +51,8 @@ class change_maker {
               [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); }},
           change);
       return before;
-    } catch (const IceGrid::DeploymentException& refused) {
-      return fail(errc::conflict, "{}", refused.reason);
+    } catch (const IceGrid::DeploymentException& exception) {
+      return fail(errc::conflict, "{}", exception.reason);
     } catch (const Ice::Exception&) {
       return fail(errc::conflict, "{}", to_text(std::current_exception()));
     }
@@ -73,20 +73,21 @@ class change_maker {
   }
 
   [[nodiscard]] std::string replaced_object(const Ice::Identity& id,
-                                            const std::shared_ptr<Ice::ObjectPrx>& wanted) const {
+                                            const std::shared_ptr<Ice::ObjectPrx>& replacement) const {
     try {
       const auto existing = admin_->getObjectInfo(id).proxy;
-      return Ice::targetEqualTo(existing, wanted) ? std::string{} : existing->ice_toString();
+      return Ice::targetEqualTo(existing, replacement) ? std::string{} : existing->ice_toString();
     } catch (const IceGrid::ObjectNotRegisteredException&) {
       return {};
     }
   }
 
   [[nodiscard]] std::string replaced_adapter(const std::string& id,
-                                             const std::shared_ptr<Ice::ObjectPrx>& wanted) const {
+                                             const std::shared_ptr<Ice::ObjectPrx>& replacement) const {
     try {
       for (const auto& info : admin_->getAdapterInfo(id)) {
-        if (info.id == id && info.proxy && !Ice::targetEqualTo(info.proxy, wanted)) return info.proxy->ice_toString();
+        if (info.id == id && info.proxy && !Ice::targetEqualTo(info.proxy, replacement))
+          return info.proxy->ice_toString();
       }
     } catch (const IceGrid::AdapterNotExistException&) {
       // There is no adapter to replace.
@@ -108,23 +109,23 @@ class change_maker {
 
 result<std::size_t> reapply(std::span<const catalog::change> changes, const config::property_map& properties,
                             const std::function<void(std::size_t, const result<std::string>&)>& report) {
-  auto made_communicator = make_client_communicator(properties, config::value_of(properties, "Ice.Default.Locator"));
-  if (!made_communicator) return fail(std::move(made_communicator).error());
-  const Ice::CommunicatorHolder holder{*std::move(made_communicator)};
+  auto new_communicator = make_client_communicator(properties, config::value_of(properties, "Ice.Default.Locator"));
+  if (!new_communicator) return fail(std::move(new_communicator).error());
+  const Ice::CommunicatorHolder holder{*std::move(new_communicator)};
   const auto& communicator = holder.communicator();
   const auto client = admin_client::log_in(communicator, admin_client::purpose::for_writing);
   if (!client) return fail(client.error());
   try {
     const auto locator = communicator->getDefaultLocator()->ice_invocationTimeout(request_timeout_ms);
-    const change_maker maker{communicator, client->proxy(),
-                             locator->getRegistry()->ice_invocationTimeout(request_timeout_ms)};
-    std::size_t made = 0;
-    for (std::size_t at = 0; at < changes.size(); ++at) {
-      const auto outcome = maker.make(changes[at]);
-      if (outcome) ++made;
-      report(at, outcome);
+    const change_applier applier{communicator, client->proxy(),
+                                 locator->getRegistry()->ice_invocationTimeout(request_timeout_ms)};
+    std::size_t applied_count = 0;
+    for (std::size_t index = 0; index < changes.size(); ++index) {
+      const auto outcome = applier.apply(changes[index]);
+      if (outcome) ++applied_count;
+      report(index, outcome);
     }
-    return made;
+    return applied_count;
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "the master cannot be reached: {}", to_text(std::current_exception()));
   }

@@ -13,15 +13,15 @@
 
 namespace muster::ice {
 
-/// Takes changes that a replica dropped because the current master does not have them, and makes them again at that
-/// master. It makes them as an ordinary client, through `IceGrid::Admin` and `Ice::LocatorRegistry`. The properties
+/// Takes changes that a replica dropped because the current master does not have them, and applies them again at that
+/// master. It acts as an ordinary client, through `IceGrid::Admin` and `Ice::LocatorRegistry`. The properties
 /// give the default locator and, for the session, `IceGridAdmin.Username` and `IceGridAdmin.Password`.
 ///
-/// The changes are made one by one, in order. A change may fail, for example because its object already exists; the
+/// The changes are applied one by one, in order. A change may fail, for example because its object already exists; the
 /// others are still tried. `report` is called for each change with its index and its outcome. The outcome is an error,
 /// or the proxy of the object or adapter that the change replaced or removed (empty if there was none).
 ///
-/// Returns how many changes were made. An error means that the master gave no session, so no change was tried. The
+/// Returns how many changes were applied. An error means that the master gave no session, so no change was tried. The
 /// function blocks, so it is meant for command-line tools.
 [[nodiscard]] result<std::size_t> reapply(std::span<const catalog::change> changes,
                                           const config::property_map& properties,

@@ -10,7 +10,7 @@
 namespace muster::ice {
 namespace {
 
-std::string no_verifier(session::session_kind kind, bool is_ssl) {
+std::string no_verifier_message(session::session_kind kind, bool is_ssl) {
   const bool is_admin = kind == session::session_kind::admin;
   return fmt::format(
       "no {}{}permissions verifier configured, use the property\n`IceGrid.Registry.{}{}PermissionsVerifier' "
@@ -19,7 +19,7 @@ std::string no_verifier(session::session_kind kind, bool is_ssl) {
 }
 
 template <typename Proxy>
-session_host::open_done as(std::function<void(const std::shared_ptr<Proxy>&)> response) {
+session_host::open_done reply_as(std::function<void(const std::shared_ptr<Proxy>&)> response) {
   return [response = std::move(response)](const std::shared_ptr<Ice::ObjectPrx>& session) {
     response(Ice::uncheckedCast<Proxy>(session));
   };
@@ -29,40 +29,42 @@ session_host::open_done as(std::function<void(const std::shared_ptr<Proxy>&)> re
 
 bool registry_servant::accepts_client_sessions(const exception_callback& exception) const {
   if (host_->settings().is_master()) return true;
-  const auto master = host_->service().current()->last_master_name;
+  const auto master_name = host_->service().current()->last_master_name;
   exception(to_permission_denied(fmt::format("client session creation is only allowed with the master registry{}",
-                                             master.empty() ? "." : fmt::format(", replica '{}'.", master))));
+                                             master_name.empty() ? "." : fmt::format(", replica '{}'.", master_name))));
   return false;
 }
 
-void registry_servant::createSessionAsync(std::string user, std::string password, client_session response,
+void registry_servant::createSessionAsync(std::string user, std::string password, client_session_reply response,
                                           exception_callback exception, const Ice::Current& current) {
   auto on_failed = host_->with_denial_trace(session::session_kind::client, user, std::move(exception));
   if (!accepts_client_sessions(on_failed)) return;
   open_by_password(session::session_kind::client, verifiers_.client, user, password,
-                   as<IceGrid::SessionPrx>(std::move(response)), std::move(on_failed), current);
+                   reply_as<IceGrid::SessionPrx>(std::move(response)), std::move(on_failed), current);
 }
 
-void registry_servant::createAdminSessionAsync(std::string user, std::string password, admin_session response,
+void registry_servant::createAdminSessionAsync(std::string user, std::string password, admin_session_reply response,
                                                exception_callback exception, const Ice::Current& current) {
   open_by_password(session::session_kind::admin, verifiers_.admin, user, password,
-                   as<IceGrid::AdminSessionPrx>(std::move(response)),
+                   reply_as<IceGrid::AdminSessionPrx>(std::move(response)),
                    host_->with_denial_trace(session::session_kind::admin, user, std::move(exception)), current);
 }
 
-void registry_servant::createSessionFromSecureConnectionAsync(client_session response, exception_callback exception,
+void registry_servant::createSessionFromSecureConnectionAsync(client_session_reply response,
+                                                              exception_callback exception,
                                                               const Ice::Current& current) {
   auto on_failed =
       host_->with_denial_trace(session::session_kind::client, subject_of(current.con), std::move(exception));
   if (!accepts_client_sessions(on_failed)) return;
-  open_by_connection(session::session_kind::client, verifiers_.client_ssl, as<IceGrid::SessionPrx>(std::move(response)),
-                     std::move(on_failed), current);
+  open_by_connection(session::session_kind::client, verifiers_.client_ssl,
+                     reply_as<IceGrid::SessionPrx>(std::move(response)), std::move(on_failed), current);
 }
 
-void registry_servant::createAdminSessionFromSecureConnectionAsync(admin_session response, exception_callback exception,
+void registry_servant::createAdminSessionFromSecureConnectionAsync(admin_session_reply response,
+                                                                   exception_callback exception,
                                                                    const Ice::Current& current) {
   open_by_connection(
-      session::session_kind::admin, verifiers_.admin_ssl, as<IceGrid::AdminSessionPrx>(std::move(response)),
+      session::session_kind::admin, verifiers_.admin_ssl, reply_as<IceGrid::AdminSessionPrx>(std::move(response)),
       host_->with_denial_trace(session::session_kind::admin, subject_of(current.con), std::move(exception)), current);
 }
 
@@ -71,7 +73,7 @@ void registry_servant::open_by_password(session::session_kind kind,
                                         const std::string& password, open_done on_opened, exception_callback on_failed,
                                         const Ice::Current& current) {
   if (!verifier) {
-    on_failed(to_permission_denied(no_verifier(kind, false)));
+    on_failed(to_permission_denied(no_verifier_message(kind, false)));
     return;
   }
   if (user.empty()) {
@@ -91,7 +93,7 @@ void registry_servant::open_by_connection(session::session_kind kind,
                                           open_done on_opened, exception_callback on_failed,
                                           const Ice::Current& current) {
   if (!verifier) {
-    on_failed(to_permission_denied(no_verifier(kind, true)));
+    on_failed(to_permission_denied(no_verifier_message(kind, true)));
     return;
   }
   auto info = ssl_info_of(current.con);

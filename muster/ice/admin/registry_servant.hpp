@@ -18,16 +18,16 @@ class registry_servant final : public IceGrid::Registry, public std::enable_shar
       : host_{std::move(host)}, verifiers_{std::move(verifiers)}, adapter_{std::move(adapter)} {}
 
   using exception_callback = std::function<void(std::exception_ptr)>;
-  using client_session = std::function<void(const std::shared_ptr<IceGrid::SessionPrx>&)>;
-  using admin_session = std::function<void(const std::shared_ptr<IceGrid::AdminSessionPrx>&)>;
+  using client_session_reply = std::function<void(const std::shared_ptr<IceGrid::SessionPrx>&)>;
+  using admin_session_reply = std::function<void(const std::shared_ptr<IceGrid::AdminSessionPrx>&)>;
 
-  void createSessionAsync(std::string user, std::string password, client_session response, exception_callback exception,
-                          const Ice::Current& current) override;
-  void createAdminSessionAsync(std::string user, std::string password, admin_session response,
+  void createSessionAsync(std::string user, std::string password, client_session_reply response,
+                          exception_callback exception, const Ice::Current& current) override;
+  void createAdminSessionAsync(std::string user, std::string password, admin_session_reply response,
                                exception_callback exception, const Ice::Current& current) override;
-  void createSessionFromSecureConnectionAsync(client_session response, exception_callback exception,
+  void createSessionFromSecureConnectionAsync(client_session_reply response, exception_callback exception,
                                               const Ice::Current& current) override;
-  void createAdminSessionFromSecureConnectionAsync(admin_session response, exception_callback exception,
+  void createAdminSessionFromSecureConnectionAsync(admin_session_reply response, exception_callback exception,
                                                    const Ice::Current& current) override;
   void getSessionTimeoutAsync(std::function<void(int)> response, exception_callback exception,
                               const Ice::Current& current) const override;

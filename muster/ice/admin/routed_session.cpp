@@ -23,7 +23,7 @@ bool was_closed_gracefully(const Ice::ConnectionPtr& connection) {
 }
 
 // Ends the client's session at the router, if the router still listens.
-void dismiss_client(const std::shared_ptr<Glacier2::SessionControlPrx>& control) {
+void destroy_router_session(const std::shared_ptr<Glacier2::SessionControlPrx>& control) {
   try {
     if (control) control->destroyAsync([] {}, [](const std::exception_ptr&) {});
   } catch (const Ice::CommunicatorDestroyedException&) {
@@ -33,8 +33,9 @@ void dismiss_client(const std::shared_ptr<Glacier2::SessionControlPrx>& control)
 
 }  // namespace
 
-routed_session::routed_session(ports used, session::session_id id, std::string user, const session_router& router)
-    : ports_{std::move(used)},
+routed_session::routed_session(ports dependencies, session::session_id id, std::string user,
+                               const session_router& router)
+    : ports_{std::move(dependencies)},
       id_{id},
       user_{std::move(user)},
       control_{router.control},
@@ -86,10 +87,11 @@ void routed_session::ping() {
   const auto report = [self = shared_from_this()](const std::string& failure) {
     self->strand().post([self, failure] { self->handle_ping(failure); });
   };
-  const auto bound = std::chrono::duration_cast<std::chrono::milliseconds>(check_interval_);
+  const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(check_interval_);
   try {
-    control_->ice_invocationTimeout(static_cast<int>(bound.count()))
-        ->ice_pingAsync([report] { report({}); }, [report](const std::exception_ptr& why) { report(to_text(why)); });
+    control_->ice_invocationTimeout(static_cast<int>(timeout.count()))
+        ->ice_pingAsync([report] { report({}); },
+                        [report](const std::exception_ptr& exception) { report(to_text(exception)); });
   } catch (const Ice::LocalException&) {
     report(to_text(std::current_exception()));
   }
@@ -97,10 +99,10 @@ void routed_session::ping() {
 
 void routed_session::handle_ping(const std::string& failure) {
   is_pinging_ = false;
-  const bool missed_before = std::exchange(has_missed_ping_, !failure.empty());
+  const bool has_missed_before = std::exchange(has_missed_ping_, !failure.empty());
   if (failure.empty() || has_ended_) return;
   // The first failure may only mean that an old connection has broken.
-  if (!missed_before) return ping();
+  if (!has_missed_before) return ping();
   give_up(event{severity::warning, "router_lost"}, "the router does not confirm the session: " + failure);
 }
 
@@ -108,7 +110,7 @@ void routed_session::give_up(event warning, const std::string& reason) {
   if (std::exchange(has_ended_, true)) return;
   ports_.log.write(warning.with("user", user_).with("message", reason));
   ports_.service.sessions().destroy(id_, [](const result<void>&) {});
-  dismiss_client(control_);
+  destroy_router_session(control_);
 }
 
 void routed_session::handle_ended() {
@@ -121,14 +123,14 @@ void routed_session::handle_ended() {
 
 // --- Filters ---
 
-void routed_session::enable_filters(session::filter_entries permanent) {
+void routed_session::enable_filters(session::filter_entries permanent_entries) {
   if (!control_) {
     ports_.log.write(event{severity::warning, "router_without_filters"}
                          .with("user", user_)
                          .with("message", "this session is not filtered; set Glacier2.Server.Endpoints at its router"));
     return;
   }
-  filter_updates::ports used{
+  filter_updates::ports filter_ports{
       .strand = strand(),
       .control = control_,
       .allocated = [&service = ports_.service, id = id_] { return service.allocator().allowed_entries_of(id); },
@@ -139,7 +141,7 @@ void routed_session::enable_filters(session::filter_entries permanent) {
             }
           },
   };
-  filters_ = std::make_shared<filter_updates>(std::move(used), std::move(permanent));
+  filters_ = std::make_shared<filter_updates>(std::move(filter_ports), std::move(permanent_entries));
 }
 
 void routed_session::update_filters(filter_updates::update_done done) {

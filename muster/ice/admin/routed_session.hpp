@@ -34,7 +34,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
     std::shared_ptr<connection_watch> watch;
   };
 
-  routed_session(ports used, session::session_id id, std::string user, const session_router& router);
+  routed_session(ports dependencies, session::session_id id, std::string user, const session_router& router);
 
   /// Records a request from the router: renews the session, and watches the request's connection.
   void record_request(const Ice::ConnectionPtr& connection);
@@ -43,9 +43,9 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   void handle_silence();
   void handle_ended();
 
-  /// From the next `update_filters` on, the router lets the client call only what `permanent` lists and what the
+  /// From the next `update_filters` on, the router lets the client call only `permanent_entries` and what the
   /// session has allocated.
-  void enable_filters(session::filter_entries permanent);
+  void enable_filters(session::filter_entries permanent_entries);
   /// See `filter_updates::update`. Without filters it succeeds immediately. A failure ends the session.
   void update_filters(filter_updates::update_done done);
 

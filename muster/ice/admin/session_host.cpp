@@ -15,7 +15,7 @@
 namespace muster::ice {
 namespace {
 
-Ice::Identity fresh_identity(const std::string& instance) { return {Ice::generateUUID(), instance}; }
+Ice::Identity new_identity(const std::string& instance) { return {Ice::generateUUID(), instance}; }
 
 }  // namespace
 
@@ -68,16 +68,16 @@ struct session_host::session_state {
   session_objects objects;
 };
 
-session_host::session_host(const open_adapters& open, std::shared_ptr<registry::administration> administration)
-    : settings_{open.settings},
-      communicator_{open.communicator},
-      service_{open.service},
+session_host::session_host(const open_adapters& adapters, std::shared_ptr<registry::administration> administration)
+    : settings_{adapters.settings},
+      communicator_{adapters.communicator},
+      service_{adapters.service},
       administration_{std::move(administration)},
-      router_{admin_router::serve(open, administration_)},
-      server_adapter_{open.server},
-      background_{open.background},
-      locator_{open.locator},
-      log_{open.log},
+      router_{admin_router::serve(adapters, administration_)},
+      server_adapter_{adapters.server},
+      background_{adapters.background},
+      locator_{adapters.locator},
+      log_{adapters.log},
       watch_{std::make_shared<connection_watch>(sessions(), session_timeout())} {}
 
 void session_host::trace(std::string_view event_name, session::session_kind kind, const std::string& user) const {
@@ -88,13 +88,14 @@ void session_host::trace(std::string_view event_name, session::session_kind kind
 session_host::exception_callback session_host::with_denial_trace(session::session_kind kind, const std::string& user,
                                                                  exception_callback on_failed) {
   if (settings_.trace.session < 1) return on_failed;
-  return [self = shared_from_this(), kind, user, on_failed = std::move(on_failed)](const std::exception_ptr& why) {
-    self->log_.write(event{severity::info, "session_denied"}
-                         .with("kind", session::to_string(kind))
-                         .with("user", user)
-                         .with("message", to_denial_text(why)));
-    on_failed(why);
-  };
+  return
+      [self = shared_from_this(), kind, user, on_failed = std::move(on_failed)](const std::exception_ptr& exception) {
+        self->log_.write(event{severity::info, "session_denied"}
+                             .with("kind", session::to_string(kind))
+                             .with("user", user)
+                             .with("message", to_denial_text(exception)));
+        on_failed(exception);
+      };
 }
 
 duration session_host::session_timeout() const {
@@ -110,25 +111,26 @@ std::shared_ptr<Ice::Object> session_host::with_keep_alive(std::shared_ptr<Ice::
 void session_host::open(open_request request, open_done on_opened, exception_callback on_failed) {
   // A master that has stepped down would end a client's session immediately, and could not tell the client why. So
   // refuse the session here, with the reason.
-  if (const auto at = service_.current(); request.kind == session::session_kind::client && at->master_name.empty()) {
-    return on_failed(
-        to_permission_denied("client session creation is only allowed with the master registry: " + at->trouble));
+  if (const auto replica_state = service_.current();
+      request.kind == session::session_kind::client && replica_state->master_name.empty()) {
+    return on_failed(to_permission_denied("client session creation is only allowed with the master registry: " +
+                                          replica_state->trouble));
   }
-  session_objects objects{request.adapter, fresh_identity(settings_.instance_name)};
+  session_objects objects{request.adapter, new_identity(settings_.instance_name)};
   const auto state = std::make_shared<session_state>(session_state{std::move(request), {}, std::move(objects)});
   const auto self = shared_from_this();
   // An idle Ice 3.8 client sends a heartbeat after 30 s, which equals the default timeout. The heartbeat could thus
   // come just too late, so the session ends only after one and a half times the timeout.
-  registry::session_registry::request wanted{.kind = state->request.kind,
-                                             .user = state->request.user,
-                                             .timeout = session_timeout() * 3 / 2,
-                                             .on_ended = [self, state] { self->end(*state); }};
+  registry::session_registry::request create_request{.kind = state->request.kind,
+                                                     .user = state->request.user,
+                                                     .timeout = session_timeout() * 3 / 2,
+                                                     .on_ended = [self, state] { self->end(*state); }};
   if (const auto& router = state->request.router) {
-    wanted.timeout = router->check_interval;
-    wanted.on_timeout = [state] { state->objects.routed->handle_silence(); };
+    create_request.timeout = router->check_interval;
+    create_request.on_timeout = [state] { state->objects.routed->handle_silence(); };
   }
-  sessions().create(std::move(wanted), [self, state, on_opened = std::move(on_opened),
-                                        on_failed = std::move(on_failed)](result<session::session_id> id) {
+  sessions().create(std::move(create_request), [self, state, on_opened = std::move(on_opened),
+                                                on_failed = std::move(on_failed)](result<session::session_id> id) {
     if (!id) return on_failed(to_permission_denied(id.error().message));
     state->id = *id;
     try {
@@ -176,11 +178,11 @@ void session_host::end(session_state& state) {
 
 std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::requester& session,
                                                           const open_request& request, session_objects& objects) {
-  const bool traces = settings_.trace.admin > 0 && request.kind == session::session_kind::admin;
-  const owned_object::observer on_request = [watch = watch_, routed = objects.routed, traces, &log = log_,
+  const bool is_traced = settings_.trace.admin > 0 && request.kind == session::session_kind::admin;
+  const owned_object::observer on_request = [watch = watch_, routed = objects.routed, is_traced, &log = log_,
                                              user = request.user](const Ice::Current& current) {
     routed ? routed->handle_request(current.con) : watch->handle_request(current);
-    if (traces) {
+    if (is_traced) {
       log.write(event{severity::info, "admin_request"}.with("user", user).with("operation", current.operation));
     }
   };
@@ -194,7 +196,7 @@ std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::reques
   if (request.kind == session::session_kind::client) {
     return add(std::make_shared<client_session_servant>(self, session, objects.routed), objects.session);
   }
-  objects.admin = fresh_identity(settings_.instance_name);
+  objects.admin = new_identity(settings_.instance_name);
   objects.access = std::make_shared<admin_access>(self, session, request, objects.session.name, on_request);
   const auto admin = add(std::make_shared<admin_servant>(self, session, objects.access), *objects.admin);
   return add(std::make_shared<admin_session_servant>(self, session, admin, objects.access), objects.session);

@@ -11,13 +11,13 @@
 namespace muster::ice {
 namespace {
 
-using given_session = std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)>;
-using refuse = std::function<void(std::exception_ptr)>;
+using session_reply = std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)>;
+using failure_callback = std::function<void(std::exception_ptr)>;
 
 // How often the registry checks that a router still uses an idle session, if the registry's sessions have no timeout.
 constexpr duration default_check_interval = std::chrono::seconds{30};
 
-session_owner router_of(const Ice::Current& current) {
+session_owner router_as_owner(const Ice::Current& current) {
   auto route = remote_address(current.con);
   // A router with Glacier2.AddConnectionContext passes on its client's address.
   const auto host = current.ctx.find("_con.remoteAddress");
@@ -32,46 +32,46 @@ std::exception_ptr cannot_create(const std::string& reason) {
   return std::make_exception_ptr(Glacier2::CannotCreateSessionException{reason});
 }
 
-void open(const std::shared_ptr<session_host>& host, session_host::open_request request, given_session response,
-          refuse exception) {
+void open_routed_session(const std::shared_ptr<session_host>& host, session_host::open_request request,
+                         session_reply response, failure_callback exception) {
   host->open(
       std::move(request),
       [response = std::move(response)](const std::shared_ptr<Ice::ObjectPrx>& session) {
         response(Ice::uncheckedCast<Glacier2::SessionPrx>(session));
       },
-      [exception = std::move(exception)](const std::exception_ptr& why) {
-        exception(cannot_create(to_denial_text(why)));
+      [exception = std::move(exception)](const std::exception_ptr& cause) {
+        exception(cannot_create(to_denial_text(cause)));
       });
 }
 
 // Asks the Glacier2 router for its session timeout, and then opens the session. This function runs on a dispatch
 // thread, which must not block, so it asks asynchronously. The router's answer also proves that its `SessionControl` is
 // reachable. The registry later pings that object to check that the session is still in use.
-void create(const std::shared_ptr<session_host>& host, session_host::open_request request, session_router router,
-            given_session response, refuse exception) {
+void create_routed_session(const std::shared_ptr<session_host>& host, session_host::open_request request,
+                           session_router router, session_reply response, failure_callback exception) {
   exception = host->with_denial_trace(request.kind, request.user, std::move(exception));
   router.check_interval = host->session_timeout() > duration::zero() ? host->session_timeout() : default_check_interval;
   if (!router.control) {
     request.router = std::move(router);
-    open(host, std::move(request), std::move(response), std::move(exception));
+    open_routed_session(host, std::move(request), std::move(response), std::move(exception));
     return;
   }
-  const auto shared = std::make_shared<refuse>(std::move(exception));
-  const auto bound = static_cast<int>(host->settings().requests.verifier_timeout.count());
+  const auto on_failed = std::make_shared<failure_callback>(std::move(exception));
+  const auto timeout_ms = static_cast<int>(host->settings().requests.verifier_timeout.count());
   try {
-    router.control = router.control->ice_locator(host->locator())->ice_invocationTimeout(bound);
+    router.control = router.control->ice_locator(host->locator())->ice_invocationTimeout(timeout_ms);
     router.control->getSessionTimeoutAsync(
-        [host, request = std::move(request), router, response = std::move(response), shared](int seconds) mutable {
-          const duration timeout = std::chrono::seconds{seconds};
-          if (seconds > 0) router.check_interval = std::min(router.check_interval, timeout);
+        [host, request = std::move(request), router, response = std::move(response), on_failed](int seconds) mutable {
+          const duration router_timeout = std::chrono::seconds{seconds};
+          if (seconds > 0) router.check_interval = std::min(router.check_interval, router_timeout);
           request.router = router;
-          open(host, std::move(request), std::move(response), *shared);
+          open_routed_session(host, std::move(request), std::move(response), *on_failed);
         },
-        [shared](const std::exception_ptr& why) {
-          (*shared)(cannot_create("the router did not report its session timeout: " + to_denial_text(why)));
+        [on_failed](const std::exception_ptr& cause) {
+          (*on_failed)(cannot_create("the router did not report its session timeout: " + to_denial_text(cause)));
         });
   } catch (const Ice::LocalException&) {
-    (*shared)(cannot_create(to_denial_text(std::current_exception())));
+    (*on_failed)(cannot_create(to_denial_text(std::current_exception())));
   }
 }
 
@@ -88,21 +88,21 @@ result<std::string> subject_in(const Glacier2::SSLInfo& info) {
 }  // namespace
 
 void session_manager::createAsync(std::string user, std::shared_ptr<Glacier2::SessionControlPrx> control,
-                                  given_session response, refuse exception, const Ice::Current& current) {
-  create(host_, {kind_, std::move(user), adapter_, router_of(current), {}}, {current.con, std::move(control)},
-         std::move(response), std::move(exception));
+                                  session_reply response, failure_callback exception, const Ice::Current& current) {
+  create_routed_session(host_, {kind_, std::move(user), adapter_, router_as_owner(current), {}},
+                        {current.con, std::move(control)}, std::move(response), std::move(exception));
 }
 
 void ssl_session_manager::createAsync(Glacier2::SSLInfo info, std::shared_ptr<Glacier2::SessionControlPrx> control,
-                                      given_session response, refuse exception, const Ice::Current& current) {
+                                      session_reply response, failure_callback exception, const Ice::Current& current) {
   auto user = subject_in(info);
   if (!user || (user->empty() && kind_ == session::session_kind::client)) {
-    const auto denied = host_->with_denial_trace(kind_, "", std::move(exception));
-    denied(cannot_create(user ? "empty user DN" : user.error().message));
+    const auto on_failed = host_->with_denial_trace(kind_, "", std::move(exception));
+    on_failed(cannot_create(user ? "empty user DN" : user.error().message));
     return;
   }
-  create(host_, {kind_, *std::move(user), adapter_, router_of(current), {}}, {current.con, std::move(control)},
-         std::move(response), std::move(exception));
+  create_routed_session(host_, {kind_, *std::move(user), adapter_, router_as_owner(current), {}},
+                        {current.con, std::move(control)}, std::move(response), std::move(exception));
 }
 
 }  // namespace muster::ice

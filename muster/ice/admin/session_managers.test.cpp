@@ -18,19 +18,20 @@ using Glacier2::CannotCreateSessionException;
 using ::testing::HasSubstr;
 
 config::property_map with_managers(const config::property_map& extra = {}) {
-  auto all = accepts_all_users({{"IceGrid.Registry.SessionManager.Endpoints", "tcp -h 127.0.0.1"},
-                                {"IceGrid.Registry.AdminSessionManager.Endpoints", "tcp -h 127.0.0.1"}});
-  for (const auto& [name, value] : extra) all[name] = value;
-  return all;
+  auto properties = accepts_all_users({{"IceGrid.Registry.SessionManager.Endpoints", "tcp -h 127.0.0.1"},
+                                       {"IceGrid.Registry.AdminSessionManager.Endpoints", "tcp -h 127.0.0.1"}});
+  for (const auto& [name, value] : extra) properties[name] = value;
+  return properties;
 }
 
 /// A fake of the router's `SessionControl`. The test decides when it answers.
 class session_control final : public Glacier2::SessionControl {
  public:
-  using answer = std::function<void(int)>;
+  using timeout_reply = std::function<void(int)>;
 
-  void getSessionTimeoutAsync(answer response, std::function<void(std::exception_ptr)>, const Ice::Current&) override {
-    asked.set_value(std::move(response));
+  void getSessionTimeoutAsync(timeout_reply response, std::function<void(std::exception_ptr)>,
+                              const Ice::Current&) override {
+    timeout_request.set_value(std::move(response));
   }
   void categoriesAsync(std::function<void(const std::shared_ptr<Glacier2::StringSetPrx>&)> response,
                        std::function<void(std::exception_ptr)>, const Ice::Current&) override {
@@ -49,20 +50,20 @@ class session_control final : public Glacier2::SessionControl {
     response();
   }
 
-  std::promise<answer> asked;
+  std::promise<timeout_reply> timeout_request;
 };
 
 class session_managers : public ::testing::Test {
  protected:
   template <typename Proxy = Glacier2::SessionManagerPrx>
   std::shared_ptr<Proxy> manager(const std::string& name) {
-    const auto& adapter = name.starts_with("Admin") ? at_.admin_session_manager : at_.session_manager;
+    const auto& adapter = name.starts_with("Admin") ? master_.admin_session_manager : master_.session_manager;
     const auto direct = adapter->createProxy(Ice::stringToIdentity("T/" + name));
     return Ice::checkedCast<Proxy>(router_->stringToProxy(direct->ice_toString()));
   }
 
-  administered_replica at_{with_managers({{"Muster.Registry.VerifierTimeout", "1000"}})};
-  administrator joe_{at_};
+  administered_replica master_{with_managers({{"Muster.Registry.VerifierTimeout", "1000"}})};
+  administrator joe_{master_};
   const Ice::CommunicatorHolder router_{Ice::InitializationData{}};
   Ice::ObjectAdapterPtr router_adapter_ = router_->createObjectAdapterWithEndpoints("Router", "tcp -h 127.0.0.1");
   std::shared_ptr<session_control> control_ = std::make_shared<session_control>();
@@ -87,8 +88,8 @@ TEST_F(session_managers, make_sessions_even_if_the_router_passes_no_session_cont
       Ice::checkedCast<IceGrid::AdminSessionPrx>(manager("AdminSessionManager")->create("joe", nullptr));
   ASSERT_NE(session, nullptr);
   const auto admin = session->getAdmin();
-  const auto at_manager = at_.admin_session_manager->createProxy(admin->ice_getIdentity())->ice_toString();
-  EXPECT_EQ(admin->ice_toString(), at_manager) << "the managers' endpoints, not the clients'";
+  const auto expected = master_.admin_session_manager->createProxy(admin->ice_getIdentity())->ice_toString();
+  EXPECT_EQ(admin->ice_toString(), expected) << "the managers' endpoints, not the clients'";
   EXPECT_EQ(session->getAdminCallbackTemplate(), nullptr);
   EXPECT_NO_THROW(admin->ice_connectionId("another of the router's")->ice_ping());
   session->destroy();
@@ -100,12 +101,12 @@ TEST_F(session_managers, make_sessions_even_if_the_router_passes_no_session_cont
 TEST_F(session_managers, serve_others_while_they_wait_for_a_router) {
   router_adapter_->activate();
   auto pending = manager("AdminSessionManager")->createAsync("slow", control_proxy_);
-  auto answer = control_->asked.get_future();
-  ASSERT_EQ(answer.wait_for(std::chrono::seconds{20}), std::future_status::ready);
+  auto respond = control_->timeout_request.get_future();
+  ASSERT_EQ(respond.wait_for(std::chrono::seconds{20}), std::future_status::ready);
   const auto other = manager("AdminSessionManager")->create("quick", nullptr);
   EXPECT_NO_THROW(other->destroy());
   EXPECT_NO_THROW(joe_.session()->destroy());
-  answer.get()(0);
+  respond.get()(0);
   const auto session = pending.get();
   ASSERT_NE(session, nullptr);
   EXPECT_NO_THROW(session->ice_ping());
@@ -115,10 +116,10 @@ TEST_F(session_managers, serve_others_while_they_wait_for_a_router) {
 TEST_F(session_managers, end_a_session_that_its_router_has_forgotten) {
   router_adapter_->activate();
   auto pending = manager("SessionManager")->createAsync("brief", control_proxy_);
-  control_->asked.get_future().get()(1);
+  control_->timeout_request.get_future().get()(1);
   const auto session = pending.get();
   router_adapter_->remove(control_proxy_->ice_getIdentity());
-  EXPECT_TRUE(at_.replica.log.wait_for("session_ended", "kind=client", "user=brief"));
+  EXPECT_TRUE(master_.replica.log.wait_for("session_ended", "kind=client", "user=brief"));
   EXPECT_THROW(session->ice_ping(), Ice::ObjectNotExistException);
 }
 
@@ -127,18 +128,19 @@ TEST_F(session_managers, refuse_a_session_if_the_router_does_not_answer) {
   EXPECT_THAT(reason_of<CannotCreateSessionException>(
                   [&] { (void)manager("AdminSessionManager")->create("joe", control_proxy_); }),
               HasSubstr("Timeout"));
-  const auto gone = Ice::uncheckedCast<Glacier2::SessionControlPrx>(router_->stringToProxy("c:tcp -h 127.0.0.1 -p 1"));
-  EXPECT_THAT(
-      reason_of<CannotCreateSessionException>([&] { (void)manager("AdminSessionManager")->create("joe", gone); }),
-      HasSubstr("ConnectionRefused"));
-  EXPECT_EQ(at_.replica.metrics.sessions[metrics::session_kind::admin].value(), 0);
+  const auto unreachable_control =
+      Ice::uncheckedCast<Glacier2::SessionControlPrx>(router_->stringToProxy("c:tcp -h 127.0.0.1 -p 1"));
+  EXPECT_THAT(reason_of<CannotCreateSessionException>(
+                  [&] { (void)manager("AdminSessionManager")->create("joe", unreachable_control); }),
+              HasSubstr("ConnectionRefused"));
+  EXPECT_EQ(master_.replica.metrics.sessions[metrics::session_kind::admin].value(), 0);
 }
 
 TEST_F(session_managers, refuse_a_certificate_that_cannot_be_read) {
   Glacier2::SSLInfo info;
   info.certs = {"no certificate"};
-  const auto managers = manager<Glacier2::SSLSessionManagerPrx>("AdminSSLSessionManager");
-  EXPECT_THAT(reason_of<CannotCreateSessionException>([&] { (void)managers->create(info, nullptr); }),
+  const auto ssl_manager = manager<Glacier2::SSLSessionManagerPrx>("AdminSSLSessionManager");
+  EXPECT_THAT(reason_of<CannotCreateSessionException>([&] { (void)ssl_manager->create(info, nullptr); }),
               HasSubstr("cannot be read"));
 }
 

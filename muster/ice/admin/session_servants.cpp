@@ -9,20 +9,20 @@ namespace muster::ice {
 namespace {
 
 template <typename Exception, typename... Args>
-std::exception_ptr thrown(Args&&... args) {
+std::exception_ptr make_exception(Args&&... args) {
   return std::make_exception_ptr(Exception{std::forward<Args>(args)...});
 }
 
 // `not_found` means that the session has just ended. The caller gets ObjectNotExistException, as it will once the
 // session's servants are removed. Any other error becomes UnknownException, because the session may still exist.
 std::exception_ptr to_exception(const error& cause, const Ice::Current& current) {
-  if (cause.code != errc::not_found) return thrown<Ice::UnknownException>(__FILE__, __LINE__, cause.message);
-  return thrown<Ice::ObjectNotExistException>(__FILE__, __LINE__, current.id, current.facet, current.operation);
+  if (cause.code != errc::not_found) return make_exception<Ice::UnknownException>(__FILE__, __LINE__, cause.message);
+  return make_exception<Ice::ObjectNotExistException>(__FILE__, __LINE__, current.id, current.facet, current.operation);
 }
 
-std::function<void(const result<void>&)> answering_session(std::function<void()> response,
-                                                           std::function<void(std::exception_ptr)> exception,
-                                                           const Ice::Current& current) {
+std::function<void(const result<void>&)> session_reply_callback(std::function<void()> response,
+                                                                std::function<void(std::exception_ptr)> exception,
+                                                                const Ice::Current& current) {
   return [response = std::move(response), exception = std::move(exception), current](const result<void>& outcome) {
     outcome ? response() : exception(to_exception(outcome.error(), current));
   };
@@ -41,11 +41,11 @@ admin_session_servant::admin_session_servant(std::shared_ptr<session_host> host,
       access_{std::move(access)} {}
 
 void admin_session_servant::destroyAsync(done response, exception_callback exception, const Ice::Current& current) {
-  host_->sessions().destroy(session_.id, answering_session(std::move(response), std::move(exception), current));
+  host_->sessions().destroy(session_.id, session_reply_callback(std::move(response), std::move(exception), current));
 }
 
 void admin_session_servant::keepAliveAsync(done response, exception_callback exception, const Ice::Current& current) {
-  host_->sessions().keep_alive(session_.id, answering_session(std::move(response), std::move(exception), current));
+  host_->sessions().keep_alive(session_.id, session_reply_callback(std::move(response), std::move(exception), current));
 }
 
 void admin_session_servant::getAdminAsync(std::function<void(const std::shared_ptr<IceGrid::AdminPrx>&)> response,
@@ -68,7 +68,7 @@ void admin_session_servant::setObserversAsync(std::shared_ptr<IceGrid::RegistryO
   auto links = link_observers(*host_, {std::move(registries), std::move(nodes), std::move(applications),
                                        std::move(adapters), std::move(objects)});
   host_->service().observers().set(session_, std::move(links),
-                                   answering_session(std::move(response), std::move(exception), current));
+                                   session_reply_callback(std::move(response), std::move(exception), current));
 }
 
 void admin_session_servant::setObserversByIdentityAsync(Ice::Identity registries, Ice::Identity nodes,
@@ -80,7 +80,7 @@ void admin_session_servant::setObserversByIdentityAsync(Ice::Identity registries
       {std::move(registries), std::move(nodes), std::move(applications), std::move(adapters), std::move(objects)},
       current);
   host_->service().observers().set(session_, std::move(links),
-                                   answering_session(std::move(response), std::move(exception), current));
+                                   session_reply_callback(std::move(response), std::move(exception), current));
 }
 
 void admin_session_servant::startUpdateAsync(std::function<void(int)> response, exception_callback exception,
@@ -100,11 +100,11 @@ void admin_session_servant::getReplicaNameAsync(std::function<void(const std::st
 // --- Session ---
 
 void client_session_servant::destroyAsync(done response, exception_callback exception, const Ice::Current& current) {
-  host_->sessions().destroy(session_.id, answering_session(std::move(response), std::move(exception), current));
+  host_->sessions().destroy(session_.id, session_reply_callback(std::move(response), std::move(exception), current));
 }
 
 void client_session_servant::keepAliveAsync(done response, exception_callback exception, const Ice::Current& current) {
-  host_->sessions().keep_alive(session_.id, answering_session(std::move(response), std::move(exception), current));
+  host_->sessions().keep_alive(session_.id, session_reply_callback(std::move(response), std::move(exception), current));
 }
 
 }  // namespace muster::ice

@@ -29,10 +29,10 @@ class allow_all_connections final : public ssl_permissions_verifier {
 
 class password_file_verifier final : public permissions_verifier {
  public:
-  explicit password_file_verifier(password_check file) : file_{std::move(file)} {}
+  explicit password_file_verifier(password_check check_password) : check_password_{std::move(check_password)} {}
 
   void check(const std::string& user, const std::string& password, const Ice::Context&, verdict_done done) override {
-    file_(user, password, [done = std::move(done)](result<bool> accepted) {
+    check_password_(user, password, [done = std::move(done)](result<bool> accepted) {
       if (!accepted) {
         done(fail(std::move(accepted).error()));
       } else {
@@ -42,33 +42,33 @@ class password_file_verifier final : public permissions_verifier {
   }
 
  private:
-  const password_check file_;
+  const password_check check_password_;
 };
 
 // A verifier may refuse a user by its answer or by `PermissionDeniedException`. Any other exception is a failure.
-void answer_failure(const std::exception_ptr& thrown, const verdict_done& done) {
+void answer_failure(const std::exception_ptr& exception, const verdict_done& done) {
   try {
-    std::rethrow_exception(thrown);
-  } catch (const Glacier2::PermissionDeniedException& denied) {
-    done(verdict{false, denied.reason});
+    std::rethrow_exception(exception);
+  } catch (const Glacier2::PermissionDeniedException& denial) {
+    done(verdict{false, denial.reason});
   } catch (...) {
-    done(fail(to_error(thrown)));
+    done(fail(to_error(exception)));
   }
 }
 
 // Calls `start`, which sends the request to the verifier. `done` is called exactly once, even if `start` throws an Ice
 // exception.
 template <typename Start>
-void ask(const Start& start, verdict_done done) {
-  const auto shared = std::make_shared<const verdict_done>(std::move(done));
+void call_verifier(const Start& start, verdict_done done) {
+  const auto shared_done = std::make_shared<const verdict_done>(std::move(done));
   try {
     start(
-        [shared](bool is_allowed, std::string reason) {
-          (*shared)(verdict{is_allowed, std::move(reason)});
+        [shared_done](bool is_allowed, std::string reason) {
+          (*shared_done)(verdict{is_allowed, std::move(reason)});
         },
-        [shared](const std::exception_ptr& thrown) { answer_failure(thrown, *shared); });
+        [shared_done](const std::exception_ptr& exception) { answer_failure(exception, *shared_done); });
   } catch (const Ice::Exception&) {
-    answer_failure(std::current_exception(), *shared);
+    answer_failure(std::current_exception(), *shared_done);
   }
 }
 
@@ -78,8 +78,10 @@ class remote_verifier final : public permissions_verifier {
 
   void check(const std::string& user, const std::string& password, const Ice::Context& context,
              verdict_done done) override {
-    ask([&](auto answered,
-            auto failed) { object_->checkPermissionsAsync(user, password, answered, failed, nullptr, context); },
+    call_verifier(
+        [&](auto on_reply, auto on_failed) {
+          object_->checkPermissionsAsync(user, password, on_reply, on_failed, nullptr, context);
+        },
         std::move(done));
   }
 
@@ -92,8 +94,9 @@ class remote_ssl_verifier final : public ssl_permissions_verifier {
   explicit remote_ssl_verifier(ssl_verifier_prx object) : object_{std::move(object)} {}
 
   void authorise(const Glacier2::SSLInfo& connection, const Ice::Context& context, verdict_done done) override {
-    ask([&](auto answered, auto failed) { object_->authorizeAsync(connection, answered, failed, nullptr, context); },
-        std::move(done));
+    call_verifier([&](auto on_reply,
+                      auto on_failed) { object_->authorizeAsync(connection, on_reply, on_failed, nullptr, context); },
+                  std::move(done));
   }
 
  private:
@@ -106,57 +109,58 @@ class verifier_factory {
                    const verifier_sources& sources)
       : communicator_{communicator}, settings_{settings}, sources_{sources} {}
 
-  [[nodiscard]] result<std::shared_ptr<permissions_verifier>> make_verifier(const std::string& property,
-                                                                            const std::string& configured,
-                                                                            const password_check& file) const {
-    if (configured.empty()) {
-      if (file) return std::make_shared<password_file_verifier>(file);
+  [[nodiscard]] result<std::shared_ptr<permissions_verifier>> make_verifier(
+      const std::string& property, const std::string& proxy_text, const password_check& check_password) const {
+    if (proxy_text.empty()) {
+      if (check_password) return std::make_shared<password_file_verifier>(check_password);
       return nullptr;
     }
-    auto object = proxy_of(property, configured);
+    auto object = proxy_of(property, proxy_text);
     if (!object) return fail(std::move(object).error());
-    if (is_null_object(*object, "NullPermissionsVerifier")) return std::make_shared<allow_all_users>();
+    if (is_null_verifier(*object, "NullPermissionsVerifier")) return std::make_shared<allow_all_users>();
     return std::make_shared<remote_verifier>(
         Ice::uncheckedCast<Glacier2::PermissionsVerifierPrx>(with_timeout(*object, property)));
   }
 
   [[nodiscard]] result<std::shared_ptr<ssl_permissions_verifier>> make_ssl_verifier(
-      const std::string& property, const std::string& configured) const {
-    if (configured.empty()) return nullptr;
-    auto object = proxy_of(property, configured);
+      const std::string& property, const std::string& proxy_text) const {
+    if (proxy_text.empty()) return nullptr;
+    auto object = proxy_of(property, proxy_text);
     if (!object) return fail(std::move(object).error());
-    if (is_null_object(*object, "NullSSLPermissionsVerifier")) return std::make_shared<allow_all_connections>();
+    if (is_null_verifier(*object, "NullSSLPermissionsVerifier")) return std::make_shared<allow_all_connections>();
     return std::make_shared<remote_ssl_verifier>(
         Ice::uncheckedCast<Glacier2::SSLPermissionsVerifierPrx>(with_timeout(*object, property)));
   }
 
  private:
-  // If the communicator has `property` with the value `configured`, uses `propertyToProxy`, which also applies further
+  // If the communicator has `property` with the value `proxy_text`, uses `propertyToProxy`, which also applies further
   // properties of the proxy, such as `<property>.PreferSecure`.
   [[nodiscard]] result<std::shared_ptr<Ice::ObjectPrx>> proxy_of(const std::string& property,
-                                                                 const std::string& configured) const {
+                                                                 const std::string& proxy_text) const {
     try {
-      const bool is_property = communicator_->getProperties()->getProperty(property) == configured;
-      auto proxy = is_property ? communicator_->propertyToProxy(property) : communicator_->stringToProxy(configured);
+      const bool matches_property = communicator_->getProperties()->getProperty(property) == proxy_text;
+      auto proxy =
+          matches_property ? communicator_->propertyToProxy(property) : communicator_->stringToProxy(proxy_text);
       if (proxy) return proxy;
       return fail(errc::invalid_argument, "{}={} is not a proxy; set it to one such as {}/NullPermissionsVerifier",
-                  property, configured, settings_.instance_name);
+                  property, proxy_text, settings_.instance_name);
     } catch (const Ice::Exception&) {
-      return fail(errc::invalid_argument, "{}={} is not a valid proxy: {}", property, configured,
+      return fail(errc::invalid_argument, "{}={} is not a valid proxy: {}", property, proxy_text,
                   to_text(std::current_exception()));
     }
   }
 
-  [[nodiscard]] bool is_null_object(const std::shared_ptr<Ice::ObjectPrx>& proxy, std::string_view name) const {
+  [[nodiscard]] bool is_null_verifier(const std::shared_ptr<Ice::ObjectPrx>& proxy, std::string_view name) const {
     const auto id = proxy->ice_getIdentity();
     return id.category == settings_.instance_name && id.name == name;
   }
 
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> with_timeout(const std::shared_ptr<Ice::ObjectPrx>& proxy,
                                                              const std::string& property) const {
-    const int own = communicator_->getProperties()->getPropertyAsInt(property + ".InvocationTimeout");
-    const auto bound = own > 0 ? own : static_cast<int>(settings_.requests.verifier_timeout.count());
-    auto verifier = proxy->ice_invocationTimeout(bound);
+    const int property_timeout_ms = communicator_->getProperties()->getPropertyAsInt(property + ".InvocationTimeout");
+    const auto timeout_ms =
+        property_timeout_ms > 0 ? property_timeout_ms : static_cast<int>(settings_.requests.verifier_timeout.count());
+    auto verifier = proxy->ice_invocationTimeout(timeout_ms);
     return sources_.locator ? verifier->ice_locator(sources_.locator) : verifier;
   }
 

@@ -16,31 +16,31 @@ class scripted_verifier final : public Glacier2::PermissionsVerifier {
  public:
   void checkPermissionsAsync(std::string user, std::string password,
                              std::function<void(bool, const std::string&)> response,
-                             std::function<void(std::exception_ptr)> error,
+                             std::function<void(std::exception_ptr)> exception,
                              const Ice::Current& current) const override {
     if (user == "of the blue tenant") {
       response(current.ctx == Ice::Context{{"tenant", "blue"}}, "");
     } else if (user == "thrown") {
-      error(std::make_exception_ptr(Glacier2::PermissionDeniedException{"thrown out"}));
+      exception(std::make_exception_ptr(Glacier2::PermissionDeniedException{"thrown out"}));
     } else if (user == "broken") {
-      error(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, "no mood"}));
+      exception(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, "no mood"}));
     } else if (user == "silent") {
-      held_.keep(std::move(response));
+      pending_.store(std::move(response));
     } else {
       response(password == "right", password == "right" ? "" : "wrong password");
     }
   }
 
   /// Answers the request that is still open. The communicator cannot be destroyed until then.
-  void answer_held() {
-    if (const auto answer = held_.take()) answer(false, "");
+  void answer_pending() {
+    if (const auto answer = pending_.take()) answer(false, "");
   }
 
  private:
   // A dispatch thread stores the response callback, and the test takes the callback when the test ends.
-  class held_answer {
+  class pending_answer {
    public:
-    void keep(std::function<void(bool, const std::string&)> answer) {
+    void store(std::function<void(bool, const std::string&)> answer) {
       const std::lock_guard lock{mutex_};
       answer_ = std::move(answer);
     }
@@ -54,7 +54,7 @@ class scripted_verifier final : public Glacier2::PermissionsVerifier {
     std::function<void(bool, const std::string&)> answer_;
   };
 
-  mutable held_answer held_;
+  mutable pending_answer pending_;
 };
 
 class verifiers : public ::testing::Test {
@@ -66,26 +66,26 @@ class verifiers : public ::testing::Test {
     object_ = adapter_->add(servant_, {"verifier", ""});
     adapter_->activate();
   }
-  void TearDown() override { servant_->answer_held(); }
+  void TearDown() override { servant_->answer_pending(); }
 
   static Ice::InitializationData without_warnings() {
-    Ice::InitializationData start;
-    start.properties = Ice::createProperties();
-    start.properties->setProperty("Ice.Warn.Dispatch", "0");
-    return start;
+    Ice::InitializationData init_data;
+    init_data.properties = Ice::createProperties();
+    init_data.properties->setProperty("Ice.Warn.Dispatch", "0");
+    return init_data;
   }
 
   permissions_verifiers make() {
-    auto made = make_verifiers(holder_.communicator(), settings_, sources_);
-    EXPECT_TRUE(made) << (made ? "" : made.error().message);
-    return made ? *made : permissions_verifiers{};
+    auto all_verifiers = make_verifiers(holder_.communicator(), settings_, sources_);
+    EXPECT_TRUE(all_verifiers) << (all_verifiers ? "" : all_verifiers.error().message);
+    return all_verifiers ? *all_verifiers : permissions_verifiers{};
   }
 
   static result<verdict> ask(permissions_verifier& verifier, const std::string& user, const std::string& password) {
-    std::promise<result<verdict>> answered;
+    std::promise<result<verdict>> promise;
     verifier.check(user, password, {{"tenant", "blue"}},
-                   [&](result<verdict> answer) { answered.set_value(std::move(answer)); });
-    return answered.get_future().get();
+                   [&](result<verdict> answer) { promise.set_value(std::move(answer)); });
+    return promise.get_future().get();
   }
 
   const std::shared_ptr<scripted_verifier> servant_ = std::make_shared<scripted_verifier>();
@@ -97,46 +97,48 @@ class verifiers : public ::testing::Test {
 };
 
 TEST_F(verifiers, are_null_where_none_is_configured) {
-  const auto made = make();
-  EXPECT_EQ(made.client, nullptr);
-  EXPECT_EQ(made.client_ssl, nullptr);
-  EXPECT_EQ(made.admin, nullptr);
-  EXPECT_EQ(made.admin_ssl, nullptr);
+  const auto all_verifiers = make();
+  EXPECT_EQ(all_verifiers.client, nullptr);
+  EXPECT_EQ(all_verifiers.client_ssl, nullptr);
+  EXPECT_EQ(all_verifiers.admin, nullptr);
+  EXPECT_EQ(all_verifiers.admin_ssl, nullptr);
 }
 
 TEST_F(verifiers, accept_all_users_if_the_null_verifiers_are_configured) {
   settings_.admin_permissions.verifier = "T/NullPermissionsVerifier";
   settings_.admin_permissions.ssl_verifier = "T/NullSSLPermissionsVerifier";
-  const auto made = make();
-  ASSERT_NE(made.admin, nullptr);
-  EXPECT_TRUE(ask(*made.admin, "anybody", "anything")->is_allowed);
+  const auto all_verifiers = make();
+  ASSERT_NE(all_verifiers.admin, nullptr);
+  EXPECT_TRUE(ask(*all_verifiers.admin, "anybody", "anything")->is_allowed);
   bool is_allowed = false;
-  made.admin_ssl->authorise({}, {}, [&](result<verdict> answer) { is_allowed = answer && answer->is_allowed; });
+  all_verifiers.admin_ssl->authorise({}, {},
+                                     [&](result<verdict> answer) { is_allowed = answer && answer->is_allowed; });
   EXPECT_TRUE(is_allowed);
 }
 
 TEST_F(verifiers, treat_the_null_verifier_of_another_instance_as_an_unknown_object) {
   settings_.admin_permissions.verifier = "Other/NullPermissionsVerifier";
-  const auto made = make();
-  EXPECT_FALSE(ask(*made.admin, "anybody", "anything"));
+  const auto all_verifiers = make();
+  EXPECT_FALSE(ask(*all_verifiers.admin, "anybody", "anything"));
 }
 
 TEST_F(verifiers, pass_on_an_objects_answer) {
   settings_.client_permissions.verifier = object_->ice_toString();
-  const auto made = make();
-  EXPECT_TRUE(ask(*made.client, "joe", "right")->is_allowed);
-  const auto wrong = ask(*made.client, "joe", "wrong");
-  EXPECT_FALSE(wrong->is_allowed);
-  EXPECT_EQ(wrong->reason, "wrong password");
-  EXPECT_EQ(ask(*made.client, "thrown", "")->reason, "thrown out");
-  EXPECT_TRUE(ask(*made.client, "of the blue tenant", "")->is_allowed) << "the verifier gets the request's context";
-  EXPECT_FALSE(ask(*made.client, "broken", ""));
+  const auto all_verifiers = make();
+  EXPECT_TRUE(ask(*all_verifiers.client, "joe", "right")->is_allowed);
+  const auto denial = ask(*all_verifiers.client, "joe", "wrong");
+  EXPECT_FALSE(denial->is_allowed);
+  EXPECT_EQ(denial->reason, "wrong password");
+  EXPECT_EQ(ask(*all_verifiers.client, "thrown", "")->reason, "thrown out");
+  EXPECT_TRUE(ask(*all_verifiers.client, "of the blue tenant", "")->is_allowed)
+      << "the verifier gets the request's context";
+  EXPECT_FALSE(ask(*all_verifiers.client, "broken", ""));
 }
 
 TEST_F(verifiers, give_up_on_a_silent_object_after_the_timeout) {
   settings_.client_permissions.verifier = object_->ice_toString();
-  const auto made = make();
-  const auto answer = ask(*made.client, "silent", "");
+  const auto all_verifiers = make();
+  const auto answer = ask(*all_verifiers.client, "silent", "");
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().code, errc::timed_out);
 }
@@ -147,43 +149,43 @@ TEST_F(verifiers, use_the_timeout_of_their_own_property) {
   const auto properties = holder_->getProperties();
   properties->setProperty("IceGrid.Registry.PermissionsVerifier", settings_.client_permissions.verifier);
   properties->setProperty("IceGrid.Registry.PermissionsVerifier.InvocationTimeout", "50");
-  const auto made = make();
-  EXPECT_EQ(ask(*made.client, "silent", "").error().code, errc::timed_out);
+  const auto all_verifiers = make();
+  EXPECT_EQ(ask(*all_verifiers.client, "silent", "").error().code, errc::timed_out);
 }
 
 TEST_F(verifiers, report_an_object_that_cannot_be_reached) {
   settings_.client_permissions.verifier = "gone:tcp -h 127.0.0.1 -p 1";
-  const auto made = make();
-  const auto answer = ask(*made.client, "joe", "");
+  const auto all_verifiers = make();
+  const auto answer = ask(*all_verifiers.client, "joe", "");
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().code, errc::unavailable);
 }
 
 TEST_F(verifiers, use_the_password_file_only_without_a_proxy) {
   sources_.client_passwords = [](const std::string& user, const std::string& password,
-                                 const std::function<void(result<bool>)>& then) {
+                                 const std::function<void(result<bool>)>& done) {
     if (user == "flood") {
-      then(fail(errc::limit_exceeded, "too many wait"));
+      done(fail(errc::limit_exceeded, "too many wait"));
     } else {
-      then(password == "in the file");
+      done(password == "in the file");
     }
   };
-  auto made = make();
-  EXPECT_TRUE(ask(*made.client, "joe", "in the file")->is_allowed);
-  EXPECT_FALSE(ask(*made.client, "joe", "right")->is_allowed);
-  EXPECT_EQ(ask(*made.client, "flood", "").error().code, errc::limit_exceeded);
+  auto all_verifiers = make();
+  EXPECT_TRUE(ask(*all_verifiers.client, "joe", "in the file")->is_allowed);
+  EXPECT_FALSE(ask(*all_verifiers.client, "joe", "right")->is_allowed);
+  EXPECT_EQ(ask(*all_verifiers.client, "flood", "").error().code, errc::limit_exceeded);
 
   settings_.client_permissions.verifier = object_->ice_toString();
-  made = make();
-  EXPECT_TRUE(ask(*made.client, "joe", "right")->is_allowed);
+  all_verifiers = make();
+  EXPECT_TRUE(ask(*all_verifiers.client, "joe", "right")->is_allowed);
 }
 
 TEST_F(verifiers, with_a_proxy_that_cannot_be_read_name_its_property) {
   settings_.admin_permissions.ssl_verifier = "verifier:tcp -p nonsense";
-  const auto made = make_verifiers(holder_.communicator(), settings_, sources_);
-  ASSERT_FALSE(made);
-  EXPECT_EQ(made.error().code, errc::invalid_argument);
-  EXPECT_NE(made.error().message.find("IceGrid.Registry.AdminSSLPermissionsVerifier"), std::string::npos);
+  const auto all_verifiers = make_verifiers(holder_.communicator(), settings_, sources_);
+  ASSERT_FALSE(all_verifiers);
+  EXPECT_EQ(all_verifiers.error().code, errc::invalid_argument);
+  EXPECT_NE(all_verifiers.error().message.find("IceGrid.Registry.AdminSSLPermissionsVerifier"), std::string::npos);
 }
 
 TEST_F(verifiers, get_no_description_of_a_connection_without_tls) {

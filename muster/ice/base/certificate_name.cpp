@@ -13,15 +13,15 @@ namespace {
 
 // Takes one attribute of a distinguished name, up to the next separator that is neither quoted nor escaped.
 std::string_view take_attribute(std::string_view& rest) {
-  bool quoted = false;
-  for (std::size_t at = 0; at < rest.size(); ++at) {
-    if (rest[at] == '\\') {
-      ++at;
-    } else if (rest[at] == '"') {
-      quoted = !quoted;
-    } else if (!quoted && (rest[at] == ',' || rest[at] == '+' || rest[at] == ';')) {
-      const auto attribute = rest.substr(0, at);
-      rest.remove_prefix(at + 1);
+  bool in_quotes = false;
+  for (std::size_t i = 0; i < rest.size(); ++i) {
+    if (rest[i] == '\\') {
+      ++i;
+    } else if (rest[i] == '"') {
+      in_quotes = !in_quotes;
+    } else if (!in_quotes && (rest[i] == ',' || rest[i] == '+' || rest[i] == ';')) {
+      const auto attribute = rest.substr(0, i);
+      rest.remove_prefix(i + 1);
       return attribute;
     }
   }
@@ -32,23 +32,23 @@ std::string_view take_attribute(std::string_view& rest) {
 
 // Reads the escape after a backslash: the character itself, or two hexadecimal digits that stand for a byte. Non-ASCII
 // bytes are always written as hexadecimal digits.
-char take_escaped(std::string_view value, std::size_t& at) {
+char take_escaped(std::string_view value, std::size_t& index) {
   unsigned byte = 0;
-  const auto* const digits = value.data() + at;
-  if (at + 1 < value.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-    ++at;
+  const auto* const digits = value.data() + index;
+  if (index + 1 < value.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
+    ++index;
     return static_cast<char>(byte);
   }
-  return value[at];
+  return value[index];
 }
 
 std::string unquoted(std::string_view value) {
   std::string text;
-  for (std::size_t at = 0; at < value.size(); ++at) {
-    if (value[at] == '\\' && at + 1 < value.size()) {
-      text.push_back(take_escaped(value, ++at));
-    } else if (value[at] != '"') {
-      text.push_back(value[at]);
+  for (std::size_t index = 0; index < value.size(); ++index) {
+    if (value[index] == '\\' && index + 1 < value.size()) {
+      text.push_back(take_escaped(value, ++index));
+    } else if (value[index] != '"') {
+      text.push_back(value[index]);
     }
   }
   return text;
@@ -57,7 +57,7 @@ std::string unquoted(std::string_view value) {
 // The TLS layer of a connection; null without TLS.
 std::shared_ptr<IceSSL::ConnectionInfo> tls_of(const Ice::ConnectionPtr& connection) {
   for (auto info = connection->getInfo(); info; info = info->underlying) {
-    if (auto secure = std::dynamic_pointer_cast<IceSSL::ConnectionInfo>(info)) return secure;
+    if (auto tls = std::dynamic_pointer_cast<IceSSL::ConnectionInfo>(info)) return tls;
   }
   return nullptr;
 }
@@ -74,12 +74,12 @@ std::string common_name_of(const std::string& distinguished_name) {
   std::string_view rest{distinguished_name};
   while (!rest.empty()) {
     const auto attribute = take_attribute(rest);
-    const auto equals = attribute.find('=');
-    if (equals == std::string_view::npos) continue;
-    const auto type = trimmed(attribute.substr(0, equals));
+    const auto equals_sign = attribute.find('=');
+    if (equals_sign == std::string_view::npos) continue;
+    const auto type = trimmed(attribute.substr(0, equals_sign));
     if (type.size() == 2 && std::toupper(static_cast<unsigned char>(type[0])) == 'C' &&
         std::toupper(static_cast<unsigned char>(type[1])) == 'N') {
-      return unquoted(trimmed(attribute.substr(equals + 1)));
+      return unquoted(trimmed(attribute.substr(equals_sign + 1)));
     }
   }
   return {};
@@ -87,27 +87,27 @@ std::string common_name_of(const std::string& distinguished_name) {
 
 result<IceSSL::CertificatePtr> received_certificate(const Ice::ConnectionPtr& connection) {
   try {
-    const auto secure = tls_of(connection);
-    if (!secure) return fail(errc::permission_denied, "the connection does not use TLS");
-    if (secure->certs.empty()) return fail(errc::permission_denied, "the peer has sent no certificate");
-    return secure->certs.front();
+    const auto tls = tls_of(connection);
+    if (!tls) return fail(errc::permission_denied, "the connection does not use TLS");
+    if (tls->certs.empty()) return fail(errc::permission_denied, "the peer has sent no certificate");
+    return tls->certs.front();
   } catch (const Ice::LocalException&) {
     return fail(errc::permission_denied, "the connection is closed");
   }
 }
 
 result<std::string> peer_common_name(const Ice::ConnectionPtr& connection) {
-  const auto received = received_certificate(connection);
-  if (!received) return fail(received.error());
-  auto name = common_name_of(static_cast<std::string>((*received)->getSubjectDN()));
+  const auto certificate = received_certificate(connection);
+  if (!certificate) return fail(certificate.error());
+  auto name = common_name_of(static_cast<std::string>((*certificate)->getSubjectDN()));
   if (name.empty()) return fail(errc::permission_denied, "the peer's certificate has no CN");
   return name;
 }
 
 bool is_anonymous(const Ice::ConnectionPtr& connection) {
   try {
-    const auto secure = tls_of(connection);
-    return secure && secure->certs.empty();
+    const auto tls = tls_of(connection);
+    return tls && tls->certs.empty();
   } catch (const Ice::LocalException&) {
     return true;  // The connection is closed, so its peer can no longer be identified.
   }
@@ -115,8 +115,8 @@ bool is_anonymous(const Ice::ConnectionPtr& connection) {
 
 std::string peer_certificate(const Ice::ConnectionPtr& connection) {
   if (!connection) return {};
-  const auto received = received_certificate(connection);
-  return received ? (*received)->encode() : std::string{};
+  const auto certificate = received_certificate(connection);
+  return certificate ? (*certificate)->encode() : std::string{};
 }
 
 }  // namespace muster::ice

@@ -16,10 +16,10 @@ result<Ice::CommunicatorPtr> make_client_communicator(config::property_map prope
   try {
     // The plug-in is linked into the program, and loaded only if a property names it.
     Ice::registerIceSSL(false);
-    Ice::InitializationData start;
-    start.properties = Ice::createProperties();
-    for (const auto& [name, value] : properties) start.properties->setProperty(name, value);
-    return Ice::initialize(start);
+    Ice::InitializationData init_data;
+    init_data.properties = Ice::createProperties();
+    for (const auto& [name, value] : properties) init_data.properties->setProperty(name, value);
+    return Ice::initialize(init_data);
   } catch (const Ice::Exception&) {
     return fail(errc::invalid_argument, "{}", explain_start_failure(properties, std::current_exception()));
   }

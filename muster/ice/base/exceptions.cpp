@@ -11,9 +11,9 @@ namespace muster::ice {
 namespace {
 
 // Derived exceptions come before their bases, because the first matching handler is used.
-errc code_of(const std::exception_ptr& thrown) {
+errc code_of(const std::exception_ptr& exception) {
   try {
-    std::rethrow_exception(thrown);
+    std::rethrow_exception(exception);
   } catch (const Ice::ConnectTimeoutException&) {
     return errc::unavailable;
   } catch (const Ice::TimeoutException&) {  // includes InvocationTimeoutException
@@ -53,20 +53,20 @@ std::string to_one_line(std::string text) {
   return text;
 }
 
-error to_error(const std::exception_ptr& thrown) { return {code_of(thrown), to_text(thrown)}; }
+error to_error(const std::exception_ptr& exception) { return {code_of(exception), to_text(exception)}; }
 
-std::string to_text(const std::exception_ptr& thrown) {
+std::string to_text(const std::exception_ptr& exception) {
   try {
-    std::rethrow_exception(thrown);
-  } catch (const Ice::Exception& failed) {
+    std::rethrow_exception(exception);
+  } catch (const Ice::Exception& ice_exception) {
     // `ice_print` begins with a file and line of the run time's sources, which do not help an operator.
     std::ostringstream out;
-    failed.ice_print(out);
+    ice_exception.ice_print(out);
     std::string text = std::move(out).str();
-    if (const auto type = text.find(": ::"); type != std::string::npos) text.erase(0, type + 2);
+    if (const auto type_start = text.find(": ::"); type_start != std::string::npos) text.erase(0, type_start + 2);
     return to_one_line(std::move(text));
-  } catch (const std::exception& failed) {
-    return failed.what();
+  } catch (const std::exception& std_exception) {
+    return std_exception.what();
   } catch (...) {
     return "an exception that is not a std::exception";
   }

@@ -14,10 +14,10 @@ namespace muster::ice {
 /// - `incompatible`: the peer has no such operation or uses another encoding.
 /// - `permission_denied`: TLS refused the peer.
 /// - `io_error`: any other exception.
-[[nodiscard]] error to_error(const std::exception_ptr& thrown);
+[[nodiscard]] error to_error(const std::exception_ptr& exception);
 
 /// The exception as Ice prints it, in one line.
-[[nodiscard]] std::string to_text(const std::exception_ptr& thrown);
+[[nodiscard]] std::string to_text(const std::exception_ptr& exception);
 
 /// Replaces line feeds by spaces. Ice's error texts contain them, for example after the name of an exception.
 [[nodiscard]] std::string to_one_line(std::string text);

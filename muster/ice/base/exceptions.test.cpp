@@ -8,7 +8,7 @@ namespace muster::ice {
 namespace {
 
 TEST(exceptions, become_errors_that_tell_a_caller_how_to_react) {
-  const auto code = [](const auto& thrown) { return to_error(std::make_exception_ptr(thrown)).code; };
+  const auto code = [](const auto& exception) { return to_error(std::make_exception_ptr(exception)).code; };
   EXPECT_EQ(code(Ice::InvocationTimeoutException{__FILE__, __LINE__}), errc::timed_out);
   EXPECT_EQ(code(Ice::ConnectTimeoutException{__FILE__, __LINE__}), errc::unavailable);
   EXPECT_EQ(code(Ice::ConnectionRefusedException{__FILE__, __LINE__}), errc::unavailable);

@@ -11,7 +11,7 @@
 namespace muster::ice {
 namespace {
 
-// Ice warns on standard error each time that a property with an unknown name is set. This logger keeps the warning
+// Ice warns on standard error each time that a property with an unknown name is set. This logger stores the warning
 // instead.
 class silent_logger final : public Ice::Logger {
  public:
@@ -25,24 +25,24 @@ class silent_logger final : public Ice::Logger {
   Ice::LoggerPtr cloneWithPrefix(const std::string& /*prefix*/) override { return std::make_shared<silent_logger>(); }
 };
 
-class silence {
+class silent_logger_guard {
  public:
-  silence() : before_{Ice::getProcessLogger()} { Ice::setProcessLogger(logger_); }
-  ~silence() { Ice::setProcessLogger(before_); }
-  silence(const silence&) = delete;
-  silence& operator=(const silence&) = delete;
+  silent_logger_guard() : previous_logger_{Ice::getProcessLogger()} { Ice::setProcessLogger(logger_); }
+  ~silent_logger_guard() { Ice::setProcessLogger(previous_logger_); }
+  silent_logger_guard(const silent_logger_guard&) = delete;
+  silent_logger_guard& operator=(const silent_logger_guard&) = delete;
 
   [[nodiscard]] const std::string& last_warning() const { return logger_->last_warning; }
 
  private:
   std::shared_ptr<silent_logger> logger_ = std::make_shared<silent_logger>();
-  Ice::LoggerPtr before_;
+  Ice::LoggerPtr previous_logger_;
 };
 
 }  // namespace
 
 result<config::property_map> load_properties(const std::vector<std::pair<std::string, std::string>>& command_line) {
-  const silence while_reading;
+  const silent_logger_guard guard;
   try {
     // Only `Ice.Config` is passed to Ice as an argument. Ice would drop every argument whose prefix it does not know,
     // so the other properties are set below.
@@ -50,18 +50,18 @@ result<config::property_map> load_properties(const std::vector<std::pair<std::st
     for (const auto& [name, value] : command_line) {
       if (name == "Ice.Config") arguments.push_back("--Ice.Config=" + value);
     }
-    const auto read = Ice::createProperties(arguments);
+    const auto ice_properties = Ice::createProperties(arguments);
     for (const auto& [name, value] : command_line) {
-      if (name != "Ice.Config") read->setProperty(name, value);
+      if (name != "Ice.Config") ice_properties->setProperty(name, value);
     }
-    config::property_map all;
-    for (auto& [name, value] : read->getPropertiesForPrefix("")) all.emplace(name, value);
-    return all;
-  } catch (const Ice::FileException& failed) {
-    return fail(errc::invalid_argument, "the configuration file '{}' cannot be read: {}", failed.path,
-                std::string_view{std::strerror(failed.error)});
-  } catch (const Ice::Exception& failed) {
-    return fail(errc::invalid_argument, "the configuration cannot be read: {}", failed.what());
+    config::property_map properties;
+    for (auto& [name, value] : ice_properties->getPropertiesForPrefix("")) properties.emplace(name, value);
+    return properties;
+  } catch (const Ice::FileException& exception) {
+    return fail(errc::invalid_argument, "the configuration file '{}' cannot be read: {}", exception.path,
+                std::string_view{std::strerror(exception.error)});
+  } catch (const Ice::Exception& exception) {
+    return fail(errc::invalid_argument, "the configuration cannot be read: {}", exception.what());
   }
 }
 
@@ -73,16 +73,16 @@ std::vector<std::string> configuration_files(const config::property_map& propert
 }
 
 std::shared_ptr<Ice::Properties> to_ice_properties(const config::property_map& properties) {
-  const silence while_setting;
+  const silent_logger_guard guard;
   auto out = Ice::createProperties();
   for (const auto& [name, value] : properties) out->setProperty(name, value);
   return out;
 }
 
 bool is_unknown_to_ice(const std::string& name) {
-  const silence while_setting;
+  const silent_logger_guard guard;
   Ice::createProperties()->setProperty(name, "1");
-  return while_setting.last_warning().starts_with("unknown property");
+  return guard.last_warning().starts_with("unknown property");
 }
 
 }  // namespace muster::ice

@@ -10,8 +10,8 @@ result<std::shared_ptr<Ice::ObjectPrx>> to_proxy(const Ice::CommunicatorPtr& com
     std::shared_ptr<Ice::ObjectPrx> proxy;
     in.read(proxy);
     return proxy;
-  } catch (const Ice::Exception& refused) {
-    return fail(errc::corrupt, "Ice cannot read a stored proxy: {}", refused.what());
+  } catch (const Ice::Exception& exception) {
+    return fail(errc::corrupt, "Ice cannot read a stored proxy: {}", exception.what());
   }
 }
 

@@ -17,11 +17,11 @@ class large_reply_log final : public Ice::Plugin {
   void initialize() override {}
   void destroy() override {}
 
-  void note(std::string_view operation, std::size_t result_bytes) {
+  void record(std::string_view operation, std::size_t result_bytes) {
     const std::lock_guard lock{mutex_};
-    auto& logged = logged_bytes_[std::string{operation}];
-    if (result_bytes < 2 * logged) return;
-    logged = result_bytes;
+    auto& last_logged = logged_bytes_[std::string{operation}];
+    if (result_bytes < 2 * last_logged) return;
+    last_logged = result_bytes;
     log_.write(event{severity::warning, "large_reply"}
                    .with("operation", operation)
                    .with("bytes", result_bytes)
@@ -45,7 +45,7 @@ void log_if_large_reply(const Ice::CommunicatorPtr& communicator, std::string_vi
   if (!is_large_reply(result_bytes)) return;
   try {
     const auto plugin = communicator->getPluginManager()->getPlugin(large_reply_log::name);
-    std::static_pointer_cast<large_reply_log>(plugin)->note(operation, result_bytes);
+    std::static_pointer_cast<large_reply_log>(plugin)->record(operation, result_bytes);
   } catch (const Ice::LocalException&) {
     // The communicator is being destroyed.
   }

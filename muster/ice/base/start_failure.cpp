@@ -40,64 +40,65 @@ constexpr std::array tls_causes{
               "the file of a certificate (PEM or PKCS12); relative paths start at IceSSL.DefaultDir"},
 };
 
-std::string described(const config::property_map::value_type& property) {
+std::string format_property(const config::property_map::value_type& property) {
   const auto& [name, value] = property;
   if (name.ends_with("Password")) return name + " (set, and not shown)";
   return fmt::format("{}={}", name, value);
 }
 
-std::vector<std::string> set_among(const config::property_map& properties,
-                                   const std::array<std::string_view, 4>& names) {
+std::vector<std::string> format_set_properties(const config::property_map& properties,
+                                               const std::array<std::string_view, 4>& names) {
   std::vector<std::string> out;
   for (const auto name : names) {
     const auto found = properties.find(name);
-    if (found != properties.end() && !found->second.empty()) out.push_back(described(*found));
+    if (found != properties.end() && !found->second.empty()) out.push_back(format_property(*found));
   }
   return out;
 }
 
 // The Ice and IceSSL properties whose name or value appears in `text`, an error message from Ice. A short value may
 // appear there by chance, so it counts only in quotes.
-std::vector<std::string> mentioned_in(const config::property_map& properties, std::string_view text) {
+std::vector<std::string> format_mentioned_properties(const config::property_map& properties, std::string_view text) {
   constexpr std::size_t value_length_min = 4;
   std::vector<std::string> out;
   for (const auto& property : properties) {
     const auto& [name, value] = property;
     if (value.empty() || (!name.starts_with("Ice.") && !name.starts_with("IceSSL."))) continue;
-    const std::string sought = value.size() >= value_length_min ? value : fmt::format("`{}'", value);
-    const bool is_quoted = text.find(sought) != std::string_view::npos;
-    if (is_quoted || text.find(name) != std::string_view::npos) out.push_back(described(property));
+    const std::string needle = value.size() >= value_length_min ? value : fmt::format("`{}'", value);
+    const bool mentions_value = text.find(needle) != std::string_view::npos;
+    if (mentions_value || text.find(name) != std::string_view::npos) out.push_back(format_property(property));
   }
   return out;
 }
 
 }  // namespace
 
-std::string explain_start_failure(const config::property_map& properties, const std::exception_ptr& thrown) {
-  const auto text = to_text(thrown);
+std::string explain_start_failure(const config::property_map& properties, const std::exception_ptr& exception) {
+  const auto text = to_text(exception);
   constexpr std::string_view tls_prefix = "IceSSL: ";
-  if (const auto at = text.find(tls_prefix); at != std::string::npos) {
-    const auto why = std::string_view{text}.substr(at + tls_prefix.size());
-    const auto cause = std::ranges::find_if(
-        tls_causes, [&](const tls_cause& candidate) { return why.find(candidate.phrase) != std::string_view::npos; });
+  if (const auto position = text.find(tls_prefix); position != std::string::npos) {
+    const auto reason = std::string_view{text}.substr(position + tls_prefix.size());
+    const auto cause = std::ranges::find_if(tls_causes, [&](const tls_cause& candidate) {
+      return reason.find(candidate.phrase) != std::string_view::npos;
+    });
     if (cause != tls_causes.end()) {
-      return fmt::format("{}: {}; expected {}", fmt::join(set_among(properties, cause->properties), ", "), why,
-                         cause->allowed);
+      return fmt::format("{}: {}; expected {}", fmt::join(format_set_properties(properties, cause->properties), ", "),
+                         reason, cause->allowed);
     }
   }
-  const auto named = mentioned_in(properties, text);
-  if (!named.empty() && text.find("unable to load entry point") != std::string::npos) {
+  const auto mentioned = format_mentioned_properties(properties, text);
+  if (!mentioned.empty() && text.find("unable to load entry point") != std::string::npos) {
     return fmt::format(
         "{}: the plug-in cannot be loaded ({}); remove the property, or install a build of the plug-in for the C++11 "
         "mapping of Ice 3.7 (lib<name>++11.so)",
-        fmt::join(named, ", "), text);
+        fmt::join(mentioned, ", "), text);
   }
   if (const auto user = config::value_of(properties, "Ice.ChangeUser");
       !user.empty() && text.find(std::strerror(EPERM)) != std::string::npos) {
     return fmt::format("Ice.ChangeUser={}: only root can change its user; start as root, or remove the property", user);
   }
-  if (named.empty()) return fmt::format("Ice cannot start with these properties: {}", text);
-  return fmt::format("{}: Ice cannot start with this configuration: {}", fmt::join(named, ", "), text);
+  if (mentioned.empty()) return fmt::format("Ice cannot start with these properties: {}", text);
+  return fmt::format("{}: Ice cannot start with this configuration: {}", fmt::join(mentioned, ", "), text);
 }
 
 }  // namespace muster::ice

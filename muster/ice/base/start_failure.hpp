@@ -7,10 +7,10 @@
 
 namespace muster::ice {
 
-/// Explains in one line why Ice did not start with these properties. `thrown` is the exception of `Ice::initialize`.
+/// Explains in one line why Ice did not start with these properties. `exception` comes from `Ice::initialize`.
 /// The line names the properties at fault with their values, except passwords. For TLS properties it also says which
 /// values are allowed.
 [[nodiscard]] std::string explain_start_failure(const config::property_map& properties,
-                                                const std::exception_ptr& thrown);
+                                                const std::exception_ptr& exception);
 
 }  // namespace muster::ice

@@ -28,9 +28,9 @@ void configure_tls_plugin(config::property_map& properties, bool is_needed) {
   const auto first = properties.lower_bound(prefix);
   const bool is_configured = first != properties.end() && first->first.starts_with(prefix);
   const auto plugin = properties.find("Ice.Plugin.IceSSL");
-  const std::string given = plugin == properties.end() ? std::string{} : plugin->second;
+  const std::string plugin_value = plugin == properties.end() ? std::string{} : plugin->second;
   // "1" loads the plug-in in Ice's scripting languages, which have it built in. C++ needs an entry point.
-  if (given == "1" || (given.empty() && (is_needed || is_configured))) {
+  if (plugin_value == "1" || (plugin_value.empty() && (is_needed || is_configured))) {
     properties.insert_or_assign("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
   }
 }
@@ -40,8 +40,8 @@ own_certificate::own_certificate(const config::property_map& properties)
   if (file_.empty()) return;
   const auto directory = config::value_of(properties, "IceSSL.DefaultDir");
   try {
-    const bool is_complete = directory.empty() || file_.starts_with('/');
-    certificate_ = IceSSL::Certificate::load(is_complete ? file_ : directory + '/' + file_);
+    const bool is_full_path = directory.empty() || file_.starts_with('/');
+    certificate_ = IceSSL::Certificate::load(is_full_path ? file_ : directory + '/' + file_);
   } catch (const IceUtil::Exception&) {
     // Not an error: the IceSSL plug-in reads more formats than `load` does, and it reports a file that it cannot use.
   }
@@ -49,13 +49,13 @@ own_certificate::own_certificate(const config::property_map& properties)
 
 std::optional<std::string> own_certificate::warning() const {
   if (!certificate_ || certificate_->checkValidity()) return std::nullopt;
-  const auto day = [](const auto& instant) {
-    return fmt::format("{:%Y-%m-%d}", fmt::gmtime(std::chrono::system_clock::to_time_t(instant)));
+  const auto format_date = [](const auto& time_point) {
+    return fmt::format("{:%Y-%m-%d}", fmt::gmtime(std::chrono::system_clock::to_time_t(time_point)));
   };
   return fmt::format(
       "IceSSL.CertFile={}: the certificate has expired or is not valid yet (it is valid from {} to {}); "
       "install a valid one, because other replicas and clients refuse connections with this one",
-      file_, day(certificate_->getNotBefore()), day(certificate_->getNotAfter()));
+      file_, format_date(certificate_->getNotBefore()), format_date(certificate_->getNotAfter()));
 }
 
 }  // namespace muster::ice
