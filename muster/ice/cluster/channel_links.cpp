@@ -47,14 +47,14 @@ void channel_links::disconnect(const std::string& address) {
 }
 
 void channel_links::close() {
-  for (const auto& link : all()) link->close();
+  for (const auto& link : all_links()) link->close();
 }
 
 void channel_links::abort() {
-  for (const auto& link : all()) link->abort();
+  for (const auto& link : all_links()) link->abort();
 }
 
-std::vector<std::shared_ptr<cluster_link>> channel_links::all() const {
+std::vector<std::shared_ptr<cluster_link>> channel_links::all_links() const {
   std::vector<std::shared_ptr<cluster_link>> out;
   const std::lock_guard lock{mutex_};
   for (const auto& [address, link] : links_) out.push_back(link);
@@ -63,18 +63,18 @@ std::vector<std::shared_ptr<cluster_link>> channel_links::all() const {
 
 std::shared_ptr<cluster_link> channel_links::find(const std::string& address) const {
   const std::lock_guard lock{mutex_};
-  const auto known = links_.find(address);
-  return known == links_.end() ? nullptr : known->second;
+  const auto found = links_.find(address);
+  return found == links_.end() ? nullptr : found->second;
 }
 
 std::shared_ptr<cluster_link> channel_links::find_or_make(const std::string& address) {
-  if (auto known = find(address)) return known;
+  if (auto existing = find(address)) return existing;
   // Addresses come from other nodes, so validate them before they reach Ice.
-  const auto read = parse_cluster_address(address);
-  if (!read || read->is_encrypted != context_->is_secure) {
+  const auto parsed = parse_cluster_address(address);
+  if (!parsed || parsed->is_encrypted != context_->is_secure) {
     ++context_->counters.unreadable_addresses;
     context_->log_failure("node_address_not_usable", address,
-                          !read                 ? read.error().message
+                          !parsed               ? parsed.error().message
                           : context_->is_secure ? "this node uses only TLS"
                                                 : "this node cannot connect with TLS because it listens without it");
     return nullptr;
@@ -82,7 +82,7 @@ std::shared_ptr<cluster_link> channel_links::find_or_make(const std::string& add
   const std::lock_guard lock{mutex_};
   auto& link = links_[address];
   if (!link) {
-    link = std::make_shared<cluster_link>(context_, communicator_, address, read->text, in_flight_bytes_max_,
+    link = std::make_shared<cluster_link>(context_, communicator_, address, parsed->text, in_flight_bytes_max_,
                                           [weak = weak_from_this()](const std::shared_ptr<cluster_link>& idle) {
                                             if (const auto self = weak.lock()) self->handle_idle(idle);
                                           });
@@ -92,8 +92,8 @@ std::shared_ptr<cluster_link> channel_links::find_or_make(const std::string& add
 
 void channel_links::handle_idle(const std::shared_ptr<cluster_link>& link) {
   const std::lock_guard lock{mutex_};
-  const auto known = links_.find(link->address());
-  if (known != links_.end() && known->second == link && link->try_retire()) links_.erase(known);
+  const auto found = links_.find(link->address());
+  if (found != links_.end() && found->second == link && link->try_retire()) links_.erase(found);
 }
 
 }  // namespace muster::ice

@@ -40,7 +40,7 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
   [[nodiscard]] std::shared_ptr<cluster_link> find(const std::string& address) const;
   /// Null for an unusable address.
   [[nodiscard]] std::shared_ptr<cluster_link> find_or_make(const std::string& address);
-  [[nodiscard]] std::vector<std::shared_ptr<cluster_link>> all() const;
+  [[nodiscard]] std::vector<std::shared_ptr<cluster_link>> all_links() const;
   void handle_idle(const std::shared_ptr<cluster_link>& link);
 
   const std::shared_ptr<link_context> context_;

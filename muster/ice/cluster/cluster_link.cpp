@@ -13,28 +13,28 @@ namespace muster::ice {
 namespace {
 
 /// How a connection ended.
-enum class ending : std::uint8_t { graceful, broken };
+enum class close_kind : std::uint8_t { graceful, broken };
 
-ending ending_of(const Ice::ConnectionPtr& connection) {
+close_kind close_kind_of(const Ice::ConnectionPtr& connection) {
   try {
     connection->throwException();
   } catch (const Ice::CloseConnectionException&) {
-    return ending::graceful;
+    return close_kind::graceful;
   } catch (const Ice::ConnectionManuallyClosedException&) {
-    return ending::graceful;  // closed by this process
+    return close_kind::graceful;  // closed by this process
   } catch (const Ice::CommunicatorDestroyedException&) {
-    return ending::graceful;
+    return close_kind::graceful;
   } catch (const Ice::ObjectAdapterDeactivatedException&) {
-    return ending::graceful;
+    return close_kind::graceful;
   } catch (...) {
-    return ending::broken;
+    return close_kind::broken;
   }
-  return ending::graceful;
+  return close_kind::graceful;
 }
 
-bool is_refusal(const std::exception_ptr& why) {
+bool is_refusal(const std::exception_ptr& exception) {
   try {
-    std::rethrow_exception(why);
+    std::rethrow_exception(exception);
   } catch (const Ice::ConnectionRefusedException&) {
     return true;
   } catch (...) {
@@ -43,12 +43,12 @@ bool is_refusal(const std::exception_ptr& why) {
 }
 
 /// True for a numeric address other than the wildcard.
-bool is_one_address(const std::string& host) {
+bool is_specific_address(const std::string& host) {
   if (host.empty() || host == "0.0.0.0" || host == "::") return false;
   return host.find(':') != std::string::npos || host.find_first_not_of("0123456789.") == std::string::npos;
 }
 
-void close_now(const Ice::ConnectionPtr& connection, Ice::ConnectionClose mode) noexcept {
+void close_connection(const Ice::ConnectionPtr& connection, Ice::ConnectionClose mode) noexcept {
   if (connection) connection->close(mode);
 }
 
@@ -67,33 +67,33 @@ cluster_link::cluster_link(std::shared_ptr<link_context> context, Ice::Communica
 // --- sending ---
 
 cluster_link::send_result cluster_link::send(const cluster::shared_frame& frame) {
-  const std::size_t charge = frame->size() + flight_overhead_bytes;
-  if (in_flight_bytes_.fetch_add(charge) + charge > in_flight_bytes_max_) {
-    in_flight_bytes_.fetch_sub(charge);
+  const std::size_t cost_bytes = frame->size() + flight_overhead_bytes;
+  if (in_flight_bytes_.fetch_add(cost_bytes) + cost_bytes > in_flight_bytes_max_) {
+    in_flight_bytes_.fetch_sub(cost_bytes);
     return send_result::refused;
   }
-  bool connects = false;
+  bool should_connect = false;
   Ice::ConnectionPtr to_close;
   {
     const std::lock_guard lock{mutex_};
     if (is_retired_ || is_closing_) {
-      in_flight_bytes_.fetch_sub(charge);
+      in_flight_bytes_.fetch_sub(cost_bytes);
       return is_closing_ ? send_result::accepted : send_result::retired;
     }
-    waiting_.push_back(frame);
+    queue_.push_back(frame);
     if (state_ == state::idle) {
       state_ = state::connecting;
-      connects = true;
+      should_connect = true;
     } else if (state_ == state::open && close_reason_ == close_reason::none && is_silent()) {
       close_reason_ = close_reason::silent;
       to_close = connection_;
     }
   }
-  if (connects) {
+  if (should_connect) {
     context_->add_connection();
     connect();
   } else if (to_close) {
-    close_now(to_close, Ice::ConnectionClose::Forcefully);
+    close_connection(to_close, Ice::ConnectionClose::Forcefully);
   } else {
     pump();
   }
@@ -104,86 +104,87 @@ void cluster_link::pump() {
   std::unique_lock lock{mutex_};
   if (is_pumping_) return;
   is_pumping_ = true;
-  while (state_ == state::open && close_reason_ == close_reason::none && !waiting_.empty()) {
-    const cluster::shared_frame frame = std::move(waiting_.front());
-    waiting_.pop_front();
-    const auto over = proxy_;
+  while (state_ == state::open && close_reason_ == close_reason::none && !queue_.empty()) {
+    const cluster::shared_frame frame = std::move(queue_.front());
+    queue_.pop_front();
+    const auto proxy = proxy_;
     lock.unlock();
-    transmit(*over, frame);
+    transmit(*proxy, frame);
     lock.lock();
   }
   is_pumping_ = false;
-  const bool is_done = is_closing_ && state_ == state::open && waiting_.empty();
-  const auto done = is_done ? connection_ : nullptr;
+  const bool is_drained = is_closing_ && state_ == state::open && queue_.empty();
+  const auto to_close = is_drained ? connection_ : nullptr;
   lock.unlock();
-  close_now(done, Ice::ConnectionClose::Gracefully);
+  close_connection(to_close, Ice::ConnectionClose::Gracefully);
 }
 
-void cluster_link::transmit(Muster::ClusterNodePrx& over, const cluster::shared_frame& frame) {
+void cluster_link::transmit(Muster::ClusterNodePrx& proxy, const cluster::shared_frame& frame) {
   const auto self = shared_from_this();
   const std::size_t size = frame->size();
   try {
-    over.deliverAsync(
+    proxy.deliverAsync(
         to_range(*frame), nullptr,
-        [self, frame](const std::exception_ptr&) { self->lose(frame); },  // `handle_closed` reports the failure
-        [self, size](bool) { self->settle(size); });
+        [self, frame](const std::exception_ptr&) { self->report_lost(frame); },  // `handle_closed` reports the failure
+        [self, size](bool) { self->release_in_flight(size); });
   } catch (const Ice::LocalException&) {
-    lose(frame);
+    report_lost(frame);
   }
 }
 
-void cluster_link::settle(std::size_t frame_bytes) noexcept {
+void cluster_link::release_in_flight(std::size_t frame_bytes) noexcept {
   in_flight_bytes_.fetch_sub(frame_bytes + flight_overhead_bytes);
 }
 
-void cluster_link::lose(const cluster::shared_frame& frame) {
+void cluster_link::report_lost(const cluster::shared_frame& frame) {
   ++context_->counters.lost;
-  settle(frame->size());
+  release_in_flight(frame->size());
   context_->receiver.handle_frame_lost(address_, frame);
 }
 
 void cluster_link::drop(const std::deque<cluster::shared_frame>& frames) {
-  for (const auto& frame : frames) lose(frame);
+  for (const auto& frame : frames) report_lost(frame);
 }
 
-bool cluster_link::leads_back(const Ice::ConnectionPtr& connection) const {
+bool cluster_link::leads_to_self(const Ice::ConnectionPtr& connection) const {
   auto info = connection->getInfo();
   while (info->underlying) info = info->underlying;
   const auto ip = std::dynamic_pointer_cast<Ice::IPConnectionInfo>(info);
   if (!ip) return false;
   // Only one process can listen on a given address and port. If this process listens on all interfaces or by a host
   // name, assume that it has the port on each address of this host.
-  return std::ranges::any_of(context_->listeners, [&](const link_context::listener& own) {
-    return own.port == ip->remotePort && ip->remoteAddress == (is_one_address(own.host) ? own.host : ip->localAddress);
+  return std::ranges::any_of(context_->listeners, [&](const link_context::listener& listener) {
+    return listener.port == ip->remotePort &&
+           ip->remoteAddress == (is_specific_address(listener.host) ? listener.host : ip->localAddress);
   });
 }
 
-cluster_link::close_reason cluster_link::reason_to_refuse(const std::string& expected) const {
-  if (expected.empty()) return close_reason::none;
-  if (is_own_) return close_reason::own;
-  return context_->is_secure && peer_name_ != expected ? close_reason::misnamed : close_reason::none;
+cluster_link::close_reason cluster_link::reason_to_refuse(const std::string& expected_name) const {
+  if (expected_name.empty()) return close_reason::none;
+  if (is_own_address_) return close_reason::own_address;
+  return context_->is_secure && peer_name_ != expected_name ? close_reason::misnamed : close_reason::none;
 }
 
-void cluster_link::refuse(const Ice::ConnectionPtr& connection, close_reason why, const std::string& peer_name,
-                          const std::string& expected) {
-  if (why == close_reason::own) {
+void cluster_link::refuse(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,
+                          const std::string& expected_name) {
+  if (reason == close_reason::own_address) {
     context_->log_failure(
         "node_address_is_own", address_,
         fmt::format("this address leads to this process, not to '{}': two hosts have this address; publish "
                     "one that is unique (cluster.published)",
-                    expected));
+                    expected_name));
   } else {
     ++context_->counters.misnamed;
-    context_->log_failure(
-        "node_misnamed", address_,
-        fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected));
+    context_->log_failure("node_misnamed", address_,
+                          fmt::format("the peer's certificate names '{}', but '{}' is expected at this address",
+                                      peer_name, expected_name));
   }
-  close_now(connection, Ice::ConnectionClose::Forcefully);
+  close_connection(connection, Ice::ConnectionClose::Forcefully);
 }
 
 bool cluster_link::is_silent() const {
-  const instant heard{duration{last_heard_.load(std::memory_order_relaxed)}};
-  return context_->now() - heard > context_->silence_timeout;
+  const instant last_heartbeat{duration{last_heartbeat_.load(std::memory_order_relaxed)}};
+  return context_->now() - last_heartbeat > context_->silence_timeout;
 }
 
 // --- the connection ---
@@ -206,8 +207,9 @@ void cluster_link::connect() {
                            // Two addresses get separate connections even if they share an endpoint.
                            ->ice_connectionId(address_)
                            ->ice_endpointSelection(Ice::EndpointSelectionType::Ordered);
-    proxy->ice_getConnectionAsync([self](const Ice::ConnectionPtr& made) { self->handle_connected(made); },
-                                  [self](const std::exception_ptr& why) { self->handle_not_connected(why); });
+    proxy->ice_getConnectionAsync(
+        [self](const Ice::ConnectionPtr& connection) { self->handle_connected(connection); },
+        [self](const std::exception_ptr& exception) { self->handle_not_connected(exception); });
   } catch (const Ice::Exception&) {
     handle_not_connected(std::current_exception());
   }
@@ -216,20 +218,20 @@ void cluster_link::connect() {
 void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   std::string peer_name;
   if (context_->is_secure) {
-    if (auto named = node_name_in_certificate(connection)) peer_name = *std::move(named);
+    if (auto name = node_name_in_certificate(connection)) peer_name = *std::move(name);
   }
-  last_heard_ = context_->now().time_since_epoch().count();
-  const bool is_own = leads_back(connection);
-  std::string expected;
-  close_reason why{};
+  last_heartbeat_ = context_->now().time_since_epoch().count();
+  const bool is_own_address = leads_to_self(connection);
+  std::string expected_name;
+  close_reason reason{};
   {
     const std::lock_guard lock{mutex_};
     // Read the expected node name under the lock, so that no change of it is missed. If it changes later, `check_name`
     // finds the link open and checks it again.
-    expected = context_->expected_at(address_);
+    expected_name = context_->expected_at(address_);
     peer_name_ = peer_name;
-    is_own_ = is_own;
-    close_reason_ = why = reason_to_refuse(expected);
+    is_own_address_ = is_own_address;
+    close_reason_ = reason = reason_to_refuse(expected_name);
     connection_ = connection;
     proxy_ = Ice::uncheckedCast<Muster::ClusterNodePrx>(connection->createProxy({"node", ""})->ice_oneway());
     state_ = state::open;
@@ -239,79 +241,79 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   connection->setHeartbeatCallback([weak = weak_from_this()](const Ice::ConnectionPtr&) {
     if (const auto link = weak.lock()) {
       ++link->context_->counters.heartbeats;
-      link->last_heard_ = link->context_->now().time_since_epoch().count();
+      link->last_heartbeat_ = link->context_->now().time_since_epoch().count();
     }
   });
   // Ice calls the callback immediately if the connection is already closed.
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
-  if (why != close_reason::none) return refuse(connection, why, peer_name, expected);
+  if (reason != close_reason::none) return refuse(connection, reason, peer_name, expected_name);
   context_->clear_failure(address_);
   pump();
 }
 
 void cluster_link::check_name() {
-  const std::string expected = context_->expected_at(address_);
+  const std::string expected_name = context_->expected_at(address_);
   Ice::ConnectionPtr to_close;
   std::string peer_name;
-  close_reason why{};
+  close_reason reason{};
   {
     const std::lock_guard lock{mutex_};
     if (state_ != state::open || close_reason_ != close_reason::none) return;
-    close_reason_ = why = reason_to_refuse(expected);
+    close_reason_ = reason = reason_to_refuse(expected_name);
     to_close = connection_;
     peer_name = peer_name_;
   }
-  if (why != close_reason::none) refuse(to_close, why, peer_name, expected);
+  if (reason != close_reason::none) refuse(to_close, reason, peer_name, expected_name);
 }
 
-void cluster_link::handle_not_connected(const std::exception_ptr& why) {
+void cluster_link::handle_not_connected(const std::exception_ptr& exception) {
   std::deque<cluster::shared_frame> dropped;
   bool is_closing = false;
   {
     const std::lock_guard lock{mutex_};
     state_ = state::idle;
-    dropped.swap(waiting_);
+    dropped.swap(queue_);
     is_closing = is_closing_;
   }
   drop(dropped);
-  if (!is_closing && !(is_refusal(why) && context_->has_departed(address_))) {
-    context_->log_failure("node_not_reached", address_, to_text(why));
+  if (!is_closing && !(is_refusal(exception) && context_->has_departed(address_))) {
+    context_->log_failure("node_not_reached", address_, to_text(exception));
   }
-  if (is_refusal(why)) {
+  if (is_refusal(exception)) {
     context_->receiver.handle_connection_refused(address_);
   } else {
     context_->receiver.handle_connection_lost(address_);
   }
-  end(is_closing);
+  finish_connection(is_closing);
 }
 
 void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
   std::deque<cluster::shared_frame> dropped;
-  close_reason why{};
+  close_reason reason{};
   bool is_closing = false;
-  bool connects = false;
+  bool should_connect = false;
   {
     const std::lock_guard lock{mutex_};
     if (connection_ != connection) return;
     connection_ = nullptr;
     proxy_ = nullptr;
-    why = std::exchange(close_reason_, close_reason::none);
+    reason = std::exchange(close_reason_, close_reason::none);
     is_closing = is_closing_;
     // Queued frames go out on a new connection, unless the link is closing or the peer is the wrong node.
-    if (is_closing || why == close_reason::misnamed || why == close_reason::own) dropped.swap(waiting_);
-    connects = !waiting_.empty();
-    state_ = connects ? state::connecting : state::idle;
+    if (is_closing || reason == close_reason::misnamed || reason == close_reason::own_address) dropped.swap(queue_);
+    should_connect = !queue_.empty();
+    state_ = should_connect ? state::connecting : state::idle;
   }
   drop(dropped);
-  if (!is_closing && why == close_reason::own) {
+  if (!is_closing && reason == close_reason::own_address) {
     context_->receiver.handle_connection_refused(address_);
-  } else if (!is_closing && (why != close_reason::none || ending_of(connection) == ending::broken)) {
+  } else if (!is_closing && (reason != close_reason::none || close_kind_of(connection) == close_kind::broken)) {
     context_->receiver.handle_connection_lost(address_);
   }
-  if (connects) {
+  if (should_connect) {
     connect();
   } else {
-    end(is_closing);
+    finish_connection(is_closing);
   }
 }
 
@@ -323,19 +325,19 @@ void cluster_link::disconnect() {
     close_reason_ = close_reason::silent;
     to_close = connection_;
   }
-  close_now(to_close, Ice::ConnectionClose::Forcefully);
+  close_connection(to_close, Ice::ConnectionClose::Forcefully);
 }
 
 // --- shutdown ---
 
-void cluster_link::end(bool is_closing) {
+void cluster_link::finish_connection(bool is_closing) {
   if (!is_closing) on_idle_(shared_from_this());
   context_->remove_connection();
 }
 
 bool cluster_link::try_retire() {
   const std::lock_guard lock{mutex_};
-  if (state_ != state::idle || !waiting_.empty()) return false;
+  if (state_ != state::idle || !queue_.empty()) return false;
   is_retired_ = true;
   return true;
 }
@@ -356,7 +358,7 @@ void cluster_link::abort() {
     const std::lock_guard lock{mutex_};
     to_close = connection_;
   }
-  close_now(to_close, Ice::ConnectionClose::Forcefully);
+  close_connection(to_close, Ice::ConnectionClose::Forcefully);
 }
 
 }  // namespace muster::ice

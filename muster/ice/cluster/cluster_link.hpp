@@ -39,8 +39,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   [[nodiscard]] bool has_room(std::size_t frame_bytes) const noexcept {
     return has_room(in_flight_bytes_, frame_bytes, in_flight_bytes_max_);
   }
-  [[nodiscard]] static bool has_room(std::size_t in_flight, std::size_t frame_bytes, std::size_t most) noexcept {
-    return in_flight + frame_bytes + flight_overhead_bytes + most / 16 <= most;
+  [[nodiscard]] static bool has_room(std::size_t in_flight, std::size_t frame_bytes, std::size_t bytes_max) noexcept {
+    return in_flight + frame_bytes + flight_overhead_bytes + bytes_max / 16 <= bytes_max;
   }
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
@@ -65,25 +65,25 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
     none,
     silent,
     misnamed,
-    own,  ///< the address leads back to this process
+    own_address,  ///< the address leads back to this process
   };
 
   void connect();
   void handle_connected(const Ice::ConnectionPtr& connection);
-  void handle_not_connected(const std::exception_ptr& why);
+  void handle_not_connected(const std::exception_ptr& exception);
   void handle_closed(const Ice::ConnectionPtr& connection);
   void pump();
-  void transmit(Muster::ClusterNodePrx& over, const cluster::shared_frame& frame);
-  void settle(std::size_t frame_bytes) noexcept;
+  void transmit(Muster::ClusterNodePrx& proxy, const cluster::shared_frame& frame);
+  void release_in_flight(std::size_t frame_bytes) noexcept;
   void drop(const std::deque<cluster::shared_frame>& frames);
-  void lose(const cluster::shared_frame& frame);
-  [[nodiscard]] bool leads_back(const Ice::ConnectionPtr& connection) const;
-  /// Why the open connection must not be used for the `expected` node, or `none`. Call it under the lock.
-  [[nodiscard]] close_reason reason_to_refuse(const std::string& expected) const;
+  void report_lost(const cluster::shared_frame& frame);
+  [[nodiscard]] bool leads_to_self(const Ice::ConnectionPtr& connection) const;
+  /// Why the open connection must not be used for the expected node, or `none`. Call it under the lock.
+  [[nodiscard]] close_reason reason_to_refuse(const std::string& expected_name) const;
   /// Logs the reason and closes the connection.
-  void refuse(const Ice::ConnectionPtr& connection, close_reason why, const std::string& peer_name,
-              const std::string& expected);
-  void end(bool is_closing);
+  void refuse(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,
+              const std::string& expected_name);
+  void finish_connection(bool is_closing);
   [[nodiscard]] bool is_silent() const;
 
   const std::shared_ptr<link_context> context_;
@@ -94,7 +94,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   const std::function<void(const std::shared_ptr<cluster_link>&)> on_idle_;
 
   std::atomic<std::size_t> in_flight_bytes_{0};
-  std::atomic<instant::rep> last_heard_{0};
+  std::atomic<instant::rep> last_heartbeat_{0};
 
   mutable std::mutex mutex_;  // never held while calling Ice or the receiver
   state state_{state::idle};
@@ -102,11 +102,11 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   bool is_pumping_{false};
   bool is_closing_{false};
   bool is_retired_{false};
-  std::deque<cluster::shared_frame> waiting_;
+  std::deque<cluster::shared_frame> queue_;
   Ice::ConnectionPtr connection_;
   std::shared_ptr<Muster::ClusterNodePrx> proxy_;
   std::string peer_name_;
-  bool is_own_{false};  // the connection leads back to this process
+  bool is_own_address_{false};  // the connection leads back to this process
 };
 
 }  // namespace muster::ice

@@ -31,21 +31,22 @@ constexpr std::array<std::string_view, 14> inherited_by_transport{"Ice.Default.H
                                                                   "Ice.Override.Timeout",
                                                                   "IceSSL."};
 
-result<void> check_trust(const config::property_map& all) {
-  const auto verify = config::value_of(all, "IceSSL.VerifyPeer");
-  if (!verify.empty() && verify != "2") {
+result<void> check_trust(const config::property_map& properties) {
+  const auto verify_peer = config::value_of(properties, "IceSSL.VerifyPeer");
+  if (!verify_peer.empty() && verify_peer != "2") {
     return fail(
         errc::invalid_argument,
         "IceSSL.VerifyPeer is '{}'; it must be 2, because the nodes of a cluster verify each other's certificates",
-        verify);
+        verify_peer);
   }
-  if (config::value_of(all, "IceSSL.CertFile").empty() && config::value_of(all, "IceSSL.FindCert").empty()) {
+  if (config::value_of(properties, "IceSSL.CertFile").empty() &&
+      config::value_of(properties, "IceSSL.FindCert").empty()) {
     return fail(errc::invalid_argument,
                 "IceSSL.CertFile is not set; set it to this node's certificate file, because the nodes of a cluster "
                 "verify each other's certificates");
   }
-  const auto platform = config::value_of(all, "IceSSL.UsePlatformCAs");
-  if (config::value_of(all, "IceSSL.CAs").empty() && (platform.empty() || platform == "0")) {
+  const auto use_platform_cas = config::value_of(properties, "IceSSL.UsePlatformCAs");
+  if (config::value_of(properties, "IceSSL.CAs").empty() && (use_platform_cas.empty() || use_platform_cas == "0")) {
     return fail(errc::invalid_argument,
                 "IceSSL.CAs is not set; set it to the file of the CA that issued the cluster's certificates");
   }
@@ -93,9 +94,9 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
 
   config::property_map out;
   for (const auto& [name, value] : options.properties) {
-    const std::string_view whole{name};
+    const std::string_view name_view{name};
     if (std::ranges::any_of(inherited_by_transport,
-                            [&](std::string_view prefix) { return whole.starts_with(prefix); })) {
+                            [&](std::string_view prefix) { return name_view.starts_with(prefix); })) {
       out.emplace(name, value);
     }
   }

@@ -10,10 +10,10 @@ namespace muster::ice {
 std::shared_ptr<const std::string> peer_names::name_of(const Ice::ConnectionPtr& connection) {
   {
     const std::shared_lock lock{mutex_};
-    if (const auto known = by_connection_.find(connection.get()); known != by_connection_.end()) return known->second;
+    if (const auto found = by_connection_.find(connection.get()); found != by_connection_.end()) return found->second;
   }
-  const auto read = node_name_in_certificate(connection);
-  auto name = read ? std::make_shared<const std::string>(*read) : nullptr;
+  const auto parsed = node_name_in_certificate(connection);
+  auto name = parsed ? std::make_shared<const std::string>(*parsed) : nullptr;
   {
     const std::lock_guard lock{mutex_};
     by_connection_.insert_or_assign(connection.get(), name);

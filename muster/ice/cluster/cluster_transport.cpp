@@ -20,17 +20,17 @@
 namespace muster::ice {
 namespace {
 
-constexpr std::size_t channels = 3;
+constexpr std::size_t channel_count = 3;
 constexpr std::size_t address_bytes_max = 256;  // the limit in membership messages
 
 result<Ice::CommunicatorPtr> make_communicator(const config::property_map& properties, event_log& log) {
   try {
     Ice::registerIceSSL(false);
-    Ice::InitializationData start;
-    start.properties = Ice::createProperties();
-    start.logger = std::make_shared<event_logger>(log);
-    for (const auto& [name, value] : properties) start.properties->setProperty(name, value);
-    return Ice::initialize(start);
+    Ice::InitializationData init_data;
+    init_data.properties = Ice::createProperties();
+    init_data.logger = std::make_shared<event_logger>(log);
+    for (const auto& [name, value] : properties) init_data.properties->setProperty(name, value);
+    return Ice::initialize(init_data);
   } catch (const Ice::Exception&) {
     return fail(errc::invalid_argument, "Ice cannot start with these properties: {}",
                 to_text(std::current_exception()));
@@ -66,12 +66,12 @@ class cluster_transport::parts {
     stop();
     if (!context_->wait_until_idle(options_.stop_timeout)) {
       // Abort the connections. Otherwise `destroy` below would wait a minute for a peer that does not read.
-      for (const auto& link : links_) {
-        if (link) link->abort();
+      for (const auto& links : links_) {
+        if (links) links->abort();
       }
     }
-    for (const auto& link : links_) {
-      if (link) link->communicator()->destroy();
+    for (const auto& links : links_) {
+      if (links) links->communicator()->destroy();
     }
   }
 
@@ -81,20 +81,20 @@ class cluster_transport::parts {
     context_->is_secure = config::parse_endpoints(options_.listen)->front().is_encrypted();
     context_->frame_bytes_max = options_.frame_bytes_max;
     context_->silence_timeout = options_.silence_timeout;
-    for (auto& link : links_) {
+    for (auto& links : links_) {
       auto communicator = make_communicator(*properties, context_->log);
       if (!communicator) return fail(std::move(communicator).error());
-      link = std::make_shared<channel_links>(context_, *std::move(communicator), options_.in_flight_bytes_max);
+      links = std::make_shared<channel_links>(context_, *std::move(communicator), options_.in_flight_bytes_max);
     }
     return {};
   }
 
-  [[nodiscard]] result<std::string> start(std::shared_ptr<cluster::transport_receiver> to) {
+  [[nodiscard]] result<std::string> start(std::shared_ptr<cluster::transport_receiver> receiver) {
     if (adapter_) return fail(errc::already_exists, "the transport is already listening at {}", address_);
     auto address = listen();
     if (!address) return address;
     address_ = *address;
-    context_->receiver.open(std::move(to));
+    context_->receiver.open(std::move(receiver));
     try {
       adapter_->activate();
     } catch (const Ice::Exception&) {
@@ -109,13 +109,13 @@ class cluster_transport::parts {
   void stop() {
     if (context_->is_stopped.exchange(true)) return;
     context_->receiver.close();
-    for (const auto& link : links_) {
-      if (link) link->close();
+    for (const auto& links : links_) {
+      if (links) links->close();
     }
     if (adapter_) adapter_->deactivate();
   }
 
-  [[nodiscard]] cluster::send_outcome send(const std::string& address, cluster::channel on,
+  [[nodiscard]] cluster::send_outcome send(const std::string& address, cluster::channel channel,
                                            const cluster::shared_frame& frame) {
     // A stopped transport drops frames silently.
     if (context_->is_stopped) return cluster::send_outcome::accepted;
@@ -123,33 +123,35 @@ class cluster_transport::parts {
       ++context_->counters.oversized;
       return cluster::send_outcome::refused;
     }
-    return of(on).send(address, frame);
+    return links_of(channel).send(address, frame);
   }
 
-  void connect(const std::string& address, cluster::channel on) {
-    if (!context_->is_stopped) of(on).connect(address);
+  void connect(const std::string& address, cluster::channel channel) {
+    if (!context_->is_stopped) links_of(channel).connect(address);
   }
 
   void disconnect(const std::string& address) {
-    for (const auto& link : links_) link->disconnect(address);
+    for (const auto& links : links_) links->disconnect(address);
   }
 
   void expect(const std::string& address, std::string_view name) {
     context_->expect(address, name);
-    for (const auto& link : links_) link->check_name(address);
+    for (const auto& links : links_) links->check_name(address);
   }
 
-  [[nodiscard]] channel_links& of(cluster::channel on) const { return *links_.at(static_cast<std::size_t>(on)); }
+  [[nodiscard]] channel_links& links_of(cluster::channel channel) const {
+    return *links_.at(static_cast<std::size_t>(channel));
+  }
   [[nodiscard]] const link_context::atomic_counters& counters() const noexcept { return context_->counters; }
 
  private:
   result<std::string> listen() {
-    const auto& communicator = of(cluster::channel::membership).communicator();
+    const auto& communicator = links_of(cluster::channel::membership).communicator();
     try {
       adapter_ = communicator->createObjectAdapter(std::string{cluster_adapter});
       adapter_->add(std::make_shared<cluster_servant>(context_), {"node", ""});
-    } catch (const Ice::SocketException& failed) {
-      if (failed.error == EADDRINUSE) {
+    } catch (const Ice::SocketException& exception) {
+      if (exception.error == EADDRINUSE) {
         return fail(errc::already_exists, "the address '{}' is already in use", options_.listen);
       }
       return fail(errc::invalid_argument, "this node cannot listen at '{}': {}", options_.listen,
@@ -158,7 +160,7 @@ class cluster_transport::parts {
       return fail(errc::invalid_argument, "this node cannot listen at '{}': {}", options_.listen,
                   to_text(std::current_exception()));
     }
-    const std::string real = endpoints_of(adapter_);
+    const std::string actual_endpoints = endpoints_of(adapter_);
     for (const auto& endpoint : adapter_->getEndpoints()) {
       auto info = endpoint->getInfo();
       while (info->underlying) info = info->underlying;
@@ -166,8 +168,9 @@ class cluster_transport::parts {
         context_->listeners.push_back({ip->host, ip->port});
       }
     }
-    const auto address = options_.published.empty() ? parse_cluster_address(real)
-                                                    : parse_cluster_address(options_.published, first_port(real));
+    const auto address = options_.published.empty()
+                             ? parse_cluster_address(actual_endpoints)
+                             : parse_cluster_address(options_.published, first_port(actual_endpoints));
     if (!address) return fail(address.error());
     if (address->is_encrypted != context_->is_secure) {
       return fail(errc::invalid_argument,
@@ -200,56 +203,58 @@ class cluster_transport::parts {
 
   const cluster_transport_options options_;
   const std::shared_ptr<link_context> context_;
-  std::array<std::shared_ptr<channel_links>, channels> links_;
+  std::array<std::shared_ptr<channel_links>, channel_count> links_;
   Ice::ObjectAdapterPtr adapter_;
   std::string address_;
 };
 
 result<std::shared_ptr<cluster_transport>> cluster_transport::make(cluster_transport_options options, event_log& log) {
-  auto inner = std::make_unique<parts>(std::move(options), log);
-  if (auto made = inner->make_communicators(); !made) return fail(std::move(made).error());
-  return std::shared_ptr<cluster_transport>{new cluster_transport{std::move(inner)}};
+  auto impl = std::make_unique<parts>(std::move(options), log);
+  if (auto created = impl->make_communicators(); !created) return fail(std::move(created).error());
+  return std::shared_ptr<cluster_transport>{new cluster_transport{std::move(impl)}};
 }
 
-cluster_transport::cluster_transport(std::unique_ptr<parts> inner) noexcept : parts_{std::move(inner)} {}
+cluster_transport::cluster_transport(std::unique_ptr<parts> impl) noexcept : parts_{std::move(impl)} {}
 
 cluster_transport::~cluster_transport() = default;
 
-result<std::string> cluster_transport::start(std::shared_ptr<cluster::transport_receiver> to) {
-  return parts_->start(std::move(to));
+result<std::string> cluster_transport::start(std::shared_ptr<cluster::transport_receiver> receiver) {
+  return parts_->start(std::move(receiver));
 }
 
 void cluster_transport::stop() { parts_->stop(); }
 
-cluster::send_outcome cluster_transport::send(const std::string& address, cluster::channel on,
+cluster::send_outcome cluster_transport::send(const std::string& address, cluster::channel channel,
                                               const cluster::shared_frame& frame) {
-  return parts_->send(address, on, frame);
+  return parts_->send(address, channel, frame);
 }
 
-bool cluster_transport::has_room(const std::string& address, cluster::channel on, std::size_t frame_bytes) const {
-  return parts_->of(on).has_room(address, frame_bytes);
+bool cluster_transport::has_room(const std::string& address, cluster::channel channel, std::size_t frame_bytes) const {
+  return parts_->links_of(channel).has_room(address, frame_bytes);
 }
 
-void cluster_transport::connect(const std::string& address, cluster::channel on) { parts_->connect(address, on); }
+void cluster_transport::connect(const std::string& address, cluster::channel channel) {
+  parts_->connect(address, channel);
+}
 
 void cluster_transport::disconnect(const std::string& address) { parts_->disconnect(address); }
 
 void cluster_transport::expect(const std::string& address, std::string_view name) { parts_->expect(address, name); }
 
-std::size_t cluster_transport::in_flight_bytes(const std::string& address, cluster::channel on) const {
-  return parts_->of(on).in_flight_bytes(address);
+std::size_t cluster_transport::in_flight_bytes(const std::string& address, cluster::channel channel) const {
+  return parts_->links_of(channel).in_flight_bytes(address);
 }
 
 cluster_transport_counters cluster_transport::counters() const {
-  const auto& now = parts_->counters();
-  return {.connections = now.connections,
-          .refused = now.refused,
-          .lost = now.lost,
-          .oversized = now.oversized,
-          .unreadable_addresses = now.unreadable_addresses,
-          .unnamed = now.unnamed,
-          .misnamed = now.misnamed,
-          .heartbeats = now.heartbeats};
+  const auto& totals = parts_->counters();
+  return {.connections = totals.connections,
+          .refused = totals.refused,
+          .lost = totals.lost,
+          .oversized = totals.oversized,
+          .unreadable_addresses = totals.unreadable_addresses,
+          .unnamed = totals.unnamed,
+          .misnamed = totals.misnamed,
+          .heartbeats = totals.heartbeats};
 }
 
 }  // namespace muster::ice

@@ -66,23 +66,24 @@ class cluster_transport final : public cluster::transport {
   /// Waits up to `stop_timeout` for connections to close. Must not run on an Ice thread.
   ~cluster_transport() override;
 
-  [[nodiscard]] result<std::string> start(std::shared_ptr<cluster::transport_receiver> to) override;
+  [[nodiscard]] result<std::string> start(std::shared_ptr<cluster::transport_receiver> receiver) override;
   /// Returns immediately. The destructor waits for the connections to close.
   void stop() override;
-  [[nodiscard]] cluster::send_outcome send(const std::string& address, cluster::channel on,
+  [[nodiscard]] cluster::send_outcome send(const std::string& address, cluster::channel channel,
                                            const cluster::shared_frame& frame) override;
-  [[nodiscard]] bool has_room(const std::string& address, cluster::channel on, std::size_t frame_bytes) const override;
-  void connect(const std::string& address, cluster::channel on) override;
+  [[nodiscard]] bool has_room(const std::string& address, cluster::channel channel,
+                              std::size_t frame_bytes) const override;
+  void connect(const std::string& address, cluster::channel channel) override;
   void disconnect(const std::string& address) override;
   void expect(const std::string& address, std::string_view name) override;
 
   [[nodiscard]] cluster_transport_counters counters() const;
   /// The number of bytes that were accepted for this address and are not sent yet.
-  [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, cluster::channel on) const;
+  [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, cluster::channel channel) const;
 
  private:
   class parts;
-  explicit cluster_transport(std::unique_ptr<parts> inner) noexcept;
+  explicit cluster_transport(std::unique_ptr<parts> impl) noexcept;
 
   std::unique_ptr<parts> parts_;
 };

@@ -26,22 +26,23 @@ cluster_transport_options with_room_for(std::size_t in_flight_bytes) {
 
 TEST(cluster_transport, returns_an_address_with_the_port_that_it_chose) {
   const test_node node;
-  const auto read = parse_cluster_address(node.address);
-  ASSERT_TRUE(read) << read.error().message;
-  EXPECT_EQ(read->text, node.address);
+  const auto parsed = parse_cluster_address(node.address);
+  ASSERT_TRUE(parsed) << parsed.error().message;
+  EXPECT_EQ(parsed->text, node.address);
   EXPECT_TRUE(node.address.starts_with("tcp -h 127.0.0.1 -p ")) << node.address;
 }
 
 TEST(cluster_transport, keeps_the_order_of_frames_queued_while_connecting) {
   const test_node a;
   const test_node b;
-  constexpr std::size_t frames = 3000;
-  for (std::size_t i = 0; i < frames; ++i) {
+  constexpr std::size_t frame_count = 3000;
+  for (std::size_t i = 0; i < frame_count; ++i) {
     ASSERT_EQ(a.send(b.address, fmt::format("{} {}", i, std::string(i % 997, 'x'))), send_outcome::accepted);
   }
-  ASSERT_TRUE(b.in->wait_for_frames(frames));
-  const auto all = b.in->received();
-  for (std::size_t i = 0; i < frames; ++i) ASSERT_TRUE(text_of(all[i]).starts_with(fmt::format("{} ", i))) << i;
+  ASSERT_TRUE(b.in->wait_for_frames(frame_count));
+  const auto received = b.in->received();
+  for (std::size_t i = 0; i < frame_count; ++i)
+    ASSERT_TRUE(text_of(received[i]).starts_with(fmt::format("{} ", i))) << i;
   EXPECT_EQ(a.wire->counters().connections, 1U);
   EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(b.address, channel::gossip) == 0; }));
 }
@@ -49,8 +50,8 @@ TEST(cluster_transport, keeps_the_order_of_frames_queued_while_connecting) {
 TEST(cluster_transport, gives_each_channel_a_connection_of_its_own) {
   const test_node a;
   const test_node b;
-  for (const auto on : {channel::membership, channel::gossip, channel::actors, channel::membership}) {
-    ASSERT_EQ(a.send(b.address, "x", on), send_outcome::accepted);
+  for (const auto kind : {channel::membership, channel::gossip, channel::actors, channel::membership}) {
+    ASSERT_EQ(a.send(b.address, "x", kind), send_outcome::accepted);
   }
   ASSERT_TRUE(b.in->wait_for_frames(4));
   EXPECT_EQ(a.wire->counters().connections, 3U);
@@ -81,66 +82,66 @@ TEST(cluster_transport, carries_frames_of_one_mebibyte) {
 TEST(cluster_transport, drops_oversized_frames_in_both_directions) {
   cluster_transport_options settings;
   settings.frame_bytes_max = 4096;
-  const test_node narrow{settings};
+  const test_node low_limit{settings};
   settings.frame_bytes_max = 6000;
-  const test_node wide{settings};
-  EXPECT_EQ(narrow.send(wide.address, std::string(4097, 'x')), send_outcome::refused);
-  EXPECT_EQ(narrow.wire->counters().oversized, 1U);
+  const test_node high_limit{settings};
+  EXPECT_EQ(low_limit.send(high_limit.address, std::string(4097, 'x')), send_outcome::refused);
+  EXPECT_EQ(low_limit.wire->counters().oversized, 1U);
 
-  ASSERT_EQ(wide.send(narrow.address, std::string(4097, 'x')), send_outcome::accepted);
-  ASSERT_EQ(wide.send(narrow.address, std::string(4096, 'y')), send_outcome::accepted);
-  ASSERT_TRUE(narrow.in->wait_for_frames(1));
-  EXPECT_EQ(narrow.in->received().front().frame.front(), 'y');
-  EXPECT_EQ(narrow.wire->counters().oversized, 2U);
-  EXPECT_EQ(wide.wire->counters().connections, 1U);
-  EXPECT_EQ(wide.in->losses(), 0U);
+  ASSERT_EQ(high_limit.send(low_limit.address, std::string(4097, 'x')), send_outcome::accepted);
+  ASSERT_EQ(high_limit.send(low_limit.address, std::string(4096, 'y')), send_outcome::accepted);
+  ASSERT_TRUE(low_limit.in->wait_for_frames(1));
+  EXPECT_EQ(low_limit.in->received().front().frame.front(), 'y');
+  EXPECT_EQ(low_limit.wire->counters().oversized, 2U);
+  EXPECT_EQ(high_limit.wire->counters().connections, 1U);
+  EXPECT_EQ(high_limit.in->losses(), 0U);
 }
 
 TEST(cluster_transport, limits_the_bytes_queued_while_connecting) {
   const test_node a{with_room_for(64 * 1024)};
-  const raw_peer mute;
-  EXPECT_TRUE(a.wire->has_room(mute.address(), channel::actors, 8000));
+  const raw_peer silent;
+  EXPECT_TRUE(a.wire->has_room(silent.address(), channel::actors, 8000));
   std::size_t accepted = 0;
-  while (a.send(mute.address(), std::string(8000, 'x'), channel::actors) == send_outcome::accepted) ++accepted;
+  while (a.send(silent.address(), std::string(8000, 'x'), channel::actors) == send_outcome::accepted) ++accepted;
   EXPECT_EQ(accepted, 7U);  // 64 KiB, including the overhead per frame
-  EXPECT_FALSE(a.wire->has_room(mute.address(), channel::actors, 8000));
+  EXPECT_FALSE(a.wire->has_room(silent.address(), channel::actors, 8000));
   EXPECT_EQ(a.wire->counters().refused, 1U);
   // Other peers and other channels still have room.
-  EXPECT_TRUE(a.wire->has_room(mute.address(), channel::gossip, 8000));
+  EXPECT_TRUE(a.wire->has_room(silent.address(), channel::gossip, 8000));
   EXPECT_TRUE(a.wire->has_room("tcp -h 127.0.0.1 -p 1", channel::actors, 8000));
 }
 
 TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read) {
   const test_node a{with_room_for(mebibyte)};
-  raw_peer deaf;
-  ASSERT_EQ(a.send(deaf.address(), "hello"), send_outcome::accepted);
-  ASSERT_NO_FATAL_FAILURE(deaf.accept());
+  raw_peer stalled;
+  ASSERT_EQ(a.send(stalled.address(), "hello"), send_outcome::accepted);
+  ASSERT_NO_FATAL_FAILURE(stalled.accept());
   // Once the kernel's buffer is full, the bytes in flight stay within the bound.
   const std::string frame(60'000, 'x');
   std::size_t refused_in_a_row = 0;
   ASSERT_TRUE(eventually([&] {
-    refused_in_a_row = a.send(deaf.address(), frame) == send_outcome::refused ? refused_in_a_row + 1 : 0;
-    EXPECT_LE(a.wire->in_flight_bytes(deaf.address(), channel::gossip), mebibyte);
+    refused_in_a_row = a.send(stalled.address(), frame) == send_outcome::refused ? refused_in_a_row + 1 : 0;
+    EXPECT_LE(a.wire->in_flight_bytes(stalled.address(), channel::gossip), mebibyte);
     return refused_in_a_row > 200;
   }));
-  EXPECT_GT(a.wire->in_flight_bytes(deaf.address(), channel::gossip), mebibyte / 2);
+  EXPECT_GT(a.wire->in_flight_bytes(stalled.address(), channel::gossip), mebibyte / 2);
 
-  deaf.hang_up();
-  EXPECT_TRUE(a.in->wait_for_loss(deaf.address()));
-  EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(deaf.address(), channel::gossip) == 0; }));
+  stalled.hang_up();
+  EXPECT_TRUE(a.in->wait_for_loss(stalled.address()));
+  EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(stalled.address(), channel::gossip) == 0; }));
   EXPECT_GT(a.wire->counters().lost, 0U);
   EXPECT_TRUE(a.in->wait_for_lost_frames(1));
-  EXPECT_TRUE(a.wire->has_room(deaf.address(), channel::gossip, frame.size()));
+  EXPECT_TRUE(a.wire->has_room(stalled.address(), channel::gossip, frame.size()));
 }
 
 TEST(cluster_transport, reports_a_refused_connection) {
   const test_node a;
-  raw_peer gone;
-  gone.stop_listening();
-  ASSERT_EQ(a.send(gone.address(), "x", channel::membership), send_outcome::accepted);
-  EXPECT_TRUE(a.in->wait_for_refusal(gone.address()));
+  raw_peer closed_port;
+  closed_port.stop_listening();
+  ASSERT_EQ(a.send(closed_port.address(), "x", channel::membership), send_outcome::accepted);
+  EXPECT_TRUE(a.in->wait_for_refusal(closed_port.address()));
   EXPECT_EQ(a.in->losses(), 0U);
-  EXPECT_EQ(a.wire->in_flight_bytes(gone.address(), channel::membership), 0U);
+  EXPECT_EQ(a.wire->in_flight_bytes(closed_port.address(), channel::membership), 0U);
   EXPECT_EQ(a.wire->counters().lost, 1U);
 }
 
@@ -158,15 +159,15 @@ TEST(cluster_transport, reports_each_frame_that_it_drops_when_it_cannot_connect)
   cluster_transport_options settings;
   settings.connect_timeout = 100ms;
   const test_node a{settings};
-  const raw_peer mute;
-  ASSERT_EQ(a.send(mute.address(), "first", channel::actors), send_outcome::accepted);
-  ASSERT_EQ(a.send(mute.address(), "second", channel::actors), send_outcome::accepted);
+  const raw_peer silent;
+  ASSERT_EQ(a.send(silent.address(), "first", channel::actors), send_outcome::accepted);
+  ASSERT_EQ(a.send(silent.address(), "second", channel::actors), send_outcome::accepted);
   ASSERT_TRUE(a.in->wait_for_lost_frames(2));
   const auto dropped = a.in->lost_frames();
   ASSERT_EQ(dropped.size(), 2U);
   EXPECT_EQ(dropped[0].text, "first");
   EXPECT_EQ(dropped[1].text, "second");
-  for (const auto& frame : dropped) EXPECT_EQ(frame.address, mute.address());
+  for (const auto& frame : dropped) EXPECT_EQ(frame.address, silent.address());
 }
 
 TEST(cluster_transport, refuses_a_connection_to_itself_when_another_node_is_expected_at_the_address) {
@@ -218,13 +219,13 @@ TEST(cluster_transport, uses_a_new_connection_on_each_channel_after_disconnect) 
   const test_node a;
   const test_node b;
   const auto channels_used = {channel::membership, channel::gossip, channel::actors};
-  for (const auto on : channels_used) ASSERT_EQ(a.send(b.address, "before", on), send_outcome::accepted);
+  for (const auto kind : channels_used) ASSERT_EQ(a.send(b.address, "before", kind), send_outcome::accepted);
   ASSERT_TRUE(b.in->wait_for_frames(3));
   ASSERT_EQ(a.wire->counters().connections, 3U);
 
   a.wire->disconnect(b.address);
   ASSERT_TRUE(eventually([&] { return a.in->losses() == 3; })) << "each of the three connections closes";
-  for (const auto on : channels_used) ASSERT_EQ(a.send(b.address, "after", on), send_outcome::accepted);
+  for (const auto kind : channels_used) ASSERT_EQ(a.send(b.address, "after", kind), send_outcome::accepted);
   ASSERT_TRUE(b.in->wait_for_frames(6));
   EXPECT_EQ(a.wire->counters().connections, 6U);
 }
@@ -271,15 +272,15 @@ TEST(cluster_transport, keeps_an_idle_connection) {
 }
 
 TEST(cluster_transport, replaces_a_connection_without_heartbeats_at_its_next_use) {
-  auto passed = std::make_shared<std::atomic<std::int64_t>>(0);
+  auto clock_offset_s = std::make_shared<std::atomic<std::int64_t>>(0);
   cluster_transport_options settings;
-  settings.now = [passed] { return testing::steady_now() + std::chrono::seconds{passed->load()}; };
+  settings.now = [clock_offset_s] { return testing::steady_now() + std::chrono::seconds{clock_offset_s->load()}; };
   const test_node a{settings};
   raw_peer cut_off;
   ASSERT_EQ(a.send(cut_off.address(), "x"), send_outcome::accepted);
   ASSERT_NO_FATAL_FAILURE(cut_off.accept());
   ASSERT_TRUE(eventually([&] { return a.wire->counters().connections == 1; }));
-  *passed = 9;
+  *clock_offset_s = 9;
   ASSERT_EQ(a.send(cut_off.address(), "y"), send_outcome::accepted);
   EXPECT_TRUE(a.in->wait_for_loss(cut_off.address()));
   ASSERT_NO_FATAL_FAILURE(cut_off.accept());
@@ -303,19 +304,19 @@ TEST(cluster_transport, stops_in_bounded_time_despite_unresponsive_peers) {
   cluster_transport_options settings;
   settings.stop_timeout = 200ms;
   auto a = std::make_unique<test_node>(settings);
-  raw_peer deaf;
-  raw_peer mute;
-  ASSERT_EQ(a->send(deaf.address(), std::string(mebibyte, 'x')), send_outcome::accepted);
-  ASSERT_EQ(a->send(deaf.address(), std::string(mebibyte, 'x')), send_outcome::accepted);
-  ASSERT_EQ(a->send(mute.address(), "x"), send_outcome::accepted);
-  ASSERT_NO_FATAL_FAILURE(deaf.accept());
+  raw_peer stalled;
+  raw_peer silent;
+  ASSERT_EQ(a->send(stalled.address(), std::string(mebibyte, 'x')), send_outcome::accepted);
+  ASSERT_EQ(a->send(stalled.address(), std::string(mebibyte, 'x')), send_outcome::accepted);
+  ASSERT_EQ(a->send(silent.address(), "x"), send_outcome::accepted);
+  ASSERT_NO_FATAL_FAILURE(stalled.accept());
   ASSERT_TRUE(eventually([&] { return a->wire->counters().connections == 1; }));
-  const auto begin = testing::steady_now();
+  const auto start_time = testing::steady_now();
   a->wire->stop();
-  EXPECT_LT(testing::steady_now() - begin, 500ms);
+  EXPECT_LT(testing::steady_now() - start_time, 500ms);
   a->wire->stop();
   a.reset();
-  EXPECT_LT(testing::steady_now() - begin, 5s);
+  EXPECT_LT(testing::steady_now() - start_time, 5s);
 }
 
 TEST(cluster_transport, releases_its_receiver_when_it_stops) {
@@ -330,16 +331,16 @@ TEST(cluster_transport, releases_its_receiver_when_it_stops) {
 
 TEST(cluster_transport, answers_unknown_requests_with_ice_exceptions) {
   const test_node a;
-  const Ice::CommunicatorHolder other{Ice::InitializationData{}};
-  const auto ask = [&](const std::string& object, const std::string& operation) {
+  const Ice::CommunicatorHolder client{Ice::InitializationData{}};
+  const auto invoke = [&](const std::string& object, const std::string& operation) {
     std::vector<Ice::Byte> out;
-    return other->stringToProxy(object + ":" + a.address)
+    return client->stringToProxy(object + ":" + a.address)
         ->ice_invoke(operation, Ice::OperationMode::Normal, std::vector<Ice::Byte>{}, out);
   };
-  EXPECT_THROW(ask("node", "conquer"), Ice::OperationNotExistException);
-  EXPECT_THROW(ask("somebody", "deliver"), Ice::ObjectNotExistException);
-  EXPECT_THROW(ask("node -f side", "deliver"), Ice::FacetNotExistException);
-  EXPECT_THROW(ask("node", "deliver"), Ice::UnknownLocalException);  // the frame parameter is missing
+  EXPECT_THROW(invoke("node", "conquer"), Ice::OperationNotExistException);
+  EXPECT_THROW(invoke("somebody", "deliver"), Ice::ObjectNotExistException);
+  EXPECT_THROW(invoke("node -f side", "deliver"), Ice::FacetNotExistException);
+  EXPECT_THROW(invoke("node", "deliver"), Ice::UnknownLocalException);  // the frame parameter is missing
 }
 
 TEST(cluster_transport, drops_and_logs_frames_for_an_invalid_address) {
@@ -352,37 +353,37 @@ TEST(cluster_transport, drops_and_logs_frames_for_an_invalid_address) {
 }
 
 TEST(cluster_transport, warns_when_it_listens_publicly_without_tls) {
-  const test_node closed;
+  const test_node loopback_node;
   cluster_transport_options settings;
   settings.listen = "tcp -h 0.0.0.0";
   settings.published = "tcp -h 127.0.0.1";
-  const test_node open{settings};
-  EXPECT_TRUE(open.log.wait_for("cluster_without_tls", "tcp -h 0.0.0.0"));
-  EXPECT_TRUE(open.address.starts_with("tcp -h 127.0.0.1 -p ")) << open.address;
-  EXPECT_TRUE(closed.log.lines().empty());
-  ASSERT_EQ(closed.send(open.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(open.in->wait_for_frames(1));
+  const test_node public_node{settings};
+  EXPECT_TRUE(public_node.log.wait_for("cluster_without_tls", "tcp -h 0.0.0.0"));
+  EXPECT_TRUE(public_node.address.starts_with("tcp -h 127.0.0.1 -p ")) << public_node.address;
+  EXPECT_TRUE(loopback_node.log.lines().empty());
+  ASSERT_EQ(loopback_node.send(public_node.address, "x"), send_outcome::accepted);
+  EXPECT_TRUE(public_node.in->wait_for_frames(1));
 }
 
 TEST(cluster_transport, explains_invalid_options) {
   const test_node first;
   tests::event_recorder log;
-  const auto why_not = [&](cluster_transport_options settings) {
+  const auto error_for = [&](cluster_transport_options settings) {
     settings.now = testing::steady_now;
-    const auto made = cluster_transport::make(std::move(settings), log);
-    if (!made) return made.error().message;
-    const auto at = (*made)->start(std::make_shared<testing::inbox>());
-    return at ? std::string{} : at.error().message;
+    const auto transport = cluster_transport::make(std::move(settings), log);
+    if (!transport) return transport.error().message;
+    const auto address = (*transport)->start(std::make_shared<testing::inbox>());
+    return address ? std::string{} : address.error().message;
   };
-  EXPECT_EQ(why_not({.listen = first.address}), fmt::format("the address '{}' is already in use", first.address));
-  EXPECT_EQ(why_not({.listen = "udp -p 1"}),
+  EXPECT_EQ(error_for({.listen = first.address}), fmt::format("the address '{}' is already in use", first.address));
+  EXPECT_EQ(error_for({.listen = "udp -p 1"}),
             "a node cannot listen at 'udp -p 1': udp cannot be used here; use tcp, ssl, ws or wss");
-  EXPECT_NE(why_not({.listen = "tcp -p 70000"}).find("the port must be from 0"), std::string::npos);
-  EXPECT_NE(why_not({.listen = "tcp -h 127.0.0.1:ssl -h 127.0.0.1"}).find("mixes endpoints with and without TLS"),
+  EXPECT_NE(error_for({.listen = "tcp -p 70000"}).find("the port must be from 0"), std::string::npos);
+  EXPECT_NE(error_for({.listen = "tcp -h 127.0.0.1:ssl -h 127.0.0.1"}).find("mixes endpoints with and without TLS"),
             std::string::npos);
-  EXPECT_NE(why_not({.listen = "tcp -h nowhere.invalid"}).find("this node cannot listen at"), std::string::npos);
-  EXPECT_NE(why_not({.frame_bytes_max = 1}).find("frame_bytes_max is 1; it must be from 1024"), std::string::npos);
-  EXPECT_NE(why_not({.silence_timeout = 0s}).find("silence_timeout is 0 s; it must be 1 s"), std::string::npos);
+  EXPECT_NE(error_for({.listen = "tcp -h nowhere.invalid"}).find("this node cannot listen at"), std::string::npos);
+  EXPECT_NE(error_for({.frame_bytes_max = 1}).find("frame_bytes_max is 1; it must be from 1024"), std::string::npos);
+  EXPECT_NE(error_for({.silence_timeout = 0s}).find("silence_timeout is 0 s; it must be 1 s"), std::string::npos);
 }
 
 TEST(cluster_address, a_sign_before_the_port_does_not_make_another_address) {
@@ -402,9 +403,9 @@ TEST(cluster_address, has_a_canonical_form) {
 TEST(cluster_address, explains_invalid_input) {
   for (const char* bad : {"", "nonsense", "tcp -h a", "tcp -p 1", "tcp -h a -p 0", "tcp -h * -p 1", "udp -h a -p 1",
                           "tcp -h a -p 1:ssl -h a -p 2", "tcp -h 0.0.0.0 -p 1"}) {
-    const auto read = parse_cluster_address(bad);
-    ASSERT_FALSE(read) << bad;
-    EXPECT_EQ(read.error().code, errc::invalid_argument);
+    const auto parsed = parse_cluster_address(bad);
+    ASSERT_FALSE(parsed) << bad;
+    EXPECT_EQ(parsed.error().code, errc::invalid_argument);
   }
   EXPECT_EQ(parse_cluster_address("udp -h a -p 1").error().message,
             "'udp -h a -p 1' is not a valid address: udp cannot be used here; use tcp, ssl, ws or wss");

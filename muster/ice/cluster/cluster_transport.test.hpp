@@ -29,7 +29,7 @@ namespace muster::ice::testing {
 
 using cluster::channel;
 
-inline constexpr std::chrono::seconds generous{20};
+inline constexpr std::chrono::seconds wait_timeout{20};
 
 inline instant steady_now() {
   return instant{std::chrono::duration_cast<duration>(std::chrono::steady_clock::now().time_since_epoch())};
@@ -50,26 +50,26 @@ class inbox final : public cluster::transport_receiver {
   };
 
   void handle_frame(bytes frame, std::string_view authenticated_name) override {
-    change([&] { received_.push_back({std::move(frame), std::string{authenticated_name}}); });
+    update([&] { received_.push_back({std::move(frame), std::string{authenticated_name}}); });
   }
   void handle_connection_lost(std::string_view address) override {
-    change([&] { lost_.emplace_back(address); });
+    update([&] { lost_addresses_.emplace_back(address); });
   }
   void handle_connection_refused(std::string_view address) override {
-    change([&] { refused_.emplace_back(address); });
+    update([&] { refused_addresses_.emplace_back(address); });
   }
   void handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) override {
-    change([&] { lost_frames_.push_back({std::string{address}, std::string(frame->begin(), frame->end())}); });
+    update([&] { lost_frames_.push_back({std::string{address}, std::string(frame->begin(), frame->end())}); });
   }
 
   [[nodiscard]] bool wait_for_frames(std::size_t count) const {
     return wait([&] { return received_.size() >= count; });
   }
   [[nodiscard]] bool wait_for_loss(const std::string& address) const {
-    return wait([&] { return std::ranges::find(lost_, address) != lost_.end(); });
+    return wait([&] { return std::ranges::find(lost_addresses_, address) != lost_addresses_.end(); });
   }
   [[nodiscard]] bool wait_for_refusal(const std::string& address) const {
-    return wait([&] { return std::ranges::find(refused_, address) != refused_.end(); });
+    return wait([&] { return std::ranges::find(refused_addresses_, address) != refused_addresses_.end(); });
   }
   [[nodiscard]] bool wait_for_lost_frames(std::size_t count) const {
     return wait([&] { return lost_frames_.size() >= count; });
@@ -84,51 +84,51 @@ class inbox final : public cluster::transport_receiver {
   }
   [[nodiscard]] std::size_t refusals() const {
     const std::lock_guard lock{mutex_};
-    return refused_.size();
+    return refused_addresses_.size();
   }
   [[nodiscard]] std::size_t losses() const {
     const std::lock_guard lock{mutex_};
-    return lost_.size();
+    return lost_addresses_.size();
   }
 
  private:
   template <typename Change>
-  void change(const Change& change) {
+  void update(const Change& change) {
     const std::lock_guard lock{mutex_};
     change();
     changed_.notify_all();
   }
   template <typename Condition>
-  bool wait(const Condition& holds) const {
+  bool wait(const Condition& condition) const {
     std::unique_lock lock{mutex_};
-    return changed_.wait_for(lock, generous, holds);
+    return changed_.wait_for(lock, wait_timeout, condition);
   }
 
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;
   std::vector<received_frame> received_;
   std::vector<lost_frame> lost_frames_;
-  std::vector<std::string> lost_;
-  std::vector<std::string> refused_;
+  std::vector<std::string> lost_addresses_;
+  std::vector<std::string> refused_addresses_;
 };
 
 /// A listening transport with its inbox and log.
 struct test_node {
   explicit test_node(cluster_transport_options settings = {}) {
     if (!settings.now) settings.now = steady_now;
-    auto made = cluster_transport::make(std::move(settings), log);
-    if (!made) {
-      ADD_FAILURE() << made.error().message;
+    auto transport = cluster_transport::make(std::move(settings), log);
+    if (!transport) {
+      ADD_FAILURE() << transport.error().message;
       return;
     }
-    wire = *std::move(made);
-    auto at = wire->start(in);
-    EXPECT_TRUE(at) << (at ? "" : at.error().message);
-    if (at) address = *at;
+    wire = *std::move(transport);
+    auto started = wire->start(in);
+    EXPECT_TRUE(started) << (started ? "" : started.error().message);
+    if (started) address = *started;
   }
 
-  cluster::send_outcome send(const std::string& to, const std::string& text, channel on = channel::gossip) const {
-    return wire->send(to, on, frame_of(text));
+  cluster::send_outcome send(const std::string& to, const std::string& text, channel kind = channel::gossip) const {
+    return wire->send(to, kind, frame_of(text));
   }
   static cluster::shared_frame frame_of(const std::string& text) {
     return std::make_shared<const bytes>(text.begin(), text.end());
@@ -146,14 +146,14 @@ inline std::string text_of(const inbox::received_frame& frame) { return {frame.f
 class raw_peer {
  public:
   raw_peer() : listener_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)} {
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof at;
-    EXPECT_EQ(::bind(listener_, reinterpret_cast<sockaddr*>(&at), size), 0);
+    sockaddr_in socket_address{};
+    socket_address.sin_family = AF_INET;
+    socket_address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof socket_address;
+    EXPECT_EQ(::bind(listener_, reinterpret_cast<sockaddr*>(&socket_address), size), 0);
     EXPECT_EQ(::listen(listener_, 8), 0);
-    EXPECT_EQ(::getsockname(listener_, reinterpret_cast<sockaddr*>(&at), &size), 0);
-    address_ = fmt::format("tcp -h 127.0.0.1 -p {}", ntohs(at.sin_port));
+    EXPECT_EQ(::getsockname(listener_, reinterpret_cast<sockaddr*>(&socket_address), &size), 0);
+    address_ = fmt::format("tcp -h 127.0.0.1 -p {}", ntohs(socket_address.sin_port));
   }
   raw_peer(const raw_peer&) = delete;
   raw_peer& operator=(const raw_peer&) = delete;

@@ -26,7 +26,7 @@ namespace muster::ice {
 /// call `close`.
 class receiver_gate {
  public:
-  void open(std::shared_ptr<cluster::transport_receiver> to);
+  void open(std::shared_ptr<cluster::transport_receiver> receiver);
   void close();
 
   void handle_frame(bytes content, std::string_view authenticated_name) const;
@@ -37,11 +37,11 @@ class receiver_gate {
  private:
   /// Calls `function(receiver)`, unless the gate is closed.
   template <typename Function>
-  void enter(Function&& function) const;
+  void with_receiver(Function&& function) const;
 
   mutable std::mutex mutex_;  // no other lock is taken under it
-  mutable std::condition_variable left_;
-  mutable std::size_t inside_{0};
+  mutable std::condition_variable calls_done_;
+  mutable std::size_t running_calls_{0};
   std::shared_ptr<cluster::transport_receiver> receiver_;
 };
 
@@ -58,7 +58,7 @@ struct link_context {
     std::atomic<std::uint64_t> heartbeats{0};
   };
 
-  link_context(event_log& to, std::function<instant()> clock) : log{to}, now{std::move(clock)} {}
+  link_context(event_log& sink, std::function<instant()> clock) : log{sink}, now{std::move(clock)} {}
 
   /// The name of the node that should answer at this address, as set by `expect`; empty if none is set.
   [[nodiscard]] std::string expected_at(const std::string& address) const;
@@ -67,14 +67,14 @@ struct link_context {
   [[nodiscard]] bool has_departed(const std::string& address) const;
 
   /// Logs a failure once per address, until `clear_failure` is called for it.
-  void log_failure(std::string_view name, const std::string& address, std::string_view why);
+  void log_failure(std::string_view event_name, const std::string& address, std::string_view reason);
   void clear_failure(const std::string& address);
 
   /// These two functions increment and decrement the count of open and opening connections.
   void add_connection();
   void remove_connection();
   /// Waits until that count is zero. Returns false on timeout.
-  [[nodiscard]] bool wait_until_idle(std::chrono::milliseconds bound);
+  [[nodiscard]] bool wait_until_idle(std::chrono::milliseconds timeout);
 
   event_log& log;
   const std::function<instant()> now;
@@ -92,10 +92,10 @@ struct link_context {
 
  private:
   mutable std::mutex mutex_;  // no other lock is taken under it
-  std::unordered_map<std::string, std::string> expected_;
-  std::set<std::string, std::less<>> former_;
+  std::unordered_map<std::string, std::string> expected_names_;
+  std::set<std::string, std::less<>> departed_;
   std::set<std::string, std::less<>> logged_failures_;
-  std::size_t busy_{0};
+  std::size_t connection_count_{0};
   std::condition_variable idle_;
 };
 

@@ -13,61 +13,61 @@
 namespace muster::ice {
 namespace {
 
-constexpr std::chrono::seconds gate_bound{30};
+constexpr std::chrono::seconds gate_timeout{30};
 
 /// Counts calls, and runs a function inside `handle_frame`.
 struct gate_receiver final : cluster::transport_receiver {
-  explicit gate_receiver(std::function<void()> inside) : does{std::move(inside)} {}
+  explicit gate_receiver(std::function<void()> callback) : on_frame{std::move(callback)} {}
   void handle_frame(bytes, std::string_view) override {
     ++frames;
-    does();
+    on_frame();
   }
   void handle_connection_lost(std::string_view) override { ++losses; }
   void handle_connection_refused(std::string_view) override {}
 
-  const std::function<void()> does;
+  const std::function<void()> on_frame;
   int frames{0};
   int losses{0};
 };
 
 TEST(receiver_gate, waits_for_running_calls_when_it_closes) {
   receiver_gate gate;
-  std::promise<void> is_inside;
-  std::promise<void> may_leave;
-  const auto to = std::make_shared<gate_receiver>([&] {
-    is_inside.set_value();
-    may_leave.get_future().wait();
+  std::promise<void> call_started;
+  std::promise<void> may_return;
+  const auto receiver = std::make_shared<gate_receiver>([&] {
+    call_started.set_value();
+    may_return.get_future().wait();
   });
-  gate.open(to);
-  std::jthread in{[&] { gate.handle_frame({}, {}); }};
-  ASSERT_EQ(is_inside.get_future().wait_for(gate_bound), std::future_status::ready);
+  gate.open(receiver);
+  std::jthread caller{[&] { gate.handle_frame({}, {}); }};
+  ASSERT_EQ(call_started.get_future().wait_for(gate_timeout), std::future_status::ready);
   auto closed = std::async(std::launch::async, [&] { gate.close(); });
   EXPECT_EQ(closed.wait_for(std::chrono::milliseconds{20}), std::future_status::timeout);
-  may_leave.set_value();
-  EXPECT_EQ(closed.wait_for(gate_bound), std::future_status::ready);
+  may_return.set_value();
+  EXPECT_EQ(closed.wait_for(gate_timeout), std::future_status::ready);
   gate.handle_frame({}, {});
-  EXPECT_EQ(to->frames, 1);
+  EXPECT_EQ(receiver->frames, 1);
 }
 
 TEST(receiver_gate, allows_nested_calls_and_does_not_block_them_while_closing) {
   receiver_gate gate;
-  const gate_receiver* to_watch = nullptr;
+  const gate_receiver* receiver_ptr = nullptr;
   std::future<void> closed;
-  const auto to = std::make_shared<gate_receiver>([&] {
+  const auto receiver = std::make_shared<gate_receiver>([&] {
     gate.handle_connection_lost("first");
     closed = std::async(std::launch::async, [&] { gate.close(); });
     // Eventually the gate drops new calls.
     while (closed.wait_for(std::chrono::seconds{0}) != std::future_status::ready) {
-      const int before = to_watch->losses;
+      const int before = receiver_ptr->losses;
       gate.handle_connection_lost("again");
-      if (to_watch->losses == before) return;
+      if (receiver_ptr->losses == before) return;
     }
   });
-  to_watch = to.get();
-  gate.open(to);
+  receiver_ptr = receiver.get();
+  gate.open(receiver);
   gate.handle_frame({}, {});
-  ASSERT_EQ(closed.wait_for(gate_bound), std::future_status::ready);
-  EXPECT_GE(to->losses, 1);
+  ASSERT_EQ(closed.wait_for(gate_timeout), std::future_status::ready);
+  EXPECT_GE(receiver->losses, 1);
 }
 
 }  // namespace

@@ -38,16 +38,16 @@ constexpr std::array<std::string_view, 19> inherited_by_streams{"Ice.ACM.Client.
                                                                 "Ice.Warn.",
                                                                 "IceSSL."};
 
-config::property_map chosen(const config::property_map& properties) {
+config::property_map stream_properties(const config::property_map& properties) {
   config::property_map out;
   for (const auto& [name, value] : properties) {
-    const std::string_view whole{name};
+    const std::string_view name_view{name};
     if (!std::ranges::any_of(inherited_by_streams,
-                             [&](std::string_view prefix) { return whole.starts_with(prefix); })) {
+                             [&](std::string_view prefix) { return name_view.starts_with(prefix); })) {
       continue;
     }
     out.emplace(name, value);
-    if (whole.starts_with("IceSSL.")) out.emplace("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
+    if (name_view.starts_with("IceSSL.")) out.emplace("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
   }
   // The program may call Ice servers through decoded proxies. With Ice's default timeouts of one minute, an
   // unresponsive server would delay the cluster node's shutdown.
@@ -57,9 +57,9 @@ config::property_map chosen(const config::property_map& properties) {
 }
 
 /// Owns the log, because proxies keep the communicator's logger alive after the streams are destroyed.
-struct kept_logger {
-  explicit kept_logger(std::shared_ptr<event_log> log) : into{std::move(log)}, logger{*into} {}
-  const std::shared_ptr<event_log> into;
+struct owning_logger {
+  explicit owning_logger(std::shared_ptr<event_log> log) : sink{std::move(log)}, logger{*sink} {}
+  const std::shared_ptr<event_log> sink;
   event_logger logger;
 };
 
@@ -68,7 +68,7 @@ struct kept_logger {
 class message_streams::parts {
  public:
   parts(const config::property_map& properties, std::shared_ptr<event_log> log)
-      : properties_{chosen(properties)}, log_{std::make_shared<kept_logger>(std::move(log))} {}
+      : properties_{stream_properties(properties)}, log_{std::make_shared<owning_logger>(std::move(log))} {}
   parts(const parts&) = delete;
   parts& operator=(const parts&) = delete;
   ~parts() {
@@ -77,21 +77,21 @@ class message_streams::parts {
 
   /// Null if Ice failed to start.
   [[nodiscard]] const Ice::CommunicatorPtr& communicator() {
-    std::call_once(made_, [this] { communicator_ = make(); });
+    std::call_once(init_once_, [this] { communicator_ = start_ice(); });
     return communicator_;
   }
 
  private:
-  [[nodiscard]] Ice::CommunicatorPtr make() const {
+  [[nodiscard]] Ice::CommunicatorPtr start_ice() const {
     try {
       Ice::registerIceSSL(false);
-      Ice::InitializationData start;
-      start.properties = Ice::createProperties();
-      start.logger = {log_, &log_->logger};
-      for (const auto& [name, value] : properties_) start.properties->setProperty(name, value);
-      return Ice::initialize(start);
+      Ice::InitializationData init_data;
+      init_data.properties = Ice::createProperties();
+      init_data.logger = {log_, &log_->logger};
+      for (const auto& [name, value] : properties_) init_data.properties->setProperty(name, value);
+      return Ice::initialize(init_data);
     } catch (const std::exception&) {
-      log_->into->write(event{severity::error, "proxies_not_readable"}
+      log_->sink->write(event{severity::error, "proxies_not_readable"}
                             .with("reason", to_text(std::current_exception()))
                             .with("consequence", "messages with proxies or instances of Slice classes are dropped"));
       return nullptr;
@@ -99,8 +99,8 @@ class message_streams::parts {
   }
 
   const config::property_map properties_;
-  const std::shared_ptr<kept_logger> log_;
-  std::once_flag made_;
+  const std::shared_ptr<owning_logger> log_;
+  std::once_flag init_once_;
   Ice::CommunicatorPtr communicator_;
 };
 
@@ -110,10 +110,10 @@ message_streams::message_streams(const config::property_map& properties, std::sh
 message_streams::~message_streams() = default;
 
 std::unique_ptr<Ice::InputStream> message_streams::make_stream(byte_view content) const {
-  const auto& by = parts_->communicator();
-  if (by == nullptr) return nullptr;
+  const auto& communicator = parts_->communicator();
+  if (communicator == nullptr) return nullptr;
   return std::make_unique<Ice::InputStream>(
-      by, Ice::Encoding_1_1,
+      communicator, Ice::Encoding_1_1,
       std::pair<const Ice::Byte*, const Ice::Byte*>{content.data(), content.data() + content.size()});
 }
 

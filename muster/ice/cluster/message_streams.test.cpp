@@ -49,11 +49,11 @@ using message::testing::content_of;
 /// Has proxies and instances in every kind of container.
 struct everything {
   static constexpr std::string_view message_name = "test.everything";
-  gate_ptr one;
-  std::vector<gate_ptr> several;
-  std::optional<room_ptr> maybe;
+  gate_ptr gate;
+  std::vector<gate_ptr> gates;
+  std::optional<room_ptr> optional_room;
   std::map<std::string, room_ptr> by_name;
-  std::variant<std::int32_t, gate_ptr, room_ptr> either;
+  std::variant<std::int32_t, gate_ptr, room_ptr> gate_or_room;
   door with_proxies;
   std::vector<house> houses;
   std::string last;
@@ -82,19 +82,23 @@ bytes content_with_block(const bytes& block) {
 /// A sender with its own communicator, and a reader.
 class messages_with_ice_types : public ::testing::Test {
  protected:
-  messages_with_ice_types() : ours_{Ice::initialize()} {}
-  ~messages_with_ice_types() override { ours_->destroy(); }
+  messages_with_ice_types() : communicator_{Ice::initialize()} {}
+  ~messages_with_ice_types() override { communicator_->destroy(); }
 
   [[nodiscard]] gate_ptr gate_at(const std::string& text) const {
-    return Ice::uncheckedCast<MusterTest::GatePrx>(ours_->stringToProxy(text));
+    return Ice::uncheckedCast<MusterTest::GatePrx>(communicator_->stringToProxy(text));
   }
   [[nodiscard]] gate_ptr some_gate() const {
     return gate_at("g/c -f facet -o -e 1.1:tcp -h 127.0.0.1 -p 9:udp -h \"::1\" -p 8");
   }
   [[nodiscard]] door some_door() const {
-    return {"d", some_gate(), ours_->stringToProxy("b @ adapter"), {some_gate(), nullptr, gate_at("only-a-name")}, 7};
+    return {"d",
+            some_gate(),
+            communicator_->stringToProxy("b @ adapter"),
+            {some_gate(), nullptr, gate_at("only-a-name")},
+            7};
   }
-  [[nodiscard]] everything some_of_all() const {
+  [[nodiscard]] everything some_everything() const {
     everything out{some_gate(), {some_gate(), nullptr}, some_room("m"), {}, some_gate(), some_door(), {}, "z"};
     out.by_name = {{"h", some_hall("h", 2.5)}, {"n", nullptr}};
     out.houses.push_back({1, some_hall("a", 3), some_room("b"), "street"});
@@ -106,16 +110,16 @@ class messages_with_ice_types : public ::testing::Test {
     return message::testing::message_of<T>(content, nullptr, &streams_);
   }
   template <typename T>
-  [[nodiscard]] std::optional<T> sent(const T& message) const {
+  [[nodiscard]] std::optional<T> round_trip(const T& message) const {
     return read<T>(content_of(message));
   }
   /// Decodes the Ice-encoded part of a message with a plain `Ice::InputStream`, as an Ice program would.
   template <typename T>
-  [[nodiscard]] T as_ice_reads(const bytes& content) const {
+  [[nodiscard]] T read_with_ice(const bytes& content) const {
     reader from{content};
     EXPECT_EQ(from.u8(), message::content_version);
     const byte_view block = from.raw(from.size());
-    Ice::InputStream stream{ours_, Ice::Encoding_1_1, std::pair{block.data(), block.data() + block.size()}};
+    Ice::InputStream stream{communicator_, Ice::Encoding_1_1, std::pair{block.data(), block.data() + block.size()}};
     T out{};
     stream.read(out);
     stream.readPendingValues();
@@ -123,46 +127,46 @@ class messages_with_ice_types : public ::testing::Test {
   }
 
   std::shared_ptr<tests::event_recorder> log_{std::make_shared<tests::event_recorder>()};
-  const Ice::CommunicatorPtr ours_;
+  const Ice::CommunicatorPtr communicator_;
   const message_streams streams_{{}, log_};
 };
 
 TEST_F(messages_with_ice_types, carry_a_proxy_unchanged) {
-  const gate_ptr sent_one = some_gate();
-  const auto got = sent(sent_one);
-  ASSERT_TRUE(got);
-  EXPECT_EQ((*got)->ice_toString(), sent_one->ice_toString());
-  EXPECT_NE((*got)->ice_getCommunicator(), ours_);
-  const auto far = sent(some_door());
-  ASSERT_TRUE(far);
-  EXPECT_EQ(far->front->ice_getIdentity(), sent_one->ice_getIdentity());
-  EXPECT_EQ(far->back->ice_getAdapterId(), "adapter");
-  ASSERT_EQ(far->others.size(), 3U);
-  EXPECT_EQ(far->others[1], nullptr);
-  EXPECT_EQ(far->others[2]->ice_toString(), gate_at("only-a-name")->ice_toString());
-  EXPECT_EQ(far->number, 7);
+  const gate_ptr original = some_gate();
+  const auto decoded = round_trip(original);
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ((*decoded)->ice_toString(), original->ice_toString());
+  EXPECT_NE((*decoded)->ice_getCommunicator(), communicator_);
+  const auto decoded_door = round_trip(some_door());
+  ASSERT_TRUE(decoded_door);
+  EXPECT_EQ(decoded_door->front->ice_getIdentity(), original->ice_getIdentity());
+  EXPECT_EQ(decoded_door->back->ice_getAdapterId(), "adapter");
+  ASSERT_EQ(decoded_door->others.size(), 3U);
+  EXPECT_EQ(decoded_door->others[1], nullptr);
+  EXPECT_EQ(decoded_door->others[2]->ice_toString(), gate_at("only-a-name")->ice_toString());
+  EXPECT_EQ(decoded_door->number, 7);
 }
 
 TEST_F(messages_with_ice_types, can_be_read_by_ice_programs) {
-  EXPECT_TRUE(Ice::targetEqualTo(as_ice_reads<gate_ptr>(content_of(some_gate())), some_gate()));
-  const auto seen = as_ice_reads<door>(content_of(some_door()));
-  EXPECT_TRUE(Ice::targetEqualTo(seen.others.at(0), some_gate()));
-  EXPECT_EQ(seen.number, 7);
+  EXPECT_TRUE(Ice::targetEqualTo(read_with_ice<gate_ptr>(content_of(some_gate())), some_gate()));
+  const auto decoded_door = read_with_ice<door>(content_of(some_door()));
+  EXPECT_TRUE(Ice::targetEqualTo(decoded_door.others.at(0), some_gate()));
+  EXPECT_EQ(decoded_door.number, 7);
   const room_ptr hall = some_hall("h", 2.5);
-  const auto got = std::dynamic_pointer_cast<MusterTest::Hall>(as_ice_reads<room_ptr>(content_of(hall)));
-  ASSERT_TRUE(got);
-  EXPECT_EQ(got->height, 2.5);
-  EXPECT_EQ(as_ice_reads<house>(content_of(house{1, hall, hall, "street"})).street, "street");
+  const auto decoded = std::dynamic_pointer_cast<MusterTest::Hall>(read_with_ice<room_ptr>(content_of(hall)));
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(decoded->height, 2.5);
+  EXPECT_EQ(read_with_ice<house>(content_of(house{1, hall, hall, "street"})).street, "street");
 }
 
 TEST_F(messages_with_ice_types, carry_an_instance_of_a_derived_class) {
-  const auto got = sent<room_ptr>(some_hall("h", 2.5));
-  ASSERT_TRUE(got);
-  const auto hall = std::dynamic_pointer_cast<MusterTest::Hall>(*got);
+  const auto decoded = round_trip<room_ptr>(some_hall("h", 2.5));
+  ASSERT_TRUE(decoded);
+  const auto hall = std::dynamic_pointer_cast<MusterTest::Hall>(*decoded);
   ASSERT_TRUE(hall);
   EXPECT_EQ(hall->name, "h");
   EXPECT_EQ(hall->height, 2.5);
-  const auto none = sent<room_ptr>(nullptr);
+  const auto none = round_trip<room_ptr>(nullptr);
   ASSERT_TRUE(none);
   EXPECT_EQ(*none, nullptr);
 }
@@ -173,14 +177,14 @@ TEST_F(messages_with_ice_types, keep_shared_instances_shared) {
   shared->note = std::string{"n"};
   const auto top = some_room("top");
   top->next = {shared, nullptr, shared};
-  const auto got = sent(house{1, top, shared, "street"});
-  ASSERT_TRUE(got);
-  ASSERT_EQ(got->first->next.size(), 3U);
-  EXPECT_EQ(got->first->next[0], got->first->next[2]);
-  EXPECT_EQ(got->first->next[0], got->second);
-  EXPECT_EQ(got->second->way->ice_getIdentity(), some_gate()->ice_getIdentity());
-  EXPECT_EQ(got->second->note, Ice::optional<std::string>{"n"});
-  EXPECT_EQ(got->street, "street");
+  const auto decoded = round_trip(house{1, top, shared, "street"});
+  ASSERT_TRUE(decoded);
+  ASSERT_EQ(decoded->first->next.size(), 3U);
+  EXPECT_EQ(decoded->first->next[0], decoded->first->next[2]);
+  EXPECT_EQ(decoded->first->next[0], decoded->second);
+  EXPECT_EQ(decoded->second->way->ice_getIdentity(), some_gate()->ice_getIdentity());
+  EXPECT_EQ(decoded->second->note, Ice::optional<std::string>{"n"});
+  EXPECT_EQ(decoded->street, "street");
 }
 
 TEST_F(messages_with_ice_types, carry_a_cycle_only_if_a_property_allows_it) {
@@ -190,51 +194,51 @@ TEST_F(messages_with_ice_types, carry_a_cycle_only_if_a_property_allows_it) {
   const bytes content = content_of(top);
   top->next[0]->next.clear();
   EXPECT_FALSE(read<room_ptr>(content));
-  const message_streams allowing{{{"Ice.AcceptClassCycles", "1"}}, log_};
-  const auto got = message::testing::message_of<room_ptr>(content, nullptr, &allowing);
-  ASSERT_TRUE(got);
-  EXPECT_EQ((*got)->next[0]->next[0], *got);
-  (*got)->next[0]->next.clear();  // breaks the cycle to avoid a leak
+  const message_streams with_cycles{{{"Ice.AcceptClassCycles", "1"}}, log_};
+  const auto decoded = message::testing::message_of<room_ptr>(content, nullptr, &with_cycles);
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ((*decoded)->next[0]->next[0], *decoded);
+  (*decoded)->next[0]->next.clear();  // breaks the cycle to avoid a leak
 }
 
 TEST_F(messages_with_ice_types, carry_proxies_and_instances_in_any_container) {
-  const auto got = sent(some_of_all());
-  ASSERT_TRUE(got);
-  EXPECT_TRUE(Ice::targetEqualTo(got->one, got->several.at(0)));
-  EXPECT_EQ(got->several.at(1), nullptr);
-  EXPECT_EQ((*got->maybe)->name, "m");
-  EXPECT_EQ(std::dynamic_pointer_cast<MusterTest::Hall>(got->by_name.at("h"))->height, 2.5);
-  EXPECT_EQ(got->by_name.at("n"), nullptr);
-  EXPECT_TRUE(Ice::targetEqualTo(std::get<gate_ptr>(got->either), got->one));
-  EXPECT_EQ(got->with_proxies.name, "d");
-  EXPECT_EQ(got->houses.at(0).second->name, "b");
-  EXPECT_EQ(got->last, "z");
+  const auto decoded = round_trip(some_everything());
+  ASSERT_TRUE(decoded);
+  EXPECT_TRUE(Ice::targetEqualTo(decoded->gate, decoded->gates.at(0)));
+  EXPECT_EQ(decoded->gates.at(1), nullptr);
+  EXPECT_EQ((*decoded->optional_room)->name, "m");
+  EXPECT_EQ(std::dynamic_pointer_cast<MusterTest::Hall>(decoded->by_name.at("h"))->height, 2.5);
+  EXPECT_EQ(decoded->by_name.at("n"), nullptr);
+  EXPECT_TRUE(Ice::targetEqualTo(std::get<gate_ptr>(decoded->gate_or_room), decoded->gate));
+  EXPECT_EQ(decoded->with_proxies.name, "d");
+  EXPECT_EQ(decoded->houses.at(0).second->name, "b");
+  EXPECT_EQ(decoded->last, "z");
 }
 
-bytes patched(bytes content, const std::string& old, const std::string& now) {
-  EXPECT_EQ(old.size(), now.size());
-  const auto at = std::search(content.begin(), content.end(), old.begin(), old.end());
-  EXPECT_NE(at, content.end()) << old;
-  if (at != content.end()) std::copy(now.begin(), now.end(), at);
+bytes patched(bytes content, const std::string& from, const std::string& to) {
+  EXPECT_EQ(from.size(), to.size());
+  const auto it = std::search(content.begin(), content.end(), from.begin(), from.end());
+  EXPECT_NE(it, content.end()) << from;
+  if (it != content.end()) std::copy(to.begin(), to.end(), it);
   return content;
 }
 
 TEST_F(messages_with_ice_types, slice_off_unknown_derived_classes) {
   const bytes content = patched(content_of<room_ptr>(some_hall("h", 2.5)), "::MusterTest::Hall", "::MusterTest::Tall");
-  const auto got = read<room_ptr>(content);
-  ASSERT_TRUE(got);
-  EXPECT_EQ(std::dynamic_pointer_cast<MusterTest::Hall>(*got), nullptr);
-  EXPECT_EQ((*got)->name, "h");
+  const auto decoded = read<room_ptr>(content);
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(std::dynamic_pointer_cast<MusterTest::Hall>(*decoded), nullptr);
+  EXPECT_EQ((*decoded)->name, "h");
 
-  const auto more = std::make_shared<MusterTest::KeptMore>();
-  more->name = "k";
-  more->more = "m";
-  const bytes later =
-      patched(content_of<std::shared_ptr<MusterTest::Kept>>(more), "::MusterTest::KeptMore", "::MusterTest::KeptLess");
-  const auto kept = read<std::shared_ptr<MusterTest::Kept>>(later);
-  ASSERT_TRUE(kept);
-  EXPECT_EQ((*kept)->name, "k");
-  EXPECT_EQ(content_of(*kept), later) << "preserved slices are encoded again unchanged";
+  const auto derived = std::make_shared<MusterTest::KeptMore>();
+  derived->name = "k";
+  derived->more = "m";
+  const bytes newer_content = patched(content_of<std::shared_ptr<MusterTest::Kept>>(derived), "::MusterTest::KeptMore",
+                                      "::MusterTest::KeptLess");
+  const auto preserved = read<std::shared_ptr<MusterTest::Kept>>(newer_content);
+  ASSERT_TRUE(preserved);
+  EXPECT_EQ((*preserved)->name, "k");
+  EXPECT_EQ(content_of(*preserved), newer_content) << "preserved slices are encoded again unchanged";
 }
 
 TEST_F(messages_with_ice_types, tolerate_missing_or_extra_fields_at_the_end_of_a_struct) {
@@ -242,14 +246,14 @@ TEST_F(messages_with_ice_types, tolerate_missing_or_extra_fields_at_the_end_of_a
   ASSERT_EQ(content.back(), 0) << "an empty street";
   content.pop_back();
   --content.at(1);
-  const auto earlier = read<house>(content);
-  ASSERT_TRUE(earlier) << "a message from an older build without the street field";
-  EXPECT_EQ(earlier->first->name, "a");
+  const auto older = read<house>(content);
+  ASSERT_TRUE(older) << "a message from an older build without the street field";
+  EXPECT_EQ(older->first->name, "a");
   content.insert(content.end(), {0, 0xaa, 0xbb});
   content.at(1) = static_cast<std::uint8_t>(content.at(1) + 3);
-  const auto later = read<house>(content);
-  ASSERT_TRUE(later) << "a message from a newer build with more fields";
-  EXPECT_EQ(later->first->name, "a");
+  const auto newer = read<house>(content);
+  ASSERT_TRUE(newer) << "a message from a newer build with more fields";
+  EXPECT_EQ(newer->first->name, "a");
 }
 
 TEST_F(messages_with_ice_types, reject_an_instance_of_an_unrelated_class) {
@@ -262,15 +266,15 @@ TEST_F(messages_with_ice_types, reject_instances_that_are_nested_too_deeply) {
   const auto nested = [](int levels) {
     room_ptr out = some_room("x");
     for (; levels > 1; --levels) {
-      const auto above = some_room("x");
-      above->next = {out};
-      out = above;
+      const auto parent = some_room("x");
+      parent->next = {out};
+      out = parent;
     }
     return out;
   };
-  EXPECT_TRUE(sent(nested(100)));
-  EXPECT_FALSE(sent(nested(101)));
-  EXPECT_FALSE(sent(nested(5000)));
+  EXPECT_TRUE(round_trip(nested(100)));
+  EXPECT_FALSE(round_trip(nested(101)));
+  EXPECT_FALSE(round_trip(nested(5000)));
   const message_streams shallow{{{"Ice.ClassGraphDepthMax", "3"}}, log_};
   EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(nested(4)), nullptr, &shallow));
 }
@@ -280,31 +284,31 @@ enum class naming { by_name, by_number, by_empty_name, by_nothing };
 /// Nested instances, each with one slice whose indirection table holds the next. Padding follows, so that decoding does
 /// not fail on the memory limit, which grows with the size of the message.
 bytes unknown_instances(std::size_t levels, naming mode) {
-  constexpr unsigned table = 0x08;
+  constexpr unsigned has_table = 0x08;
   constexpr unsigned size_and_last = 0x30;
-  writer inner;
+  writer block;
   for (std::size_t left = levels + 1; left != 0; --left) {
     const bool is_first = left == levels + 1;
-    const unsigned flags = size_and_last | (left == 1 ? 0 : table);
-    const auto head = [&](unsigned name) { inner.u8(static_cast<std::uint8_t>(flags | name)); };
-    inner.u8(1);  // an instance
+    const unsigned flags = size_and_last | (left == 1 ? 0 : has_table);
+    const auto write_flags = [&](unsigned name) { block.u8(static_cast<std::uint8_t>(flags | name)); };
+    block.u8(1);  // an instance
     if (mode == naming::by_nothing) {
-      head(0);
+      write_flags(0);
     } else if (mode == naming::by_number) {
-      head(3);
-      inner.size(77);
+      write_flags(3);
+      block.size(77);
     } else if (is_first) {
-      head(1);
-      inner.string(mode == naming::by_name ? "::No::Such" : "");
+      write_flags(1);
+      block.string(mode == naming::by_name ? "::No::Such" : "");
     } else {
-      head(2);
-      inner.size(1);  // the same type as the first instance
+      write_flags(2);
+      block.size(1);  // the same type as the first instance
     }
-    inner.u32(4);  // nothing in the slice
-    if (left != 1) inner.size(1);
+    block.u32(4);  // nothing in the slice
+    if (left != 1) block.size(1);
   }
-  inner.raw(bytes(levels * 16));
-  return content_with_block(inner.written());
+  block.raw(bytes(levels * 16));
+  return content_with_block(block.written());
 }
 
 TEST_F(messages_with_ice_types, reject_unknown_classes_that_are_nested_too_deeply) {
@@ -319,66 +323,66 @@ TEST_F(messages_with_ice_types, reject_unknown_classes_that_are_nested_too_deepl
 
 /// A `Row` of `count` instances in Ice's compact format, in which an instance without members takes three bytes.
 bytes row_of(std::size_t count) {
-  writer inner;
-  inner.u8(1);     // an instance
-  inner.u8(0x21);  // the type name follows, and this is the only slice
-  inner.string("::MusterTest::Row");
-  inner.size(count);
+  writer block;
+  block.u8(1);     // an instance
+  block.u8(0x21);  // the type name follows, and this is the only slice
+  block.string("::MusterTest::Row");
+  block.size(count);
   for (std::size_t left = count; left != 0; --left) {
-    inner.u8(1);
-    inner.u8(left == count ? 0x21 : 0x22);
-    if (left == count) inner.string("::MusterTest::Wide");
-    if (left != count) inner.size(2);  // the second type
+    block.u8(1);
+    block.u8(left == count ? 0x21 : 0x22);
+    if (left == count) block.string("::MusterTest::Wide");
+    if (left != count) block.size(2);  // the second type
   }
-  return content_with_block(inner.written());
+  return content_with_block(block.written());
 }
 
 TEST_F(messages_with_ice_types, limit_the_memory_for_instances_in_proportion_to_the_message_size) {
-  const auto got = read<std::shared_ptr<MusterTest::Row>>(row_of(100));
-  ASSERT_TRUE(got);
-  EXPECT_EQ((*got)->all.size(), 100U);
+  const auto decoded = read<std::shared_ptr<MusterTest::Row>>(row_of(100));
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ((*decoded)->all.size(), 100U);
   EXPECT_FALSE(read<std::shared_ptr<MusterTest::Row>>(row_of(4'000)));
 
   const auto large = std::make_shared<MusterTest::Row>();
   for (int i = 0; i < 4'000; ++i) large->all.push_back(std::make_shared<MusterTest::Wide>());
-  EXPECT_TRUE(sent(large)) << "Muster's own encoding has enough bytes per instance";
+  EXPECT_TRUE(round_trip(large)) << "Muster's own encoding has enough bytes per instance";
 }
 
 /// A flat list of rooms, each of which refers to the previous one.
 bytes chain_of(std::size_t count) {
-  writer inner;
-  inner.u8(1);
-  inner.u8(0x21);
-  inner.string("::MusterTest::Room");
-  inner.string("top");
-  inner.size(count);
+  writer block;
+  block.u8(1);
+  block.u8(0x21);
+  block.string("::MusterTest::Room");
+  block.string("top");
+  block.size(count);
   for (std::size_t i = 0; i < count; ++i) {
-    inner.u8(1);
-    inner.u8(0x22);
-    inner.size(1);
-    inner.string({});
-    inner.size(i == 0 ? 0 : 1);
-    if (i != 0) inner.size(i + 2);  // the previous room's id; "top" has id 2 and the first room id 3
-    inner.raw(bytes{0, 0});
+    block.u8(1);
+    block.u8(0x22);
+    block.size(1);
+    block.string({});
+    block.size(i == 0 ? 0 : 1);
+    if (i != 0) block.size(i + 2);  // the previous room's id; "top" has id 2 and the first room id 3
+    block.raw(bytes{0, 0});
   }
-  inner.raw(bytes{0, 0});
-  return content_with_block(inner.written());
+  block.raw(bytes{0, 0});
+  return content_with_block(block.written());
 }
 
 TEST_F(messages_with_ice_types, reject_chains_too_long_to_destroy_recursively) {
-  const auto got = read<room_ptr>(chain_of(4'999));
-  ASSERT_TRUE(got);
-  EXPECT_EQ((*got)->next.at(4'998)->next.at(0), (*got)->next.at(4'997));
+  const auto decoded = read<room_ptr>(chain_of(4'999));
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ((*decoded)->next.at(4'998)->next.at(0), (*decoded)->next.at(4'997));
   EXPECT_FALSE(read<room_ptr>(chain_of(5'000)));
   EXPECT_FALSE(read<room_ptr>(chain_of(1'000'000)));
 }
 
 TEST_F(messages_with_ice_types, are_rejected_when_truncated_at_any_byte) {
-  const bytes content = content_of(some_of_all());
+  const bytes content = content_of(some_everything());
   ASSERT_TRUE(read<everything>(content));
   for (std::size_t size = 0; size < content.size(); ++size) {
-    const bytes cut(content.begin(), content.begin() + static_cast<std::ptrdiff_t>(size));
-    ASSERT_FALSE(read<everything>(cut)) << size;
+    const bytes truncated(content.begin(), content.begin() + static_cast<std::ptrdiff_t>(size));
+    ASSERT_FALSE(read<everything>(truncated)) << size;
   }
 }
 
@@ -391,20 +395,20 @@ TEST_F(messages_with_ice_types, reject_a_false_endpoint_count) {
 
 TEST_F(messages_with_ice_types, are_decoded_or_rejected_after_random_corruption) {
   prng random{11};
-  const bytes valid = content_of(some_of_all());
-  std::size_t taken = 0;
+  const bytes valid = content_of(some_everything());
+  std::size_t decoded_count = 0;
   constexpr int tries = tests::sanitized ? 2'000 : 10'000;
   for (int i = 0; i < tries; ++i) {
     bytes content = valid;
     for (auto changes = random.below(4); changes != 0; --changes) {
       content[random.below(content.size())] = static_cast<std::uint8_t>(random());
     }
-    const auto got = read<everything>(content);
-    taken += got ? 1U : 0U;
-    ASSERT_TRUE(!got || sent(*got).has_value()) << "a decoded message must survive another round trip";
+    const auto decoded = read<everything>(content);
+    decoded_count += decoded ? 1U : 0U;
+    ASSERT_TRUE(!decoded || round_trip(*decoded).has_value()) << "a decoded message must survive another round trip";
   }
-  EXPECT_GT(taken, 0U);
-  EXPECT_LT(taken, std::size_t{tries});
+  EXPECT_GT(decoded_count, 0U);
+  EXPECT_LT(decoded_count, std::size_t{tries});
   for (int i = 0; i < tries; ++i) {
     bytes content(2 + random.below(100));
     for (auto& octet : content) octet = static_cast<std::uint8_t>(random.below(8) == 0 ? random() : random.below(4));
@@ -417,19 +421,19 @@ TEST_F(messages_with_ice_types, are_decoded_or_rejected_after_random_corruption)
 }
 
 TEST_F(messages_with_ice_types, carry_proxies_that_use_the_given_properties_and_short_default_timeouts) {
-  const auto properties_with = [&](const config::property_map& given) {
-    const message_streams by{given, log_};
-    const auto got = message::testing::message_of<gate_ptr>(content_of(some_gate()), nullptr, &by);
-    EXPECT_TRUE(got);
-    return got ? (*got)->ice_getCommunicator()->getProperties() : Ice::createProperties();
+  const auto properties_with = [&](const config::property_map& properties) {
+    const message_streams streams{properties, log_};
+    const auto decoded = message::testing::message_of<gate_ptr>(content_of(some_gate()), nullptr, &streams);
+    EXPECT_TRUE(decoded);
+    return decoded ? (*decoded)->ice_getCommunicator()->getProperties() : Ice::createProperties();
   };
-  const auto some = properties_with({{"Ice.Default.Locator", "l:tcp -h 127.0.0.1 -p 9"},
-                                     {"Ice.Admin.Endpoints", "tcp -h 127.0.0.1"},
-                                     {"cluster.name", "shop"}});
-  EXPECT_EQ(some->getProperty("Ice.Default.Locator"), "l:tcp -h 127.0.0.1 -p 9");
-  EXPECT_EQ(some->getProperty("Ice.Admin.Endpoints"), "") << "only the program's own communicator opens them";
-  EXPECT_EQ(some->getProperty("Ice.Override.ConnectTimeout"), "3000");
-  EXPECT_EQ(some->getProperty("Ice.Override.CloseTimeout"), "1000");
+  const auto effective = properties_with({{"Ice.Default.Locator", "l:tcp -h 127.0.0.1 -p 9"},
+                                          {"Ice.Admin.Endpoints", "tcp -h 127.0.0.1"},
+                                          {"cluster.name", "shop"}});
+  EXPECT_EQ(effective->getProperty("Ice.Default.Locator"), "l:tcp -h 127.0.0.1 -p 9");
+  EXPECT_EQ(effective->getProperty("Ice.Admin.Endpoints"), "") << "only the program's own communicator opens them";
+  EXPECT_EQ(effective->getProperty("Ice.Override.ConnectTimeout"), "3000");
+  EXPECT_EQ(effective->getProperty("Ice.Override.CloseTimeout"), "1000");
   EXPECT_EQ(properties_with({{"Ice.Override.CloseTimeout", "50"}})->getProperty("Ice.Override.CloseTimeout"), "50");
 }
 
