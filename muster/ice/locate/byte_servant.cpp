@@ -11,10 +11,10 @@
 namespace muster::ice {
 
 object_types::object_types(std::string most_derived, std::initializer_list<std::string> others)
-    : most_derived_{std::move(most_derived)}, all_{others} {
-  all_.push_back(most_derived_);
-  all_.emplace_back("::Ice::Object");
-  std::sort(all_.begin(), all_.end());
+    : most_derived_{std::move(most_derived)}, type_ids_{others} {
+  type_ids_.push_back(most_derived_);
+  type_ids_.emplace_back("::Ice::Object");
+  std::sort(type_ids_.begin(), type_ids_.end());
 }
 
 bool object_types::answer(std::string_view operation, byte_view params, bytes& reply) const {
@@ -25,33 +25,33 @@ bool object_types::answer(std::string_view operation, byte_view params, bytes& r
   }
   if (operation == "ice_isA") {
     const auto request = unwrap(locator::read_string(params));
-    const auto at = locator::begin_encapsulation(reply, request.version);
-    reply.push_back(std::binary_search(all_.begin(), all_.end(), request.params) ? 1 : 0);
-    locator::end_encapsulation(reply, at);
+    const auto start = locator::begin_encapsulation(reply, request.version);
+    reply.push_back(std::binary_search(type_ids_.begin(), type_ids_.end(), request.params) ? 1 : 0);
+    locator::end_encapsulation(reply, start);
     return true;
   }
   if (operation == "ice_id") {
-    const auto at = locator::begin_encapsulation(reply, unwrap(locator::read_no_params(params)).version);
+    const auto start = locator::begin_encapsulation(reply, unwrap(locator::read_no_params(params)).version);
     locator::append_string(reply, most_derived_);
-    locator::end_encapsulation(reply, at);
+    locator::end_encapsulation(reply, start);
     return true;
   }
   if (operation == "ice_ids") {
-    const auto at = locator::begin_encapsulation(reply, unwrap(locator::read_no_params(params)).version);
-    locator::append_size(reply, all_.size());
-    for (const auto& type : all_) locator::append_string(reply, type);
-    locator::end_encapsulation(reply, at);
+    const auto start = locator::begin_encapsulation(reply, unwrap(locator::read_no_params(params)).version);
+    locator::append_size(reply, type_ids_.size());
+    for (const auto& type : type_ids_) locator::append_string(reply, type);
+    locator::end_encapsulation(reply, start);
     return true;
   }
   return false;
 }
 
-void throw_marshal_error(const error& why) {
-  if (why.code == errc::incompatible) {
-    throw Ice::UnsupportedEncodingException{"byte_servant.cpp", __LINE__, why.message, Ice::EncodingVersion{},
+void throw_marshal_error(const error& failure) {
+  if (failure.code == errc::incompatible) {
+    throw Ice::UnsupportedEncodingException{"byte_servant.cpp", __LINE__, failure.message, Ice::EncodingVersion{},
                                             Ice::Encoding_1_1};
   }
-  throw Ice::MarshalException{"byte_servant.cpp", __LINE__, why.message};
+  throw Ice::MarshalException{"byte_servant.cpp", __LINE__, failure.message};
 }
 
 void throw_no_such_operation(const Ice::Current& current) {

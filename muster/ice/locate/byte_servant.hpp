@@ -26,10 +26,10 @@ class object_types {
 
  private:
   std::string most_derived_;
-  std::vector<std::string> all_;  // sorted
+  std::vector<std::string> type_ids_;  // sorted
 };
 
-[[noreturn]] void throw_marshal_error(const error& why);
+[[noreturn]] void throw_marshal_error(const error& failure);
 [[noreturn]] void throw_no_such_operation(const Ice::Current& current);
 /// Logs the size of a reply if it may exceed the default `Ice.MessageSizeMax` of clients.
 void check_reply_size(const bytes& reply, const Ice::Current& current);
@@ -37,9 +37,9 @@ void check_reply_size(const bytes& reply, const Ice::Current& current);
 /// Returns the parameters that were read. If they are unreadable, throws the same exception as Ice's generated
 /// skeletons: `MarshalException`, or `UnsupportedEncodingException` for an encoding that Ice 3.7 does not know.
 template <typename Params>
-[[nodiscard]] locator::request<Params> unwrap(result<locator::request<Params>> read) {
-  if (!read) throw_marshal_error(read.error());
-  return *std::move(read);
+[[nodiscard]] locator::request<Params> unwrap(result<locator::request<Params>> decoded) {
+  if (!decoded) throw_marshal_error(decoded.error());
+  return *std::move(decoded);
 }
 
 /// Base of servants that answer from memory, and read and write the bytes of requests and replies themselves. They

@@ -20,23 +20,23 @@ namespace muster::ice {
 
 namespace {
 
-constexpr std::array<std::string_view, 6> adapters{
+constexpr std::array<std::string_view, 6> adapter_roles{
     "Client", "Server", "Internal", "SessionManager", "AdminSessionManager", "Discovery"};
 
-// Sets properties: `fill` keeps the operator's value, `force` replaces it. An empty value counts as not set.
-class completion {
+// Sets properties: `set_default` keeps the operator's value, `force` replaces it. An empty value counts as not set.
+class property_setter {
  public:
-  explicit completion(config::property_map& properties) noexcept : properties_{properties} {}
+  explicit property_setter(config::property_map& properties) noexcept : properties_{properties} {}
 
-  void fill(const std::string& name, std::string_view value) {
-    auto& present = properties_[name];
-    if (present.empty()) present = value;
+  void set_default(const std::string& name, std::string_view value) {
+    auto& current = properties_[name];
+    if (current.empty()) current = value;
   }
   void force(const std::string& name, std::string_view value) { properties_[name] = value; }
   [[nodiscard]] bool has(const std::string& name) const { return !value(name).empty(); }
   [[nodiscard]] std::string value(const std::string& name) const { return config::value_of(properties_, name); }
   // "1" loads a plug-in in Ice's scripting languages, which have it built in. C++ needs an entry point.
-  void name_entry_point(const std::string& plugin, std::string_view entry_point) {
+  void set_entry_point(const std::string& plugin, std::string_view entry_point) {
     if (has(plugin) && properties_[plugin] == "1") properties_[plugin] = entry_point;
   }
 
@@ -54,78 +54,79 @@ bool needs_tls(const config::registry_settings& settings) {
 // Replicas exchange messages of up to 320 KB. Slaves also forward registrations that they accepted under their own size
 // limit, which may be higher than this replica's. Some limit is needed: Ice allocates as much memory as the
 // first bytes of a message ask for, even if the sender is unknown.
-std::string internal_message_size_max(const std::string& general_bound) {
-  constexpr std::int64_t least_kb = 65536;
-  const auto kb = config::parse_integer(general_bound).value_or(0);
-  return fmt::to_string(std::max(kb, least_kb));
+std::string internal_message_size_max(const std::string& general_limit) {
+  constexpr std::int64_t min_kb = 65536;
+  const auto kb = config::parse_integer(general_limit).value_or(0);
+  return fmt::to_string(std::max(kb, min_kb));
 }
 
-void fill_adapters(const config::registry_settings& settings, completion& to) {
+void set_adapter_properties(const config::registry_settings& settings, property_setter& setter) {
   const auto& endpoints = settings.endpoints;
-  to.force("IceGrid.Registry.Client.Endpoints", endpoints.client);
-  to.force("IceGrid.Registry.Server.Endpoints", endpoints.server);
-  to.force("IceGrid.Registry.Internal.Endpoints", endpoints.internal);
-  to.force("IceGrid.Registry.SessionManager.Endpoints", endpoints.session_manager);
-  to.force("IceGrid.Registry.AdminSessionManager.Endpoints", endpoints.admin_session_manager);
-  to.force("IceGrid.Registry.Discovery.Endpoints", settings.discovery.endpoints);
-  for (const auto name : adapters) {
+  setter.force("IceGrid.Registry.Client.Endpoints", endpoints.client);
+  setter.force("IceGrid.Registry.Server.Endpoints", endpoints.server);
+  setter.force("IceGrid.Registry.Internal.Endpoints", endpoints.internal);
+  setter.force("IceGrid.Registry.SessionManager.Endpoints", endpoints.session_manager);
+  setter.force("IceGrid.Registry.AdminSessionManager.Endpoints", endpoints.admin_session_manager);
+  setter.force("IceGrid.Registry.Discovery.Endpoints", settings.discovery.endpoints);
+  for (const auto name : adapter_roles) {
     const auto prefix = fmt::format("IceGrid.Registry.{}.", name);
-    to.force(prefix + "AdapterId", "");
-    to.force(prefix + "ReplicaGroupId", "");
+    setter.force(prefix + "AdapterId", "");
+    setter.force(prefix + "ReplicaGroupId", "");
     // Each adapter has its own thread pool, so its requests never wait for those of another adapter.
-    to.fill(prefix + "ThreadPool.Size", "1");
+    setter.set_default(prefix + "ThreadPool.Size", "1");
   }
   // The registrations of a server are handled in order of arrival, and so are the messages of a replica.
-  to.force("IceGrid.Registry.Server.ThreadPool.Serialize", "1");
-  to.force("IceGrid.Registry.Internal.ThreadPool.Serialize", "1");
-  to.fill("IceGrid.Registry.Internal.MessageSizeMax", internal_message_size_max(to.value("Ice.MessageSizeMax")));
+  setter.force("IceGrid.Registry.Server.ThreadPool.Serialize", "1");
+  setter.force("IceGrid.Registry.Internal.ThreadPool.Serialize", "1");
+  setter.set_default("IceGrid.Registry.Internal.MessageSizeMax",
+                     internal_message_size_max(setter.value("Ice.MessageSizeMax")));
 
   const auto& sessions = settings.sessions;
   if (sessions.session_timeout) {
-    to.fill("IceGrid.Registry.Client.ACM.Timeout", fmt::to_string(sessions.session_timeout->count()));
+    setter.set_default("IceGrid.Registry.Client.ACM.Timeout", fmt::to_string(sessions.session_timeout->count()));
   }
   // Heartbeats keep a router's connection open, so a closed connection means that the router has stopped.
   for (const std::string_view name : {"SessionManager", "AdminSessionManager"}) {
-    to.fill(fmt::format("IceGrid.Registry.{}.ACM.Heartbeat", name), "3");
+    setter.set_default(fmt::format("IceGrid.Registry.{}.ACM.Heartbeat", name), "3");
   }
-  to.fill("IceGrid.Registry.Server.ACM.Timeout", "30");
-  to.fill("IceGrid.Registry.Internal.ACM.Timeout", fmt::to_string(sessions.replica_session_timeout.count()));
+  setter.set_default("IceGrid.Registry.Server.ACM.Timeout", "30");
+  setter.set_default("IceGrid.Registry.Internal.ACM.Timeout", fmt::to_string(sessions.replica_session_timeout.count()));
 }
 
 // Sets the properties that replicas and nodes have in common.
-void fill_daemon(const config::locator_settings& locator, completion& to) {
+void set_daemon_properties(const config::locator_settings& locator, property_setter& setter) {
   // This program writes to syslog itself. Ice would open syslog a second time, with Ice's default facility.
-  to.force("Ice.UseSyslog", "");
+  setter.force("Ice.UseSyslog", "");
   // This program reads its properties without Ice, so Ice would report them as unused.
-  to.force("Ice.Warn.UnusedProperties", "");
-  to.force("Ice.ServerIdleTime", "0");
+  setter.force("Ice.Warn.UnusedProperties", "");
+  setter.force("Ice.ServerIdleTime", "0");
   // Before the admin adapter opens, this program replaces Ice's facet Process with one that ends the process cleanly.
-  to.force("Ice.Admin.DelayCreation", "1");
+  setter.force("Ice.Admin.DelayCreation", "1");
   // This enables the admin facets but opens no port: administrators reach the facets through their sessions.
-  to.fill("Ice.Admin.Enabled", "1");
+  setter.set_default("Ice.Admin.Enabled", "1");
   // The `Logger` facet uses a communicator of its own to send log messages. These timeouts limit its queue and its
   // shutdown time if a remote logger is stuck.
-  to.fill("Ice.Admin.Logger.Properties", "Ice.Override.Timeout=5000 Ice.Override.CloseTimeout=500");
+  setter.set_default("Ice.Admin.Logger.Properties", "Ice.Override.Timeout=5000 Ice.Override.CloseTimeout=500");
   // A slave or a node receives messages from replicas on connections that it has opened itself. Ice dispatches them in
   // the client thread pool, which must keep their order.
-  to.force("Ice.ThreadPool.Client.Serialize", "1");
+  setter.force("Ice.ThreadPool.Client.Serialize", "1");
   // The callers in this program handle failures themselves. A silent second attempt would only double their timeouts.
-  to.fill("Ice.RetryIntervals", "-1");
+  setter.set_default("Ice.RetryIntervals", "-1");
   // Refused requests are counted and answered. With a log line for each, a client could fill the log.
-  to.fill("Ice.Warn.Dispatch", "0");
+  setter.set_default("Ice.Warn.Dispatch", "0");
 
-  to.name_entry_point("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
+  setter.set_entry_point("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
   if (locator.uses_discovery_plugin && !locator.discovery_instance.empty()) {
     // Without an instance name the plug-in uses the first grid that answers.
-    to.fill("IceLocatorDiscovery.InstanceName", locator.discovery_instance);
+    setter.set_default("IceLocatorDiscovery.InstanceName", locator.discovery_instance);
   }
 }
 
 config::property_map complete_node_properties(const config::node_settings& settings, config::property_map properties) {
-  completion to{properties};
-  fill_daemon(settings.locator, to);
+  property_setter setter{properties};
+  set_daemon_properties(settings.locator, setter);
   // A replica that does not respond delays the end of the process by at most this time.
-  to.fill("Ice.Override.CloseTimeout", "500");
+  setter.set_default("Ice.Override.CloseTimeout", "500");
   configure_tls_plugin(properties, has_secure_endpoint(settings.endpoints) ||
                                        has_secure_endpoint(settings.locator.default_locator) ||
                                        (settings.registry && needs_tls(*settings.registry)));
@@ -139,10 +140,10 @@ result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, 
   try {
     // The plug-in is linked into the program, and loaded only if a property names it.
     Ice::registerIceSSL(false);
-    Ice::InitializationData start;
-    start.properties = to_ice_properties(completed);
-    start.logger = std::make_shared<event_logger>(log);
-    auto communicator = Ice::initialize(start);
+    Ice::InitializationData init_data;
+    init_data.properties = to_ice_properties(completed);
+    init_data.logger = std::make_shared<event_logger>(log);
+    auto communicator = Ice::initialize(init_data);
     log_large_replies(*communicator, log);
     return communicator;
   } catch (const Ice::Exception&) {
@@ -154,12 +155,12 @@ result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, 
 
 config::property_map with_registry_defaults(const config::registry_settings& settings,
                                             config::property_map properties) {
-  completion to{properties};
-  fill_daemon(settings.locator, to);
-  to.force("Ice.ACM.Server.Close", "3");
+  property_setter setter{properties};
+  set_daemon_properties(settings.locator, setter);
+  setter.force("Ice.ACM.Server.Close", "3");
   // A client that does not respond delays the end of the process by at most this time.
-  to.fill("Ice.Override.CloseTimeout", "2000");
-  fill_adapters(settings, to);
+  setter.set_default("Ice.Override.CloseTimeout", "2000");
+  set_adapter_properties(settings, setter);
   configure_tls_plugin(properties, needs_tls(settings));
   return properties;
 }

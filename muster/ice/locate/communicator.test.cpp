@@ -7,14 +7,14 @@ namespace muster::ice {
 namespace {
 
 config::registry_settings settings_at(const std::string& client_endpoints) {
-  config::registry_settings made;
-  made.instance_name = "T";
-  made.replica_name = "Master";
-  made.endpoints = {client_endpoints, "tcp -h 127.0.0.1", "tcp -h 127.0.0.1", "", ""};
-  made.sessions.session_timeout = std::chrono::seconds{17};
-  made.sessions.node_session_timeout = std::chrono::seconds{60};
-  made.sessions.replica_session_timeout = std::chrono::seconds{40};
-  return made;
+  config::registry_settings settings;
+  settings.instance_name = "T";
+  settings.replica_name = "Master";
+  settings.endpoints = {client_endpoints, "tcp -h 127.0.0.1", "tcp -h 127.0.0.1", "", ""};
+  settings.sessions.session_timeout = std::chrono::seconds{17};
+  settings.sessions.node_session_timeout = std::chrono::seconds{60};
+  settings.sessions.replica_session_timeout = std::chrono::seconds{40};
+  return settings;
 }
 
 TEST(communicator, gives_each_adapter_one_thread_of_its_own_unless_configured_otherwise) {
@@ -47,33 +47,33 @@ TEST(communicator, loads_tls_where_an_endpoint_needs_it) {
   const auto tls = with_registry_defaults(settings_at("tcp -h 127.0.0.1: ssl -h 127.0.0.1"), {});
   EXPECT_EQ(tls.at("Ice.Plugin.IceSSL"), "IceSSL:createIceSSL");
   tests::event_recorder log;
-  const auto made = make_communicator(settings_at("ssl -h 127.0.0.1"), {}, log);
-  ASSERT_TRUE(made) << made.error().message;
-  EXPECT_NO_THROW((void)(*made)->stringToProxy("x:ssl -h 127.0.0.1 -p 1"));
-  (*made)->destroy();
+  const auto created = make_communicator(settings_at("ssl -h 127.0.0.1"), {}, log);
+  ASSERT_TRUE(created) << created.error().message;
+  EXPECT_NO_THROW((void)(*created)->stringToProxy("x:ssl -h 127.0.0.1 -p 1"));
+  (*created)->destroy();
 }
 
 TEST(communicator, names_the_property_that_ice_refused) {
   tests::event_recorder log;
-  const auto made =
+  const auto created =
       make_communicator(settings_at("tcp -h 127.0.0.1"), {{"Ice.Plugin.Missing", "NoSuchLibrary:create"}}, log);
-  ASSERT_FALSE(made);
-  EXPECT_EQ(made.error().code, errc::invalid_argument);
-  EXPECT_EQ(made.error().message.find("Ice.Plugin.Missing=NoSuchLibrary:create: "), 0U) << made.error().message;
-  EXPECT_EQ(made.error().message.find('\n'), std::string::npos) << made.error().message;
+  ASSERT_FALSE(created);
+  EXPECT_EQ(created.error().code, errc::invalid_argument);
+  EXPECT_EQ(created.error().message.find("Ice.Plugin.Missing=NoSuchLibrary:create: "), 0U) << created.error().message;
+  EXPECT_EQ(created.error().message.find('\n'), std::string::npos) << created.error().message;
 }
 
 TEST(communicator, names_the_unusable_tls_property_but_shows_no_password) {
   tests::event_recorder log;
-  const auto refusal = [&](const config::property_map& properties) {
-    const auto made = make_communicator(settings_at("ssl -h 127.0.0.1"), properties, log);
-    return made ? std::string{"not refused"} : made.error().message;
+  const auto error_for = [&](const config::property_map& properties) {
+    const auto created = make_communicator(settings_at("ssl -h 127.0.0.1"), properties, log);
+    return created ? std::string{"not refused"} : created.error().message;
   };
-  EXPECT_EQ(refusal({{"IceSSL.CertFile", "/nowhere.pem"}, {"IceSSL.Password", "secret"}}),
+  EXPECT_EQ(error_for({{"IceSSL.CertFile", "/nowhere.pem"}, {"IceSSL.Password", "secret"}}),
             "IceSSL.CertFile=/nowhere.pem, IceSSL.Password (set, and not shown): certificate file not found: "
             "/nowhere.pem; expected the file of a certificate (PEM or PKCS12); relative paths start at "
             "IceSSL.DefaultDir");
-  EXPECT_EQ(refusal({{"IceSSL.CAs", "authorities"}, {"IceSSL.DefaultDir", "/nowhere"}}),
+  EXPECT_EQ(error_for({{"IceSSL.CAs", "authorities"}, {"IceSSL.DefaultDir", "/nowhere"}}),
             "IceSSL.CAs=authorities, IceSSL.DefaultDir=/nowhere: CA certificate path not found: authorities; expected "
             "a file of CA certificates (PEM), or a directory of such files; relative paths start at "
             "IceSSL.DefaultDir");
@@ -81,13 +81,13 @@ TEST(communicator, names_the_unusable_tls_property_but_shows_no_password) {
 
 TEST(communicator, logs_the_messages_of_the_run_time_as_events) {
   tests::event_recorder log;
-  const auto made = make_communicator(settings_at("tcp -h 127.0.0.1"), {}, log);
-  ASSERT_TRUE(made);
-  (*made)->getLogger()->warning("look here");
-  (*made)->getLogger()->cloneWithPrefix("plug-in")->error("and here");
+  const auto created = make_communicator(settings_at("tcp -h 127.0.0.1"), {}, log);
+  ASSERT_TRUE(created);
+  (*created)->getLogger()->warning("look here");
+  (*created)->getLogger()->cloneWithPrefix("plug-in")->error("and here");
   EXPECT_TRUE(log.wait_for("ice_warning", "look here"));
   EXPECT_TRUE(log.wait_for("ice_error", "program=plug-in", "and here"));
-  (*made)->destroy();
+  (*created)->destroy();
 }
 
 }  // namespace

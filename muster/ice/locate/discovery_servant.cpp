@@ -18,28 +18,29 @@ byte_servant::reply_kind discovery_servant::answer(const std::string& operation,
 }
 
 void discovery_servant::find_locator(std::string_view instance, const catalog::encoded_proxy& reply_to) {
-  const auto now = service_.current();
-  const auto& own = *now->view.builtins;
-  if (!instance.empty() && instance != own.instance_name()) {
+  const auto state = service_.current();
+  const auto& builtins = *state->view.builtins;
+  if (!instance.empty() && instance != builtins.instance_name()) {
     trace(2, "discovery_passed_over", instance);
     return;
   }
   const auto target = reply_to.view();
   const bool is_datagram = target.mode == catalog::proxy_mode::datagram && target.has_endpoints();
-  if (!is_datagram || own.locator().is_null()) {
+  if (!is_datagram || builtins.locator().is_null()) {
     trace(2, "discovery_passed_over", instance);
     return;
   }
-  const auto reply = to_proxy(communicator_, reply_to.content());
-  if (!reply) return;
+  const auto reply_proxy = to_proxy(communicator_, reply_to.content());
+  if (!reply_proxy) return;
   const auto version = target.encoding.minor == 0 ? locator::encoding::v1_0 : locator::encoding::v1_1;
   bytes params;
   // The only parameter of `foundLocator` is a proxy, so it has the same encoding as a reply that returns a proxy.
-  locator::append_proxy_reply(version, own.locator().content(), params);
+  locator::append_proxy_reply(version, builtins.locator().content(), params);
   try {
-    (*reply)->ice_invokeAsync(
-        "foundLocator", Ice::OperationMode::Normal, params, [](bool, const std::vector<Ice::Byte>&) {},
-        [](const std::exception_ptr&) {});
+    (*reply_proxy)
+        ->ice_invokeAsync(
+            "foundLocator", Ice::OperationMode::Normal, params, [](bool, const std::vector<Ice::Byte>&) {},
+            [](const std::exception_ptr&) {});
     trace(1, "discovery_answered", instance);
   } catch (const Ice::LocalException&) {
     // The client's address cannot be used. The client notices nothing but a missing answer, as for a lost datagram.

@@ -30,11 +30,11 @@ class locator_recorder final : public byte_servant {
  protected:
   reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override {
     if (operation != "foundLocator") return reply_kind::no_such_operation;
-    const auto found = unwrap(locator::read_proxy(params));
+    const auto request = unwrap(locator::read_proxy(params));
     const std::lock_guard lock{mutex_};
-    locators_.push_back(found.params);
+    locators_.push_back(request.params);
     answered_.notify_all();
-    locator::append(reply, locator::void_reply(found.version));
+    locator::append(reply, locator::void_reply(request.version));
     return reply_kind::reply;
   }
 
@@ -57,11 +57,11 @@ class discovery : public ::testing::Test {
   }
 
   // Asks for a locator. The answer goes to an object of this test at `endpoints`.
-  void ask_for(const std::string& instance, const std::string& endpoints, const std::string& options) {
-    answers_ = client_->createObjectAdapterWithEndpoints("", endpoints);
-    auto reply_to = answers_->add(recorder_, {"reply", ""});
-    answers_->activate();
-    if (options == "datagram") reply_to = reply_to->ice_datagram();
+  void ask_for(const std::string& instance, const std::string& endpoints, const std::string& mode) {
+    reply_adapter_ = client_->createObjectAdapterWithEndpoints("", endpoints);
+    auto reply_to = reply_adapter_->add(recorder_, {"reply", ""});
+    reply_adapter_->activate();
+    if (mode == "datagram") reply_to = reply_to->ice_datagram();
     Ice::OutputStream out{client_.communicator(), Ice::Encoding_1_1};
     out.startEncapsulation();
     out.write(instance);
@@ -69,8 +69,8 @@ class discovery : public ::testing::Test {
     out.endEncapsulation();
     std::vector<Ice::Byte> params;
     out.finished(params);
-    std::vector<Ice::Byte> nothing;
-    (void)lookup_->ice_invoke("findLocator", Ice::OperationMode::Idempotent, params, nothing);
+    std::vector<Ice::Byte> reply;
+    (void)lookup_->ice_invoke("findLocator", Ice::OperationMode::Idempotent, params, reply);
   }
 
   const Ice::CommunicatorHolder client_{Ice::InitializationData{}};
@@ -78,7 +78,7 @@ class discovery : public ::testing::Test {
   std::unique_ptr<tests::running_replica> replica_;
   std::shared_ptr<Ice::ObjectPrx> lookup_;
   const std::shared_ptr<locator_recorder> recorder_ = std::make_shared<locator_recorder>();
-  Ice::ObjectAdapterPtr answers_;
+  Ice::ObjectAdapterPtr reply_adapter_;
 };
 
 TEST_F(discovery, sends_the_locator_to_a_client) {
@@ -110,13 +110,13 @@ TEST_F(discovery, is_found_by_the_stock_plug_in) {
                                                       {"IceGrid.Registry.Discovery.Port", port},
                                                       {"IceGrid.Registry.Discovery.Interface", "127.0.0.1"}}};
   replica.wait_until_ready();
-  Ice::InitializationData start;
-  start.properties = Ice::createProperties();
-  start.properties->setProperty("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
-  start.properties->setProperty("IceLocatorDiscovery.Port", port);
-  start.properties->setProperty("IceLocatorDiscovery.Interface", "127.0.0.1");
-  start.properties->setProperty("IceLocatorDiscovery.Timeout", "2000");
-  const Ice::CommunicatorHolder finder{start};
+  Ice::InitializationData init_data;
+  init_data.properties = Ice::createProperties();
+  init_data.properties->setProperty("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
+  init_data.properties->setProperty("IceLocatorDiscovery.Port", port);
+  init_data.properties->setProperty("IceLocatorDiscovery.Interface", "127.0.0.1");
+  init_data.properties->setProperty("IceLocatorDiscovery.Timeout", "2000");
+  const Ice::CommunicatorHolder finder{init_data};
   EXPECT_NO_THROW(finder->stringToProxy("T/Query")->ice_ping());
 }
 

@@ -12,9 +12,9 @@ catalog::encoded_proxy to_encoded(const std::shared_ptr<Ice::ObjectPrx>& proxy) 
   Ice::OutputStream out{proxy->ice_getCommunicator(), Ice::Encoding_1_1};
   out.write(proxy);
   const auto content = out.finished();
-  auto read = catalog::encoded_proxy::read(to_view(content));
-  MUSTER_INVARIANT(read.has_value(), "the program can read every proxy that the run time writes");
-  return *std::move(read);
+  auto encoded = catalog::encoded_proxy::read(to_view(content));
+  MUSTER_INVARIANT(encoded.has_value(), "the program can read every proxy that the run time writes");
+  return *std::move(encoded);
 }
 
 catalog::encoded_proxy published_endpoints(const Ice::ObjectAdapterPtr& adapter) {

@@ -44,9 +44,9 @@ bytes written_by_ice(encoding version, const Values&... values) {
   out.startEncapsulation(version_of(version), Ice::FormatType::DefaultFormat);
   (out.write(values), ...);
   out.endEncapsulation();
-  bytes finished;
-  out.finished(finished);
-  return finished;
+  bytes encoded;
+  out.finished(encoded);
+  return encoded;
 }
 
 bytes without_header(const bytes& encapsulation) {
@@ -78,8 +78,8 @@ rc::Gen<std::string> proxy_texts() {
                      rc::gen::element<std::string>("", " @ adapter", " @ \"an adapter\""),
                      rc::gen::container<std::vector<std::string>>(endpoint_texts())),
       [](const auto& parts) {
-        const auto& [identity, facet, mode, secure, spoken, adapter, endpoints] = parts;
-        std::string text = identity + facet + mode + secure + spoken;
+        const auto& [identity, facet, mode, secure, encoding_option, adapter, endpoints] = parts;
+        std::string text = identity + facet + mode + secure + encoding_option;
         if (endpoints.empty()) return text + adapter;
         for (const auto& endpoint : endpoints) text += ":" + endpoint;
         return text;
@@ -100,12 +100,12 @@ RC_GTEST_PROP(ice_encoding, of_a_proxy_is_rewritten_as_the_runtime_writes_it, ()
   // A proxy in encoding 1.0 has no fields for its protocol and encoding versions. The run time fills in defaults, and
   // `transcode_proxy` must fill in the same ones.
   Ice::InputStream in{communicator(), Ice::Encoding_1_0, in_1_0};
-  std::shared_ptr<Ice::ObjectPrx> understood;
-  in.read(understood);
+  std::shared_ptr<Ice::ObjectPrx> decoded;
+  in.read(decoded);
   out.clear();
   locator::ice_reader from_1_0{in_1_0};
   RC_ASSERT(locator::transcode_proxy(from_1_0, encoding::v1_0, encoding::v1_1, out).has_value());
-  RC_ASSERT(out == without_header(written_by_ice(encoding::v1_1, understood)));
+  RC_ASSERT(out == without_header(written_by_ice(encoding::v1_1, decoded)));
 }
 
 RC_GTEST_PROP(ice_encoding, of_replies_equals_that_of_the_runtime, ()) {
@@ -127,8 +127,8 @@ TEST(ice_encoding, of_null_and_void_replies_equals_that_of_the_runtime) {
     bytes reply;
     locator::append_null_reply(version, reply);
     EXPECT_EQ(reply, written_by_ice(version, std::shared_ptr<Ice::ObjectPrx>{}));
-    const byte_view nothing = locator::void_reply(version);
-    EXPECT_EQ(bytes(nothing.begin(), nothing.end()), written_by_ice(version));
+    const byte_view void_bytes = locator::void_reply(version);
+    EXPECT_EQ(bytes(void_bytes.begin(), void_bytes.end()), written_by_ice(version));
   }
 }
 
@@ -138,27 +138,27 @@ bytes exception_written_by_ice(encoding version) {
   out.startEncapsulation(version_of(version), Ice::FormatType::DefaultFormat);
   out.writeException(Exception{});
   out.endEncapsulation();
-  bytes finished;
-  out.finished(finished);
-  return finished;
+  bytes encoded;
+  out.finished(encoded);
+  return encoded;
 }
 
 TEST(ice_encoding, of_exceptions_equals_that_of_the_runtime) {
   using locator::locator_exception;
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
-    const auto ours = [version](locator_exception which) {
-      const byte_view reply = locator::exception_reply(version, which);
+    const auto our_reply = [version](locator_exception kind) {
+      const byte_view reply = locator::exception_reply(version, kind);
       return bytes(reply.begin(), reply.end());
     };
-    EXPECT_EQ(ours(locator_exception::object_not_found),
+    EXPECT_EQ(our_reply(locator_exception::object_not_found),
               exception_written_by_ice<Ice::ObjectNotFoundException>(version));
-    EXPECT_EQ(ours(locator_exception::adapter_not_found),
+    EXPECT_EQ(our_reply(locator_exception::adapter_not_found),
               exception_written_by_ice<Ice::AdapterNotFoundException>(version));
-    EXPECT_EQ(ours(locator_exception::adapter_already_active),
+    EXPECT_EQ(our_reply(locator_exception::adapter_already_active),
               exception_written_by_ice<Ice::AdapterAlreadyActiveException>(version));
-    EXPECT_EQ(ours(locator_exception::invalid_replica_group_id),
+    EXPECT_EQ(our_reply(locator_exception::invalid_replica_group_id),
               exception_written_by_ice<Ice::InvalidReplicaGroupIdException>(version));
-    EXPECT_EQ(ours(locator_exception::server_not_found),
+    EXPECT_EQ(our_reply(locator_exception::server_not_found),
               exception_written_by_ice<Ice::ServerNotFoundException>(version));
   }
 }
@@ -168,25 +168,25 @@ RC_GTEST_PROP(ice_encoding, of_requests_is_read_as_the_runtime_writes_it, (std::
   const auto proxy = proxy_of(*proxy_texts());
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
     const bytes identity = written_by_ice(version, Ice::Identity{first, second});
-    const auto read_id = locator::read_identity(identity);
-    RC_ASSERT(read_id.has_value());
-    RC_ASSERT(read_id->version == version);
-    RC_ASSERT(catalog::to_identity(read_id->params) == (Ice::Identity{first, second}));
+    const auto identity_request = locator::read_identity(identity);
+    RC_ASSERT(identity_request.has_value());
+    RC_ASSERT(identity_request->version == version);
+    RC_ASSERT(catalog::to_identity(identity_request->params) == (Ice::Identity{first, second}));
 
     const bytes text = written_by_ice(version, first);
     RC_ASSERT(locator::read_string(text).value().params == first);
 
     const bytes registration = written_by_ice(version, first, second, proxy);
-    const auto read = locator::read_replicated_adapter_registration(registration);
-    RC_ASSERT(read.has_value());
-    RC_ASSERT(read->params.adapter_id == first);
-    RC_ASSERT(read->params.replica_group_id == second);
+    const auto request = locator::read_replicated_adapter_registration(registration);
+    RC_ASSERT(request.has_value());
+    RC_ASSERT(request->params.adapter_id == first);
+    RC_ASSERT(request->params.replica_group_id == second);
     const bytes as_sent = without_header(written_by_ice(version, proxy));
     Ice::InputStream in{communicator(), version_of(version), as_sent};
-    std::shared_ptr<Ice::ObjectPrx> understood;
-    in.read(understood);
-    const byte_view stored = read->params.proxy.content();
-    RC_ASSERT(bytes(stored.begin(), stored.end()) == without_header(written_by_ice(encoding::v1_1, understood)));
+    std::shared_ptr<Ice::ObjectPrx> decoded;
+    in.read(decoded);
+    const byte_view stored = request->params.proxy.content();
+    RC_ASSERT(bytes(stored.begin(), stored.end()) == without_header(written_by_ice(encoding::v1_1, decoded)));
   }
 }
 

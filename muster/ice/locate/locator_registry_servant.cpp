@@ -11,8 +11,8 @@ namespace {
 using metrics::registration_kind;
 using metrics::registration_outcome;
 
-registration_outcome outcome_of(registry::registration_failure why) noexcept {
-  return to_locator_exception(why) ? registration_outcome::refused : registration_outcome::failed;
+registration_outcome outcome_of(registry::registration_failure failure) noexcept {
+  return to_locator_exception(failure) ? registration_outcome::refused : registration_outcome::failed;
 }
 
 }  // namespace
@@ -47,18 +47,18 @@ void locator_registry_servant::set_adapter(const locator::request<locator::adapt
   registry::adapter_registration registration{std::string{request.params.adapter_id},
                                               std::string{request.params.replica_group_id}, request.params.proxy,
                                               remote_address(current.con)};
-  const bool unregisters = registration.proxy.is_null();
-  auto done = answer_to(request.version, kind, unregisters, std::move(response), std::move(error));
-  if (logs_registrations_) done = logged(registration, std::move(done));
+  const bool is_removal = registration.proxy.is_null();
+  auto done = make_reply_callback(request.version, kind, is_removal, std::move(response), std::move(error));
+  if (logs_registrations_) done = with_logging(registration, std::move(done));
   service_.register_adapter(std::move(registration), std::move(done));
 }
 
-registry::registration_done locator_registry_servant::logged(const registry::adapter_registration& registration,
-                                                             registry::registration_done done) {
+registry::registration_done locator_registry_servant::with_logging(const registry::adapter_registration& registration,
+                                                                   registry::registration_done done) {
   return [this, id = registration.adapter_id, group = registration.replica_group_id,
-          unregisters = registration.proxy.is_null(), done = std::move(done)](registry::registration_outcome outcome) {
+          is_removal = registration.proxy.is_null(), done = std::move(done)](registry::registration_outcome outcome) {
     if (outcome) {
-      log_.write(event{severity::info, unregisters ? "adapter_taken_back" : "adapter_registered"}
+      log_.write(event{severity::info, is_removal ? "adapter_taken_back" : "adapter_registered"}
                      .with("adapter", id)
                      .with("replica_group", group));
     }
@@ -69,25 +69,27 @@ registry::registration_done locator_registry_servant::logged(const registry::ada
 void locator_registry_servant::set_process(const locator::request<locator::adapter_registration>& request,
                                            response_callback response, exception_callback error) {
   registry::process_registration registration{std::string{request.params.adapter_id}, request.params.proxy};
-  service_.register_process(std::move(registration), answer_to(request.version, registration_kind::server_process,
-                                                               false, std::move(response), std::move(error)));
+  service_.register_process(std::move(registration),
+                            make_reply_callback(request.version, registration_kind::server_process, false,
+                                                std::move(response), std::move(error)));
 }
 
-registry::registration_done locator_registry_servant::answer_to(locator::encoding version, registration_kind kind,
-                                                                bool unregisters, response_callback response,
-                                                                exception_callback error) {
-  return [this, version, kind, unregisters, response = std::move(response),
+registry::registration_done locator_registry_servant::make_reply_callback(locator::encoding version,
+                                                                          registration_kind kind, bool is_removal,
+                                                                          response_callback response,
+                                                                          exception_callback error) {
+  return [this, version, kind, is_removal, response = std::move(response),
           error = std::move(error)](const registry::registration_outcome& outcome) {
     auto& counters = metrics_.registrations[kind];
     if (outcome) {
-      counters[unregisters ? registration_outcome::removed : registration_outcome::registered].add();
+      counters[is_removal ? registration_outcome::removed : registration_outcome::registered].add();
       response(true, to_range(locator::void_reply(version)));
       return;
     }
     const auto& refusal = outcome.error();
     counters[outcome_of(refusal.failure)].add();
-    if (const auto named = to_locator_exception(refusal.failure)) {
-      response(false, to_range(locator::exception_reply(version, *named)));
+    if (const auto exception = to_locator_exception(refusal.failure)) {
+      response(false, to_range(locator::exception_reply(version, *exception)));
     } else {
       error(to_exception(refusal));
     }

@@ -34,12 +34,12 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
   void set_process(const locator::request<locator::adapter_registration>& request, response_callback response,
                    exception_callback error);
   /// A callback that logs a successful registration, and then calls `done`.
-  [[nodiscard]] registry::registration_done logged(const registry::adapter_registration& registration,
-                                                   registry::registration_done done);
+  [[nodiscard]] registry::registration_done with_logging(const registry::adapter_registration& registration,
+                                                         registry::registration_done done);
   /// A callback that counts the service's outcome and turns it into the answer to the server.
-  [[nodiscard]] registry::registration_done answer_to(locator::encoding version, metrics::registration_kind kind,
-                                                      bool unregisters, response_callback response,
-                                                      exception_callback error);
+  [[nodiscard]] registry::registration_done make_reply_callback(locator::encoding version,
+                                                                metrics::registration_kind kind, bool is_removal,
+                                                                response_callback response, exception_callback error);
 
   registry::service& service_;
   metrics::registry_metrics& metrics_;

@@ -20,8 +20,8 @@ constexpr std::string_view replica_object_name = "MusterReplica";
 // Enough for most replies, so that the reply buffer is allocated only once.
 constexpr std::size_t usual_reply_bytes = 256;
 
-locate_outcome outcome_of(locate_result::status answer) noexcept {
-  switch (answer) {
+locate_outcome outcome_of(locate_result::status status) noexcept {
+  switch (status) {
     case locate_result::status::found: return locate_outcome::found;
     case locate_result::status::unavailable: return locate_outcome::unavailable;
     case locate_result::status::unknown: return locate_outcome::unknown;
@@ -40,42 +40,45 @@ locator_servant::locator_servant(registry::service& service, metrics::registry_m
       options_{std::move(options)} {}
 
 locator_servant::scratch& locator_servant::scratch_of_this_thread() {
-  static std::atomic<std::uint64_t> threads{0};
-  thread_local scratch reused{prng{options_.seed + threads.fetch_add(1, std::memory_order_relaxed)}, {}, {}};
-  return reused;
+  static std::atomic<std::uint64_t> thread_count{0};
+  thread_local scratch buffers{prng{options_.seed + thread_count.fetch_add(1, std::memory_order_relaxed)}, {}, {}};
+  return buffers;
 }
 
 byte_servant::reply_kind locator_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
   if (operation == "findObjectById") return find_object(params, reply);
 
-  const auto give = [&](const auto& pick) {
+  const auto reply_with_proxy = [&](const auto& pick) {
     const auto request = unwrap(locator::read_no_params(params));
-    const auto now = service_.current();
-    locator::append_proxy_reply(request.version, pick(*now->view.builtins).content(), reply);
+    const auto state = service_.current();
+    locator::append_proxy_reply(request.version, pick(*state->view.builtins).content(), reply);
     return reply_kind::reply;
   };
-  if (operation == "getRegistry") return give([](const auto& own) -> auto& { return own.locator_registry(); });
-  if (operation == "getLocalRegistry") return give([](const auto& own) -> auto& { return own.local_registry(); });
-  if (operation == "getLocalQuery") return give([](const auto& own) -> auto& { return own.local_query(); });
+  if (operation == "getRegistry")
+    return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.locator_registry(); });
+  if (operation == "getLocalRegistry")
+    return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.local_registry(); });
+  if (operation == "getLocalQuery")
+    return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.local_query(); });
   return reply_kind::no_such_operation;
 }
 
 byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& reply) {
   const auto request = unwrap(locator::read_identity(params));
-  const auto now = service_.current();
-  auto found = locator::resolver::find_object(now->view, request.params);
-  if (!found.is_found() && request.params.name == replica_object_name &&
-      now->view.builtins->is_reserved(request.params)) {
-    found = {locate_result::status::found, options_.replica.content()};
+  const auto state = service_.current();
+  auto lookup = locator::resolver::find_object(state->view, request.params);
+  if (!lookup.is_found() && request.params.name == replica_object_name &&
+      state->view.builtins->is_reserved(request.params)) {
+    lookup = {locate_result::status::found, options_.replica.content()};
   }
-  metrics_.locates[locate_kind::object][outcome_of(found.answer)].add();
-  if (found.answer == locate_result::status::unknown) {
+  metrics_.locates[locate_kind::object][outcome_of(lookup.answer)].add();
+  if (lookup.answer == locate_result::status::unknown) {
     if (options_.logs_unknown) log_unknown("object", catalog::to_text(request.params));
     locator::append(reply, locator::exception_reply(request.version, locator_exception::object_not_found));
     return reply_kind::user_exception;
   }
   reply.reserve(usual_reply_bytes);
-  locator::append_proxy_reply(request.version, found.proxy, reply);
+  locator::append_proxy_reply(request.version, lookup.proxy, reply);
   return reply_kind::reply;
 }
 
@@ -86,50 +89,52 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
   incoming.readParamEncaps(params, params_bytes);
   const auto request = unwrap(locator::read_string({params, static_cast<std::size_t>(params_bytes)}));
 
-  const auto now = service_.current();
-  auto& reused = scratch_of_this_thread();
-  auto found = resolver_.find_adapter(now->view, request.params, request.version, reused.random, reused.merged);
-  if (found.should_wait()) {
-    answer_later(incoming, request, std::move(found.missing), current);
+  const auto state = service_.current();
+  auto& buffers = scratch_of_this_thread();
+  auto lookup = resolver_.find_adapter(state->view, request.params, request.version, buffers.random, buffers.merged);
+  if (lookup.should_wait()) {
+    answer_later(incoming, request, std::move(lookup.missing), current);
     return false;
   }
-  write_answer(incoming, request, found, current);
-  if (!found.missing.adapters.empty()) service_.nodes().activate(std::move(found.missing.adapters));
+  write_answer(incoming, request, lookup, current);
+  if (!lookup.missing.adapters.empty()) service_.nodes().activate(std::move(lookup.missing.adapters));
   return true;
 }
 
 // The callback may use `this`: Ice destroys the servant's object adapter only after all requests to it are answered.
 void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
-                                   locator::activation_candidates missing, const Ice::Current& current) {
+                                   locator::activation_candidates candidates, const Ice::Current& current) {
   std::string id{request.params};
-  auto finish = [this, id, version = request.version, current,
-                 waiting = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
+  auto on_done = [this, id, version = request.version, current,
+                  pending = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
     try {
       // The wait fails if this replica is stopping or has too many requests. After this exception the client's Ice
       // sends the request again; after a null proxy it would not. A stopping replica has closed its endpoints by then,
       // so the second request goes to another replica.
       if (!outcome) throw Ice::UnknownException{__FILE__, __LINE__, outcome.error().cause.message};
-      const auto now = service_.current();
-      auto& reused = scratch_of_this_thread();
-      const auto found = locator::resolver::find_adapter_again(now->view, id, version, reused.random, reused.merged);
-      write_answer(*waiting, {version, id}, found, current);
+      const auto state = service_.current();
+      auto& buffers = scratch_of_this_thread();
+      const auto lookup =
+          locator::resolver::find_adapter_again(state->view, id, version, buffers.random, buffers.merged);
+      write_answer(*pending, {version, id}, lookup, current);
     } catch (const Ice::Exception&) {
-      waiting->completed(std::current_exception());
+      pending->completed(std::current_exception());
       return;
     }
-    waiting->completed();
+    pending->completed();
   };
-  service_.nodes().await_active(std::move(id), std::move(missing), std::move(finish));
+  service_.nodes().await_active(std::move(id), std::move(candidates), std::move(on_done));
 }
 
 void locator_servant::write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,
-                                   const locate_result& found, const Ice::Current& current) {
-  metrics_.locates[found.is_group ? locate_kind::replica_group : locate_kind::adapter][outcome_of(found.answer)].add();
+                                   const locate_result& lookup, const Ice::Current& current) {
+  metrics_.locates[lookup.is_group ? locate_kind::replica_group : locate_kind::adapter][outcome_of(lookup.answer)]
+      .add();
   auto& reply = scratch_of_this_thread().reply;
   reply.clear();
-  const bool is_known = found.answer != locate_result::status::unknown;
+  const bool is_known = lookup.answer != locate_result::status::unknown;
   if (is_known) {
-    locator::append_proxy_reply(request.version, found.proxy, reply);
+    locator::append_proxy_reply(request.version, lookup.proxy, reply);
     check_reply_size(reply, current);
   } else {
     if (options_.logs_unknown) log_unknown("adapter", std::string{request.params});

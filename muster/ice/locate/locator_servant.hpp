@@ -49,9 +49,9 @@ class locator_servant final : public byte_servant {
   [[nodiscard]] scratch& scratch_of_this_thread();
   [[nodiscard]] reply_kind find_object(byte_view params, bytes& reply);
   void answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
-                    locator::activation_candidates missing, const Ice::Current& current);
+                    locator::activation_candidates candidates, const Ice::Current& current);
   void write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,
-                    const locator::locate_result& found, const Ice::Current& current);
+                    const locator::locate_result& lookup, const Ice::Current& current);
   void log_unknown(std::string_view kind, const std::string& name);
 
   registry::service& service_;

@@ -14,7 +14,7 @@ namespace muster::ice {
 
 namespace {
 
-ping_answer ask(const std::shared_ptr<IceGrid::LocatorPrx>& locator, const std::function<instant()>& now) {
+ping_answer ping_endpoint(const std::shared_ptr<IceGrid::LocatorPrx>& locator, const std::function<instant()>& now) {
   ping_answer answer;
   answer.endpoint = locator->ice_getEndpoints().front()->toString();
   try {
@@ -24,9 +24,9 @@ ping_answer ask(const std::shared_ptr<IceGrid::LocatorPrx>& locator, const std::
       return answer;
     }
     answer.registry = locator->ice_getCommunicator()->identityToString(registry->ice_getIdentity());
-    const auto began = now();
+    const auto start_time = now();
     locator->ice_ping();
-    answer.round_trip = now() - began;
+    answer.round_trip = now() - start_time;
     answer.is_up = true;
   } catch (const Ice::Exception&) {
     answer.failure = to_text(std::current_exception());
@@ -53,16 +53,16 @@ result<std::vector<ping_answer>> ping_locator(const std::string& proxy_text, dur
                   "'{}' names no endpoint; a locator's proxy looks like MusterGrid/Locator:tcp -h host -p 4061",
                   proxy_text);
     }
-    const auto bound = std::chrono::ceil<std::chrono::milliseconds>(timeout).count();
+    const auto timeout_ms = std::chrono::ceil<std::chrono::milliseconds>(timeout).count();
     locator = Ice::uncheckedCast<IceGrid::LocatorPrx>(
-        proxy->ice_invocationTimeout(static_cast<int>(std::max<std::int64_t>(bound, 1))));
+        proxy->ice_invocationTimeout(static_cast<int>(std::max<std::int64_t>(timeout_ms, 1))));
   } catch (const Ice::Exception&) {
     return fail(errc::invalid_argument, "'{}' is not a proxy: {}", proxy_text, to_text(std::current_exception()));
   }
 
   std::vector<ping_answer> answers;
   answers.reserve(endpoints.size());
-  for (const auto& endpoint : endpoints) answers.push_back(ask(locator->ice_endpoints({endpoint}), now));
+  for (const auto& endpoint : endpoints) answers.push_back(ping_endpoint(locator->ice_endpoints({endpoint}), now));
   return answers;
 }
 

@@ -26,11 +26,11 @@ TEST(ping, gives_up_on_a_silent_endpoint_after_the_timeout) {
   // This adapter listens, but never dispatches a request.
   const auto silent = holder->createObjectAdapterWithEndpoints("", "tcp -h 127.0.0.1");
   const auto text = holder->proxyToString(silent->createProxy({"Locator", "T"}));
-  const auto began = os::now();
+  const auto start_time = os::now();
   const auto answers = ping_locator(text, std::chrono::milliseconds{200}, os::now);
   ASSERT_TRUE(answers);
   EXPECT_FALSE(answers->front().is_up);
-  EXPECT_LT(os::now() - began, std::chrono::seconds{20});
+  EXPECT_LT(os::now() - start_time, std::chrono::seconds{20});
 }
 
 TEST(ping, needs_a_proxy_with_endpoints) {

@@ -16,24 +16,24 @@ namespace {
 using metrics::query_kind;
 
 prng& random_of_this_thread(std::uint64_t seed) {
-  static std::atomic<std::uint64_t> threads{0};
-  thread_local prng random{seed + threads.fetch_add(1, std::memory_order_relaxed)};
+  static std::atomic<std::uint64_t> thread_count{0};
+  thread_local prng random{seed + thread_count.fetch_add(1, std::memory_order_relaxed)};
   return random;
 }
 
 }  // namespace
 
 byte_servant::reply_kind query_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
-  const auto now = service_.current();
-  const auto& view = now->view;
+  const auto state = service_.current();
+  const auto& view = state->view;
   auto& random = random_of_this_thread(seed_);
 
   if (operation == "findObjectById") {
     const auto request = unwrap(locator::read_identity(params));
     metrics_.queries[query_kind::object_by_id].add();
-    const auto found = locator::resolver::find_object(view, request.params);
-    if (found.is_found()) {
-      locator::append_proxy_reply(request.version, found.proxy, reply);
+    const auto lookup = locator::resolver::find_object(view, request.params);
+    if (lookup.is_found()) {
+      locator::append_proxy_reply(request.version, lookup.proxy, reply);
     } else {
       locator::append_null_reply(request.version, reply);
     }

@@ -4,9 +4,9 @@
 
 namespace muster::ice {
 
-std::optional<locator::locator_exception> to_locator_exception(registry::registration_failure why) noexcept {
+std::optional<locator::locator_exception> to_locator_exception(registry::registration_failure failure) noexcept {
   using enum registry::registration_failure;
-  switch (why) {
+  switch (failure) {
     case adapter_unknown: return locator::locator_exception::adapter_not_found;
     case adapter_active: return locator::locator_exception::adapter_already_active;
     case replica_group_invalid: return locator::locator_exception::invalid_replica_group_id;
@@ -18,10 +18,10 @@ std::optional<locator::locator_exception> to_locator_exception(registry::registr
 }
 
 std::exception_ptr to_exception(const registry::registration_refusal& refusal) {
-  const auto named = to_locator_exception(refusal.failure);
-  if (!named) return std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, refusal.reason});
+  const auto exception = to_locator_exception(refusal.failure);
+  if (!exception) return std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, refusal.reason});
   using enum locator::locator_exception;
-  switch (*named) {
+  switch (*exception) {
     case object_not_found: return std::make_exception_ptr(Ice::ObjectNotFoundException{});
     case adapter_not_found: return std::make_exception_ptr(Ice::AdapterNotFoundException{});
     case adapter_already_active: return std::make_exception_ptr(Ice::AdapterAlreadyActiveException{});

@@ -50,14 +50,14 @@ registry_host::~registry_host() = default;
 result<std::unique_ptr<registry_host>> registry_host::make(Ice::CommunicatorPtr communicator,
                                                            registry_host_options options, ports environment,
                                                            callbacks handlers) {
-  std::unique_ptr<registry_host> made{
+  std::unique_ptr<registry_host> host{
       new registry_host{std::move(communicator), std::move(options), environment, std::move(handlers)}};
-  if (auto internal = made->make_internal(); !internal) return fail(std::move(internal).error());
-  return made;
+  if (auto internal = host->make_internal_adapter(); !internal) return fail(std::move(internal).error());
+  return host;
 }
 
-result<Ice::ObjectAdapterPtr> registry_host::make_adapter(const std::string& name, bool is_wanted) {
-  if (!is_wanted) return nullptr;
+result<Ice::ObjectAdapterPtr> registry_host::make_adapter(const std::string& name, bool is_enabled) {
+  if (!is_enabled) return nullptr;
   const auto property = name + ".Endpoints";
   try {
     return communicator_->createObjectAdapter(name);
@@ -67,10 +67,10 @@ result<Ice::ObjectAdapterPtr> registry_host::make_adapter(const std::string& nam
   }
 }
 
-result<void> registry_host::make_internal() {
-  auto made = make_adapter(adapter_name("Internal"), true);
-  if (!made) return fail(std::move(made).error());
-  internal_ = *std::move(made);
+result<void> registry_host::make_internal_adapter() {
+  auto adapter = make_adapter(adapter_name("Internal"), true);
+  if (!adapter) return fail(std::move(adapter).error());
+  internal_ = *std::move(adapter);
   const auto& settings = options_.settings;
   internal_->add(std::make_shared<stock_refusal_servant>(log_),
                  {"InternalRegistry-" + settings.replica_name, settings.instance_name});
@@ -83,50 +83,50 @@ result<void> registry_host::make_internal() {
 }
 
 registry::replica_endpoints registry_host::endpoints() const {
-  registry::replica_endpoints own;
+  registry::replica_endpoints out;
   const auto& settings = options_.settings;
-  own.host = options_.host_name;
-  own.objects.name = settings.replica_name;
-  own.objects.is_master = settings.is_master();
-  own.objects.internal = published_endpoints(internal_);
-  own.objects.has_user_account_mapper = options_.user_accounts.has_value();
+  out.host = options_.host_name;
+  out.objects.name = settings.replica_name;
+  out.objects.is_master = settings.is_master();
+  out.objects.internal = published_endpoints(internal_);
+  out.objects.has_user_account_mapper = options_.user_accounts.has_value();
   const std::lock_guard lock{mutex_};
-  own.objects.client = published_endpoints(client_);
-  own.objects.server = published_endpoints(server_);
-  own.objects.session_manager = published_endpoints(session_manager_);
-  own.objects.admin_session_manager = published_endpoints(admin_session_manager_);
-  return own;
+  out.objects.client = published_endpoints(client_);
+  out.objects.server = published_endpoints(server_);
+  out.objects.session_manager = published_endpoints(session_manager_);
+  out.objects.admin_session_manager = published_endpoints(admin_session_manager_);
+  return out;
 }
 
 void registry_host::start() { internal_->activate(); }
 
 void registry_host::close() {
-  std::vector<Ice::ObjectAdapterPtr> all;
+  std::vector<Ice::ObjectAdapterPtr> adapters;
   {
     const std::lock_guard lock{mutex_};
-    closed_ = true;
-    open_ = false;
-    all = {discovery_, client_, server_, session_manager_, admin_session_manager_};
+    is_closed_ = true;
+    is_open_ = false;
+    adapters = {discovery_, client_, server_, session_manager_, admin_session_manager_};
   }
-  for (const auto& adapter : all) deactivate(adapter);
+  for (const auto& adapter : adapters) deactivate(adapter);
 }
 
 bool registry_host::is_closed() const {
   const std::lock_guard lock{mutex_};
-  return closed_;
+  return is_closed_;
 }
 
 void registry_host::on_serving() {
   background_.post([this] { open(); });
 }
 
-void registry_host::on_exit_required(std::string sentence) {
-  if (callbacks_.on_end) callbacks_.on_end(std::move(sentence));
+void registry_host::on_exit_required(std::string message) {
+  if (callbacks_.on_end) callbacks_.on_end(std::move(message));
 }
 
 void registry_host::open() {
-  if (auto made = make_adapters(); !made) {
-    if (!is_closed()) on_exit_required(made.error().message);
+  if (auto created = make_adapters(); !created) {
+    if (!is_closed()) on_exit_required(created.error().message);
     return;
   }
   try {
@@ -134,16 +134,16 @@ void registry_host::open() {
     const auto& settings = options_.settings;
     const auto locator =
         Ice::uncheckedCast<Ice::LocatorPrx>(client_->createDirectProxy({"Locator", settings.instance_name}));
-    const open_adapters opened{settings,         communicator_,          *service_, client_,     server_, internal_,
-                               session_manager_, admin_session_manager_, locator,   background_, log_};
+    const open_adapters adapters{settings,         communicator_,          *service_, client_,     server_, internal_,
+                                 session_manager_, admin_session_manager_, locator,   background_, log_};
     for (const auto& add : callbacks_.add_servants) {
-      if (const auto added = add(opened); !added) {
+      if (const auto added = add(adapters); !added) {
         on_exit_required(added.error().message);
         return;
       }
     }
   } catch (const Ice::Exception&) {
-    end_unless_closed();
+    exit_unless_closed();
     return;
   }
   // Even the first client must find this replica's well-known objects. So the adapters take requests only after
@@ -152,7 +152,7 @@ void registry_host::open() {
   service_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });
 }
 
-void registry_host::end_unless_closed() {
+void registry_host::exit_unless_closed() {
   try {
     throw;
   } catch (const Ice::ObjectAdapterDeactivatedException&) {
@@ -169,27 +169,27 @@ void registry_host::activate_adapters() {
       if (adapter) adapter->activate();
     }
   } catch (const Ice::Exception&) {
-    end_unless_closed();
+    exit_unless_closed();
     return;
   }
-  open_ = true;
+  is_open_ = true;
   open_discovery();
   if (callbacks_.on_ready) callbacks_.on_ready();
 }
 
 result<void> registry_host::make_adapters() {
-  const auto& at = options_.settings.endpoints;
+  const auto& configured = options_.settings.endpoints;
   auto client = make_adapter(adapter_name("Client"), true);
   if (!client) return fail(std::move(client).error());
   auto server = make_adapter(adapter_name("Server"), true);
   if (!server) return fail(std::move(server).error());
-  auto sessions = make_adapter(adapter_name("SessionManager"), !at.session_manager.empty());
+  auto sessions = make_adapter(adapter_name("SessionManager"), !configured.session_manager.empty());
   if (!sessions) return fail(std::move(sessions).error());
-  auto admin_sessions = make_adapter(adapter_name("AdminSessionManager"), !at.admin_session_manager.empty());
+  auto admin_sessions = make_adapter(adapter_name("AdminSessionManager"), !configured.admin_session_manager.empty());
   if (!admin_sessions) return fail(std::move(admin_sessions).error());
 
   const std::lock_guard lock{mutex_};
-  if (closed_) {
+  if (is_closed_) {
     for (const auto& unused : {*client, *server, *sessions, *admin_sessions}) destroy(unused);
     return fail(errc::unavailable, "the replica was closed while it was opening its adapters");
   }
@@ -226,7 +226,7 @@ void registry_host::open_discovery() {
                  {"Lookup", "IceLocatorDiscovery"});
     {
       const std::lock_guard lock{mutex_};
-      if (!closed_) discovery_ = adapter;
+      if (!is_closed_) discovery_ = adapter;
     }
     if (!discovery_) {
       destroy(adapter);

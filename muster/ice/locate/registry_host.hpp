@@ -70,9 +70,9 @@ class registry_host final : public registry::listener {
     std::vector<std::function<result<void>(const open_adapters&)>> add_servants;
     /// Called on the background thread once the replica serves clients.
     std::function<void()> on_ready;
-    /// Called when the process must end. `sentence` describes the failure, and is empty for a clean shutdown. The
+    /// Called when the process must end. `message` describes the failure, and is empty for a clean shutdown. The
     /// callback runs on any thread, perhaps more than once, and must not block.
-    std::function<void(std::string sentence)> on_end;
+    std::function<void(std::string message)> on_end;
   };
 
   /// Binds the port of the internal adapter. If that fails, the error is `unavailable`, and its message names the
@@ -99,29 +99,29 @@ class registry_host final : public registry::listener {
   void close();
 
   /// Whether the replica accepts requests from clients. Any thread may call it.
-  [[nodiscard]] bool is_open() const noexcept { return open_; }
+  [[nodiscard]] bool is_open() const noexcept { return is_open_; }
 
   void on_serving() override;
-  void on_exit_required(std::string sentence) override;
+  void on_exit_required(std::string message) override;
 
  private:
   registry_host(Ice::CommunicatorPtr communicator, registry_host_options options, ports environment,
                 callbacks handlers);
 
-  [[nodiscard]] result<void> make_internal();
+  [[nodiscard]] result<void> make_internal_adapter();
   void open();
   void activate_adapters();
   /// To be called in a `catch` block. Ends the process because of the caught exception, unless `close` caused it.
-  void end_unless_closed();
+  void exit_unless_closed();
   [[nodiscard]] result<void> make_adapters();
   void add_own_servants();
   void open_discovery();
   [[nodiscard]] bool is_closed() const;
-  [[nodiscard]] result<Ice::ObjectAdapterPtr> make_adapter(const std::string& name, bool is_wanted);
+  [[nodiscard]] result<Ice::ObjectAdapterPtr> make_adapter(const std::string& name, bool is_enabled);
 
   const Ice::CommunicatorPtr communicator_;
   const registry_host_options options_;
-  std::atomic<bool> open_{false};
+  std::atomic<bool> is_open_{false};
   executor& background_;
   event_log& log_;
   metrics::registry_metrics& metrics_;
@@ -132,7 +132,7 @@ class registry_host final : public registry::listener {
 
   // Guards the adapters, which `close` reads while the background thread makes them. No other lock is taken under it.
   mutable std::mutex mutex_;
-  bool closed_{false};
+  bool is_closed_{false};
   Ice::ObjectAdapterPtr client_;
   Ice::ObjectAdapterPtr server_;
   Ice::ObjectAdapterPtr session_manager_;

@@ -22,10 +22,10 @@ using tests::running_replica;
 std::shared_ptr<IceGrid::ApplicationDescriptor> application_with_group(const std::string& group) {
   auto application = std::make_shared<IceGrid::ApplicationDescriptor>();
   application->name = "app";
-  IceGrid::ReplicaGroupDescriptor described;
-  described.id = group;
-  described.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");
-  application->replicaGroups.push_back(described);
+  IceGrid::ReplicaGroupDescriptor descriptor;
+  descriptor.id = group;
+  descriptor.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");
+  application->replicaGroups.push_back(descriptor);
   return application;
 }
 
@@ -33,10 +33,10 @@ std::shared_ptr<IceGrid::ApplicationDescriptor> application_with_group(const std
 class registry_host : public ::testing::Test {
  protected:
   static Ice::InitializationData with_locator(const std::string& locator) {
-    Ice::InitializationData start;
-    start.properties = Ice::createProperties();
-    if (!locator.empty()) start.properties->setProperty("Ice.Default.Locator", locator);
-    return start;
+    Ice::InitializationData init_data;
+    init_data.properties = Ice::createProperties();
+    if (!locator.empty()) init_data.properties->setProperty("Ice.Default.Locator", locator);
+    return init_data;
   }
 
   void SetUp() override { replica_.wait_until_ready(); }
@@ -154,13 +154,13 @@ TEST_F(registry_host, lets_a_stock_server_register_and_a_stock_client_resolve_it
 
 TEST_F(registry_host, answers_in_encoding_1_0_if_the_request_uses_it) {
   add_object("old:tcp -h 127.0.0.1 -p 1", "::T");
-  const auto old = locator()->ice_encodingVersion(Ice::Encoding_1_0);
-  const auto asks_in_1_0 = Ice::uncheckedCast<IceGrid::LocatorPrx>(old);
-  const auto found = asks_in_1_0->findObjectById({"old", ""});
+  const auto proxy_1_0 = locator()->ice_encodingVersion(Ice::Encoding_1_0);
+  const auto locator_1_0 = Ice::uncheckedCast<IceGrid::LocatorPrx>(proxy_1_0);
+  const auto found = locator_1_0->findObjectById({"old", ""});
   ASSERT_NE(found, nullptr);
   EXPECT_EQ(found->ice_getEndpoints().size(), 1U);
-  EXPECT_THROW((void)asks_in_1_0->findAdapterById("nobody"), Ice::AdapterNotFoundException);
-  EXPECT_TRUE(asks_in_1_0->ice_isA("::Ice::Locator"));
+  EXPECT_THROW((void)locator_1_0->findAdapterById("nobody"), Ice::AdapterNotFoundException);
+  EXPECT_TRUE(locator_1_0->ice_isA("::Ice::Locator"));
 }
 
 TEST_F(registry_host, answers_ice_ping_and_the_other_built_in_operations_on_its_objects) {
@@ -198,14 +198,14 @@ TEST_F(registry_host, answers_ice_ping_and_the_other_built_in_operations_on_its_
 }
 
 TEST_F(registry_host, survives_malformed_parameters) {
-  const std::vector<Ice::Byte> endless{9, 0, 0, 0, 1, 1, 255, 255, 255};
+  const std::vector<Ice::Byte> malformed{9, 0, 0, 0, 1, 1, 255, 255, 255};
   std::vector<Ice::Byte> out;
   for (const auto& [object, operation] :
        {std::pair{replica_.client_proxy("T/Locator"), "findObjectById"},
         std::pair{replica_.client_proxy("T/Locator"), "findAdapterById"},
         std::pair{replica_.client_proxy("T/Query"), "findAllReplicas"},
         std::pair{replica_.server_proxy("T/LocatorRegistry"), "setAdapterDirectProxy"}}) {
-    EXPECT_THROW((void)proxy(object)->ice_invoke(operation, Ice::OperationMode::Idempotent, endless, out),
+    EXPECT_THROW((void)proxy(object)->ice_invoke(operation, Ice::OperationMode::Idempotent, malformed, out),
                  Ice::UnknownLocalException)
         << operation;
     EXPECT_NO_THROW(proxy(object)->ice_ping());
@@ -246,9 +246,9 @@ TEST_F(registry_host, answers_queries_by_type) {
 }
 
 TEST_F(registry_host, refuses_a_change_that_arrives_after_it_has_stopped) {
-  std::promise<void> ended;
-  replica_.service().stop([&] { ended.set_value(); });
-  ended.get_future().wait();
+  std::promise<void> stopped;
+  replica_.service().stop([&] { stopped.set_value(); });
+  stopped.get_future().wait();
   const auto outcome = replica_.propose(catalog::add_object{"::T", encoded("late:tcp -h 127.0.0.1 -p 1")});
   ASSERT_FALSE(outcome);
   EXPECT_THAT(outcome.error().message, HasSubstr("shutting down"));
@@ -285,10 +285,10 @@ TEST_F(registry_host, refuses_nodes_and_replicas_of_icegrid_with_an_explanation)
 }
 
 TEST_F(registry_host, refuses_connections_once_it_is_closed) {
-  const auto at = replica_.client_proxy("T/Locator");
-  proxy(at)->ice_ping();
+  const auto address = replica_.client_proxy("T/Locator");
+  proxy(address)->ice_ping();
   replica_.host().close();
-  EXPECT_THROW(proxy(at)->ice_connectionId("new")->ice_ping(), Ice::LocalException);
+  EXPECT_THROW(proxy(address)->ice_connectionId("new")->ice_ping(), Ice::LocalException);
 }
 
 TEST(registry_host_without_dynamic_registration, refuses_an_unknown_adapter_and_logs_why) {
@@ -343,9 +343,9 @@ TEST(registry_host_of_a_slave, serves_its_copy_without_a_master_and_explains_why
     Ice::uncheckedCast<Ice::LocatorRegistryPrx>(client->stringToProxy(slave.server_proxy("T/LocatorRegistry")))
         ->setAdapterDirectProxy("A", client->stringToProxy("d:tcp -h 127.0.0.1 -p 1"));
     FAIL() << "a slave without a master registered an adapter";
-  } catch (const Ice::UnknownException& refused) {
-    EXPECT_NE(refused.unknown.find("S1"), std::string::npos) << refused.unknown;
-    EXPECT_NE(refused.unknown.find("master"), std::string::npos) << refused.unknown;
+  } catch (const Ice::UnknownException& exception) {
+    EXPECT_NE(exception.unknown.find("S1"), std::string::npos) << exception.unknown;
+    EXPECT_NE(exception.unknown.find("master"), std::string::npos) << exception.unknown;
   }
 }
 
