@@ -17,7 +17,7 @@ constexpr std::size_t fragment_bytes_max = std::size_t{32} << 10U;
 constexpr std::size_t first_message_bytes_max = std::size_t{1} << 20U;
 constexpr std::size_t message_bytes_max = std::size_t{256} << 20U;
 
-std::string why_closed(const Ice::ConnectionPtr& connection) {
+std::string describe_close(const Ice::ConnectionPtr& connection) {
   try {
     connection->throwException();
   } catch (const Ice::CloseConnectionException&) {
@@ -48,7 +48,7 @@ class link_table::servant final : public Muster::NodeLink {
   explicit servant(link_table& links) : links_{links} {}
 
   void deliverAsync(std::pair<const Ice::Byte*, const Ice::Byte*> content, bool is_last, std::function<void()> response,
-                    std::function<void(std::exception_ptr)> /*refuse*/, const Ice::Current& current) override {
+                    std::function<void(std::exception_ptr)> /*exception*/, const Ice::Current& current) override {
     if (current.con) links_.receive(current.con, to_view(content), is_last);
     response();
   }
@@ -57,42 +57,42 @@ class link_table::servant final : public Muster::NodeLink {
   link_table& links_;
 };
 
-link_table::link_table(const std::string& instance_name, handlers on)
-    : identity_{"MusterNodeLink", instance_name}, on_{std::move(on)} {}
+link_table::link_table(const std::string& instance_name, handlers callbacks)
+    : identity_{"MusterNodeLink", instance_name}, handlers_{std::move(callbacks)} {}
 
 std::shared_ptr<Ice::Object> link_table::make_servant() { return std::make_shared<servant>(*this); }
 
 void link_table::add(link_id id, const Ice::ConnectionPtr& connection) {
-  const auto added = std::make_shared<link>();
-  added->id = id;
-  added->connection = connection;
+  const auto new_link = std::make_shared<link>();
+  new_link->id = id;
+  new_link->connection = connection;
   try {
-    added->peer = Ice::uncheckedCast<Muster::NodeLinkPrx>(connection->createProxy(identity_)->ice_oneway());
+    new_link->peer = Ice::uncheckedCast<Muster::NodeLinkPrx>(connection->createProxy(identity_)->ice_oneway());
     {
       const std::lock_guard lock{mutex_};
-      by_id_[id] = by_connection_[connection] = added;
+      by_id_[id] = by_connection_[connection] = new_link;
     }
     // Ice's connection management is off, because the session between node and replica has its own pings and timeout.
     connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatOff);
-    connection->setCloseCallback([this](const Ice::ConnectionPtr& closed) { forget(closed); });
+    connection->setCloseCallback([this](const Ice::ConnectionPtr& closed) { handle_closed(closed); });
   } catch (const Ice::CommunicatorDestroyedException&) {
     // The process is shutting down.
   }
 }
 
 void link_table::send(link_id id, byte_view message) {
-  const auto to = find(id);
-  if (!to || to->is_closing) return;
-  if (to->unsent_bytes > message_bytes_max) return close(id, "the peer does not read its messages");
+  const auto target = find(id);
+  if (!target || target->is_closing) return;
+  if (target->unsent_bytes > message_bytes_max) return close(id, "the peer does not read its messages");
   try {
     while (!message.empty()) {
       const auto fragment = message.first(std::min(message.size(), fragment_bytes_max));
       message = message.subspan(fragment.size());
-      to->unsent_bytes += fragment.size();
-      to->peer->deliverAsync(
+      target->unsent_bytes += fragment.size();
+      target->peer->deliverAsync(
           to_range(fragment), message.empty(), nullptr,
           [this, id](const std::exception_ptr& failure) { close(id, to_text(failure)); },
-          [to, size = fragment.size()](bool) { to->unsent_bytes -= size; });
+          [target, size = fragment.size()](bool) { target->unsent_bytes -= size; });
     }
   } catch (const Ice::LocalException&) {
     close(id, to_text(std::current_exception()));
@@ -100,43 +100,43 @@ void link_table::send(link_id id, byte_view message) {
 }
 
 void link_table::close(link_id id, std::string reason) {
-  const auto closing = find(id);
-  if (!closing || closing->is_closing.exchange(true)) return;
+  const auto target = find(id);
+  if (!target || target->is_closing.exchange(true)) return;
   {
     const std::lock_guard lock{mutex_};
-    closing->close_reason = std::move(reason);
+    target->close_reason = std::move(reason);
   }
   // A graceful close would wait until the peer has read all queued messages. So close forcefully if many bytes are
   // still queued.
-  const bool is_stuck = closing->unsent_bytes > first_message_bytes_max;
-  closing->connection->close(is_stuck ? Ice::ConnectionClose::Forcefully : Ice::ConnectionClose::Gracefully);
+  const bool is_stuck = target->unsent_bytes > first_message_bytes_max;
+  target->connection->close(is_stuck ? Ice::ConnectionClose::Forcefully : Ice::ConnectionClose::Gracefully);
 }
 
 void link_table::receive(const Ice::ConnectionPtr& connection, byte_view fragment, bool is_last) {
-  auto from = find(connection);
-  if (!from && on_.accept) {
-    add(on_.accept(), connection);
-    from = find(connection);
+  auto sender = find(connection);
+  if (!sender && handlers_.accept) {
+    add(handlers_.accept(), connection);
+    sender = find(connection);
   }
-  if (!from || from->is_closing) return;
-  if (from->incoming.size() + fragment.size() > from->incoming_bytes_max) {
-    return close(from->id, fmt::format("the peer sent a message of more than {} bytes", from->incoming_bytes_max));
+  if (!sender || sender->is_closing) return;
+  if (sender->incoming.size() + fragment.size() > sender->incoming_bytes_max) {
+    return close(sender->id, fmt::format("the peer sent a message of more than {} bytes", sender->incoming_bytes_max));
   }
-  from->incoming.insert(from->incoming.end(), fragment.begin(), fragment.end());
+  sender->incoming.insert(sender->incoming.end(), fragment.begin(), fragment.end());
   if (!is_last) return;
-  from->incoming_bytes_max = message_bytes_max;
-  on_.received(from->id, connection, std::exchange(from->incoming, {}));
+  sender->incoming_bytes_max = message_bytes_max;
+  handlers_.received(sender->id, connection, std::exchange(sender->incoming, {}));
 }
 
-void link_table::forget(const Ice::ConnectionPtr& connection) {
+void link_table::handle_closed(const Ice::ConnectionPtr& connection) {
   std::unique_lock lock{mutex_};
-  const auto gone = by_connection_.extract(connection);
-  if (!gone) return;
-  const auto id = gone.mapped()->id;
-  const auto reason = gone.mapped()->close_reason;
+  const auto entry = by_connection_.extract(connection);
+  if (!entry) return;
+  const auto id = entry.mapped()->id;
+  const auto reason = entry.mapped()->close_reason;
   by_id_.erase(id);
   lock.unlock();
-  on_.closed(id, reason.empty() ? why_closed(connection) : reason);
+  handlers_.closed(id, reason.empty() ? describe_close(connection) : reason);
 }
 
 std::shared_ptr<link_table::link> link_table::find(link_id id) const {

@@ -29,7 +29,7 @@ class link_table {
     std::function<link_id()> accept{};
   };
 
-  link_table(const std::string& instance_name, handlers on);
+  link_table(const std::string& instance_name, handlers callbacks);
 
   [[nodiscard]] const Ice::Identity& identity() const noexcept { return identity_; }
   [[nodiscard]] std::shared_ptr<Ice::Object> make_servant();
@@ -48,10 +48,10 @@ class link_table {
   [[nodiscard]] std::shared_ptr<link> find(link_id id) const;
   [[nodiscard]] std::shared_ptr<link> find(const Ice::ConnectionPtr& connection) const;
   void receive(const Ice::ConnectionPtr& connection, byte_view fragment, bool is_last);
-  void forget(const Ice::ConnectionPtr& connection);
+  void handle_closed(const Ice::ConnectionPtr& connection);
 
   const Ice::Identity identity_;
-  const handlers on_;
+  const handlers handlers_;
 
   mutable std::mutex mutex_;
   std::map<link_id, std::shared_ptr<link>> by_id_;

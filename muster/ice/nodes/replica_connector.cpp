@@ -13,12 +13,12 @@ constexpr int link_timeout_ms = 10'000;
 
 }  // namespace
 
-replica_connector::replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers on)
+replica_connector::replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers callbacks)
     : communicator_{std::move(communicator)},
       requires_tls_{settings.requires_tls},
-      on_{std::move(on)},
+      handlers_{std::move(callbacks)},
       links_{settings.instance_name,
-             {.received = std::bind_front(&replica_connector::receive, this), .closed = on_.closed}},
+             {.received = std::bind_front(&replica_connector::receive, this), .closed = handlers_.closed}},
       adapter_{communicator_->createObjectAdapter("")} {
   adapter_->add(links_.make_servant(), links_.identity());
   adapter_->activate();
@@ -27,10 +27,11 @@ replica_connector::replica_connector(Ice::CommunicatorPtr communicator, const op
 void replica_connector::open(const grid_node::new_link& request) {
   const auto link = request.link;
   const auto decoded = to_proxy(communicator_, request.replica.content());
-  if (!decoded) return on_.closed(link, decoded.error().message);
+  if (!decoded) return handlers_.closed(link, decoded.error().message);
   const auto internal = requires_tls_ ? with_secure_endpoints_only(*decoded) : *decoded;
   if (internal->ice_getEndpoints().empty()) {
-    return on_.closed(link, "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints requires TLS");
+    return handlers_.closed(link,
+                            "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints requires TLS");
   }
   {
     const std::lock_guard lock{mutex_};
@@ -41,26 +42,26 @@ void replica_connector::open(const grid_node::new_link& request) {
                            ->ice_preferSecure(true)
                            ->ice_connectionId(fmt::format("muster-node-{}", link))
                            ->ice_timeout(link_timeout_ms);
-  const auto failed = [this, link](const std::exception_ptr& failure) { on_.closed(link, to_text(failure)); };
+  const auto on_failure = [this, link](const std::exception_ptr& failure) { handlers_.closed(link, to_text(failure)); };
   try {
-    replica->ice_getConnectionAsync(std::bind_front(&replica_connector::adopt, this, link), failed);
+    replica->ice_getConnectionAsync(std::bind_front(&replica_connector::handle_connected, this, link), on_failure);
   } catch (const Ice::LocalException&) {
-    failed(std::current_exception());  // Ice throws if the connection fails immediately.
+    on_failure(std::current_exception());  // Ice throws if the connection fails immediately.
   }
 }
 
-void replica_connector::adopt(link_id link, const Ice::ConnectionPtr& connection) {
+void replica_connector::handle_connected(link_id link, const Ice::ConnectionPtr& connection) {
   try {
     connection->setAdapter(adapter_);
   } catch (const Ice::LocalException&) {
-    return on_.closed(link, to_text(std::current_exception()));
+    return handlers_.closed(link, to_text(std::current_exception()));
   }
   links_.add(link, connection);
   std::unique_lock lock{mutex_};
-  const bool is_wanted = open_links_.contains(link);
+  const bool is_still_open = open_links_.contains(link);
   lock.unlock();
-  if (!is_wanted) return links_.close(link);
-  on_.connected(link);
+  if (!is_still_open) return links_.close(link);
+  handlers_.connected(link);
 }
 
 void replica_connector::send(const grid_node::outgoing& message) {
@@ -78,7 +79,7 @@ void replica_connector::close(link_id link) {
 void replica_connector::receive(link_id link, const Ice::ConnectionPtr& /*connection*/, byte_view encoded) {
   auto message = node_protocol::decode_to_node(encoded);
   if (!message) return links_.close(link, message.error().message);
-  on_.received(link, *std::move(message));
+  handlers_.received(link, *std::move(message));
 }
 
 }  // namespace muster::ice

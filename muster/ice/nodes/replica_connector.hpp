@@ -29,19 +29,19 @@ class replica_connector {
     bool requires_tls{false};
   };
 
-  replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers on);
+  replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers callbacks);
 
   void open(const grid_node::new_link& request);
   void send(const grid_node::outgoing& message);
   void close(link_id link);
 
  private:
-  void adopt(link_id link, const Ice::ConnectionPtr& connection);
+  void handle_connected(link_id link, const Ice::ConnectionPtr& connection);
   void receive(link_id link, const Ice::ConnectionPtr& connection, byte_view encoded);
 
   const Ice::CommunicatorPtr communicator_;
   const bool requires_tls_;
-  const handlers on_;
+  const handlers handlers_;
   link_table links_;
   const Ice::ObjectAdapterPtr adapter_;
 

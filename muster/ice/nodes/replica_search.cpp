@@ -30,15 +30,15 @@ replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, 
 }
 
 void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator) {
-  const auto bounded = Ice::uncheckedCast<Ice::LocatorPrx>(locator)
-                           ->ice_connectionId("muster-search")
-                           ->ice_timeout(search_timeout_ms)
-                           ->ice_invocationTimeout(search_timeout_ms);
+  const auto with_timeouts = Ice::uncheckedCast<Ice::LocatorPrx>(locator)
+                                 ->ice_connectionId("muster-search")
+                                 ->ice_timeout(search_timeout_ms)
+                                 ->ice_invocationTimeout(search_timeout_ms);
   const std::lock_guard lock{mutex_};
-  for (const auto& endpoint : bounded->ice_getEndpoints()) {
+  for (const auto& endpoint : with_timeouts->ice_getEndpoints()) {
     if ((requires_tls_ && !is_secure(endpoint)) || endpoint->getInfo()->datagram()) continue;
     if (sources_.size() < sources_max) {
-      sources_.emplace(endpoint->toString(), source{bounded->ice_endpoints({endpoint})});
+      sources_.emplace(endpoint->toString(), source{with_timeouts->ice_endpoints({endpoint})});
     }
   }
 }
@@ -47,8 +47,8 @@ void replica_search::ask() {
   std::vector<std::pair<std::string, std::shared_ptr<Ice::LocatorPrx>>> idle;
   {
     const std::lock_guard lock{mutex_};
-    for (auto& [endpoint, known] : sources_) {
-      if (!std::exchange(known.is_asked, true)) idle.emplace_back(endpoint, known.locator);
+    for (auto& [endpoint, entry] : sources_) {
+      if (!std::exchange(entry.is_asked, true)) idle.emplace_back(endpoint, entry.locator);
     }
   }
   for (const auto& [endpoint, locator] : idle) ask(endpoint, locator);
@@ -59,34 +59,34 @@ void replica_search::ask(const std::string& endpoint, const std::shared_ptr<Ice:
   locator->findObjectByIdAsync(
       {"MusterReplica", instance_name_},
       [this, endpoint](const std::shared_ptr<Ice::ObjectPrx>& internal) {
-        finish(endpoint, {});
+        finish_request(endpoint, {});
         on_found_(to_encoded(internal));
       },
       [this, endpoint, connection](const std::exception_ptr& failure) {
         // If the network has silently dropped the connection, later requests would be lost on it as well.
         if (connection) connection->close(Ice::ConnectionClose::Forcefully);
-        finish(endpoint, explain(failure));
+        finish_request(endpoint, describe_failure(failure));
       });
   locator->findObjectByIdAsync(
       {"Locator", instance_name_},
-      [this](const std::shared_ptr<Ice::ObjectPrx>& all) {
-        if (all) add(all);
+      [this](const std::shared_ptr<Ice::ObjectPrx>& all_locators) {
+        if (all_locators) add(all_locators);
       },
       [](const std::exception_ptr&) {});  // The request for `MusterReplica` above reports failures.
 }
 
-void replica_search::finish(const std::string& endpoint, const std::string& failure) {
+void replica_search::finish_request(const std::string& endpoint, const std::string& failure) {
   {
     const std::lock_guard lock{mutex_};
-    auto& known = sources_.at(endpoint);
-    known.is_asked = false;
-    if (std::exchange(known.logged_failure, failure) == failure || failure.empty()) return;
+    auto& entry = sources_.at(endpoint);
+    entry.is_asked = false;
+    if (std::exchange(entry.logged_failure, failure) == failure || failure.empty()) return;
   }
   log_.write(event{severity::warning, "locator_failed"}.with("endpoint", endpoint).with("message", failure));
 }
 
 /// Empty if the failure is not worth a line in the log.
-std::string replica_search::explain(const std::exception_ptr& failure) const {
+std::string replica_search::describe_failure(const std::exception_ptr& failure) const {
   try {
     std::rethrow_exception(failure);
   } catch (const Ice::CommunicatorDestroyedException&) {

@@ -37,8 +37,8 @@ class replica_search {
   };
 
   void ask(const std::string& endpoint, const std::shared_ptr<Ice::LocatorPrx>& locator);
-  void finish(const std::string& endpoint, const std::string& failure);
-  [[nodiscard]] std::string explain(const std::exception_ptr& failure) const;
+  void finish_request(const std::string& endpoint, const std::string& failure);
+  [[nodiscard]] std::string describe_failure(const std::exception_ptr& failure) const;
 
   const std::string instance_name_;
   event_log& log_;

@@ -15,20 +15,21 @@ namespace {
 constexpr duration call_timeout = std::chrono::seconds{5};
 
 template <typename Proxy>
-std::shared_ptr<Proxy> bounded_by(duration timeout, const std::shared_ptr<Ice::ObjectPrx>& proxy) {
-  const auto ms = static_cast<int>(std::clamp<std::int64_t>(
+std::shared_ptr<Proxy> with_timeout(duration timeout, const std::shared_ptr<Ice::ObjectPrx>& proxy) {
+  const auto timeout_ms = static_cast<int>(std::clamp<std::int64_t>(
       std::chrono::ceil<std::chrono::milliseconds>(timeout).count(), 1, std::numeric_limits<int>::max()));
-  return Ice::uncheckedCast<Proxy>(proxy->ice_twoway()->ice_timeout(ms)->ice_invocationTimeout(ms));
+  return Ice::uncheckedCast<Proxy>(proxy->ice_twoway()->ice_timeout(timeout_ms)->ice_invocationTimeout(timeout_ms));
 }
 
 }  // namespace
 
 server_calls::server_calls(Ice::CommunicatorPtr communicator, accounts users,
                            std::function<void(grid_node::call_done)> done)
-    : communicator_{std::move(communicator)}, users_{std::move(users)}, done_{std::move(done)} {}
+    : communicator_{std::move(communicator)}, accounts_{std::move(users)}, done_{std::move(done)} {}
 
 void server_calls::perform(const grid_node::remote_call& call) {
-  const answer finish = [this, server = call.server, ticket = call.ticket](const result<std::string>& outcome) {
+  const answer_callback finish = [this, server = call.server,
+                                  ticket = call.ticket](const result<std::string>& outcome) {
     done_({server, ticket, outcome ? std::nullopt : std::optional{outcome.error()}, outcome.value_or("")});
   };
   try {
@@ -38,46 +39,47 @@ void server_calls::perform(const grid_node::remote_call& call) {
   }
 }
 
-void server_calls::start(const grid_node::shut_down_process& call, const answer& finish) {
+void server_calls::start(const grid_node::shut_down_process& call, const answer_callback& finish) {
   const auto process = to_proxy(communicator_, call.process.content());
   if (!process) return finish(fail(process.error()));
-  bounded_by<Ice::ProcessPrx>(call.timeout, *process)
+  with_timeout<Ice::ProcessPrx>(call.timeout, *process)
       ->shutdownAsync([finish] { finish({}); },
                       [finish](const std::exception_ptr& failure) { finish(fail(to_error(failure))); });
 }
 
-void server_calls::start(const grid_node::set_properties& call, const answer& finish) {
+void server_calls::start(const grid_node::set_properties& call, const answer_callback& finish) {
   const auto process = to_proxy(communicator_, call.process.content());
   if (!process) return finish(fail(process.error()));
-  bounded_by<Ice::PropertiesAdminPrx>(call_timeout, (*process)->ice_facet(call.facet))
+  with_timeout<Ice::PropertiesAdminPrx>(call_timeout, (*process)->ice_facet(call.facet))
       ->setPropertiesAsync(
           call.changes, [finish] { finish({}); },
           [finish](const std::exception_ptr& failure) { finish(fail(to_error(failure))); });
 }
 
-void server_calls::start(const grid_node::map_user& call, const answer& finish) {
-  const auto& user = call.user.empty() ? users_.default_user : call.user;
+void server_calls::start(const grid_node::map_user& call, const answer_callback& finish) {
+  const auto& user = call.user.empty() ? accounts_.default_user : call.user;
   if (user.empty()) return finish({});
-  result<std::string> unmapped;
+  result<std::string> fallback;
   if (!call.user.empty()) {
-    unmapped = fail(errc::not_found, "IceGrid.Node.{} has no account for user '{}'",
-                    users_.mapper ? "UserAccountMapper" : "UserAccounts", user);
+    fallback = fail(errc::not_found, "IceGrid.Node.{} has no account for user '{}'",
+                    accounts_.mapper ? "UserAccountMapper" : "UserAccounts", user);
   }
-  if (!users_.mapper) {
-    const auto found = users_.by_user.find(user);
-    return finish(found == users_.by_user.end() ? unmapped : found->second);
+  if (!accounts_.mapper) {
+    const auto found = accounts_.by_user.find(user);
+    return finish(found == accounts_.by_user.end() ? fallback : found->second);
   }
-  const auto failed = [finish, unmapped, user](const std::exception_ptr& failure) {
+  const auto on_failure = [finish, fallback, user](const std::exception_ptr& failure) {
     try {
       std::rethrow_exception(failure);
     } catch (const IceGrid::UserAccountNotFoundException&) {
-      finish(unmapped);
+      finish(fallback);
     } catch (...) {
       finish(
           fail(errc::unavailable, "IceGrid.Node.UserAccountMapper failed for user '{}': {}", user, to_text(failure)));
     }
   };
-  bounded_by<IceGrid::UserAccountMapperPrx>(call_timeout, users_.mapper)->getUserAccountAsync(user, finish, failed);
+  with_timeout<IceGrid::UserAccountMapperPrx>(call_timeout, accounts_.mapper)
+      ->getUserAccountAsync(user, finish, on_failure);
 }
 
 }  // namespace muster::ice

@@ -30,14 +30,14 @@ class server_calls {
 
  private:
   /// Receives the account for `map_user`, and an empty string for the other calls.
-  using answer = std::function<void(const result<std::string>&)>;
+  using answer_callback = std::function<void(const result<std::string>&)>;
 
-  void start(const grid_node::shut_down_process& call, const answer& finish);
-  void start(const grid_node::set_properties& call, const answer& finish);
-  void start(const grid_node::map_user& call, const answer& finish);
+  void start(const grid_node::shut_down_process& call, const answer_callback& finish);
+  void start(const grid_node::set_properties& call, const answer_callback& finish);
+  void start(const grid_node::map_user& call, const answer_callback& finish);
 
   const Ice::CommunicatorPtr communicator_;
-  const accounts users_;
+  const accounts accounts_;
   const std::function<void(grid_node::call_done)> done_;
 };
 
