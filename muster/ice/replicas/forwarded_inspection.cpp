@@ -16,7 +16,7 @@ constexpr std::size_t inspection_bytes_max = std::size_t{256} << 10U;
 // A replica answers calls to its facets and reads of its files quickly, so a short timeout is enough.
 constexpr int inspection_timeout_ms = 10'000;
 
-result<node_protocol::inspection_result> decode_finding(byte_view encoded) {
+result<node_protocol::inspection_result> decode_inspection_result(byte_view encoded) {
   auto message = node_protocol::decode_to_replica(encoded);
   auto* reply = message ? std::get_if<node_protocol::reply>(&*message) : nullptr;
   if (reply == nullptr) return fail(errc::outcome_unknown, "the replica's answer cannot be read");
@@ -35,16 +35,16 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
     return done(
         fail(errc::limit_exceeded, "a request to another replica may have at most {} bytes", inspection_bytes_max));
   }
-  const auto failed = [done](const std::exception_ptr& failure) {
+  const auto on_failure = [done](const std::exception_ptr& failure) {
     const auto cause = to_error(failure);
     done(fail(errc::outcome_unknown, "{}",
               cause.code == errc::incompatible ? "the replica's version cannot serve facets or files" : cause.message));
   };
-  const auto answered = [done](const replica_servant::array& reply) { done(decode_finding(to_view(reply))); };
+  const auto on_reply = [done](const replica_servant::array& reply) { done(decode_inspection_result(to_view(reply))); };
   try {
-    link->remote()->ice_invocationTimeout(inspection_timeout_ms)->inspectAsync(to_range(encoded), answered, failed);
+    link->remote()->ice_invocationTimeout(inspection_timeout_ms)->inspectAsync(to_range(encoded), on_reply, on_failure);
   } catch (const Ice::LocalException&) {
-    failed(std::current_exception());
+    on_failure(std::current_exception());
   }
 }
 
@@ -56,9 +56,9 @@ void replica_servant::inspectAsync(array request, std::function<void(const array
   const auto transport = transport_.lock();
   const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;
   if (!link) return done(fail(errc::outcome_unknown, "the replica is shutting down"));
-  auto wanted = node_protocol::decode_inspection(to_view(request));
-  if (!wanted) return done(fail(wanted.error()));
-  transport->service().inspections().handle_forwarded(link->id(), *std::move(wanted), done);
+  auto decoded = node_protocol::decode_inspection(to_view(request));
+  if (!decoded) return done(fail(decoded.error()));
+  transport->service().inspections().handle_forwarded(link->id(), *std::move(decoded), done);
 }
 
 }  // namespace muster::ice

@@ -9,8 +9,8 @@
 namespace muster::ice {
 namespace {
 
-Muster::RegistrationFailure to_slice_failure(registry::registration_failure why) {
-  switch (why) {
+Muster::RegistrationFailure to_slice_failure(registry::registration_failure failure) {
+  switch (failure) {
     case registry::registration_failure::adapter_unknown: return Muster::RegistrationFailure::AdapterUnknown;
     case registry::registration_failure::adapter_active: return Muster::RegistrationFailure::AdapterActive;
     case registry::registration_failure::replica_group_invalid: return Muster::RegistrationFailure::ReplicaGroupInvalid;
@@ -21,8 +21,8 @@ Muster::RegistrationFailure to_slice_failure(registry::registration_failure why)
   return Muster::RegistrationFailure::OutcomeUnknown;
 }
 
-registry::registration_failure to_failure(Muster::RegistrationFailure why) {
-  switch (why) {
+registry::registration_failure to_failure(Muster::RegistrationFailure failure) {
+  switch (failure) {
     case Muster::RegistrationFailure::AdapterUnknown: return registry::registration_failure::adapter_unknown;
     case Muster::RegistrationFailure::AdapterActive: return registry::registration_failure::adapter_active;
     case Muster::RegistrationFailure::ReplicaGroupInvalid: return registry::registration_failure::replica_group_invalid;
@@ -35,26 +35,26 @@ registry::registration_failure to_failure(Muster::RegistrationFailure why) {
 
 }  // namespace
 
-std::exception_ptr to_slice(const registry::registration_refusal& why) {
-  return std::make_exception_ptr(Muster::RegistrationRefused{to_slice_failure(why.failure), why.reason});
+std::exception_ptr to_slice(const registry::registration_refusal& refusal) {
+  return std::make_exception_ptr(Muster::RegistrationRefused{to_slice_failure(refusal.failure), refusal.reason});
 }
 
-registry::registration_outcome to_outcome(const std::exception_ptr& thrown) {
+registry::registration_outcome to_outcome(const std::exception_ptr& exception) {
   using registry::registration_failure;
-  const auto refuse = [](registration_failure why, std::string reason) {
-    return registry::registration_outcome{tl::unexpected<registry::registration_refusal>{{why, std::move(reason)}}};
+  const auto refuse = [](registration_failure failure, std::string reason) {
+    return registry::registration_outcome{tl::unexpected<registry::registration_refusal>{{failure, std::move(reason)}}};
   };
   try {
-    std::rethrow_exception(thrown);
-  } catch (const Muster::RegistrationRefused& refused) {
-    return refuse(to_failure(refused.failure), refused.reason);
+    std::rethrow_exception(exception);
+  } catch (const Muster::RegistrationRefused& refusal) {
+    return refuse(to_failure(refusal.failure), refusal.reason);
   } catch (const Ice::InvocationTimeoutException&) {
     return refuse(registration_failure::outcome_unknown, "the master did not answer in time");
-  } catch (const Ice::LocalException& broken) {
+  } catch (const Ice::LocalException& local_exception) {
     return refuse(registration_failure::outcome_unknown,
-                  fmt::format("the connection to the master broke before it answered ({})", broken.ice_id()));
-  } catch (const std::exception& unexpected) {
-    return refuse(registration_failure::outcome_unknown, unexpected.what());
+                  fmt::format("the connection to the master broke before it answered ({})", local_exception.ice_id()));
+  } catch (const std::exception& other) {
+    return refuse(registration_failure::outcome_unknown, other.what());
   }
 }
 

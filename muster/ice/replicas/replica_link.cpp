@@ -12,8 +12,8 @@ replica_link::replica_link(replication::peer_id id, Ice::ConnectionPtr connectio
                            std::size_t in_flight_bytes_max)
     : id_{id},
       connection_{std::move(connection)},
-      remote_{Ice::uncheckedCast<Muster::ReplicaPrx>(connection_->createProxy(remote))},
-      oneway_{remote_->ice_oneway()},
+      twoway_{Ice::uncheckedCast<Muster::ReplicaPrx>(connection_->createProxy(remote))},
+      oneway_{twoway_->ice_oneway()},
       in_flight_bytes_max_{in_flight_bytes_max} {
   connection_->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatAlways);
 }
@@ -40,10 +40,10 @@ void replica_link::send(const replication::message& message, std::uint8_t versio
 
 result<std::optional<replication::message>> replica_link::receive(byte_view frame) {
   unanswered_questions_ = 0;
-  auto complete = assembly_.add(frame);
-  if (!complete) return fail(std::move(complete).error());
-  if (!*complete) return std::optional<replication::message>{};
-  auto message = replication::decode(**complete);
+  auto assembled = assembly_.add(frame);
+  if (!assembled) return fail(std::move(assembled).error());
+  if (!*assembled) return std::optional<replication::message>{};
+  auto message = replication::decode(**assembled);
   if (!message) return fail(std::move(message).error());
   return std::optional<replication::message>{std::move(*message)};
 }

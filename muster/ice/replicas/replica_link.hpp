@@ -31,7 +31,7 @@ class replica_link : public std::enable_shared_from_this<replica_link> {
   [[nodiscard]] replication::peer_id id() const noexcept { return id_; }
   [[nodiscard]] const Ice::ConnectionPtr& connection() const noexcept { return connection_; }
   /// A twoway proxy to the replica at the other end, bound to this connection.
-  [[nodiscard]] const std::shared_ptr<Muster::ReplicaPrx>& remote() const noexcept { return remote_; }
+  [[nodiscard]] const std::shared_ptr<Muster::ReplicaPrx>& remote() const noexcept { return twoway_; }
 
   /// Sends a message. Any thread may call it, but only the registry's strand may send a message that is large enough to
   /// need several frames. If more than `in_flight_bytes_max` bytes are already queued, it closes the connection
@@ -56,7 +56,7 @@ class replica_link : public std::enable_shared_from_this<replica_link> {
 
   const replication::peer_id id_;
   const Ice::ConnectionPtr connection_;
-  std::shared_ptr<Muster::ReplicaPrx> remote_;
+  std::shared_ptr<Muster::ReplicaPrx> twoway_;
   std::shared_ptr<Muster::ReplicaPrx> oneway_;
   const std::size_t in_flight_bytes_max_;
   std::atomic<std::size_t> in_flight_bytes_{0};

@@ -10,7 +10,8 @@
 namespace muster::ice {
 namespace {
 
-registry::registration_done answer(std::function<void()> response, std::function<void(std::exception_ptr)> exception) {
+registry::registration_done make_reply_callback(std::function<void()> response,
+                                                std::function<void(std::exception_ptr)> exception) {
   return [response = std::move(response),
           exception = std::move(exception)](const registry::registration_outcome& outcome) {
     if (outcome) {
@@ -31,11 +32,11 @@ void replica_servant::deliverAsync(array content, std::function<void()> response
   response();
 }
 
-void replica_servant::setAdapterAsync(std::string adapter_id, std::string replica_group_id, array direct,
+void replica_servant::setAdapterAsync(std::string adapter_id, std::string replica_group_id, array direct_proxy,
                                       std::function<void()> response, std::function<void(std::exception_ptr)> exception,
                                       const Ice::Current& current) {
   handle_registration(
-      direct,
+      direct_proxy,
       [&](catalog::encoded_proxy proxy) {
         return registry::adapter_registration{std::move(adapter_id), std::move(replica_group_id), std::move(proxy),
                                               remote_address(current.con)};
@@ -54,8 +55,9 @@ void replica_servant::setServerProcessAsync(std::string server_id, array process
       std::move(response), std::move(exception), current);
 }
 
-template <typename Make>
-void replica_servant::handle_registration(const array& encoded, const Make& make, std::function<void()> response,
+template <typename MakeRegistration>
+void replica_servant::handle_registration(const array& encoded, const MakeRegistration& make_registration,
+                                          std::function<void()> response,
                                           std::function<void(std::exception_ptr)> exception,
                                           const Ice::Current& current) {
   const auto transport = transport_.lock();
@@ -69,8 +71,8 @@ void replica_servant::handle_registration(const array& encoded, const Make& make
     exception(to_slice({registry::registration_failure::unavailable, proxy.error().message}));
     return;
   }
-  transport->service().handle_forwarded(link->id(), make(std::move(*proxy)),
-                                        answer(std::move(response), std::move(exception)));
+  transport->service().handle_forwarded(link->id(), make_registration(std::move(*proxy)),
+                                        make_reply_callback(std::move(response), std::move(exception)));
 }
 
 void replica_servant::shutdownAsync(std::function<void()> response, std::function<void(std::exception_ptr)>,

@@ -19,7 +19,7 @@ class replica_servant final : public Muster::Replica {
 
   void deliverAsync(array content, std::function<void()> response, std::function<void(std::exception_ptr)> exception,
                     const Ice::Current& current) override;
-  void setAdapterAsync(std::string adapter_id, std::string replica_group_id, array direct,
+  void setAdapterAsync(std::string adapter_id, std::string replica_group_id, array direct_proxy,
                        std::function<void()> response, std::function<void(std::exception_ptr)> exception,
                        const Ice::Current& current) override;
   void setServerProcessAsync(std::string server_id, array process, std::function<void()> response,
@@ -30,10 +30,11 @@ class replica_servant final : public Muster::Replica {
                      const Ice::Current& current) override;
 
  private:
-  /// Decodes the proxy, and passes the registration that `make` returns for it to the service.
-  template <typename Make>
-  void handle_registration(const array& encoded, const Make& make, std::function<void()> response,
-                           std::function<void(std::exception_ptr)> exception, const Ice::Current& current);
+  /// Decodes the proxy, and passes the registration that `make_registration` returns for it to the service.
+  template <typename MakeRegistration>
+  void handle_registration(const array& encoded, const MakeRegistration& make_registration,
+                           std::function<void()> response, std::function<void(std::exception_ptr)> exception,
+                           const Ice::Current& current);
 
   std::weak_ptr<replica_transport> transport_;
 };

@@ -75,27 +75,27 @@ class replica_transport::discovery_round {
   /// the search finds the master through any running replica, even through a slave.
   static void ask_locator(const std::shared_ptr<discovery_round>& self, const std::shared_ptr<Ice::ObjectPrx>& locator,
                           source origin) {
-    const Ice::Identity all{"Locator", self->transport_->options_.instance_name};
+    const Ice::Identity locator_id{"Locator", self->transport_->options_.instance_name};
     for (const auto& endpoint : locator->ice_getEndpoints()) {
       if (!self->mark_as_asked(fmt::format("{} {}", origin == source::configured, endpoint->toString()))) continue;
       const bool is_trusted = origin == source::configured && is_secure(endpoint);
-      auto single = Ice::uncheckedCast<Ice::LocatorPrx>(locator->ice_endpoints({endpoint})
-                                                            ->ice_locator(nullptr)
-                                                            ->ice_connectionId("muster-search")
-                                                            ->ice_timeout(self->timeout_ms())
-                                                            ->ice_invocationTimeout(self->timeout_ms()));
-      find(
-          single, self->transport_->identity(),
+      auto endpoint_locator = Ice::uncheckedCast<Ice::LocatorPrx>(locator->ice_endpoints({endpoint})
+                                                                      ->ice_locator(nullptr)
+                                                                      ->ice_connectionId("muster-search")
+                                                                      ->ice_timeout(self->timeout_ms())
+                                                                      ->ice_invocationTimeout(self->timeout_ms()));
+      find_object(
+          endpoint_locator, self->transport_->identity(),
           [self, origin, is_trusted](const std::shared_ptr<Ice::ObjectPrx>& internal) {
             if (internal) ask_replica(self, is_trusted ? internal : self->apply_tls_requirement(internal, origin));
           },
-          [self, endpoint, single](const std::exception_ptr& why) {
-            close_silent_connection(single, why);
-            self->log_failure(endpoint, why);
+          [self, endpoint, endpoint_locator](const std::exception_ptr& exception) {
+            close_silent_connection(endpoint_locator, exception);
+            self->log_failure(endpoint, exception);
           });
       if (origin == source::reported) continue;
-      find(
-          single, all,
+      find_object(
+          endpoint_locator, locator_id,
           [self](const std::shared_ptr<Ice::ObjectPrx>& others) {
             if (others) ask_locator(self, others->ice_twoway(), source::reported);
           },
@@ -128,7 +128,7 @@ class replica_transport::discovery_round {
 
  private:
   template <typename Start>
-  static void attempt(Start&& start) {
+  static void try_send(Start&& start) {
     try {
       start();
     } catch (const Ice::LocalException&) {
@@ -136,27 +136,27 @@ class replica_transport::discovery_round {
     }
   }
 
-  using found = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
-  using failed = std::function<void(const std::exception_ptr&)>;
+  using found_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
+  using failure_handler = std::function<void(const std::exception_ptr&)>;
 
   /// Looks up an object. Tries again if the connection was lost. A connection from an earlier round may have ended
   /// while this process was suspended, and Ice notices that only at the next request.
-  static void find(const std::shared_ptr<Ice::LocatorPrx>& locator, const Ice::Identity& id, const found& on_found,
-                   const failed& on_failed, bool is_second = false) {
-    attempt([&] {
-      locator->findObjectByIdAsync(id, on_found, [=](const std::exception_ptr& why) {
-        if (!is_second && has_lost_connection(why)) {
-          find(locator, id, on_found, on_failed, true);
+  static void find_object(const std::shared_ptr<Ice::LocatorPrx>& locator, const Ice::Identity& id,
+                          const found_handler& on_found, const failure_handler& on_failed, bool is_retry = false) {
+    try_send([&] {
+      locator->findObjectByIdAsync(id, on_found, [=](const std::exception_ptr& exception) {
+        if (!is_retry && is_connection_loss(exception)) {
+          find_object(locator, id, on_found, on_failed, true);
         } else {
-          on_failed(why);
+          on_failed(exception);
         }
       });
     });
   }
 
-  static bool has_lost_connection(const std::exception_ptr& why) {
+  static bool is_connection_loss(const std::exception_ptr& exception) {
     try {
-      std::rethrow_exception(why);
+      std::rethrow_exception(exception);
     } catch (const Ice::ConnectionLostException&) {
       return true;
     } catch (const Ice::CloseConnectionException&) {
@@ -170,11 +170,12 @@ class replica_transport::discovery_round {
 
   /// Closes the connection to a locator if a request to it timed out. If the network has silently dropped the
   /// connection, later requests would be lost on it as well, for up to a quarter of an hour.
-  static void close_silent_connection(const std::shared_ptr<Ice::LocatorPrx>& locator, const std::exception_ptr& why) {
+  static void close_silent_connection(const std::shared_ptr<Ice::LocatorPrx>& locator,
+                                      const std::exception_ptr& exception) {
     try {
-      std::rethrow_exception(why);
+      std::rethrow_exception(exception);
     } catch (const Ice::InvocationTimeoutException&) {
-      attempt([&] {
+      try_send([&] {
         locator->ice_getConnectionAsync(
             [](const Ice::ConnectionPtr& silent) {
               if (silent) silent->close(Ice::ConnectionClose::Forcefully);
@@ -187,48 +188,48 @@ class replica_transport::discovery_round {
   }
 
   static void connect_and_ask(const std::shared_ptr<discovery_round>& self,
-                              const std::shared_ptr<Ice::ObjectPrx>& replica, bool is_second = false) {
-    attempt([&] {
+                              const std::shared_ptr<Ice::ObjectPrx>& replica, bool is_retry = false) {
+    try_send([&] {
       replica->ice_getConnectionAsync(
-          [self, replica, is_second](const Ice::ConnectionPtr& connection) {
+          [self, replica, is_retry](const Ice::ConnectionPtr& connection) {
             // There is no connection if these are this replica's own endpoints: Ice calls its own adapters directly.
             const auto link = connection ? self->transport_->link_of(connection) : nullptr;
             if (!link) return;
             if (link->try_begin_question()) {
-              send_question({self, is_second ? nullptr : replica}, link);
+              send_question({self, is_retry ? nullptr : replica}, link);
             } else {
               link->close();
-              connect_and_ask(self, replica, is_second);
+              connect_and_ask(self, replica, is_retry);
             }
           },
-          [self, at = replica->ice_getEndpoints().front()](const std::exception_ptr& why) {
-            self->log_failure(at, why);
+          [self, endpoint = replica->ice_getEndpoints().front()](const std::exception_ptr& exception) {
+            self->log_failure(endpoint, exception);
           });
     });
   }
 
-  static void send_question(question sent, const std::shared_ptr<replica_link>& link) {
-    const auto self = sent.round;
+  static void send_question(question pending, const std::shared_ptr<replica_link>& link) {
+    const auto self = pending.round;
     {
-      // The swap may leave the last reference to the previous round in `sent`. The destructor of that round takes the
-      // same lock, so `sent` must be destroyed after the lock is released.
+      // The swap may leave the last reference to the previous round in `pending`. The destructor of that round takes
+      // the same lock, so `pending` must be destroyed after the lock is released.
       const std::lock_guard lock{self->transport_->mutex_};
-      std::swap(self->transport_->pending_questions_[link->id().value()], sent);
+      std::swap(self->transport_->pending_questions_[link->id().value()], pending);
     }
     link->send(self->question_, replication::handshake_version);
   }
 
-  std::shared_ptr<Ice::ObjectPrx> own() const {
+  std::shared_ptr<Ice::ObjectPrx> own_proxy() const {
     const std::lock_guard lock{transport_->mutex_};
-    return transport_->own_;
+    return transport_->own_proxy_;
   }
 
   /// Returns `other` without its insecure endpoints if all internal endpoints of this replica use TLS. Otherwise
   /// returns `other` unchanged.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> apply_tls_requirement(const std::shared_ptr<Ice::ObjectPrx>& other,
                                                                       source origin) {
-    const auto self = own();
-    if (!self || !std::ranges::all_of(self->ice_getEndpoints(), is_secure)) return other;
+    const auto own = own_proxy();
+    if (!own || !std::ranges::all_of(own->ice_getEndpoints(), is_secure)) return other;
     auto secure = with_secure_endpoints_only(other);
     // Nothing is logged if the locator is only a reported one: a trusted locator may name the same replica, which is
     // then contacted after all.
@@ -242,18 +243,19 @@ class replica_transport::discovery_round {
 
   /// Logs failures that only an operator can fix, such as a refused certificate. Replicas that do not run are normal
   /// in a search, so they are not logged.
-  void log_failure(const Ice::EndpointPtr& at, const std::exception_ptr& why) {
+  void log_failure(const Ice::EndpointPtr& endpoint, const std::exception_ptr& exception) {
     try {
-      std::rethrow_exception(why);
+      std::rethrow_exception(exception);
     } catch (const Ice::SecurityException&) {
-      log_once(at, to_text(why));
+      log_once(endpoint, to_text(exception));
     } catch (const Ice::DNSException&) {
-      log_once(at, to_text(why));
+      log_once(endpoint, to_text(exception));
     } catch (const Ice::ProtocolException&) {
-      if (is_secure(at)) log_once(at, to_text(why));
+      if (is_secure(endpoint)) log_once(endpoint, to_text(exception));
     } catch (const Ice::ConnectionLostException&) {
-      if (is_secure(at)) {
-        log_once(at, "it closed the connection immediately; it probably does not accept this replica's certificate");
+      if (is_secure(endpoint)) {
+        log_once(endpoint,
+                 "it closed the connection immediately; it probably does not accept this replica's certificate");
       }
     } catch (...) {
       // No replica runs there, or its locator does not serve yet.
@@ -261,26 +263,26 @@ class replica_transport::discovery_round {
   }
 
   /// Logs a failure unless the previous round had the same one. A search repeats its rounds until it succeeds.
-  void log_once(const Ice::EndpointPtr& at, const std::string& why) {
-    auto sentence = fmt::format("{}: {}", at->toString(), why);
+  void log_once(const Ice::EndpointPtr& endpoint, const std::string& reason) {
+    auto text = fmt::format("{}: {}", endpoint->toString(), reason);
     {
       const std::lock_guard lock{mutex_};
-      if (!failures_.insert(sentence).second) return;
+      if (!failures_.insert(text).second) return;
     }
     {
       const std::lock_guard lock{transport_->mutex_};
-      if (transport_->logged_failures_.contains(sentence)) return;
+      if (transport_->logged_failures_.contains(text)) return;
     }
-    transport_->log_.write(event{severity::warning, "replica_passed_over"}.with("message", sentence));
+    transport_->log_.write(event{severity::warning, "replica_passed_over"}.with("message", text));
   }
 
   /// False for this replica itself, and for one that this round has already asked.
   bool is_new_replica(const std::shared_ptr<Ice::ObjectPrx>& internal) {
     const auto endpoints = internal->ice_getEndpoints();
     if (endpoints.empty()) return false;
-    const auto self = own();
+    const auto own = own_proxy();
     const auto same = [](const Ice::EndpointPtr& left, const Ice::EndpointPtr& right) { return *left == *right; };
-    if (self && std::ranges::equal(self->ice_getEndpoints(), endpoints, same)) return false;
+    if (own && std::ranges::equal(own->ice_getEndpoints(), endpoints, same)) return false;
     std::string key;
     for (const auto& endpoint : endpoints) key += endpoint->toString() + ':';
     return mark_as_asked(std::move(key));
@@ -306,9 +308,9 @@ class replica_transport::discovery_round {
 
 std::shared_ptr<replica_transport> replica_transport::make(Ice::CommunicatorPtr communicator,
                                                            replica_transport_options options, event_log& log) {
-  std::shared_ptr<replica_transport> made{new replica_transport{std::move(communicator), std::move(options), log}};
-  made->make_bidirectional_adapter();
-  return made;
+  std::shared_ptr<replica_transport> transport{new replica_transport{std::move(communicator), std::move(options), log}};
+  transport->make_bidirectional_adapter();
+  return transport;
 }
 
 replica_transport::replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options,
@@ -330,7 +332,7 @@ void replica_transport::attach(registry::service& service) { service_ = &service
 
 void replica_transport::set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal) {
   const std::lock_guard lock{mutex_};
-  own_ = internal;
+  own_proxy_ = internal;
 }
 
 std::shared_ptr<Ice::Object> replica_transport::servant() {
@@ -338,15 +340,15 @@ std::shared_ptr<Ice::Object> replica_transport::servant() {
 }
 
 void replica_transport::close() {
-  std::vector<std::shared_ptr<replica_link>> all;
+  std::vector<std::shared_ptr<replica_link>> links;
   decltype(pending_questions_) dropped;
   {
     const std::lock_guard lock{mutex_};
-    closed_ = true;
-    for (const auto& [id, link] : links_) all.push_back(link);
+    is_closed_ = true;
+    for (const auto& [id, link] : links_) links.push_back(link);
     dropped.swap(pending_questions_);
   }
-  for (const auto& link : all) link->close();
+  for (const auto& link : links) link->close();
 }
 
 // --- Calls from the replica's strand ---
@@ -365,16 +367,16 @@ void replica_transport::discover(replication::discover request) {
   for (const auto& replica : request.recorded) {
     const auto endpoints = registry::decode_replica_endpoints(replica.endpoints);
     if (!endpoints) continue;
-    const auto direct = [&](const catalog::encoded_proxy& at) -> std::shared_ptr<Ice::ObjectPrx> {
-      if (at.is_null()) return nullptr;
-      return to_proxy(communicator_, at.content()).value_or(nullptr);
+    const auto decode_proxy = [&](const catalog::encoded_proxy& encoded) -> std::shared_ptr<Ice::ObjectPrx> {
+      if (encoded.is_null()) return nullptr;
+      return to_proxy(communicator_, encoded.content()).value_or(nullptr);
     };
-    if (const auto internal = direct(endpoints->objects.internal)) {
+    if (const auto internal = decode_proxy(endpoints->objects.internal)) {
       discovery_round::ask_recorded_replica(round, internal);
     }
     // The internal endpoints may have a different port after a restart of that replica. So also ask the locator at its
     // client endpoints, which have a fixed port.
-    if (const auto client = direct(endpoints->objects.client)) {
+    if (const auto client = decode_proxy(endpoints->objects.client)) {
       discovery_round::ask_locator(round, client->ice_identity({"Locator", options_.instance_name}),
                                    discovery_round::source::recorded);
     }
@@ -388,36 +390,37 @@ void replica_transport::discover(replication::discover request) {
     }
     // The discovery plug-in's locator is an object in this process and has no endpoints. So the registry's Query
     // object, which knows all replicas, is asked for their locators.
-    const auto bound = static_cast<int>(options_.discovery_timeout.count());
+    const auto timeout_ms = static_cast<int>(options_.discovery_timeout.count());
     auto query = Ice::uncheckedCast<IceGrid::QueryPrx>(
         communicator_->stringToProxy(communicator_->identityToString({"Query", options_.instance_name}))
             ->ice_locatorCacheTimeout(0)
-            ->ice_invocationTimeout(bound));
+            ->ice_invocationTimeout(timeout_ms));
     query->findObjectByIdAsync(
         {"Locator", options_.instance_name},
-        [round](const std::shared_ptr<Ice::ObjectPrx>& all) {
-          if (all) discovery_round::ask_locator(round, all, discovery_round::source::configured);
+        [round](const std::shared_ptr<Ice::ObjectPrx>& all_locators) {
+          if (all_locators) discovery_round::ask_locator(round, all_locators, discovery_round::source::configured);
         },
         [round](const std::exception_ptr&) {});
-  } catch (const Ice::LocalException& failed) {
-    log_.write(event{severity::warning, "replica_search_failed"}.with("message", failed.what()));
+  } catch (const Ice::LocalException& exception) {
+    log_.write(event{severity::warning, "replica_search_failed"}.with("message", exception.what()));
   }
 }
 
 void replica_transport::forward(replication::peer_id master, registry::adapter_registration registration,
                                 registry::registration_done done) {
-  forward(master, std::move(done), [&](const auto& remote, auto answered, auto failed) {
+  forward(master, std::move(done), [&](const auto& remote, auto on_reply, auto on_failure) {
     const auto content = registration.proxy.content();
     remote->setAdapterAsync(registration.adapter_id, registration.replica_group_id, to_range(content),
-                            std::move(answered), std::move(failed));
+                            std::move(on_reply), std::move(on_failure));
   });
 }
 
 void replica_transport::forward(replication::peer_id master, registry::process_registration registration,
                                 registry::registration_done done) {
-  forward(master, std::move(done), [&](const auto& remote, auto answered, auto failed) {
+  forward(master, std::move(done), [&](const auto& remote, auto on_reply, auto on_failure) {
     const auto content = registration.process.content();
-    remote->setServerProcessAsync(registration.server_id, to_range(content), std::move(answered), std::move(failed));
+    remote->setServerProcessAsync(registration.server_id, to_range(content), std::move(on_reply),
+                                  std::move(on_failure));
   });
 }
 
@@ -429,13 +432,14 @@ void replica_transport::forward(replication::peer_id master, registry::registrat
         {registry::registration_failure::unavailable, "the connection to the master is gone"}});
     return;
   }
-  const auto shared = std::make_shared<registry::registration_done>(std::move(done));
+  const auto shared_done = std::make_shared<registry::registration_done>(std::move(done));
   try {
     send(
         link->remote()->ice_invocationTimeout(static_cast<int>(options_.forward_timeout.count())),
-        [shared] { (*shared)({}); }, [shared](const std::exception_ptr& failed) { (*shared)(to_outcome(failed)); });
+        [shared_done] { (*shared_done)({}); },
+        [shared_done](const std::exception_ptr& exception) { (*shared_done)(to_outcome(exception)); });
   } catch (const Ice::LocalException&) {
-    (*shared)(to_outcome(std::current_exception()));
+    (*shared_done)(to_outcome(std::current_exception()));
   }
 }
 
@@ -458,51 +462,51 @@ std::shared_ptr<replica_link> replica_transport::find(replication::peer_id peer)
 }
 
 std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPtr& connection) {
-  std::shared_ptr<replica_link> made;
+  std::shared_ptr<replica_link> link;
   {
     const std::lock_guard lock{mutex_};
-    if (closed_) return nullptr;
+    if (is_closed_) return nullptr;
     if (const auto found = by_connection_.find(connection.get()); found != by_connection_.end()) {
       return links_.at(found->second);
     }
     try {
-      made = std::make_shared<replica_link>(replication::peer_id{++last_peer_}, connection, identity(),
+      link = std::make_shared<replica_link>(replication::peer_id{++last_peer_}, connection, identity(),
                                             options_.in_flight_bytes_max);
       connection->setAdapter(bidirectional_adapter_);
     } catch (const Ice::LocalException&) {
       return nullptr;  // The connection was closed meanwhile.
     }
-    links_.emplace(made->id().value(), made);
-    by_connection_.emplace(connection.get(), made->id().value());
+    links_.emplace(link->id().value(), link);
+    by_connection_.emplace(connection.get(), link->id().value());
   }
   // Ice calls this immediately, on another thread, if the connection is closed already.
   connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
     if (const auto self = weak.lock()) self->handle_closed(closed);
   });
-  return made;
+  return link;
 }
 
 void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
   question unanswered;
-  replication::peer_id gone;
+  replication::peer_id peer;
   {
     const std::lock_guard lock{mutex_};
     const auto found = by_connection_.find(connection.get());
     if (found == by_connection_.end()) return;
-    gone = replication::peer_id{found->second};
+    peer = replication::peer_id{found->second};
     by_connection_.erase(found);
-    links_.erase(gone.value());
-    if (const auto pending = pending_questions_.find(gone.value()); pending != pending_questions_.end()) {
+    links_.erase(peer.value());
+    if (const auto pending = pending_questions_.find(peer.value()); pending != pending_questions_.end()) {
       unanswered = std::move(pending->second);
       pending_questions_.erase(pending);
     }
   }
-  service_->handle_peer_gone(gone);
+  service_->handle_peer_gone(peer);
   if (unanswered.again) discovery_round::repeat_question(unanswered);
 }
 
 std::optional<std::string> replica_transport::certificate_problem(const Ice::ConnectionPtr& connection,
-                                                                  const replication::self_description& claims) const {
+                                                                  const replication::self_description& sender) const {
   if (!options_.requires_certificate_name) {
     // An operator sets `IceSSL.VerifyPeer=1` to admit clients without a certificate, but it applies to all endpoints of
     // the process. Replicas must still have a certificate, so check that here.
@@ -515,13 +519,13 @@ std::optional<std::string> replica_transport::certificate_problem(const Ice::Con
         "{}; IceGrid.Registry.RequireReplicaCertCN requires the replica's name as the CN of its certificate",
         name.error().message);
   }
-  if (*name != claims.name) {
+  if (*name != sender.name) {
     return fmt::format(
         "the peer calls itself '{}', but its certificate is for '{}'; IceGrid.Registry.RequireReplicaCertCN requires "
         "them to be the same",
-        claims.name, *name);
+        sender.name, *name);
   }
-  if (claims.role == replication::role::master && claims.name != config::master_replica_name) {
+  if (sender.role == replication::role::master && sender.name != config::master_replica_name) {
     return fmt::format("the peer says that it is the master, but its certificate is for '{}', not for '{}'", *name,
                        config::master_replica_name);
   }
@@ -529,23 +533,24 @@ std::optional<std::string> replica_transport::certificate_problem(const Ice::Con
 }
 
 bool replica_transport::accepts_sender(replica_link& link, const replication::message& message) {
-  const auto* claims = claimed_sender(message);
-  if (claims == nullptr) return true;
+  const auto* sender = claimed_sender(message);
+  if (sender == nullptr) return true;
   if (is_closed(link.connection())) return false;
-  const auto problem = certificate_problem(link.connection(), *claims);
+  const auto problem = certificate_problem(link.connection(), *sender);
   if (!problem) return true;
-  const auto& why = *problem;
-  log_.write(event{severity::error, "replica_certificate_refused"}.with("replica", claims->name).with("message", why));
+  const auto& reason = *problem;
+  log_.write(
+      event{severity::error, "replica_certificate_refused"}.with("replica", sender->name).with("message", reason));
   // The refusal puts the reason into the peer's log as well.
   replication::refused refusal{.attempt = 0,
                                .reason = replication::refusal::asked_to_leave,
-                               .message = fmt::format("replica '{}' refuses: {}", options_.replica_name, why),
-                               .from = *claims};
+                               .message = fmt::format("replica '{}' refuses: {}", options_.replica_name, reason),
+                               .from = *sender};
   refusal.from.name = options_.replica_name;
   refusal.from.role =
       options_.replica_name == config::master_replica_name ? replication::role::master : replication::role::slave;
-  if (const auto* asked = std::get_if<replication::open>(&message)) {
-    refusal.attempt = asked->attempt;
+  if (const auto* request = std::get_if<replication::open>(&message)) {
+    refusal.attempt = request->attempt;
   } else if (!std::holds_alternative<replication::describe>(message)) {
     return false;
   }

@@ -86,7 +86,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
   /// Why the connection's certificate does not match the sender that the peer claims to be; nothing if it does.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
-                                                               const replication::self_description& claims) const;
+                                                               const replication::self_description& sender) const;
   void log_refused_question(const replica_link& link, const replication::refused& refusal);
 
   const Ice::CommunicatorPtr communicator_;
@@ -96,7 +96,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   registry::service* service_{nullptr};
   Ice::ObjectAdapterPtr
       bidirectional_adapter_;  ///< has no endpoints; takes requests on the connections that this replica opened
-  std::shared_ptr<Ice::ObjectPrx> own_;
+  std::shared_ptr<Ice::ObjectPrx> own_proxy_;
 
   mutable std::mutex mutex_;  // never held while the service or a proxy is called
   std::unordered_map<std::uint64_t, std::shared_ptr<replica_link>> links_;
@@ -111,7 +111,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   std::unordered_map<std::uint64_t, question> pending_questions_;  ///< by the peer that has not answered yet
   std::set<std::string> logged_failures_;                          ///< the failures of the last round
   std::string logged_refusal_;  ///< the last refusal in the log, which is not logged again
-  bool closed_{false};
+  bool is_closed_{false};
 };
 
 }  // namespace muster::ice
