@@ -24,9 +24,9 @@ using tests::store_content;
 
 /// Creates a database, commits the numbered test steps 1 to `steps`, and closes it.
 void make_database(const std::filesystem::path& directory, std::uint64_t steps) {
-  auto taken = data_directory::acquire(directory);
-  ASSERT_TRUE(taken) << taken.error().message;
-  auto store = lmdb_store::open(*taken, {});
+  auto owned = data_directory::acquire(directory);
+  ASSERT_TRUE(owned) << owned.error().message;
+  auto store = lmdb_store::open(*owned, {});
   ASSERT_TRUE(store) << store.error().message;
   for (std::uint64_t number = 1; number <= steps; ++number) {
     for (auto& step : tests::numbered_step(number)) {
@@ -36,9 +36,9 @@ void make_database(const std::filesystem::path& directory, std::uint64_t steps) 
 }
 
 store_content content_of(const std::filesystem::path& directory) {
-  auto taken = data_directory::acquire(directory);
-  EXPECT_TRUE(taken) << taken.error().message;
-  auto store = lmdb_store::open(*taken, {});
+  auto owned = data_directory::acquire(directory);
+  EXPECT_TRUE(owned) << owned.error().message;
+  auto store = lmdb_store::open(*owned, {});
   EXPECT_TRUE(store) << store.error().message;
   content_reader reader;
   EXPECT_TRUE((*store)->load(reader));
@@ -46,7 +46,7 @@ store_content content_of(const std::filesystem::path& directory) {
 }
 
 template <typename T>
-std::string sentence_of(const result<T>& outcome) {
+std::string message_of(const result<T>& outcome) {
   return outcome ? "it succeeded" : outcome.error().message;
 }
 
@@ -55,25 +55,25 @@ TEST(backup, of_a_database_being_written_is_its_state_at_one_instant) {
   child_process writer{{STORE_WRITER, (scratch.path() / "live").string()}};
   ASSERT_EQ(writer.read_line(), "ready");
   writer.write_line("steps 1000000");
-  std::uint64_t last = 0;
+  std::uint64_t previous = 0;
   for (int i = 0; i < 5; ++i) {
-    std::string acknowledged = writer.read_line().value_or("gone");
-    ASSERT_TRUE(acknowledged.starts_with("ack ")) << acknowledged;
-    const std::uint64_t before = std::stoull(acknowledged.substr(4));
+    std::string ack_line = writer.read_line().value_or("gone");
+    ASSERT_TRUE(ack_line.starts_with("ack ")) << ack_line;
+    const std::uint64_t acknowledged = std::stoull(ack_line.substr(4));
     const auto folder = scratch.path() / ("backup" + std::to_string(i));
-    const auto copied = backup_database(scratch.path() / "live", folder);
-    ASSERT_TRUE(copied) << copied.error().message;
-    EXPECT_EQ(*copied, std::filesystem::file_size(folder / "data.mdb"));
-    const store_content found = content_of(folder);
-    const std::uint64_t number = tests::last_step_in(found);
-    EXPECT_GE(number, before);
-    EXPECT_GE(number, last);
-    EXPECT_TRUE(found == content_after(number)) << "not the content after step " << number;
-    last = number;
+    const auto backup_bytes = backup_database(scratch.path() / "live", folder);
+    ASSERT_TRUE(backup_bytes) << backup_bytes.error().message;
+    EXPECT_EQ(*backup_bytes, std::filesystem::file_size(folder / "data.mdb"));
+    const store_content content = content_of(folder);
+    const std::uint64_t number = tests::last_step_in(content);
+    EXPECT_GE(number, acknowledged);
+    EXPECT_GE(number, previous);
+    EXPECT_TRUE(content == content_after(number)) << "not the content after step " << number;
+    previous = number;
   }
   content_reader reader;
   const auto checked = check_database(scratch.path() / "live", reader);
-  EXPECT_TRUE(checked) << sentence_of(checked);
+  EXPECT_TRUE(checked) << message_of(checked);
 }
 
 TEST(backup, can_be_restored_as_a_replicas_database) {
@@ -91,11 +91,11 @@ TEST(backup, overwrites_nothing) {
   make_database(scratch.path() / "db", 1);
   std::filesystem::create_directory(scratch.path() / "full");
   std::ofstream{scratch.path() / "full" / "letters"} << "dear";
-  const std::string full = (scratch.path() / "full").string();
-  EXPECT_EQ(sentence_of(backup_database(scratch.path() / "db", full)),
-            "'" + full + "' is not empty: a backup needs a new or empty directory");
-  EXPECT_EQ(sentence_of(restore_database(scratch.path() / "db", full)),
-            "'" + full + "' is not empty: a restored database needs a new or empty directory");
+  const std::string non_empty = (scratch.path() / "full").string();
+  EXPECT_EQ(message_of(backup_database(scratch.path() / "db", non_empty)),
+            "'" + non_empty + "' is not empty: a backup needs a new or empty directory");
+  EXPECT_EQ(message_of(restore_database(scratch.path() / "db", non_empty)),
+            "'" + non_empty + "' is not empty: a restored database needs a new or empty directory");
   make_database(scratch.path() / "other", 2);
   const auto refused = restore_database(scratch.path() / "db", scratch.path() / "other");
   ASSERT_FALSE(refused);
@@ -105,7 +105,7 @@ TEST(backup, overwrites_nothing) {
 
 TEST(backup, reports_a_missing_database) {
   const scratch_directory scratch;
-  EXPECT_EQ(sentence_of(backup_database(scratch.path() / "none", scratch.path() / "to")),
+  EXPECT_EQ(message_of(backup_database(scratch.path() / "none", scratch.path() / "to")),
             "there is no database in '" + (scratch.path() / "none").string() + "'");
   EXPECT_FALSE(std::filesystem::exists(scratch.path() / "to"));
 }
@@ -139,7 +139,7 @@ TEST(measure, counts_records_pages_and_the_log) {
 }
 
 TEST(check, passes_every_record_to_the_visitor_and_reports_the_visitors_errors) {
-  class finds_fault final : public replication::load_visitor {
+  class failing_visitor final : public replication::load_visitor {
     result<void> meta(byte_view) override { return {}; }
     result<void> row(std::uint8_t table, std::uint64_t key, byte_view) override {
       return key == 31 ? fail(errc::corrupt, "row {} of table {} is odd", key, table) : result<void>{};
@@ -148,15 +148,15 @@ TEST(check, passes_every_record_to_the_visitor_and_reports_the_visitors_errors) 
   };
   const scratch_directory scratch;
   make_database(scratch.path(), 31);
-  finds_fault visitor;
-  EXPECT_EQ(sentence_of(check_database(scratch.path(), visitor)), "row 31 of table 1 is odd");
+  failing_visitor visitor;
+  EXPECT_EQ(message_of(check_database(scratch.path(), visitor)), "row 31 of table 1 is odd");
 }
 
 TEST(check, finds_a_gap_in_the_log) {
   const scratch_directory scratch;
   {
-    auto taken = data_directory::acquire(scratch.path());
-    auto store = lmdb_store::open(*taken, {});
+    auto owned = data_directory::acquire(scratch.path());
+    auto store = lmdb_store::open(*owned, {});
     replication::commit step;
     for (const std::uint64_t number : {3U, 4U, 6U}) {
       step.log_append.push_back({replication::serial{number}, replication::shared_bytes{bytes{1}}});
@@ -164,7 +164,7 @@ TEST(check, finds_a_gap_in_the_log) {
     ASSERT_TRUE((*store)->commit(std::move(step)));
   }
   content_reader reader;
-  EXPECT_EQ(sentence_of(check_database(scratch.path(), reader)),
+  EXPECT_EQ(message_of(check_database(scratch.path(), reader)),
             "the log jumps from change 4 to 6: the changes between them are missing");
 }
 
@@ -177,20 +177,20 @@ TEST(check, survives_damaged_pages_and_reports_them) {
   const auto file = scratch.path() / "copy" / "data.mdb";
   const std::uint64_t pages = std::filesystem::file_size(file) / report->page_bytes;
   std::vector<char> page(report->page_bytes);
-  std::uint64_t reported = 0;
+  std::uint64_t detected_pages = 0;
   for (std::uint64_t number = 2; number < pages; ++number) {
-    const auto at = static_cast<std::streamoff>(number * page.size());
+    const auto offset = static_cast<std::streamoff>(number * page.size());
     std::fstream data{file, std::ios::in | std::ios::out | std::ios::binary};
-    data.seekg(at);
+    data.seekg(offset);
     data.read(page.data(), static_cast<std::streamsize>(page.size()));
-    const std::string rubbish(page.size(), '\x5a');
-    data.seekp(at).write(rubbish.data(), static_cast<std::streamsize>(rubbish.size())).flush();
+    const std::string garbage(page.size(), '\x5a');
+    data.seekp(offset).write(garbage.data(), static_cast<std::streamsize>(garbage.size())).flush();
     content_reader reader;
-    reported += check_database(scratch.path() / "copy", reader) ? 0U : 1U;
-    data.seekp(at).write(page.data(), static_cast<std::streamsize>(page.size())).flush();
+    detected_pages += check_database(scratch.path() / "copy", reader) ? 0U : 1U;
+    data.seekp(offset).write(page.data(), static_cast<std::streamsize>(page.size())).flush();
   }
   // Not every damaged page can be detected: pages in the middle of a long value have no structure.
-  EXPECT_GE(reported, 5U) << "of " << pages;
+  EXPECT_GE(detected_pages, 5U) << "of " << pages;
   content_reader reader;
   EXPECT_TRUE(check_database(scratch.path() / "copy", reader));
 }

@@ -21,10 +21,10 @@ constexpr const char* lock_name = "muster.lock";
 
 /// Names the holder of a lock for a message: "process <pid>" with the id in the lock file, or "another process" if the
 /// holder has not written its id yet.
-std::string owner_in(int fd) {
+std::string lock_owner(int fd) {
   std::array<char, 32> text{};
-  const ssize_t got = ::pread(fd, text.data(), text.size(), 0);
-  std::string_view line{text.data(), got > 0 ? static_cast<std::size_t>(got) : 0};
+  const ssize_t bytes_read = ::pread(fd, text.data(), text.size(), 0);
+  std::string_view line{text.data(), bytes_read > 0 ? static_cast<std::size_t>(bytes_read) : 0};
   line = line.substr(0, line.find('\n'));
   const bool is_number = !line.empty() && line.find_first_not_of("0123456789") == std::string_view::npos;
   return is_number ? fmt::format("process {}", line) : "another process";
@@ -52,7 +52,7 @@ result<file_descriptor> lock(const std::filesystem::path& directory) {
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK) {
       return fail(errc::locked, "the database directory '{}' is in use by {}: each replica needs its own directory",
-                  directory.string(), owner_in(fd.get()));
+                  directory.string(), lock_owner(fd.get()));
     }
     return fail(errc::io_error, "cannot lock '{}': {}", name.string(), system_message(errno));
   }
@@ -69,19 +69,19 @@ result<file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
   const std::filesystem::path name = directory / "icedb.lock";
   file_descriptor fd{::open(name.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, lock_mode)};
   if (!fd) return failure_to(fmt::format("open the lock file '{}'", name.string()), errno);
-  struct flock whole {};
-  whole.l_type = F_RDLCK;
-  if (::fcntl(fd.get(), F_OFD_SETLK, &whole) == 0) return fd;
+  struct flock whole_file {};
+  whole_file.l_type = F_RDLCK;
+  if (::fcntl(fd.get(), F_OFD_SETLK, &whole_file) == 0) return fd;
   if (errno != EAGAIN && errno != EACCES) return failure_to(fmt::format("lock '{}'", name.string()), errno);
   return fail(errc::locked, "the database directory '{}' is in use by a stock icegridregistry ({}); stop it first",
-              directory.string(), owner_in(fd.get()));
+              directory.string(), lock_owner(fd.get()));
 }
 
 /// Creates the directory if its parent exists. Returns whether the directory existed before.
 result<bool> make_directory(const std::filesystem::path& path) {
-  struct stat found {};
-  if (::stat(path.c_str(), &found) == 0) {
-    if (!S_ISDIR(found.st_mode)) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) == 0) {
+    if (!S_ISDIR(status.st_mode)) {
       return fail(errc::invalid_argument, "'{}' is a file, but the database needs a directory", path.string());
     }
     return true;
@@ -89,7 +89,7 @@ result<bool> make_directory(const std::filesystem::path& path) {
   if (errno != ENOENT) return failure_to(fmt::format("access the database directory '{}'", path.string()), errno);
   const std::filesystem::path parent = path.has_parent_path() ? path.parent_path() : std::filesystem::path{"."};
   if (::mkdir(path.c_str(), directory_mode) != 0) {
-    if (errno == ENOENT && ::stat(parent.c_str(), &found) != 0) {
+    if (errno == ENOENT && ::stat(parent.c_str(), &status) != 0) {
       return fail(errc::invalid_argument,
                   "cannot create the database directory '{}': its parent '{}' does not exist; create it first",
                   path.string(), parent.string());
@@ -100,7 +100,7 @@ result<bool> make_directory(const std::filesystem::path& path) {
   return false;
 }
 
-result<void> refuse_foreign_database(const std::filesystem::path& path) {
+result<void> check_not_foreign(const std::filesystem::path& path) {
   auto probe = probe_database(path);
   if (!probe) return fail(std::move(probe).error());
   if (probe->kind != database_kind::none && probe->kind != database_kind::muster) {
@@ -115,20 +115,20 @@ result<data_directory> data_directory::acquire(const std::filesystem::path& dire
   // "db/" means "db".
   const std::filesystem::path path = directory.has_filename() ? directory : directory.parent_path();
   if (path.empty()) return fail(errc::invalid_argument, "the database directory has no name");
-  auto was_there = make_directory(path);
-  if (!was_there) return fail(std::move(was_there).error());
+  auto existed = make_directory(path);
+  if (!existed) return fail(std::move(existed).error());
   // A directory without our lock file may belong to another program. It is examined before a lock file is created in
   // it. A directory of ours is examined only under the lock, because its owner may be writing to the database.
-  const bool is_ours = *was_there && ::access((path / lock_name).c_str(), F_OK) == 0;
-  if (*was_there && !is_ours) {
-    if (auto fit = refuse_foreign_database(path); !fit) return fail(std::move(fit).error());
+  const bool is_ours = *existed && ::access((path / lock_name).c_str(), F_OK) == 0;
+  if (*existed && !is_ours) {
+    if (auto checked = check_not_foreign(path); !checked) return fail(std::move(checked).error());
   }
   auto locked = lock(path);
   if (!locked) return fail(std::move(locked).error());
   auto stock_lock = lock_out_stock(path);
   if (!stock_lock) return fail(std::move(stock_lock).error());
   if (is_ours) {
-    if (auto fit = refuse_foreign_database(path); !fit) return fail(std::move(fit).error());
+    if (auto checked = check_not_foreign(path); !checked) return fail(std::move(checked).error());
   }
   return data_directory{path, std::move(*locked), std::move(*stock_lock)};
 }

@@ -26,7 +26,7 @@ std::filesystem::path data_file(const std::filesystem::path& directory) { return
 /// Checks for tables that every database of icegridregistry 3.7 has from its first start.
 bool has_stock_tables(const std::vector<std::string>& names) {
   return std::ranges::all_of(std::initializer_list<const char*>{"adapters", "applications", "objects", "serials"},
-                             [&names](const char* wanted) { return std::ranges::find(names, wanted) != names.end(); });
+                             [&names](const char* name) { return std::ranges::find(names, name) != names.end(); });
 }
 
 /// A record of the meta table, if there is one. The view is valid until the transaction ends.
@@ -78,29 +78,29 @@ result<database_probe> examine(MDB_txn* txn, const std::filesystem::path& direct
 /// LMDB reads the file through a memory map. If the file is too short, reading ends the process with SIGBUS instead of
 /// an error. So the length is checked first.
 result<void> check_length(const lmdb::environment& env, const std::filesystem::path& directory) {
-  struct stat found {};
-  if (::fstat(env.file(), &found) != 0) {
+  struct stat file_status {};
+  if (::fstat(env.file(), &file_status) != 0) {
     return storage_failure(errno, fmt::format("cannot read '{}'", data_file(directory).string()));
   }
-  const std::uint64_t wanted = env.high_water_pages() * env.page_bytes();
-  if (static_cast<std::uint64_t>(found.st_size) < wanted) {
+  const std::uint64_t needed_bytes = env.high_water_pages() * env.page_bytes();
+  if (static_cast<std::uint64_t>(file_status.st_size) < needed_bytes) {
     return fail(errc::corrupt,
                 "'{}' is truncated: it has {} bytes, but its database needs {}; restore a backup (muster db restore)",
-                data_file(directory).string(), found.st_size, wanted);
+                data_file(directory).string(), file_status.st_size, needed_bytes);
   }
   return {};
 }
 
-/// Passes every record of a table with numeric keys to `take`.
-template <typename Take>
-result<void> for_each_record(MDB_txn* txn, const std::string& name, Take take) {
+/// Passes every record of a table with numeric keys to `visit`.
+template <typename Visit>
+result<void> for_each_record(MDB_txn* txn, const std::string& name, Visit visit) {
   MDB_dbi table = 0;
-  lmdb::cursor at;
+  lmdb::cursor cursor;
   int status = mdb_dbi_open(txn, name.c_str(), MDB_INTEGERKEY, &table);
-  if (status == 0) status = at.open(txn, table);
+  if (status == 0) status = cursor.open(txn, table);
   MDB_val key{};
   MDB_val value{};
-  if (status == 0) status = at.move(key, value, MDB_FIRST);
+  if (status == 0) status = cursor.move(key, value, MDB_FIRST);
   while (status == 0) {
     std::uint64_t number = 0;
     if (key.mv_size != sizeof number) {
@@ -108,8 +108,8 @@ result<void> for_each_record(MDB_txn* txn, const std::string& name, Take take) {
                   sizeof number);
     }
     std::memcpy(&number, key.mv_data, sizeof number);
-    if (auto taken = take(number, lmdb::view_of(value)); !taken) return taken;
-    status = at.move(key, value, MDB_NEXT);
+    if (auto visited = visit(number, lmdb::view_of(value)); !visited) return visited;
+    status = cursor.move(key, value, MDB_NEXT);
   }
   return status == MDB_NOTFOUND ? result<void>{}
                                 : lmdb::failure(status, fmt::format("cannot read the database's table '{}'", name));
@@ -117,15 +117,15 @@ result<void> for_each_record(MDB_txn* txn, const std::string& name, Take take) {
 
 /// The names of the tables that hold the rows of `generation`, by table number. database_format.hpp explains
 /// generations.
-result<std::map<std::uint8_t, std::string>> present_tables(MDB_txn* txn, std::uint64_t generation) {
+result<std::map<std::uint8_t, std::string>> row_tables(MDB_txn* txn, std::uint64_t generation) {
   std::vector<std::string> names;
   if (const int status = lmdb::environment::list_tables(txn, names); status != 0) {
     return lmdb::failure(status, "cannot list the database's tables");
   }
   std::map<std::uint8_t, std::string> out;
   for (std::string& name : names) {
-    const auto rows = format::parse_rows_table(name);
-    if (rows && rows->generation == generation) out.emplace(rows->table, std::move(name));
+    const auto parsed = format::parse_rows_table(name);
+    if (parsed && parsed->generation == generation) out.emplace(parsed->table, std::move(name));
   }
   return out;
 }
@@ -158,8 +158,8 @@ int write_new_database(lmdb::environment& env) {
 }  // namespace
 
 result<database_probe> probe_database(const std::filesystem::path& directory) {
-  struct stat found {};
-  if (::stat(data_file(directory).c_str(), &found) != 0) {
+  struct stat file_status {};
+  if (::stat(data_file(directory).c_str(), &file_status) != 0) {
     if (errno == ENOENT) return database_probe{};
     if (errno == EACCES) {
       return fail(errc::invalid_argument, "cannot access the database directory '{}': {}", directory.string(),
@@ -167,7 +167,7 @@ result<database_probe> probe_database(const std::filesystem::path& directory) {
     }
     return storage_failure(errno, fmt::format("cannot access '{}'", data_file(directory).string()));
   }
-  if (found.st_size == 0) {
+  if (file_status.st_size == 0) {
     return database_probe{
         database_kind::foreign,
         fmt::format("'{}' is empty, but muster never writes an empty file, so its content is lost. Restore a backup "
@@ -185,44 +185,45 @@ result<database_probe> probe_database(const std::filesystem::path& directory) {
     }
     return fail(std::move(env).error());
   }
-  if (auto complete = check_length(*env, directory); !complete) return fail(std::move(complete).error());
+  if (auto checked = check_length(*env, directory); !checked) return fail(std::move(checked).error());
   auto txn = begin_read(*env, directory);
   return txn ? examine(txn->get(), directory) : fail(std::move(txn).error());
 }
 
 result<void> create_database_if_missing(const std::filesystem::path& directory) {
   const std::filesystem::path final_name = data_file(directory);
-  struct stat found {};
-  if (::stat(final_name.c_str(), &found) == 0 && found.st_size > 0) return {};
-  std::filesystem::path name = final_name;
-  name += ".new";
-  std::filesystem::path lock = name;
-  lock += "-lock";
-  ::unlink(name.c_str());
-  ::unlink(lock.c_str());
-  auto made = [&]() -> result<void> {
+  struct stat file_status {};
+  if (::stat(final_name.c_str(), &file_status) == 0 && file_status.st_size > 0) return {};
+  std::filesystem::path temp_name = final_name;
+  temp_name += ".new";
+  std::filesystem::path lock_file = temp_name;
+  lock_file += "-lock";
+  ::unlink(temp_name.c_str());
+  ::unlink(lock_file.c_str());
+  auto created = [&]() -> result<void> {
     auto env = lmdb::environment::open(
-        name, {.map_bytes = new_database_map_bytes, .single_file = true, .tables_max = database_format::tables_max});
+        temp_name,
+        {.map_bytes = new_database_map_bytes, .single_file = true, .tables_max = database_format::tables_max});
     if (!env) return fail(std::move(env).error());
     if (const int status = write_new_database(*env); status != 0) {
       return lmdb::failure(status, fmt::format("cannot create a database in '{}'", directory.string()));
     }
     return {};
   }();
-  ::unlink(lock.c_str());
-  if (!made) {
-    ::unlink(name.c_str());
-    return made;
+  ::unlink(lock_file.c_str());
+  if (!created) {
+    ::unlink(temp_name.c_str());
+    return created;
   }
-  if (auto synced = sync_file(name); !synced) return synced;
-  if (::rename(name.c_str(), final_name.c_str()) != 0) {
+  if (auto synced = sync_file(temp_name); !synced) return synced;
+  if (::rename(temp_name.c_str(), final_name.c_str()) != 0) {
     return storage_failure(errno, fmt::format("cannot create '{}'", final_name.string()));
   }
   return sync_directory(directory);
 }
 
 result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesystem::path& directory) {
-  if (auto complete = check_length(env, directory); !complete) return fail(std::move(complete).error());
+  if (auto checked = check_length(env, directory); !checked) return fail(std::move(checked).error());
   auto txn = begin_read(env, directory);
   if (!txn) return fail(std::move(txn).error());
   auto probe = examine(txn->get(), directory);
@@ -257,17 +258,17 @@ result<void> read_database(lmdb::environment& env, const std::filesystem::path& 
   auto state = find_meta(txn->get(), format::state_key);
   if (!state) return fail(std::move(state).error());
   if (*state) {
-    if (auto taken = visitor.meta(**state); !taken) return taken;
+    if (auto visited = visitor.meta(**state); !visited) return visited;
   }
   auto generation = generation_in(txn->get(), directory);
   if (!generation) return fail(std::move(generation).error());
-  auto tables = present_tables(txn->get(), *generation);
+  auto tables = row_tables(txn->get(), *generation);
   if (!tables) return fail(std::move(tables).error());
   for (const auto& [table, name] : *tables) {
-    const auto take = [&visitor, number = table](std::uint64_t key, byte_view value) {
+    const auto visit = [&visitor, number = table](std::uint64_t key, byte_view value) {
       return visitor.row(number, key, value);
     };
-    if (auto read = for_each_record(txn->get(), name, take); !read) return read;
+    if (auto read = for_each_record(txn->get(), name, visit); !read) return read;
   }
   return for_each_record(txn->get(), format::log_table, [&visitor](std::uint64_t number, byte_view change) {
     return visitor.log(replication::serial{number}, change);

@@ -14,8 +14,8 @@ constexpr std::string_view rows_prefix = "rows-";
 
 template <typename Number>
 bool parse_number(std::string_view text, Number& out) {
-  const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return problem == std::errc{} && end == text.data() + text.size();
+  const auto [end, status] = std::from_chars(text.data(), text.data() + text.size(), out);
+  return status == std::errc{} && end == text.data() + text.size();
 }
 
 }  // namespace
@@ -30,9 +30,9 @@ bytes encode_format() {
 result<std::uint64_t> decode_format(byte_view record) {
   // Ignores further bytes, because a later version may add fields after the number.
   byte_reader in{record};
-  const std::string_view found = in.string();
+  const std::string_view text = in.string();
   const std::uint64_t number = in.size();
-  if (in.failed() || found != magic) return fail(errc::corrupt, "the database's format record is not readable");
+  if (in.failed() || text != magic) return fail(errc::corrupt, "the database's format record is not readable");
   return number;
 }
 
@@ -45,7 +45,8 @@ bytes encode_generation(std::uint64_t generation) {
 result<std::uint64_t> decode_generation(byte_view record) {
   byte_reader in{record};
   const std::uint64_t generation = in.u64();
-  if (auto read = in.finish("the database's generation record"); !read) return fail(std::move(read).error());
+  if (auto finished = in.finish("the database's generation record"); !finished)
+    return fail(std::move(finished).error());
   return generation;
 }
 

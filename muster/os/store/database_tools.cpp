@@ -39,7 +39,7 @@ result<lmdb::environment> open_for_reading(const std::filesystem::path& director
   auto env = lmdb::environment::open(
       directory, {.read_only = true, .without_lock_file = !has_lock, .tables_max = database_format::tables_max});
   if (!env) return fail(std::move(env).error());
-  if (auto fit = read_generation(*env, directory); !fit) return fail(std::move(fit).error());
+  if (auto generation = read_generation(*env, directory); !generation) return fail(std::move(generation).error());
   return env;
 }
 
@@ -53,28 +53,29 @@ class checking_visitor final : public replication::load_visitor {
     return next_.row(table, key, value);
   }
   result<void> log(replication::serial number, byte_view change) override {
-    if (last_ && number.value() != *last_ + 1) {
-      return fail(errc::corrupt, "the log jumps from change {} to {}: the changes between them are missing", *last_,
-                  number);
+    if (last_serial_ && number.value() != *last_serial_ + 1) {
+      return fail(errc::corrupt, "the log jumps from change {} to {}: the changes between them are missing",
+                  *last_serial_, number);
     }
-    last_ = number.value();
+    last_serial_ = number.value();
     return next_.log(number, change);
   }
 
  private:
   replication::load_visitor& next_;
-  std::optional<std::uint64_t> last_;
+  std::optional<std::uint64_t> last_serial_;
 };
 
 std::uint64_t pages_of(const MDB_stat& stat) noexcept {
   return stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
 }
 
-std::uint64_t number_at(lmdb::cursor& at, MDB_cursor_op end) noexcept {
+std::uint64_t number_at(lmdb::cursor& cursor, MDB_cursor_op position) noexcept {
   MDB_val key{};
   MDB_val value{};
   std::uint64_t number = 0;
-  if (at.move(key, value, end) == 0 && key.mv_size == sizeof number) std::memcpy(&number, key.mv_data, sizeof number);
+  if (cursor.move(key, value, position) == 0 && key.mv_size == sizeof number)
+    std::memcpy(&number, key.mv_data, sizeof number);
   return number;
 }
 
@@ -99,10 +100,10 @@ int count_pages(MDB_txn* txn, database_report& out) {
     used += pages_of(stat);
     out.tables.push_back({name, stat.ms_entries, pages_of(stat)});
     if (name == database_format::log_table) {
-      lmdb::cursor at;
-      if (status = at.open(txn, table); status != 0) return status;
-      out.log_first = number_at(at, MDB_FIRST);
-      out.log_last = number_at(at, MDB_LAST);
+      lmdb::cursor cursor;
+      if (status = cursor.open(txn, table); status != 0) return status;
+      out.log_first = number_at(cursor, MDB_FIRST);
+      out.log_last = number_at(cursor, MDB_LAST);
     }
   }
   out.pages_used = used;
@@ -115,16 +116,16 @@ bool is_lock_file(const std::filesystem::path& name) {
   return name == "muster.lock" || name == "icedb.lock" || name == "lock.mdb";
 }
 
-result<void> expect_empty(const std::filesystem::path& directory, std::string_view purpose) {
-  std::error_code problem;
-  if (!std::filesystem::exists(directory, problem)) return {};
-  for (const auto& entry : std::filesystem::directory_iterator{directory, problem}) {
+result<void> check_empty(const std::filesystem::path& directory, std::string_view purpose) {
+  std::error_code failure;
+  if (!std::filesystem::exists(directory, failure)) return {};
+  for (const auto& entry : std::filesystem::directory_iterator{directory, failure}) {
     if (!is_lock_file(entry.path().filename())) {
       return fail(errc::already_exists, "'{}' is not empty: {} needs a new or empty directory", directory.string(),
                   purpose);
     }
   }
-  if (problem) return fail(errc::invalid_argument, "cannot list '{}': {}", directory.string(), problem.message());
+  if (failure) return fail(errc::invalid_argument, "cannot list '{}': {}", directory.string(), failure.message());
   return {};
 }
 
@@ -153,26 +154,26 @@ int copy_to(lmdb::environment& env, int fd, unsigned flags) {
 /// durable.
 result<std::uint64_t> copy_database(lmdb::environment& env, const std::filesystem::path& to) {
   const std::filesystem::path final_name = to / "data.mdb";
-  const std::filesystem::path name = to / "data.mdb.new";
-  const auto describe = [&name] { return fmt::format("cannot write the copy '{}'", name.string()); };
-  const file_descriptor out{::open(name.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, file_mode)};
+  const std::filesystem::path temp_name = to / "data.mdb.new";
+  const auto describe = [&temp_name] { return fmt::format("cannot write the copy '{}'", temp_name.string()); };
+  const file_descriptor out{::open(temp_name.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, file_mode)};
   if (!out) return storage_failure(errno, describe());
   int status = copy_to(env, out.get(), MDB_CP_COMPACT);
   if (status == MDB_INCOMPATIBLE) {
     // LMDB cannot compact a database with lost pages (neither in use nor listed as free), so this copies page by page.
     status = copy_to(env, out.get(), 0);
   }
-  struct stat found {};
-  if (status == 0 &&
-      (::fsync(out.get()) != 0 || ::fstat(out.get(), &found) != 0 || ::rename(name.c_str(), final_name.c_str()) != 0)) {
+  struct stat file_status {};
+  if (status == 0 && (::fsync(out.get()) != 0 || ::fstat(out.get(), &file_status) != 0 ||
+                      ::rename(temp_name.c_str(), final_name.c_str()) != 0)) {
     status = errno;
   }
   if (status != 0) {
-    ::unlink(name.c_str());
+    ::unlink(temp_name.c_str());
     return lmdb::failure(status, describe());
   }
   if (auto synced = sync_directory(to); !synced) return fail(std::move(synced).error());
-  return static_cast<std::uint64_t>(found.st_size);
+  return static_cast<std::uint64_t>(file_status.st_size);
 }
 
 }  // namespace
@@ -183,17 +184,17 @@ result<database_report> measure_database(const std::filesystem::path& directory)
   database_report out;
   lmdb::transaction txn;
   int status = env->begin_read(txn);
-  const std::uint64_t reached = env->high_water_pages();
+  const std::uint64_t high_water = env->high_water_pages();
   if (status == 0) status = count_pages(txn.get(), out);
   txn.abort();
   if (status != 0) return lmdb::failure(status, fmt::format("cannot read the database in '{}'", directory.string()));
-  struct stat found {};
-  out.file_bytes = ::fstat(env->file(), &found) == 0 ? static_cast<std::uint64_t>(found.st_size) : 0;
+  struct stat file_status {};
+  out.file_bytes = ::fstat(env->file(), &file_status) == 0 ? static_cast<std::uint64_t>(file_status.st_size) : 0;
   out.format = database_format::version;
   out.commits = env->last_transaction();
   out.page_bytes = env->page_bytes();
   out.map_bytes = env->map_bytes();
-  out.pages_lost = reached - std::min(reached, out.pages_used + out.pages_free);
+  out.pages_lost = high_water - std::min(high_water, out.pages_used + out.pages_free);
   const auto state = read_record(*env, directory, database_format::state_key);
   if (!state) return fail(state.error());
   out.state = state->value_or(bytes{});
@@ -210,8 +211,8 @@ result<void> visit_database(const std::filesystem::path& directory, replication:
 
 result<database_report> check_database(const std::filesystem::path& directory, replication::load_visitor& visitor) {
   auto checked = run_in_child(fmt::format("reading the database in '{}'", directory.string()), [&]() -> result<void> {
-    checking_visitor all{visitor};
-    return visit_database(directory, all);
+    checking_visitor checker{visitor};
+    return visit_database(directory, checker);
   });
   if (!checked) return fail(std::move(checked).error());
   return measure_database(directory);
@@ -220,7 +221,7 @@ result<database_report> check_database(const std::filesystem::path& directory, r
 result<std::uint64_t> backup_database(const std::filesystem::path& database, const std::filesystem::path& folder) {
   auto env = open_for_reading(database);
   if (!env) return fail(std::move(env).error());
-  auto ready = expect_empty(folder, "a backup");
+  auto ready = check_empty(folder, "a backup");
   if (ready) ready = make_target_directory(folder);
   return ready ? copy_database(*env, folder) : fail(std::move(ready).error());
 }
@@ -228,21 +229,21 @@ result<std::uint64_t> backup_database(const std::filesystem::path& database, con
 result<std::uint64_t> restore_database(const std::filesystem::path& folder, const std::filesystem::path& database) {
   auto env = open_for_reading(folder);
   if (!env) return fail(std::move(env).error());
-  if (auto ready = expect_empty(database, "a restored database"); !ready) return fail(std::move(ready).error());
+  if (auto ready = check_empty(database, "a restored database"); !ready) return fail(std::move(ready).error());
   auto owned = data_directory::acquire(database);
   return owned ? copy_database(*env, owned->path()) : fail(std::move(owned).error());
 }
 
 file_owner owner_for(const std::filesystem::path& directory) {
-  std::filesystem::path place = std::filesystem::absolute(directory).lexically_normal();
-  if (!place.has_filename()) {
-    place = place.parent_path();  // The path ended with a slash.
+  std::filesystem::path path = std::filesystem::absolute(directory).lexically_normal();
+  if (!path.has_filename()) {
+    path = path.parent_path();  // The path ended with a slash.
   }
-  struct stat found {};
-  if (::stat(place.c_str(), &found) != 0 && ::stat(place.parent_path().c_str(), &found) != 0) {
+  struct stat file_status {};
+  if (::stat(path.c_str(), &file_status) != 0 && ::stat(path.parent_path().c_str(), &file_status) != 0) {
     return {::geteuid(), ::getegid()};
   }
-  return {found.st_uid, found.st_gid};
+  return {file_status.st_uid, file_status.st_gid};
 }
 
 void set_owner(const file_owner& owner, const std::filesystem::path& directory) {

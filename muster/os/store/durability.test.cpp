@@ -34,17 +34,17 @@ class faulty_disk {
   faulty_disk() : root_{std::filesystem::canonical(scratch_.path())} { std::filesystem::create_directory(data()); }
 
   [[nodiscard]] std::filesystem::path data() const { return root_ / "data"; }
-  [[nodiscard]] std::filesystem::path survivors() const { return root_ / "survivors"; }
+  [[nodiscard]] std::filesystem::path surviving_data() const { return root_ / "survivors"; }
   [[nodiscard]] std::filesystem::path file(const std::string& name) const { return root_ / name; }
 
-  [[nodiscard]] std::map<std::string, std::string> environment(std::map<std::string, std::string> more) const {
-    more["LD_PRELOAD"] = POWER_CUT_SHIM;
-    more["POWER_CUT_DIR"] = data().string();
-    more["POWER_CUT_SHADOW"] = survivors().string();
+  [[nodiscard]] std::map<std::string, std::string> environment(std::map<std::string, std::string> variables) const {
+    variables["LD_PRELOAD"] = POWER_CUT_SHIM;
+    variables["POWER_CUT_DIR"] = data().string();
+    variables["POWER_CUT_SHADOW"] = surviving_data().string();
     // The preloaded library is loaded before AddressSanitizer's own. By default the sanitizer refuses that order.
     const char* const asan = std::getenv("ASAN_OPTIONS");
-    more["ASAN_OPTIONS"] = std::string{asan == nullptr ? "" : asan} + ":verify_asan_link_order=0:detect_leaks=0";
-    return more;
+    variables["ASAN_OPTIONS"] = std::string{asan == nullptr ? "" : asan} + ":verify_asan_link_order=0:detect_leaks=0";
+    return variables;
   }
 
   [[nodiscard]] std::vector<std::string> writer(int map_limit_mib = 256) const {
@@ -53,8 +53,8 @@ class faulty_disk {
 
   void set_space(std::uint64_t bytes) const { std::ofstream{file("space")} << bytes; }
 
-  void begin_again() const {
-    for (const auto& path : {data(), survivors()}) {
+  void reset() const {
+    for (const auto& path : {data(), surviving_data()}) {
       std::filesystem::remove_all(path);
     }
     std::filesystem::create_directory(data());
@@ -67,14 +67,14 @@ class faulty_disk {
 
 /// The content of the store in the directory. Also commits one more step, to check that the store still works.
 result<store_content> content_of(const std::filesystem::path& directory) {
-  auto taken = data_directory::acquire(directory);
-  if (!taken) return fail(std::move(taken).error());
-  auto store = lmdb_store::open(*taken, {});
+  auto owned = data_directory::acquire(directory);
+  if (!owned) return fail(std::move(owned).error());
+  auto store = lmdb_store::open(*owned, {});
   if (!store) return fail(std::move(store).error());
   tests::content_reader reader;
   if (auto loaded = (*store)->load(reader); !loaded) return fail(std::move(loaded).error());
   for (auto& step : tests::numbered_step(tests::last_step_in(reader.content()) + 1)) {
-    if (auto done = (*store)->commit(std::move(step)); !done) return fail(std::move(done).error());
+    if (auto committed = (*store)->commit(std::move(step)); !committed) return fail(std::move(committed).error());
   }
   return reader.content();
 }
@@ -90,83 +90,84 @@ std::uint64_t last_acknowledged(const std::vector<std::string>& lines) {
 
 /// Expects the content after the last acknowledged step, or after the next one, which may have been in progress. `next`
 /// becomes the number of the step that the check itself committed.
-void expect_intact(const std::filesystem::path& directory, std::uint64_t acknowledged, const std::string& when,
+void expect_intact(const std::filesystem::path& directory, std::uint64_t acknowledged, const std::string& context,
                    std::uint64_t* next = nullptr) {
-  const auto found = content_of(directory);
-  ASSERT_TRUE(found) << when << ": " << found.error().message;
-  const std::uint64_t last = tests::last_step_in(*found);
-  ASSERT_GE(last, acknowledged) << when << ": an acknowledged step is lost";
-  ASSERT_LE(last, acknowledged + 1) << when;
-  ASSERT_TRUE(*found == tests::content_after(last)) << when << ": the content is not that after step " << last;
+  const auto content = content_of(directory);
+  ASSERT_TRUE(content) << context << ": " << content.error().message;
+  const std::uint64_t last = tests::last_step_in(*content);
+  ASSERT_GE(last, acknowledged) << context << ": an acknowledged step is lost";
+  ASSERT_LE(last, acknowledged + 1) << context;
+  ASSERT_TRUE(*content == tests::content_after(last)) << context << ": the content is not that after step " << last;
   if (next != nullptr) *next = last + 1;
 }
 
 constexpr int steps_until_cut = 19;
 /// Sanitizers are slow, so with them only every n-th disk event (a write or a sync) is tested. A commit has five
 /// events, so n must not be a multiple of five: the test would then hit the same event of each commit.
-constexpr std::uint64_t events_at_a_time = tests::threads_sanitized ? 14 : tests::sanitized ? 4 : 1;
+constexpr std::uint64_t event_stride = tests::threads_sanitized ? 14 : tests::sanitized ? 4 : 1;
 
 /// Cuts the power before a writer's first disk event, then before the second event of a new writer, and so on, until a
 /// writer finishes without a cut.
-void cut_everywhere(std::uint64_t seed_factor) {
-  const faulty_disk place;
-  std::uint64_t events = 1;
-  for (;; events += events_at_a_time) {
-    place.begin_again();
-    child_process writer{place.writer(), place.environment({{"POWER_CUT_AT", std::to_string(events)},
-                                                            {"POWER_CUT_SEED", std::to_string(events * seed_factor)}})};
+void cut_at_every_event(std::uint64_t seed_factor) {
+  const faulty_disk disk;
+  std::uint64_t cut_event = 1;
+  for (;; cut_event += event_stride) {
+    disk.reset();
+    child_process writer{disk.writer(),
+                         disk.environment({{"POWER_CUT_AT", std::to_string(cut_event)},
+                                           {"POWER_CUT_SEED", std::to_string(cut_event * seed_factor)}})};
     writer.write_line("steps " + std::to_string(steps_until_cut));
     writer.close_input();
     const std::uint64_t acknowledged = last_acknowledged(writer.read_all_lines());
-    const int ended = writer.wait();
-    expect_intact(place.survivors(), acknowledged, "cut before event " + std::to_string(events));
+    const int wait_status = writer.wait();
+    expect_intact(disk.surviving_data(), acknowledged, "cut before event " + std::to_string(cut_event));
     if (testing::Test::HasFatalFailure()) return;
-    if (WIFEXITED(ended)) {
-      ASSERT_EQ(WEXITSTATUS(ended), 0);
+    if (WIFEXITED(wait_status)) {
+      ASSERT_EQ(WEXITSTATUS(wait_status), 0);
       break;
     }
-    ASSERT_EQ(WTERMSIG(ended), SIGKILL);
+    ASSERT_EQ(WTERMSIG(wait_status), SIGKILL);
   }
-  EXPECT_GT(events, 4U * steps_until_cut) << "a commit has several writes and syncs, but the shim saw fewer";
+  EXPECT_GT(cut_event, 4U * steps_until_cut) << "a commit has several writes and syncs, but the shim saw fewer";
 }
 
-TEST(a_power_cut_at_any_event, loses_no_acknowledged_step_when_only_synced_writes_survive) { cut_everywhere(0); }
+TEST(a_power_cut_at_any_event, loses_no_acknowledged_step_when_only_synced_writes_survive) { cut_at_every_event(0); }
 
 TEST(a_power_cut_at_any_event, loses_no_acknowledged_step_when_some_unsynced_writes_survive_too) {
-  cut_everywhere(0x51ed2701);
+  cut_at_every_event(0x51ed2701);
 }
 
 TEST(a_power_cut, of_a_disk_whose_syncs_do_nothing_loses_steps) {
   // This proves that the tests above can fail.
-  const faulty_disk place;
+  const faulty_disk disk;
   {
-    child_process writer{place.writer(), place.environment({})};
+    child_process writer{disk.writer(), disk.environment({})};
     writer.write_line("steps 3");
     writer.close_input();
     EXPECT_EQ(last_acknowledged(writer.read_all_lines()), 3U);
     EXPECT_EQ(writer.wait(), 0);
   }
-  std::filesystem::copy(place.survivors(), place.file("honest"));
-  EXPECT_EQ(tests::last_step_in(content_of(place.file("honest")).value()), 3U);
+  std::filesystem::copy(disk.surviving_data(), disk.file("honest"));
+  EXPECT_EQ(tests::last_step_in(content_of(disk.file("honest")).value()), 3U);
   {
-    child_process writer{place.writer(), place.environment({{"POWER_CUT_LIES", "1"}})};
+    child_process writer{disk.writer(), disk.environment({{"POWER_CUT_LIES", "1"}})};
     writer.write_line("steps 3");
     writer.close_input();
     EXPECT_EQ(last_acknowledged(writer.read_all_lines()), 6U);
     EXPECT_EQ(writer.wait(), 0);
   }
-  const auto found = content_of(place.survivors());
-  EXPECT_FALSE(found && *found == tests::content_after(6)) << "the disk has kept writes that were not synced";
+  const auto content = content_of(disk.surviving_data());
+  EXPECT_FALSE(content && *content == tests::content_after(6)) << "the disk has kept writes that were not synced";
 }
 
 TEST(a_kill_at_any_instant, loses_no_acknowledged_step) {
-  const faulty_disk place;
+  const faulty_disk disk;
   prng random{20};
   std::uint64_t last = 0;
   for (int round = 0; round < 25; ++round) {
     std::vector<std::string> lines;
     {
-      child_process writer{place.writer()};
+      child_process writer{disk.writer()};
       writer.write_line("steps 1000000");
       // Kills the writer after some answers, most often during the next commit.
       for (std::uint64_t answers = random.below(20); answers > 0; --answers) {
@@ -179,7 +180,7 @@ TEST(a_kill_at_any_instant, loses_no_acknowledged_step) {
       EXPECT_EQ(WTERMSIG(writer.wait()), SIGKILL);
     }
     const std::uint64_t acknowledged = std::max(last, last_acknowledged(lines));
-    expect_intact(place.data(), acknowledged, "kill number " + std::to_string(round), &last);
+    expect_intact(disk.data(), acknowledged, "kill number " + std::to_string(round), &last);
     if (HasFatalFailure()) return;
   }
   EXPECT_GT(last, 50U);
@@ -196,50 +197,50 @@ void expect_steps(child_process& writer, int first, int last) {
   ASSERT_EQ(writer.read_line(), "done " + std::to_string(last - first + 1));
 }
 
-enum class deletions { are_taken, may_be_refused };
+enum class deletions { are_accepted, may_be_refused };
 
 /// Fills the disk, deletes rows while it is full, and then adds space. `disk_options` are environment variables that
 /// select the kind of disk.
 void fill_the_disk(std::map<std::string, std::string> disk_options, deletions on_full_disk) {
-  const faulty_disk place;
-  place.set_space(6'000'000);
-  disk_options["POWER_CUT_SPACE"] = place.file("space").string();
-  child_process writer{place.writer(), place.environment(std::move(disk_options))};
+  const faulty_disk disk;
+  disk.set_space(6'000'000);
+  disk_options["POWER_CUT_SPACE"] = disk.file("space").string();
+  child_process writer{disk.writer(), disk.environment(std::move(disk_options))};
   ASSERT_EQ(writer.read_line(), "ready");
   expect_steps(writer, 1, 5);
 
   writer.write_line("fill 3000");
-  const std::string full = writer.read_line().value_or("gone");
-  ASSERT_TRUE(full.starts_with("full ")) << full;
-  EXPECT_NE(full.find(disk_full), std::string::npos) << full;
-  EXPECT_GT(std::stoull(full.substr(5)), 500U) << "the writer must have used a large part of the disk";
+  const std::string fill_reply = writer.read_line().value_or("gone");
+  ASSERT_TRUE(fill_reply.starts_with("full ")) << fill_reply;
+  EXPECT_NE(fill_reply.find(disk_full), std::string::npos) << fill_reply;
+  EXPECT_GT(std::stoull(fill_reply.substr(5)), 500U) << "the writer must have used a large part of the disk";
   writer.write_line("add 1 3000");
   EXPECT_TRUE(writer.read_line().value_or("gone").starts_with(std::string{"refused "} + disk_full))
       << "a full disk must keep refusing additions";
 
   writer.write_line("erase 300");
-  const std::string erased = writer.read_line().value_or("gone");
-  if (on_full_disk == deletions::are_taken || !erased.starts_with(std::string{"refused "} + disk_full)) {
-    EXPECT_EQ(erased, "erased 300");
+  const std::string erase_reply = writer.read_line().value_or("gone");
+  if (on_full_disk == deletions::are_accepted || !erase_reply.starts_with(std::string{"refused "} + disk_full)) {
+    EXPECT_EQ(erase_reply, "erased 300");
   }
-  place.set_space(12'000'000);
+  disk.set_space(12'000'000);
   writer.write_line("add 600 3000");
   EXPECT_EQ(writer.read_line(), "added 600");
   expect_steps(writer, 6, 10);
   writer.close_input();
   EXPECT_EQ(writer.wait(), 0);
 
-  const auto found = content_of(place.data());
-  ASSERT_TRUE(found) << found.error().message;
-  EXPECT_EQ(tests::last_step_in(*found), 10U);
+  const auto content = content_of(disk.data());
+  ASSERT_TRUE(content) << content.error().message;
+  EXPECT_EQ(tests::last_step_in(*content), 10U);
 }
 
 TEST(a_full_disk, refuses_growth_accepts_deletions_and_recovers_with_more_space) {
-  fill_the_disk({}, deletions::are_taken);
+  fill_the_disk({}, deletions::are_accepted);
 }
 
 TEST(a_full_disk, accepts_deletions_if_the_file_system_cannot_reserve_space) {
-  fill_the_disk({{"POWER_CUT_NO_FALLOCATE", "1"}}, deletions::are_taken);
+  fill_the_disk({{"POWER_CUT_NO_FALLOCATE", "1"}}, deletions::are_accepted);
 }
 
 TEST(a_full_disk, refuses_cleanly_if_the_file_system_only_pretends_to_reserve_space) {
@@ -247,35 +248,35 @@ TEST(a_full_disk, refuses_cleanly_if_the_file_system_only_pretends_to_reserve_sp
 }
 
 /// Leaves an entry in LMDB's table of readers, as a backup does when it is killed.
-void read_and_be_killed(const std::filesystem::path& data) {
-  int told[2] = {-1, -1};
-  ASSERT_EQ(::pipe(told), 0);
+void leave_stale_reader(const std::filesystem::path& data) {
+  int pipe_fds[2] = {-1, -1};
+  ASSERT_EQ(::pipe(pipe_fds), 0);
   const pid_t reader = ::fork();
   if (reader == 0) {
     auto env = lmdb::environment::open(data, {.map_bytes = 1U << 20U});
     lmdb::transaction txn;
-    const char word = env && env->begin_read(txn) == 0 ? 'r' : 'x';
-    (void)!::write(told[1], &word, 1);
+    const char marker = env && env->begin_read(txn) == 0 ? 'r' : 'x';
+    (void)!::write(pipe_fds[1], &marker, 1);
     for (;;) ::pause();
   }
-  char word = 0;
-  EXPECT_EQ(::read(told[0], &word, 1), 1);
-  EXPECT_EQ(word, 'r');
+  char marker = 0;
+  EXPECT_EQ(::read(pipe_fds[0], &marker, 1), 1);
+  EXPECT_EQ(marker, 'r');
   EXPECT_EQ(::kill(reader, SIGKILL), 0);
   EXPECT_EQ(::waitpid(reader, nullptr, 0), reader);
-  ::close(told[0]);
-  ::close(told[1]);
+  ::close(pipe_fds[0]);
+  ::close(pipe_fds[1]);
 }
 
 TEST(a_full_disk, accepts_deletions_after_a_backup_was_killed) {
-  const faulty_disk place;
-  place.set_space(6'000'000);
-  child_process writer{place.writer(), place.environment({{"POWER_CUT_SPACE", place.file("space").string()}})};
+  const faulty_disk disk;
+  disk.set_space(6'000'000);
+  child_process writer{disk.writer(), disk.environment({{"POWER_CUT_SPACE", disk.file("space").string()}})};
   ASSERT_EQ(writer.read_line(), "ready");
   expect_steps(writer, 1, 5);
   writer.write_line("fill 3000");
   ASSERT_TRUE(writer.read_line().value_or("gone").starts_with("full "));
-  read_and_be_killed(place.data());
+  leave_stale_reader(disk.data());
   writer.write_line("erase 500");
   EXPECT_EQ(writer.read_line(), "erased 500");
   writer.close_input();
@@ -283,30 +284,30 @@ TEST(a_full_disk, accepts_deletions_after_a_backup_was_killed) {
 }
 
 TEST(a_failing_disk, stops_all_writes_and_leaves_the_database_intact) {
-  const faulty_disk place;
+  const faulty_disk disk;
   std::uint64_t events = 0;
-  for (std::uint64_t event = 0; event <= events; event += events_at_a_time) {
+  for (std::uint64_t event = 0; event <= events; event += event_stride) {
     // The first run has no failure. It counts the events.
-    place.begin_again();
-    child_process writer{place.writer(), place.environment({{"POWER_CUT_FAIL_AT", std::to_string(event)},
-                                                            {"POWER_CUT_COUNT", place.file("count").string()}})};
+    disk.reset();
+    child_process writer{disk.writer(), disk.environment({{"POWER_CUT_FAIL_AT", std::to_string(event)},
+                                                          {"POWER_CUT_COUNT", disk.file("count").string()}})};
     writer.write_line("steps 4");
     writer.write_line("steps 1");
     writer.close_input();
     const std::vector<std::string> lines = writer.read_all_lines();
     writer.wait();
     if (event == 0) {
-      std::ifstream{place.file("count")} >> events;
+      std::ifstream{disk.file("count")} >> events;
       ASSERT_GT(events, 20U);
     }
-    const std::string when = "failure of event " + std::to_string(event);
+    const std::string context = "failure of event " + std::to_string(event);
     ASSERT_TRUE(lines.back() == "done 1" || lines.back().starts_with("refused io_error"))
-        << when << ": " << lines.back();
-    const auto found = content_of(place.data());
-    ASSERT_TRUE(found) << when << ": " << found.error().message;
-    const std::uint64_t last = tests::last_step_in(*found);
-    EXPECT_GE(last, last_acknowledged(lines)) << when;
-    EXPECT_TRUE(*found == tests::content_after(last)) << when;
+        << context << ": " << lines.back();
+    const auto content = content_of(disk.data());
+    ASSERT_TRUE(content) << context << ": " << content.error().message;
+    const std::uint64_t last = tests::last_step_in(*content);
+    EXPECT_GE(last, last_acknowledged(lines)) << context;
+    EXPECT_TRUE(*content == tests::content_after(last)) << context;
   }
 }
 

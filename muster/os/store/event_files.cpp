@@ -67,8 +67,8 @@ result<void> event_file_writer::open_newest() {
   file_ = {};
   file_ = file_descriptor{::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, file_mode)};
   if (!file_) {
-    const int cause = errno;
-    return storage_failure(cause, fmt::format("cannot open '{}'", path_.string()));
+    const int errno_value = errno;
+    return storage_failure(errno_value, fmt::format("cannot open '{}'", path_.string()));
   }
   return ends_within_a_line(file_.get()) ? write("\n") : result<void>{};
 }
@@ -93,45 +93,47 @@ result<void> check_event_directory(const std::filesystem::path& directory) {
 result<std::optional<std::string>> event_file_reader::next_line() {
   while (true) {
     if (auto line = read_line()) return line;
-    if (const int cause = errno; file_.bad()) {
-      return storage_failure(cause, fmt::format("cannot read '{}'", (directory_ / event_file_name(number_)).string()));
+    if (const int errno_value = errno; file_.bad()) {
+      return storage_failure(errno_value,
+                             fmt::format("cannot read '{}'", (directory_ / event_file_name(number_)).string()));
     }
     const auto numbers = event_file_numbers(directory_);
     if (!numbers) return fail(numbers.error());
-    const auto again = std::ranges::find_if(*numbers, [this](std::uint64_t each) { return has_begun_again(each); });
-    if (again != numbers->end()) {
-      number_ = *again - 1;
+    const auto restart =
+        std::ranges::find_if(*numbers, [this](std::uint64_t number) { return has_restarted_at(number); });
+    if (restart != numbers->end()) {
+      number_ = *restart - 1;
       file_ = {};
     }
-    const auto later = numbers->upper_bound(number_);
-    if (later == numbers->end()) return std::nullopt;
+    const auto next = numbers->upper_bound(number_);
+    if (next == numbers->end()) return std::nullopt;
     // The writer may have added lines just before it started the later file.
     if (auto line = read_line()) return line;
 
-    const auto path = directory_ / event_file_name(*later);
-    std::ifstream opened{path};
-    if (const int cause = errno; !opened && cause != ENOENT) {
-      return storage_failure(cause, fmt::format("cannot open '{}'", path.string()));
+    const auto path = directory_ / event_file_name(*next);
+    std::ifstream next_file{path};
+    if (const int errno_value = errno; !next_file && errno_value != ENOENT) {
+      return storage_failure(errno_value, fmt::format("cannot open '{}'", path.string()));
     }
-    if (number_ != 0) missed_files_ += *later - number_ - (opened ? 1U : 0U);
-    number_ = *later;
-    file_ = std::move(opened);
+    if (number_ != 0) missed_files_ += *next - number_ - (next_file ? 1U : 0U);
+    number_ = *next;
+    file_ = std::move(next_file);
     struct stat status {};
     inode_ = ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
     std::error_code ignored;
-    written_ = std::filesystem::last_write_time(path, ignored);
-    unfinished_.clear();
+    write_time_ = std::filesystem::last_write_time(path, ignored);
+    partial_line_.clear();
   }
 }
 
 // Whether the log starts anew in the file with this number. That happens if an operator truncates the open file, or
 // deletes all files and then restarts the replica.
-bool event_file_reader::has_begun_again(std::uint64_t number) {
+bool event_file_reader::has_restarted_at(std::uint64_t number) {
   if (!file_.is_open() || number == 0 || number > number_) return false;
   std::error_code ignored;
   if (number < number_) {
     return !std::filesystem::exists(directory_ / event_file_name(number_), ignored) &&
-           std::filesystem::last_write_time(directory_ / event_file_name(number), ignored) > written_;
+           std::filesystem::last_write_time(directory_ / event_file_name(number), ignored) > write_time_;
   }
   struct stat status {};
   if (::stat((directory_ / event_file_name(number)).c_str(), &status) != 0) return false;
@@ -143,9 +145,9 @@ std::optional<std::string> event_file_reader::read_line() {
   std::string part;
   file_.clear();
   std::getline(file_, part);
-  unfinished_ += part;
+  partial_line_ += part;
   if (!file_.good()) return std::nullopt;
-  return std::exchange(unfinished_, {});
+  return std::exchange(partial_line_, {});
 }
 
 }  // namespace muster::os

@@ -57,15 +57,15 @@ class event_file_reader {
 
  private:
   [[nodiscard]] std::optional<std::string> read_line();
-  [[nodiscard]] bool has_begun_again(std::uint64_t number);
+  [[nodiscard]] bool has_restarted_at(std::uint64_t number);
 
   std::filesystem::path directory_;
   std::uint64_t number_{0};
   std::ifstream file_;
   // The state of the file when it was opened.
   std::uint64_t inode_{0};
-  std::filesystem::file_time_type written_{};
-  std::string unfinished_;
+  std::filesystem::file_time_type write_time_{};
+  std::string partial_line_;
   std::uint64_t missed_files_{0};
 };
 

@@ -65,12 +65,13 @@ std::string_view text_of(const MDB_val& value) noexcept {
 
 result<environment> environment::open(const std::filesystem::path& path, const options& settings) {
   const auto describe = [&path] { return fmt::format("cannot open the database in '{}'", path.string()); };
-  MDB_env* made = nullptr;
-  if (const int status = mdb_env_create(&made); status != 0) return failure(status, describe());
-  environment out{made};
-  if (const int status = mdb_env_set_maxdbs(made, settings.tables_max); status != 0) return failure(status, describe());
+  MDB_env* handle = nullptr;
+  if (const int status = mdb_env_create(&handle); status != 0) return failure(status, describe());
+  environment out{handle};
+  if (const int status = mdb_env_set_maxdbs(handle, settings.tables_max); status != 0)
+    return failure(status, describe());
   if (settings.map_bytes != 0) {
-    if (const int status = mdb_env_set_mapsize(made, settings.map_bytes); status != 0) {
+    if (const int status = mdb_env_set_mapsize(handle, settings.map_bytes); status != 0) {
       return failure(status, describe());
     }
   }
@@ -80,7 +81,7 @@ result<environment> environment::open(const std::filesystem::path& path, const o
   flags |= settings.read_only ? MDB_RDONLY : 0U;
   flags |= settings.without_lock_file ? MDB_NOLOCK : 0U;
   flags |= settings.single_file ? MDB_NOSUBDIR : 0U;
-  if (const int status = mdb_env_open(made, path.c_str(), flags, file_mode); status != 0) {
+  if (const int status = mdb_env_open(handle, path.c_str(), flags, file_mode); status != 0) {
     return failure(status, describe());
   }
   if (!settings.without_lock_file) out.clear_stale_readers();
@@ -124,42 +125,42 @@ int environment::file() const noexcept {
 }
 
 int environment::clear_stale_readers() noexcept {
-  int dead = 0;
-  mdb_reader_check(env_.get(), &dead);
-  return dead;
+  int stale_readers = 0;
+  mdb_reader_check(env_.get(), &stale_readers);
+  return stale_readers;
 }
 
 int environment::list_tables(MDB_txn* txn, std::vector<std::string>& out) {
   out.clear();
   MDB_dbi main = 0;
   if (const int status = mdb_dbi_open(txn, nullptr, 0, &main); status != 0) return status;
-  cursor at;
-  if (const int status = at.open(txn, main); status != 0) return status;
+  cursor it;
+  if (const int status = it.open(txn, main); status != 0) return status;
   MDB_val key{};
   MDB_val value{};
-  int status = at.move(key, value, MDB_FIRST);
+  int status = it.move(key, value, MDB_FIRST);
   while (status == 0) {
     out.emplace_back(text_of(key));
-    status = at.move(key, value, MDB_NEXT);
+    status = it.move(key, value, MDB_NEXT);
   }
   return status == MDB_NOTFOUND ? 0 : status;
 }
 
-int environment::count_free_pages(MDB_txn* reading, std::uint64_t& out) {
+int environment::count_free_pages(MDB_txn* txn, std::uint64_t& out) {
   out = 0;
   // Table 0 is the list of free pages. It has one record for each transaction that freed pages. Each record starts with
   // the number of those pages.
-  cursor at;
-  if (const int status = at.open(reading, 0); status != 0) return status;
+  cursor it;
+  if (const int status = it.open(txn, 0); status != 0) return status;
   MDB_val key{};
   MDB_val value{};
-  int status = at.move(key, value, MDB_FIRST);
+  int status = it.move(key, value, MDB_FIRST);
   while (status == 0) {
     if (value.mv_size < sizeof(std::size_t)) return MDB_CORRUPTED;
     std::size_t count = 0;
     std::memcpy(&count, value.mv_data, sizeof count);
     out += count;
-    status = at.move(key, value, MDB_NEXT);
+    status = it.move(key, value, MDB_NEXT);
   }
   return status == MDB_NOTFOUND ? 0 : status;
 }

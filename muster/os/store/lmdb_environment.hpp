@@ -63,8 +63,8 @@ class cursor {
     if (cursor_ != nullptr) mdb_cursor_close(cursor_);
   }
   [[nodiscard]] int open(MDB_txn* txn, MDB_dbi table) noexcept { return mdb_cursor_open(txn, table, &cursor_); }
-  [[nodiscard]] int move(MDB_val& key, MDB_val& value, MDB_cursor_op where) noexcept {
-    return mdb_cursor_get(cursor_, &key, &value, where);
+  [[nodiscard]] int move(MDB_val& key, MDB_val& value, MDB_cursor_op operation) noexcept {
+    return mdb_cursor_get(cursor_, &key, &value, operation);
   }
   [[nodiscard]] MDB_cursor* get() const noexcept { return cursor_; }
 
@@ -113,7 +113,7 @@ class environment {
   /// Lists the names of all tables.
   [[nodiscard]] static int list_tables(MDB_txn* txn, std::vector<std::string>& out);
   /// Counts the pages in LMDB's list of free pages. Needs a read transaction.
-  [[nodiscard]] static int count_free_pages(MDB_txn* reading, std::uint64_t& out);
+  [[nodiscard]] static int count_free_pages(MDB_txn* txn, std::uint64_t& out);
 
  private:
   struct closer {

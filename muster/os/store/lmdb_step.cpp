@@ -22,7 +22,7 @@ constexpr std::uint64_t row_overhead_bytes = 18;
 
 /// The average number of pages that LMDB copies to write a row in the middle of a table. The upper pages of the tree
 /// are copied only once for all rows of a commit.
-constexpr std::uint64_t pages_of_a_row = 3;
+constexpr std::uint64_t pages_per_row = 3;
 
 MDB_val key_of(std::uint64_t& number) noexcept { return {sizeof number, &number}; }
 
@@ -40,11 +40,11 @@ class table_writer {
     if (const int status = mdb_dbi_open(txn, name.c_str(), MDB_CREATE | MDB_INTEGERKEY, &table_); status != 0) {
       return status;
     }
-    if (const int status = at_.open(txn, table_); status != 0) return status;
+    if (const int status = cursor_.open(txn, table_); status != 0) return status;
     MDB_val key{};
     MDB_val value{};
-    const int status = at_.move(key, value, MDB_LAST);
-    if (status == 0) last_ = number_of(key);
+    const int status = cursor_.move(key, value, MDB_LAST);
+    if (status == 0) last_key_ = number_of(key);
     return status == MDB_NOTFOUND ? 0 : status;
   }
 
@@ -53,9 +53,9 @@ class table_writer {
   [[nodiscard]] int put(std::uint64_t number, byte_view content) {
     MDB_val key = key_of(number);
     MDB_val value = value_of(content);
-    const bool is_last = !last_ || number > *last_;
-    if (is_last) last_ = number;
-    return mdb_cursor_put(at_.get(), &key, &value, is_last ? MDB_APPEND : 0U);
+    const bool is_last = !last_key_ || number > *last_key_;
+    if (is_last) last_key_ = number;
+    return mdb_cursor_put(cursor_.get(), &key, &value, is_last ? MDB_APPEND : 0U);
   }
 
   [[nodiscard]] int erase(std::uint64_t number) {
@@ -74,25 +74,25 @@ class table_writer {
  private:
   MDB_txn* txn_ = nullptr;
   MDB_dbi table_ = 0;
-  cursor at_;
-  std::optional<std::uint64_t> last_;
+  cursor cursor_;
+  std::optional<std::uint64_t> last_key_;
 };
 
-/// Erases the oldest log entries for as long as `more(number, bytes)` returns true.
-template <typename More>
-int erase_oldest(MDB_txn* txn, More more) {
+/// Erases the oldest log entries for as long as `should_erase(number, bytes)` returns true.
+template <typename Predicate>
+int erase_oldest(MDB_txn* txn, Predicate should_erase) {
   MDB_dbi table = 0;
   if (const int status = mdb_dbi_open(txn, format::log_table, MDB_CREATE | MDB_INTEGERKEY, &table); status != 0) {
     return status;
   }
-  cursor at;
-  if (const int status = at.open(txn, table); status != 0) return status;
+  cursor it;
+  if (const int status = it.open(txn, table); status != 0) return status;
   MDB_val key{};
   MDB_val value{};
-  int status = at.move(key, value, MDB_FIRST);
-  while (status == 0 && more(number_of(key), stored_bytes(value.mv_size))) {
-    if (const int erased = mdb_cursor_del(at.get(), 0); erased != 0) return erased;
-    status = at.move(key, value, MDB_FIRST);
+  int status = it.move(key, value, MDB_FIRST);
+  while (status == 0 && should_erase(number_of(key), stored_bytes(value.mv_size))) {
+    if (const int failure = mdb_cursor_del(it.get(), 0); failure != 0) return failure;
+    status = it.move(key, value, MDB_FIRST);
   }
   return status == MDB_NOTFOUND ? 0 : status;
 }
@@ -103,13 +103,13 @@ int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replica
                std::map<std::uint8_t, std::uint64_t>* tree_pages) {
   std::map<std::uint8_t, table_writer> tables;
   for (const auto& row : rows) {
-    const auto [place, is_new] = tables.try_emplace(row.table);
+    const auto [it, is_new] = tables.try_emplace(row.table);
     if (is_new) {
-      if (const int status = place->second.open(txn, format::rows_table(generation, row.table)); status != 0) {
+      if (const int status = it->second.open(txn, format::rows_table(generation, row.table)); status != 0) {
         return status;
       }
     }
-    const int status = row.value ? place->second.put(row.key, *row.value) : place->second.erase(row.key);
+    const int status = row.value ? it->second.put(row.key, *row.value) : it->second.erase(row.key);
     if (status != 0) return status;
   }
   if (tree_pages != nullptr) {
@@ -124,8 +124,8 @@ int drop_rows(MDB_txn* txn, generations selection, std::uint64_t generation) {
   std::vector<std::string> names;
   if (const int status = environment::list_tables(txn, names); status != 0) return status;
   for (const std::string& name : names) {
-    const auto rows = format::parse_rows_table(name);
-    if (!rows || (rows->generation == generation) != (selection == generations::only)) continue;
+    const auto parsed = format::parse_rows_table(name);
+    if (!parsed || (parsed->generation == generation) != (selection == generations::only)) continue;
     MDB_dbi table = 0;
     if (const int status = mdb_dbi_open(txn, name.c_str(), MDB_INTEGERKEY, &table); status != 0) return status;
     if (const int status = mdb_drop(txn, table, 1); status != 0) return status;
@@ -148,11 +148,11 @@ int trim_log(MDB_txn* txn, replication::serial below) {
   return erase_oldest(txn, [below](std::uint64_t number, std::uint64_t) { return number < below.value(); });
 }
 
-int shorten_log(MDB_txn* txn, std::uint64_t bytes_wanted, replication::serial keep_from) {
-  std::uint64_t erased = 0;
+int shorten_log(MDB_txn* txn, std::uint64_t bytes_to_free, replication::serial keep_from) {
+  std::uint64_t erased_bytes = 0;
   return erase_oldest(txn, [&](std::uint64_t number, std::uint64_t size) {
-    if (erased >= bytes_wanted || number >= keep_from.value()) return false;
-    erased += size;
+    if (erased_bytes >= bytes_to_free || number >= keep_from.value()) return false;
+    erased_bytes += size;
     return true;
   });
 }
@@ -184,7 +184,7 @@ std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page
     if (row.value && !step.log_append.empty() && row.key >= step.log_append.front().number.value()) {
       new_bytes += stored_bytes(row.value->size());
     } else {
-      pages_copied += pages_of_a_row;
+      pages_copied += pages_per_row;
       pages += row.value ? row.value->size() / page_bytes : 0;
     }
   }
@@ -204,10 +204,10 @@ std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page
 int measure_size_change(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
                         size_change& out) {
   out = {};
-  std::set<std::pair<std::uint8_t, std::uint64_t>> seen;
+  std::set<std::pair<std::uint8_t, std::uint64_t>> measured_keys;
   for (const auto& row : rows) {
     if (row.value) out.added += stored_bytes(row.value->size());
-    if (!seen.emplace(row.table, row.key).second) continue;
+    if (!measured_keys.emplace(row.table, row.key).second) continue;
     MDB_dbi table = 0;
     int status = mdb_dbi_open(txn, format::rows_table(generation, row.table).c_str(), MDB_INTEGERKEY, &table);
     if (status == 0) {

@@ -26,8 +26,8 @@ enum class generations { only, all_but };
 [[nodiscard]] int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries);
 /// Erases the log entries below `below`.
 [[nodiscard]] int trim_log(MDB_txn* txn, replication::serial below);
-/// Erases the oldest log entries until `bytes_wanted` are freed. Keeps those from `keep_from` on.
-[[nodiscard]] int shorten_log(MDB_txn* txn, std::uint64_t bytes_wanted, replication::serial keep_from);
+/// Erases the oldest log entries until `bytes_to_free` are freed. Keeps those from `keep_from` on.
+[[nodiscard]] int shorten_log(MDB_txn* txn, std::uint64_t bytes_to_free, replication::serial keep_from);
 [[nodiscard]] int clear_log(MDB_txn* txn);
 
 [[nodiscard]] int put_meta(MDB_txn* txn, std::string_view key, byte_view value);

@@ -96,7 +96,7 @@ std::uint64_t lmdb_store::replacement::pages() const noexcept {
 }
 
 result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& directory, options settings) {
-  if (auto made = create_database_if_missing(directory.path()); !made) return fail(std::move(made).error());
+  if (auto created = create_database_if_missing(directory.path()); !created) return fail(std::move(created).error());
   settings.map_bytes = std::min(settings.map_bytes, settings.map_limit_bytes);
   auto env = lmdb::environment::open(directory.path(),
                                      {.map_bytes = settings.map_bytes, .tables_max = database_format::tables_max});
@@ -118,14 +118,14 @@ result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& direc
 }
 
 result<void> lmdb_store::detect_copy() {
-  auto home = read_record(env_, directory_, format::home_key);
-  if (!home) return fail(std::move(home).error());
-  const bytes here = file_identity(env_.file());
-  if (*home) {
-    is_copy_ = **home != here;
+  auto original = read_record(env_, directory_, format::home_key);
+  if (!original) return fail(std::move(original).error());
+  const bytes identity = file_identity(env_.file());
+  if (*original) {
+    is_copy_ = **original != identity;
     return {};
   }
-  return write_record(format::home_key, here);
+  return write_record(format::home_key, identity);
 }
 
 result<void> lmdb_store::record_instance_name() {
@@ -165,11 +165,11 @@ result<void> lmdb_store::write_record(std::string_view name, byte_view value) {
 }
 
 result<void> lmdb_store::commit_and_adopt(replication::commit&& step) {
-  adopts_copy_ = true;
-  auto done = commit(std::move(step));
-  adopts_copy_ = false;
-  is_copy_ = is_copy_ && !done;
-  return done;
+  is_adopting_ = true;
+  auto outcome = commit(std::move(step));
+  is_adopting_ = false;
+  is_copy_ = is_copy_ && !outcome;
+  return outcome;
 }
 
 lmdb_store::lmdb_store(std::filesystem::path directory, options settings, lmdb::environment env,
@@ -193,7 +193,7 @@ result<void> lmdb_store::reopen() {
   auto env = lmdb::environment::open(directory_, {.map_bytes = std::max(options_.map_bytes, usage_.map_bytes),
                                                   .tables_max = database_format::tables_max});
   if (!env) {
-    failed_ = true;
+    has_failed_ = true;
     return fail(errc::io_error, "{}", env.error().message);
   }
   env_ = std::move(*env);
@@ -203,76 +203,77 @@ result<void> lmdb_store::reopen() {
 // ----------------------------------------------------------------------------------------------------------- commit
 
 result<void> lmdb_store::commit(replication::commit&& step) {
-  if (failed_) {
+  if (has_failed_) {
     return fail(errc::io_error, "the database in '{}' accepts no changes after a failure", directory_.string());
   }
-  const std::uint64_t pages_wanted = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
+  const std::uint64_t pages_needed = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
   if (env_.last_transaction() != own_last_transaction_) {
     warn(event{severity::error, "database_shared"},
          "another program writes to this database and may damage it; stop that program");
   }
-  auto done = step.operation == step_kind::changes ? commit_changes(step) : commit_replacement(step);
-  if (!failed_) own_last_transaction_ = env_.last_transaction();
-  if (done) {
+  auto outcome = step.operation == step_kind::changes ? commit_changes(step) : commit_replacement(step);
+  if (!has_failed_) own_last_transaction_ = env_.last_transaction();
+  if (outcome) {
     {
       const std::lock_guard lock{usage_mutex_};
       ++usage_.commits;
     }
-    refresh_usage(pages_wanted);
+    refresh_usage(pages_needed);
   }
-  return done;
+  return outcome;
 }
 
 result<void> lmdb_store::commit_changes(const replication::commit& step) {
-  if (next_.txn) {
+  if (replacement_.txn) {
     // LMDB allows only one write transaction. The replacement's rows are kept, but stay invisible until it is complete.
     if (const int status = commit_open_replacement(); status != 0) {
-      replacement_lost_ = true;
-      if (auto refused = refuse(diagnose_write(status, next_.pages())); refused.error().code == errc::io_error) {
+      is_replacement_lost_ = true;
+      if (auto refused = refuse(diagnose_write(status, replacement_.pages())); refused.error().code == errc::io_error) {
         return refused;
       }
     }
   }
-  const std::uint64_t pages_wanted = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
-  bool on_reserve = false;
-  if (const int status = admit(step, pages_wanted, on_reserve); status != 0) return refuse(status);
-  if (const int status = make_room_on_disk(step, pages_wanted); status != 0) return refuse(status);
+  const std::uint64_t pages_needed = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
+  bool uses_reserve = false;
+  if (const int status = admit(step, pages_needed, uses_reserve); status != 0) return refuse(status);
+  if (const int status = make_room_on_disk(step, pages_needed); status != 0) return refuse(status);
   while (true) {
-    const int status = try_changes(step, on_reserve);
+    const int status = try_changes(step, uses_reserve);
     if (status == 0) return {};
-    if (status != MDB_MAP_FULL || !grow_map(0)) return refuse(diagnose_write(status, pages_wanted));
+    if (status != MDB_MAP_FULL || !grow_map(0)) return refuse(diagnose_write(status, pages_needed));
   }
 }
 
-int lmdb_store::try_changes(const replication::commit& step, bool on_reserve) {
+int lmdb_store::try_changes(const replication::commit& step, bool uses_reserve) {
   lmdb::transaction txn;
   int status = env_.begin_write(txn);
   if (status == 0) status = lmdb::write_rows(txn.get(), generation_, step.rows, nullptr);
   if (status == 0) status = lmdb::append_log(txn.get(), step.log_append);
   if (status == 0) status = lmdb::trim_log(txn.get(), step.log_trim_below);
-  if (status == 0 && on_reserve && !step.log_append.empty()) {
-    std::uint64_t appended = 0;
+  if (status == 0 && uses_reserve && !step.log_append.empty()) {
+    std::uint64_t appended_bytes = 0;
     for (const auto& entry : step.log_append) {
-      appended += lmdb::stored_bytes(entry.change.size_bytes());
+      appended_bytes += lmdb::stored_bytes(entry.change.size_bytes());
     }
-    status = lmdb::shorten_log(txn.get(), 2 * appended, std::min(step.log_needed_from, step.log_append.front().number));
+    status = lmdb::shorten_log(txn.get(), 2 * appended_bytes,
+                               std::min(step.log_needed_from, step.log_append.front().number));
   }
   if (status == 0) status = lmdb::put_meta(txn.get(), format::state_key, step.meta);
-  if (status == 0 && adopts_copy_) status = lmdb::put_meta(txn.get(), format::home_key, file_identity(env_.file()));
+  if (status == 0 && is_adopting_) status = lmdb::put_meta(txn.get(), format::home_key, file_identity(env_.file()));
   return status == 0 ? txn.commit() : status;
 }
 
 // ------------------------------------------------------------------------------------------------------ replacement
 
 result<void> lmdb_store::commit_replacement(const replication::commit& step) {
-  if (!step.replacement_begins && (replacement_lost_ || next_.generation == 0)) {
+  if (!step.replacement_begins && (is_replacement_lost_ || replacement_.generation == 0)) {
     return fail(errc::conflict, "the rows belong to a snapshot whose transfer was abandoned; start it again");
   }
   int status = add_to_replacement(step);
   if (status == 0 && step.operation == step_kind::replacement_swap) status = swap_replacement(step);
   if (status != 0) {
-    next_ = {};
-    replacement_lost_ = true;
+    replacement_ = {};
+    is_replacement_lost_ = true;
     auto refused = refuse(diagnose_write(status, lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages())));
     if (refused.error().code == errc::storage_full) {
       // Drop the replacement's rows, because they take space that ordinary changes need. If there is no space even to
@@ -295,98 +296,102 @@ int lmdb_store::drop_other_generations() {
 
 int lmdb_store::add_to_replacement(const replication::commit& step) {
   if (step.replacement_begins) {
-    next_ = {};
-    next_.generation = generation_ + 1;
-    replacement_lost_ = false;
+    replacement_ = {};
+    replacement_.generation = generation_ + 1;
+    is_replacement_lost_ = false;
     // Grows the map for the first transaction, which is the only one for most replacements.
     static_cast<void>(grow_map(env_.high_water_pages() + 2 * replacement_transaction_bytes / page_bytes_));
-    if (const int status = env_.begin_write(next_.txn); status != 0) return status;
-    if (const int status = lmdb::drop_rows(next_.txn.get(), lmdb::generations::all_but, generation_); status != 0) {
+    if (const int status = env_.begin_write(replacement_.txn); status != 0) return status;
+    if (const int status = lmdb::drop_rows(replacement_.txn.get(), lmdb::generations::all_but, generation_);
+        status != 0) {
       return status;
     }
   }
   // The map cannot grow during a transaction, and a transaction that fills it is lost. So check the space in advance.
-  const std::uint64_t pages_wanted =
-      next_.pages() + lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages()) + lmdb::step_overhead_pages;
-  if (env_.high_water_pages() + pages_wanted > env_.map_bytes() / page_bytes_) {
+  const std::uint64_t pages_needed = replacement_.pages() +
+                                     lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages()) +
+                                     lmdb::step_overhead_pages;
+  if (env_.high_water_pages() + pages_needed > env_.map_bytes() / page_bytes_) {
     if (const int status = commit_open_replacement(); status != 0) return status;
     // The new transaction may rewrite all pages of the previous one, and those stay in use until it ends.
-    static_cast<void>(grow_map(env_.high_water_pages() + pages_wanted));
+    static_cast<void>(grow_map(env_.high_water_pages() + pages_needed));
   }
-  if (!next_.txn) {
-    if (const int status = env_.begin_write(next_.txn); status != 0) return status;
+  if (!replacement_.txn) {
+    if (const int status = env_.begin_write(replacement_.txn); status != 0) return status;
   }
   for (const auto& row : step.rows) {
-    next_.bytes_in_txn += lmdb::stored_bytes(row.value ? row.value->size() : 0);
+    replacement_.bytes_in_txn += lmdb::stored_bytes(row.value ? row.value->size() : 0);
   }
-  if (const int status = lmdb::write_rows(next_.txn.get(), next_.generation, step.rows, &next_.tree_pages);
+  if (const int status =
+          lmdb::write_rows(replacement_.txn.get(), replacement_.generation, step.rows, &replacement_.tree_pages);
       status != 0) {
     return status;
   }
-  return next_.bytes_in_txn < replacement_transaction_bytes ? 0 : commit_open_replacement();
+  return replacement_.bytes_in_txn < replacement_transaction_bytes ? 0 : commit_open_replacement();
 }
 
 int lmdb_store::commit_open_replacement() {
-  if (!next_.txn) return 0;
-  int status = reserve_file(env_.high_water_pages() + next_.pages() + lmdb::step_overhead_pages);
-  if (status == 0) status = next_.txn.commit();
-  next_.txn.abort();
-  const bool large = std::exchange(next_.bytes_in_txn, 0) >= large_transaction_bytes;
-  if (status == 0 && large && !reopen()) return EIO;
+  if (!replacement_.txn) return 0;
+  int status = reserve_file(env_.high_water_pages() + replacement_.pages() + lmdb::step_overhead_pages);
+  if (status == 0) status = replacement_.txn.commit();
+  replacement_.txn.abort();
+  const bool is_large = std::exchange(replacement_.bytes_in_txn, 0) >= large_transaction_bytes;
+  if (status == 0 && is_large && !reopen()) return EIO;
   return status;
 }
 
 int lmdb_store::swap_replacement(const replication::commit& step) {
   // Dropping the old tables needs pages only for the list of freed pages, with 8 bytes for each.
-  const std::uint64_t pages_of_list = 2 * (env_.high_water_pages() * sizeof(std::uint64_t) / page_bytes_) + 1;
-  const std::uint64_t pages_end = env_.high_water_pages() + next_.pages() + pages_of_list +
+  const std::uint64_t free_list_pages = 2 * (env_.high_water_pages() * sizeof(std::uint64_t) / page_bytes_) + 1;
+  const std::uint64_t pages_end = env_.high_water_pages() + replacement_.pages() + free_list_pages +
                                   lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
-  if (!next_.txn || pages_end > env_.map_bytes() / page_bytes_) {
+  if (!replacement_.txn || pages_end > env_.map_bytes() / page_bytes_) {
     if (const int status = commit_open_replacement(); status != 0) return status;
-    static_cast<void>(grow_map(pages_end + pages_of_list));
-    if (const int status = env_.begin_write(next_.txn); status != 0) return status;
+    static_cast<void>(grow_map(pages_end + free_list_pages));
+    if (const int status = env_.begin_write(replacement_.txn); status != 0) return status;
   }
-  MDB_txn* const txn = next_.txn.get();
-  int status = lmdb::drop_rows(txn, lmdb::generations::all_but, next_.generation);
+  MDB_txn* const txn = replacement_.txn.get();
+  int status = lmdb::drop_rows(txn, lmdb::generations::all_but, replacement_.generation);
   if (status == 0) status = lmdb::clear_log(txn);
   if (status == 0) status = lmdb::append_log(txn, step.log_append);
-  if (status == 0) status = lmdb::put_meta(txn, format::generation_key, format::encode_generation(next_.generation));
+  if (status == 0)
+    status = lmdb::put_meta(txn, format::generation_key, format::encode_generation(replacement_.generation));
   if (status == 0) status = lmdb::put_meta(txn, format::state_key, step.meta);
-  if (status == 0) status = reserve_file(pages_end + pages_of_list);
-  if (status == 0) status = next_.txn.commit();
+  if (status == 0) status = reserve_file(pages_end + free_list_pages);
+  if (status == 0) status = replacement_.txn.commit();
   if (status != 0) return status;
-  generation_ = next_.generation;
-  const bool large = next_.bytes_in_txn >= large_transaction_bytes || pages_of_list > 64;
-  next_ = {};
-  return large && !reopen() ? EIO : 0;
+  generation_ = replacement_.generation;
+  const bool is_large = replacement_.bytes_in_txn >= large_transaction_bytes || free_list_pages > 64;
+  replacement_ = {};
+  return is_large && !reopen() ? EIO : 0;
 }
 
 // ------------------------------------------------------------------------------------------------------------ space
 
-int lmdb_store::admit(const replication::commit& step, std::uint64_t pages_wanted, bool& on_reserve) {
-  const std::uint64_t reached = env_.high_water_pages();
-  if (reached + pages_wanted + pages_reserved_ <= pages_limit_) return 0;
+int lmdb_store::admit(const replication::commit& step, std::uint64_t pages_needed, bool& uses_reserve) {
+  const std::uint64_t high_water = env_.high_water_pages();
+  if (high_water + pages_needed + pages_reserved_ <= pages_limit_) return 0;
   env_.clear_stale_readers();
-  std::uint64_t available = 0;
-  if (const int status = count_free_pages(available); status != 0) return status;
-  available += pages_limit_ - std::min(pages_limit_, reached);
-  if (available >= pages_wanted + pages_reserved_) return 0;
-  const int status = check_if_shrinking(step, on_reserve);
-  return status == 0 && !on_reserve ? MDB_MAP_FULL : status;
+  std::uint64_t available_pages = 0;
+  if (const int status = count_free_pages(available_pages); status != 0) return status;
+  available_pages += pages_limit_ - std::min(pages_limit_, high_water);
+  if (available_pages >= pages_needed + pages_reserved_) return 0;
+  const int status = check_if_shrinking(step, uses_reserve);
+  return status == 0 && !uses_reserve ? MDB_MAP_FULL : status;
 }
 
-int lmdb_store::make_room_on_disk(const replication::commit& step, std::uint64_t pages_wanted) {
-  const int status = reserve_file(env_.high_water_pages() + pages_wanted + file_slack_bytes / page_bytes_);
-  if (status == 0) prefill_with_zeros(pages_wanted);
+int lmdb_store::make_room_on_disk(const replication::commit& step, std::uint64_t pages_needed) {
+  const int status = reserve_file(env_.high_water_pages() + pages_needed + file_slack_bytes / page_bytes_);
+  if (status == 0) prefill_with_zeros(pages_needed);
   if (!is_disk_full(status)) return status;
   env_.clear_stale_readers();
   // The disk is full, so the step must fit into the file as it is. A step that does not enlarge the database is always
   // accepted. Other steps need enough free pages in the file.
-  bool shrinking = false;
-  if (const int failure = check_if_shrinking(step, shrinking); failure != 0) return failure;
+  bool is_shrinking = false;
+  if (const int failure = check_if_shrinking(step, is_shrinking); failure != 0) return failure;
   std::uint64_t free_pages = 0;
-  if (const int counted = count_free_pages(free_pages); counted != 0) return counted;
-  return shrinking || free_pages >= pages_wanted + file_slack_bytes / page_bytes_ ? 0 : status;
+  if (const int failure = count_free_pages(free_pages); failure != 0) return failure;
+  return is_shrinking || free_pages >= pages_needed + file_slack_bytes / page_bytes_ ? 0 : status;
 }
 
 int lmdb_store::check_if_shrinking(const replication::commit& step, bool& out) {
@@ -406,52 +411,52 @@ int lmdb_store::count_free_pages(std::uint64_t& out) {
 
 bool lmdb_store::grow_map(std::uint64_t pages_end) {
   if (env_.clear_stale_readers() > 0 && pages_end == 0) return true;
-  const std::uint64_t now = env_.map_bytes();
-  if (pages_end != 0 && pages_end * page_bytes_ <= now) return true;
-  const std::uint64_t stepped = now + std::min(now, map_step_max_bytes);
-  const std::uint64_t wanted = std::max(stepped, pages_end * page_bytes_);
-  const std::uint64_t next = std::min(wanted, pages_limit_ * page_bytes_);
-  return next > now && env_.set_map_bytes(next) == 0;
+  const std::uint64_t current_bytes = env_.map_bytes();
+  if (pages_end != 0 && pages_end * page_bytes_ <= current_bytes) return true;
+  const std::uint64_t stepped_bytes = current_bytes + std::min(current_bytes, map_step_max_bytes);
+  const std::uint64_t target_bytes = std::max(stepped_bytes, pages_end * page_bytes_);
+  const std::uint64_t new_bytes = std::min(target_bytes, pages_limit_ * page_bytes_);
+  return new_bytes > current_bytes && env_.set_map_bytes(new_bytes) == 0;
 }
 
 int lmdb_store::reserve_file(std::uint64_t pages_end) {
   if (pages_end <= file_pages_) return 0;
-  struct stat found {};
-  if (::fstat(env_.file(), &found) != 0) return errno;
-  const auto length = static_cast<std::uint64_t>(found.st_size);
+  struct stat file_status {};
+  if (::fstat(env_.file(), &file_status) != 0) return errno;
+  const auto length = static_cast<std::uint64_t>(file_status.st_size);
   file_pages_ = length / page_bytes_;
   if (pages_end <= file_pages_) return 0;
-  const std::uint64_t step = std::clamp(length / 8, file_step_min_bytes, file_step_max_bytes) / page_bytes_;
+  const std::uint64_t growth_pages = std::clamp(length / 8, file_step_min_bytes, file_step_max_bytes) / page_bytes_;
   int status = 0;
-  for (const std::uint64_t target : {pages_end + step, pages_end}) {
+  for (const std::uint64_t target : {pages_end + growth_pages, pages_end}) {
     status = lengthen_file(env_.file(), length, target * page_bytes_);
     if (status == 0) {
       file_pages_ = target;
       return 0;
     }
     // Release the space that the failed attempt took.
-    static_cast<void>(::ftruncate(env_.file(), found.st_size));
+    static_cast<void>(::ftruncate(env_.file(), file_status.st_size));
   }
   return status;
 }
 
-void lmdb_store::prefill_with_zeros(std::uint64_t pages_wanted) {
-  const std::uint64_t reached = env_.high_water_pages();
-  const std::uint64_t ahead = file_prefilled_bytes / page_bytes_;
-  if (reached + std::min(pages_wanted, ahead / 4) <= pages_written_) return;
-  const std::uint64_t from = std::max(pages_written_, reached);
-  const std::uint64_t to = std::min(reached + ahead, file_pages_);
+void lmdb_store::prefill_with_zeros(std::uint64_t pages_needed) {
+  const std::uint64_t high_water = env_.high_water_pages();
+  const std::uint64_t prefill_pages = file_prefilled_bytes / page_bytes_;
+  if (high_water + std::min(pages_needed, prefill_pages / 4) <= zeroed_pages_end_) return;
+  const std::uint64_t from = std::max(zeroed_pages_end_, high_water);
+  const std::uint64_t to = std::min(high_water + prefill_pages, file_pages_);
   // If this fails, the commit fails as well and reports the reason.
-  if (from < to && write_zeros(env_.file(), from * page_bytes_, to * page_bytes_) == 0) pages_written_ = to;
+  if (from < to && write_zeros(env_.file(), from * page_bytes_, to * page_bytes_) == 0) zeroed_pages_end_ = to;
 }
 
-int lmdb_store::diagnose_write(int status, std::uint64_t pages_wanted) {
+int lmdb_store::diagnose_write(int status, std::uint64_t pages_needed) {
   if (status != EIO && !is_disk_full(status)) return status;
   // A failure changes nothing if it occurs before LMDB writes the page that makes the commit current. If the write of
   // that page failed, LMDB accepts no further transaction. So beginning a transaction tells the two cases apart.
   lmdb::transaction probe;
-  if (failed_ || env_.begin_write(probe) != 0) return EIO;
-  if (status == EIO && disk_free_bytes() < pages_wanted * page_bytes_) return ENOSPC;
+  if (has_failed_ || env_.begin_write(probe) != 0) return EIO;
+  if (status == EIO && disk_free_bytes() < pages_needed * page_bytes_) return ENOSPC;
   return status;
 }
 
@@ -463,7 +468,7 @@ std::uint64_t lmdb_store::disk_free_bytes() const noexcept {
 
 result<void> lmdb_store::refuse(int status) {
   if (lmdb::code_of(status) != errc::storage_full) {
-    failed_ = true;
+    has_failed_ = true;
     return fail(errc::io_error, "the database in '{}' has failed: {}", directory_.string(), mdb_strerror(status));
   }
   {
@@ -478,37 +483,37 @@ result<void> lmdb_store::refuse(int status) {
               directory_.string(), pages_limit_ * page_bytes_ / mebibyte);
 }
 
-void lmdb_store::refresh_usage(std::uint64_t pages_taken) {
+void lmdb_store::refresh_usage(std::uint64_t pages_used) {
   // Measure after a number of pages as well as after a time, so that a map which fills up quickly still causes a
   // warning.
-  pages_unmeasured_ += pages_taken;
-  const bool measures = os::now() >= next_measure_ || pages_unmeasured_ > pages_limit_ / measures_per_map;
-  if (next_.txn) {
+  pages_unmeasured_ += pages_used;
+  const bool should_measure = os::now() >= next_measure_ || pages_unmeasured_ > pages_limit_ / measures_per_map;
+  if (replacement_.txn) {
     return;  // The usage is updated after the next step that leaves no transaction open.
   }
   std::uint64_t disk_free = 0;
-  if (measures) {
+  if (should_measure) {
     next_measure_ = os::now() + measure_interval;
     pages_unmeasured_ = 0;
     disk_free = disk_free_bytes();
     static_cast<void>(count_free_pages(free_pages_));
   }
-  const std::uint64_t reached = env_.high_water_pages();
-  struct stat found {};
+  const std::uint64_t high_water = env_.high_water_pages();
+  struct stat file_status {};
   storage_usage current;
   {
     const std::lock_guard lock{usage_mutex_};
     usage_.map_bytes = env_.map_bytes();
     usage_.map_limit_bytes = pages_limit_ * page_bytes_;
     usage_.reserved_bytes = std::min(pages_limit_, pages_reserved_ + lmdb::step_overhead_pages) * page_bytes_;
-    usage_.used_bytes = (reached - std::min(reached, free_pages_)) * page_bytes_;
-    if (measures) {
+    usage_.used_bytes = (high_water - std::min(high_water, free_pages_)) * page_bytes_;
+    if (should_measure) {
       usage_.disk_free_bytes = disk_free;
-      usage_.file_bytes = ::fstat(env_.file(), &found) == 0 ? static_cast<std::uint64_t>(found.st_size) : 0;
+      usage_.file_bytes = ::fstat(env_.file(), &file_status) == 0 ? static_cast<std::uint64_t>(file_status.st_size) : 0;
     }
     current = usage_;
   }
-  if (measures) watch_.update(current);
+  if (should_measure) watch_.update(current);
 }
 
 storage_usage lmdb_store::measure() const {
@@ -521,8 +526,8 @@ storage_usage lmdb_store::measure() const {
 result<void> lmdb_store::load(replication::load_visitor& visitor) {
   // LMDB does not allow two transactions to open table handles at the same time.
   if (const int status = commit_open_replacement(); status != 0) {
-    replacement_lost_ = true;
-    return refuse(diagnose_write(status, next_.pages()));
+    is_replacement_lost_ = true;
+    return refuse(diagnose_write(status, replacement_.pages()));
   }
   if (auto read = read_database(env_, directory_, visitor); !read) return read;
   // Reopening unmaps the pages that were read, so that they no longer count as this process's memory.

@@ -84,7 +84,7 @@ class lmdb_store final : public replication::store {
   lmdb_store(std::filesystem::path directory, options settings, lmdb::environment env, std::uint64_t generation);
 
   [[nodiscard]] result<void> commit_changes(const replication::commit& step);
-  [[nodiscard]] int try_changes(const replication::commit& step, bool on_reserve);
+  [[nodiscard]] int try_changes(const replication::commit& step, bool uses_reserve);
   [[nodiscard]] result<void> commit_replacement(const replication::commit& step);
   [[nodiscard]] int add_to_replacement(const replication::commit& step);
   [[nodiscard]] int swap_replacement(const replication::commit& step);
@@ -98,21 +98,21 @@ class lmdb_store final : public replication::store {
   void warn(event warning, std::string_view message) const;
 
   // These functions manage space. `pages_end` and `env_.high_water_pages()` are positions, in pages from the start of
-  // the file; the latter is the end of the pages ever used. `pages_wanted` is the number of pages that one step needs.
-  [[nodiscard]] int admit(const replication::commit& step, std::uint64_t pages_wanted, bool& on_reserve);
-  [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_wanted);
+  // the file; the latter is the end of the pages ever used. `pages_needed` is the number of pages that one step needs.
+  [[nodiscard]] int admit(const replication::commit& step, std::uint64_t pages_needed, bool& uses_reserve);
+  [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_needed);
   [[nodiscard]] int check_if_shrinking(const replication::commit& step, bool& out);
   [[nodiscard]] int count_free_pages(std::uint64_t& out);
   [[nodiscard]] bool grow_map(std::uint64_t pages_end);
   [[nodiscard]] int reserve_file(std::uint64_t pages_end);
   /// Writes zeros to the pages after `high_water_pages`, which no table uses. No transaction may be open.
-  void prefill_with_zeros(std::uint64_t pages_wanted);
+  void prefill_with_zeros(std::uint64_t pages_needed);
   /// Returns ENOSPC if a full disk caused the failure. LMDB reports the short write of a full disk as EIO.
-  [[nodiscard]] int diagnose_write(int status, std::uint64_t pages_wanted);
+  [[nodiscard]] int diagnose_write(int status, std::uint64_t pages_needed);
   [[nodiscard]] std::uint64_t disk_free_bytes() const noexcept;
   [[nodiscard]] result<void> refuse(int status);
   [[nodiscard]] result<void> reopen();
-  void refresh_usage(std::uint64_t pages_taken);
+  void refresh_usage(std::uint64_t pages_used);
 
   const std::filesystem::path directory_;
   const options options_;
@@ -121,18 +121,18 @@ class lmdb_store final : public replication::store {
   const std::uint64_t pages_limit_;
   const std::uint64_t pages_reserved_;
   std::uint64_t file_pages_ = 0;
-  std::uint64_t pages_written_ = 0;  ///< pages from `high_water_pages` up to this one contain zeros
+  std::uint64_t zeroed_pages_end_ = 0;  ///< pages from `high_water_pages` up to this one contain zeros
   std::uint64_t generation_;
   std::uint64_t own_last_transaction_ = 0;
-  replacement next_;
-  bool replacement_lost_ = false;
-  bool failed_ = false;
+  replacement replacement_;
+  bool is_replacement_lost_ = false;
+  bool has_failed_ = false;
   bool is_copy_ = false;
-  bool adopts_copy_ = false;  ///< true while `commit_and_adopt` runs
+  bool is_adopting_ = false;  ///< true while `commit_and_adopt` runs
 
   storage_watch watch_;
   instant next_measure_{};
-  std::uint64_t pages_unmeasured_ = 0;  ///< an upper bound of the pages taken since the last measurement
+  std::uint64_t pages_unmeasured_ = 0;  ///< an upper bound of the pages used since the last measurement
   std::uint64_t free_pages_ = 0;        ///< as of the last measurement
   mutable std::mutex usage_mutex_;
   storage_usage usage_;

@@ -26,11 +26,11 @@ using tests::scratch_directory;
 using tests::store_content;
 
 /// "done" or the error's message, so that a failed expectation shows it.
-std::string outcome(const result<void>& done) { return done ? "done" : done.error().message; }
+std::string outcome(const result<void>& committed) { return committed ? "done" : committed.error().message; }
 
 constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20U;
 
-bytes of(std::string_view text) { return {text.begin(), text.end()}; }
+bytes bytes_of(std::string_view text) { return {text.begin(), text.end()}; }
 bytes filled(std::size_t size, std::uint64_t value) { return bytes(size, static_cast<std::uint8_t>(value)); }
 
 /// A directory and the store in it, which can be closed and opened again.
@@ -39,9 +39,9 @@ class database {
   explicit database(lmdb_store::options options = {}) : options_{std::move(options)} { open(); }
 
   void open() {
-    auto taken = data_directory::acquire(scratch_.path());
-    ASSERT_TRUE(taken) << taken.error().message;
-    directory_.emplace(std::move(*taken));
+    auto owned = data_directory::acquire(scratch_.path());
+    ASSERT_TRUE(owned) << owned.error().message;
+    directory_.emplace(std::move(*owned));
     auto opened = lmdb_store::open(*directory_, options_);
     ASSERT_TRUE(opened) << opened.error().message;
     store_ = std::move(*opened);
@@ -73,16 +73,16 @@ commit change(std::uint64_t number, std::vector<row_write> rows) {
   out.rows = std::move(rows);
   out.log_append = {{serial{number}, shared_bytes{filled(60, number)}}};
   out.log_needed_from = serial{number};
-  out.meta = of("meta " + std::to_string(number));
+  out.meta = bytes_of("meta " + std::to_string(number));
   return out;
 }
 
-commit replacement(commit::kind kind, bool begins, std::vector<row_write> rows) {
+commit replacement(commit::kind kind, bool is_first, std::vector<row_write> rows) {
   commit out;
   out.operation = kind;
-  out.replacement_begins = begins;
+  out.replacement_begins = is_first;
   out.rows = std::move(rows);
-  out.meta = of("after the swap");
+  out.meta = bytes_of("after the swap");
   return out;
 }
 
@@ -97,10 +97,10 @@ TEST(lmdb_store, keeps_committed_data_across_a_restart) {
   database db;
   store_content expected;
   std::vector<commit> steps;
-  steps.push_back(change(1, {{1, 1, of("one")}, {2, 1, of("other table")}}));
-  steps.push_back(change(2, {{1, 2, bytes{}}, {255, 0, of("lowest key, highest table")}}));
+  steps.push_back(change(1, {{1, 1, bytes_of("one")}, {2, 1, bytes_of("other table")}}));
+  steps.push_back(change(2, {{1, 2, bytes{}}, {255, 0, bytes_of("lowest key, highest table")}}));
   steps.push_back(change(3, {{1, 1, std::nullopt}, {1, 77, std::nullopt}, {3, 3, filled(2'000'000, 7)}}));
-  steps.push_back(change(4, {{2, 1, of("written again")}, {1, 4, of("a")}, {1, 4, of("b")}}));
+  steps.push_back(change(4, {{2, 1, bytes_of("written again")}, {1, 4, bytes_of("a")}, {1, 4, bytes_of("b")}}));
   steps.back().log_trim_below = serial{3};
   for (auto& step : steps) {
     expected.change(step);
@@ -114,25 +114,25 @@ TEST(lmdb_store, keeps_committed_data_across_a_restart) {
 TEST(lmdb_store, reports_a_copied_file_as_a_copy_until_commit_and_adopt_is_called) {
   const scratch_directory scratch;
   const auto copy = scratch.path() / "copy";
-  const auto open = [](const std::filesystem::path& path, const auto& then) {
-    const auto taken = data_directory::acquire(path);
-    ASSERT_TRUE(taken);
-    const auto store = lmdb_store::open(*taken, {});
+  const auto with_store = [](const std::filesystem::path& path, const auto& use_store) {
+    const auto owned = data_directory::acquire(path);
+    ASSERT_TRUE(owned);
+    const auto store = lmdb_store::open(*owned, {});
     ASSERT_TRUE(store);
-    then(**store);
+    use_store(**store);
   };
   const auto is_copy = [&](const std::filesystem::path& path) {
     bool out = false;
-    open(path, [&](const lmdb_store& store) { out = store.is_copy(); });
+    with_store(path, [&](const lmdb_store& store) { out = store.is_copy(); });
     return out;
   };
-  open(scratch.path() / "original", [](lmdb_store& store) { ASSERT_TRUE(store.commit(change(1, {}))); });
+  with_store(scratch.path() / "original", [](lmdb_store& store) { ASSERT_TRUE(store.commit(change(1, {}))); });
   std::filesystem::copy(scratch.path() / "original", copy, std::filesystem::copy_options::recursive);
   EXPECT_FALSE(is_copy(scratch.path() / "original"));
   EXPECT_TRUE(is_copy(copy));
-  open(copy, [](lmdb_store& store) { ASSERT_TRUE(store.commit(change(2, {}))); });
+  with_store(copy, [](lmdb_store& store) { ASSERT_TRUE(store.commit(change(2, {}))); });
   EXPECT_TRUE(is_copy(copy)) << "an ordinary change does not adopt the copy";
-  open(copy, [](lmdb_store& store) { ASSERT_TRUE(store.commit_and_adopt(change(3, {}))); });
+  with_store(copy, [](lmdb_store& store) { ASSERT_TRUE(store.commit_and_adopt(change(3, {}))); });
   EXPECT_FALSE(is_copy(copy));
   std::filesystem::rename(copy, scratch.path() / "renamed");
   EXPECT_FALSE(is_copy(scratch.path() / "renamed"));
@@ -140,17 +140,19 @@ TEST(lmdb_store, reports_a_copied_file_as_a_copy_until_commit_and_adopt_is_calle
 
 TEST(lmdb_store, shows_a_replacement_only_after_the_swap) {
   database db;
-  ASSERT_TRUE(db->commit(change(1, {{1, 1, of("old")}, {9, 1, of("old")}})));
+  ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}, {9, 1, bytes_of("old")}})));
   const store_content before = db.content();
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, of("new")}, {1, 3, of("new")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, false, {{2, 1, of("new")}})));
+  ASSERT_TRUE(db->commit(
+      replacement(commit::kind::replacement_rows, true, {{1, 5, bytes_of("new")}, {1, 3, bytes_of("new")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, false, {{2, 1, bytes_of("new")}})));
   store_content expected;
-  expected.rows = {{{1, 3}, of("new")}, {{1, 5}, of("new")}, {{2, 1}, of("new")}, {{4, 4}, of("last")}};
-  expected.meta = of("after the swap");
+  expected.rows = {
+      {{1, 3}, bytes_of("new")}, {{1, 5}, bytes_of("new")}, {{2, 1}, bytes_of("new")}, {{4, 4}, bytes_of("last")}};
+  expected.meta = bytes_of("after the swap");
   EXPECT_EQ(db.content(), before);
-  commit swap = replacement(commit::kind::replacement_swap, false, {{4, 4, of("last")}});
-  swap.log_append = {{serial{900}, shared_bytes{of("recent")}}};
-  expected.log = {{900, of("recent")}};
+  commit swap = replacement(commit::kind::replacement_swap, false, {{4, 4, bytes_of("last")}});
+  swap.log_append = {{serial{900}, shared_bytes{bytes_of("recent")}}};
+  expected.log = {{900, bytes_of("recent")}};
   ASSERT_TRUE(db->commit(std::move(swap)));
   EXPECT_EQ(db.content(), expected) << "the old log is dropped with the old copy";
   db.reopen();
@@ -159,34 +161,34 @@ TEST(lmdb_store, shows_a_replacement_only_after_the_swap) {
 
 TEST(lmdb_store, drops_an_unfinished_replacement_when_it_is_opened) {
   database db;
-  ASSERT_TRUE(db->commit(change(1, {{1, 1, of("old")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, of("new")}})));
+  ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, bytes_of("new")}})));
   // An ordinary change makes the rows written so far for the replacement durable, but not visible.
-  ASSERT_TRUE(db->commit(change(2, {{1, 2, of("between")}})));
+  ASSERT_TRUE(db->commit(change(2, {{1, 2, bytes_of("between")}})));
   const store_content before = db.content();
   db.reopen();
   EXPECT_EQ(db.content(), before);
-  const auto added = db->commit(replacement(commit::kind::replacement_swap, false, {{1, 6, of("new")}}));
-  ASSERT_FALSE(added) << "the copy would lack the rows that were dropped";
-  EXPECT_EQ(added.error().code, errc::conflict);
+  const auto swapped = db->commit(replacement(commit::kind::replacement_swap, false, {{1, 6, bytes_of("new")}}));
+  ASSERT_FALSE(swapped) << "the copy would lack the rows that were dropped";
+  EXPECT_EQ(swapped.error().code, errc::conflict);
   EXPECT_EQ(db.content(), before);
 }
 
 TEST(lmdb_store, keeps_the_rows_of_a_replacement_if_an_ordinary_change_comes_between_its_steps) {
   database db;
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, of("new")}})));
-  ASSERT_TRUE(db->commit(change(1, {{1, 1, of("between")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, false, {{1, 6, of("new")}})));
-  const store_content found = db.content();
-  EXPECT_EQ(found.rows.size(), 2U);
-  EXPECT_TRUE(found.log.empty());
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, bytes_of("new")}})));
+  ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("between")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, false, {{1, 6, bytes_of("new")}})));
+  const store_content content = db.content();
+  EXPECT_EQ(content.rows.size(), 2U);
+  EXPECT_TRUE(content.log.empty());
 }
 
 TEST(lmdb_store, drops_the_rows_of_the_first_attempt_when_a_replacement_begins_again) {
   database db;
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, of("first try")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, bytes_of("first try")}})));
   ASSERT_TRUE(db->commit(change(1, {})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 6, of("second try")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 6, bytes_of("second try")}})));
   ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, false, {})));
   EXPECT_EQ(db.content().rows.size(), 1U);
   ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, true, {})));
@@ -200,19 +202,20 @@ TEST(lmdb_store, accepts_a_large_replacement_with_keys_in_any_order) {
   for (std::uint64_t i = 0; i < rows; ++i) {
     keys[i] = i * 7919 % rows;
   }
-  ASSERT_TRUE(db->commit(change(1, {{1, 1, of("old")}})));
-  bool begins = true;
+  ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}})));
+  bool is_first = true;
   for (std::size_t from = 0; from < rows; from += 2000) {
     std::vector<row_write> part;
     for (std::size_t i = from; i < from + 2000; ++i) {
       part.push_back({1, keys[i], filled(150, keys[i])});
     }
-    ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, std::exchange(begins, false), std::move(part))));
+    ASSERT_TRUE(
+        db->commit(replacement(commit::kind::replacement_rows, std::exchange(is_first, false), std::move(part))));
   }
   ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, false, {})));
-  const store_content found = db.content();
-  ASSERT_EQ(found.rows.size(), rows);
-  EXPECT_EQ(found.rows.at({1, 12'345}), filled(150, 12'345));
+  const store_content content = db.content();
+  ASSERT_EQ(content.rows.size(), rows);
+  EXPECT_EQ(content.rows.at({1, 12'345}), filled(150, 12'345));
   EXPECT_GT(db->measure().map_bytes, mebibyte) << "the map has grown";
 }
 
@@ -230,59 +233,59 @@ TEST(lmdb_store, grows_its_map_up_to_the_bound) {
 TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
   database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = mebibyte}};
   std::uint64_t number = 0;
-  std::vector<std::uint64_t> held;
+  std::vector<std::uint64_t> stored_keys;
   const auto add = [&](std::size_t count) {
     commit step = change(number + count, {});
     for (std::size_t i = 0; i < count; ++i) {
       step.rows.push_back({1, ++number, filled(150, number)});
     }
-    auto done = db->commit(std::move(step));
-    for (std::uint64_t i = number - count + 1; done && i <= number; ++i) {
-      held.push_back(i);
+    auto committed = db->commit(std::move(step));
+    for (std::uint64_t i = number - count + 1; committed && i <= number; ++i) {
+      stored_keys.push_back(i);
     }
-    return done;
+    return committed;
   };
   const auto fill = [&] {
     while (add(10)) {
     }
-    auto done = add(1);
-    while (done) {
-      done = add(1);
+    auto committed = add(1);
+    while (committed) {
+      committed = add(1);
     }
-    return done;
+    return committed;
   };
   const auto refused = fill();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::storage_full);
   EXPECT_NE(refused.error().message.find("its map has reached its limit of 1 MiB"), std::string::npos)
       << refused.error().message;
-  EXPECT_GT(held.size(), 1'000U);
+  EXPECT_GT(stored_keys.size(), 1'000U);
   EXPECT_EQ(db->measure().refused_full, 2U);
-  const store_content full = db.content();
-  EXPECT_EQ(full.rows.size(), held.size());
+  const store_content full_content = db.content();
+  EXPECT_EQ(full_content.rows.size(), stored_keys.size());
   EXPECT_FALSE(add(1)) << "a full map must keep refusing additions";
-  EXPECT_EQ(db.content(), full);
+  EXPECT_EQ(db.content(), full_content);
 
   // A record can still be replaced by one of the same size, and records can be deleted in any order.
-  ASSERT_TRUE(db->commit(change(++number, {{1, held.front(), filled(150, 1)}})));
+  ASSERT_TRUE(db->commit(change(++number, {{1, stored_keys.front(), filled(150, 1)}})));
   prng random{1};
-  for (std::size_t i = held.size(); i > 1; --i) {
-    std::swap(held[i - 1], held[random.below(i)]);
+  for (std::size_t i = stored_keys.size(); i > 1; --i) {
+    std::swap(stored_keys[i - 1], stored_keys[random.below(i)]);
   }
-  const std::size_t before = held.size();
-  while (held.size() > before / 20) {
+  const std::size_t before = stored_keys.size();
+  while (stored_keys.size() > before / 20) {
     commit step = change(number + 5, {});
     step.log_append.clear();
     for (int i = 0; i < 5; ++i) {
-      step.rows.push_back({1, held.back(), std::nullopt});
+      step.rows.push_back({1, stored_keys.back(), std::nullopt});
       step.log_append.push_back({serial{++number}, shared_bytes{filled(60, number)}});
-      held.pop_back();
+      stored_keys.pop_back();
     }
     const auto deleted = db->commit(std::move(step));
-    ASSERT_TRUE(deleted) << deleted.error().message << " with " << held.size() << " of " << before << " left";
+    ASSERT_TRUE(deleted) << deleted.error().message << " with " << stored_keys.size() << " of " << before << " left";
   }
   db.reopen();
-  EXPECT_EQ(db.content().rows.size(), held.size());
+  EXPECT_EQ(db.content().rows.size(), stored_keys.size());
   for (int i = 0; i < 50; ++i) {
     ASSERT_TRUE(add(10)) << "there must be space again, at step " << i;
   }
@@ -295,7 +298,7 @@ TEST(lmdb_store, fits_thousands_of_small_records_into_a_small_map_in_one_step) {
     step.rows.push_back({1, number, filled(80, number)});
     step.log_append.push_back({serial{number}, shared_bytes{filled(60, number)}});
   }
-  step.meta = of("all of them");
+  step.meta = bytes_of("all of them");
   EXPECT_EQ(outcome(db->commit(std::move(step))), "done");
   EXPECT_LT(db->measure().used_bytes, mebibyte);
 
@@ -310,12 +313,12 @@ TEST(lmdb_store, fits_thousands_of_small_records_into_a_small_map_in_one_step) {
 TEST(lmdb_store, keeps_the_needed_log_entries_when_it_trims_the_log_to_delete_rows_in_a_full_map) {
   database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = mebibyte}};
   std::uint64_t number = 0;
-  result<void> done;
-  while (done) {
+  result<void> committed;
+  while (committed) {
     ++number;
-    done = db->commit(change(number, {{1, number, filled(150, number)}}));
+    committed = db->commit(change(number, {{1, number, filled(150, number)}}));
   }
-  ASSERT_EQ(done.error().code, errc::storage_full);
+  ASSERT_EQ(committed.error().code, errc::storage_full);
   const std::uint64_t needed_from = --number;
   for (std::uint64_t row = 1; row <= 200; ++row) {
     commit step = change(++number, {{1, row, std::nullopt}});
@@ -329,42 +332,42 @@ TEST(lmdb_store, keeps_the_needed_log_entries_when_it_trims_the_log_to_delete_ro
 
 TEST(lmdb_store, refuses_a_replacement_that_does_not_fit_and_keeps_the_old_copy) {
   database db{{.map_bytes = mebibyte, .map_limit_bytes = 4 * mebibyte}};
-  ASSERT_TRUE(db->commit(change(1, {{1, 1, of("old")}})));
+  ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}})));
   const store_content before = db.content();
-  result<void> last;
-  bool begins = true;
-  for (std::uint64_t i = 0; i < 100 && last; ++i) {
-    last = db->commit(
-        replacement(commit::kind::replacement_rows, std::exchange(begins, false), {{1, i, filled(100'000, i)}}));
+  result<void> committed;
+  bool is_first = true;
+  for (std::uint64_t i = 0; i < 100 && committed; ++i) {
+    committed = db->commit(
+        replacement(commit::kind::replacement_rows, std::exchange(is_first, false), {{1, i, filled(100'000, i)}}));
   }
-  ASSERT_FALSE(last);
-  EXPECT_EQ(last.error().code, errc::storage_full);
+  ASSERT_FALSE(committed);
+  EXPECT_EQ(committed.error().code, errc::storage_full);
   EXPECT_EQ(db.content(), before);
-  EXPECT_EQ(outcome(db->commit(change(2, {{1, 2, of("goes on")}}))), "done");
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, true, {{1, 9, of("a smaller copy")}})));
+  EXPECT_EQ(outcome(db->commit(change(2, {{1, 2, bytes_of("goes on")}}))), "done");
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, true, {{1, 9, bytes_of("a smaller copy")}})));
   EXPECT_EQ(db.content().rows.size(), 1U);
 }
 
 TEST(lmdb_store, warns_before_it_refuses_even_if_a_small_map_fills_quickly) {
   for (const std::uint64_t limit : {mebibyte, 3 * mebibyte, 12 * mebibyte}) {
-    std::vector<event> reported;
+    std::vector<event> warnings;
     database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = limit, .report = [&](const event& warning) {
-                   if (warning.fields.at(1).value == "map") reported.push_back(warning);
+                   if (warning.fields.at(1).value == "map") warnings.push_back(warning);
                  }}};
     std::uint64_t number = 0;
-    result<void> done;
-    while (done) {
+    result<void> committed;
+    while (committed) {
       ++number;
-      done = db->commit(change(number, {{1, number, filled(3000, number)}}));
+      committed = db->commit(change(number, {{1, number, filled(3000, number)}}));
     }
-    EXPECT_EQ(done.error().code, errc::storage_full);
-    EXPECT_FALSE(reported.empty()) << "with a bound of " << limit << " bytes";
+    EXPECT_EQ(committed.error().code, errc::storage_full);
+    EXPECT_FALSE(warnings.empty()) << "with a bound of " << limit << " bytes";
   }
 }
 
 TEST(lmdb_store, warns_once_at_each_threshold) {
-  std::vector<event> reported;
-  storage_watch watch{"db", 80, [&](const event& warning) { reported.push_back(warning); }};
+  std::vector<event> warnings;
+  storage_watch watch{"db", 80, [&](const event& warning) { warnings.push_back(warning); }};
   storage_usage usage;
   usage.map_limit_bytes = 1000;
   usage.disk_free_bytes = 1'000'000;
@@ -372,17 +375,17 @@ TEST(lmdb_store, warns_once_at_each_threshold) {
     usage.used_bytes = used;
     watch.update(usage);
   }
-  ASSERT_EQ(reported.size(), 3U);
-  EXPECT_EQ(reported[0].name, "storage_filling");
-  EXPECT_EQ(reported[0].level, severity::warning);
+  ASSERT_EQ(warnings.size(), 3U);
+  EXPECT_EQ(warnings[0].name, "storage_filling");
+  EXPECT_EQ(warnings[0].level, severity::warning);
   for (const std::uint64_t used : {880U, 700U, 810U}) {
     usage.used_bytes = used;
     watch.update(usage);
   }
-  EXPECT_EQ(reported.size(), 4U) << "the threshold is reported again after the usage has fallen";
+  EXPECT_EQ(warnings.size(), 4U) << "the threshold is reported again after the usage has fallen";
   usage.file_bytes = 19'000'000;
   watch.update(usage);
-  ASSERT_EQ(reported.size(), 5U) << "passing several thresholds in one update is one event";
+  ASSERT_EQ(warnings.size(), 5U) << "passing several thresholds in one update is one event";
 }
 
 /// Compares the store with a simple model over random steps.
@@ -391,9 +394,9 @@ RC_GTEST_PROP(lmdb_store, behaves_like_a_plain_map, ()) {
   prng random{*rc::gen::arbitrary<std::uint64_t>()};
   const int steps = *rc::gen::inRange(1, 16);
   store_content expected;
-  std::optional<store_content> building;
+  std::optional<store_content> incoming;
   std::uint64_t number = 0;
-  const auto some_rows = [&] {
+  const auto random_rows = [&] {
     std::vector<row_write> rows;
     for (std::uint64_t n = random.below(20); n > 0; --n) {
       const auto table = static_cast<std::uint8_t>(random.below(3));
@@ -407,7 +410,7 @@ RC_GTEST_PROP(lmdb_store, behaves_like_a_plain_map, ()) {
     const std::uint64_t choice = random.below(10);
     if (choice < 6) {
       commit step;
-      step.rows = some_rows();
+      step.rows = random_rows();
       for (std::uint64_t n = random.below(4); n > 0; --n) {
         step.log_append.push_back({serial{++number}, shared_bytes{filled(random.below(500), number)}});
       }
@@ -416,24 +419,24 @@ RC_GTEST_PROP(lmdb_store, behaves_like_a_plain_map, ()) {
       expected.change(step);
       RC_ASSERT(outcome(db->commit(std::move(step))) == "done");
     } else if (choice < 9) {
-      const bool begins = !building || random.chance(1, 5);
-      const bool swaps = random.chance(1, 3);
-      auto step =
-          replacement(swaps ? commit::kind::replacement_swap : commit::kind::replacement_rows, begins, some_rows());
-      if (begins) building.emplace();
-      building->write(step.rows);
-      if (swaps) {
+      const bool is_first = !incoming || random.chance(1, 5);
+      const bool is_swap = random.chance(1, 3);
+      auto step = replacement(is_swap ? commit::kind::replacement_swap : commit::kind::replacement_rows, is_first,
+                              random_rows());
+      if (is_first) incoming.emplace();
+      incoming->write(step.rows);
+      if (is_swap) {
         for (std::uint64_t n = random.below(4); n > 0; --n) {
           step.log_append.push_back({serial{++number}, shared_bytes{filled(random.below(500), number)}});
         }
-        building->append_log(step.log_append);
-        building->meta = step.meta;
-        expected = *std::exchange(building, std::nullopt);
+        incoming->append_log(step.log_append);
+        incoming->meta = step.meta;
+        expected = *std::exchange(incoming, std::nullopt);
       }
       RC_ASSERT(outcome(db->commit(std::move(step))) == "done");
     } else {
       db.reopen();
-      building.reset();
+      incoming.reset();
     }
     RC_ASSERT(db.content() == expected);
   }

@@ -39,11 +39,11 @@ result<void> continue_in_child() {
 
 result<void> become_reader(const std::filesystem::path& directory) {
   const auto name = directory / "lock.mdb";
-  const file_descriptor locks{::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
-  if (!locks) return {};
+  const file_descriptor lock_file{::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (!lock_file) return {};
   // On a read-only mount LMDB would read without registering as a reader in the lock file, so a running replica could
   // overwrite the pages that this process is reading.
-  if (is_byte_locked(locks, 0) && ::access(name.c_str(), W_OK) != 0) {
+  if (is_byte_locked(lock_file, 0) && ::access(name.c_str(), W_OK) != 0) {
     return fail(errc::permission_denied,
                 "cannot write '{}' ({}), where a reader has to register while the replica runs; run as the replica's "
                 "user, on a writable mount",
@@ -53,7 +53,7 @@ result<void> become_reader(const std::filesystem::path& directory) {
   // replica may get if it starts meanwhile in another container. If the id still clashes after the last attempt, LMDB
   // reports the clash.
   constexpr int attempts = 16;
-  for (int i = 0; i < attempts && (::getpid() == 1 || is_byte_locked(locks, ::getpid())); ++i) {
+  for (int i = 0; i < attempts && (::getpid() == 1 || is_byte_locked(lock_file, ::getpid())); ++i) {
     if (auto forked = continue_in_child(); !forked) return forked;
   }
   return {};

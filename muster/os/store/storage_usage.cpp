@@ -21,26 +21,26 @@ void storage_watch::update(const storage_usage& usage) {
   update(disk_, usage.file_bytes, usage.file_bytes + usage.disk_free_bytes);
 }
 
-void storage_watch::update(gauge& watched, std::uint64_t used, std::uint64_t limit) {
+void storage_watch::update(gauge& resource, std::uint64_t used, std::uint64_t limit) {
   if (limit == 0) return;
   const auto percent = static_cast<unsigned>(static_cast<double>(used) * 100.0 / static_cast<double>(limit));
-  const auto reached = static_cast<std::size_t>(
-      std::count_if(thresholds_.begin(), thresholds_.end(), [percent](unsigned at) { return percent >= at; }));
-  if (reached > watched.reported_thresholds) {
-    watched.reported_thresholds = reached;
+  const auto thresholds_reached = static_cast<std::size_t>(std::count_if(
+      thresholds_.begin(), thresholds_.end(), [percent](unsigned threshold) { return percent >= threshold; }));
+  if (thresholds_reached > resource.reported_thresholds) {
+    resource.reported_thresholds = thresholds_reached;
     if (report_) {
       report_(event{severity::warning, "storage_filling"}
                   .with("database", database_)
-                  .with("limit", watched.limit)
+                  .with("limit", resource.name)
                   .with("used_percent", percent)
                   .with("used_bytes", used)
                   .with("limit_bytes", limit));
     }
     return;
   }
-  while (watched.reported_thresholds > 0 &&
-         percent + hysteresis_percent < thresholds_[watched.reported_thresholds - 1]) {
-    --watched.reported_thresholds;
+  while (resource.reported_thresholds > 0 &&
+         percent + hysteresis_percent < thresholds_[resource.reported_thresholds - 1]) {
+    --resource.reported_thresholds;
   }
 }
 

@@ -33,10 +33,10 @@ class storage_watch {
 
  private:
   struct gauge {
-    std::string_view limit;
+    std::string_view name;
     std::size_t reported_thresholds = 0;  ///< how many of `thresholds_` were reported
   };
-  void update(gauge& watched, std::uint64_t used, std::uint64_t limit);
+  void update(gauge& resource, std::uint64_t used, std::uint64_t limit);
 
   std::string database_;
   std::array<unsigned, 3> thresholds_;
