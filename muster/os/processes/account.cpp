@@ -29,12 +29,12 @@ result<account> look_up_account(const std::string& name) {
 }  // namespace
 
 result<std::optional<account>> account_for(const std::string& user, bool allows_root) {
-  const uid_t own = ::geteuid();
-  if (own != 0 && user.empty()) return std::nullopt;
+  const uid_t own_uid = ::geteuid();
+  if (own_uid != 0 && user.empty()) return std::nullopt;
   auto found = look_up_account(user.empty() ? "nobody" : user);
   if (!found) return fail(found.error());
-  if (own != 0) {
-    if (found->user == own) return std::nullopt;
+  if (own_uid != 0) {
+    if (found->user == own_uid) return std::nullopt;
     return fail(errc::permission_denied, "cannot switch to the user '{}', because the node does not run as root", user);
   }
   if (found->user == 0 && !allows_root) {
@@ -44,17 +44,17 @@ result<std::optional<account>> account_for(const std::string& user, bool allows_
   return *std::move(found);
 }
 
-std::vector<gid_t> groups_of(const account& member) {
+std::vector<gid_t> groups_of(const account& user) {
   std::vector<gid_t> groups(32);
   while (true) {
-    const int room = static_cast<int>(groups.size());
-    int count = room;
-    const bool has_all = ::getgrouplist(member.name.c_str(), member.group, groups.data(), &count) >= 0;
+    const int capacity = static_cast<int>(groups.size());
+    int count = capacity;
+    const bool is_complete = ::getgrouplist(user.name.c_str(), user.group, groups.data(), &count) >= 0;
     // If memory runs out, the call fails and fills in nothing. Do not return the list then: it holds only zeros, and 0
     // is root's group.
-    if (!has_all && count <= room) return {member.group};
+    if (!is_complete && count <= capacity) return {user.group};
     groups.resize(static_cast<std::size_t>(count));
-    if (has_all) return groups;
+    if (is_complete) return groups;
   }
 }
 

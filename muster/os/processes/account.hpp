@@ -23,6 +23,6 @@ struct account {
 [[nodiscard]] result<std::optional<account>> account_for(const std::string& user, bool allows_root);
 
 /// The groups that initgroups(3) would set. The call blocks while it queries the name service.
-[[nodiscard]] std::vector<gid_t> groups_of(const account& member);
+[[nodiscard]] std::vector<gid_t> groups_of(const account& user);
 
 }  // namespace muster::os

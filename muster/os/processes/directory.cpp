@@ -14,7 +14,7 @@ namespace muster::os {
 namespace {
 
 /// Sets `errno` if it fails.
-bool write_whole(int fd, std::string_view content) {
+bool write_fully(int fd, std::string_view content) {
   while (!content.empty()) {
     const ssize_t written = ::write(fd, content.data(), content.size());
     if (written < 0 && errno != EINTR) return false;
@@ -26,8 +26,8 @@ bool write_whole(int fd, std::string_view content) {
 }  // namespace
 
 result<void> check_file_name(const std::string& name) {
-  const bool is_one_step = name.find('/') == std::string::npos && name.find('\0') == std::string::npos;
-  if (is_one_step && !name.empty() && name != "." && name != ".." && name.size() <= NAME_MAX) return {};
+  const bool is_one_component = name.find('/') == std::string::npos && name.find('\0') == std::string::npos;
+  if (is_one_component && !name.empty() && name != "." && name != ".." && name.size() <= NAME_MAX) return {};
   return fail(errc::invalid_argument,
               "'{}' cannot be the name of a file; it must have 1 to {} bytes, must not contain '/', and must not be "
               "'.' or '..'",
@@ -35,17 +35,17 @@ result<void> check_file_name(const std::string& name) {
 }
 
 result<directory> directory::open(const std::filesystem::path& location, mode_t mode) {
-  std::error_code unknown;
-  std::string absolute = std::filesystem::absolute(location, unknown).string();
+  std::error_code ignored;
+  std::string absolute = std::filesystem::absolute(location, ignored).string();
   while (absolute.size() > 1 && absolute.ends_with('/')) absolute.pop_back();
-  const auto refuse = [&](std::string_view verb) {
-    const int number = errno;
-    return storage_failure(number, fmt::format("cannot {} the directory '{}'", verb, absolute));
+  const auto failure_to = [&](std::string_view verb) {
+    const int errno_value = errno;
+    return storage_failure(errno_value, fmt::format("cannot {} the directory '{}'", verb, absolute));
   };
   const bool is_new = ::mkdir(absolute.c_str(), mode) == 0;
-  if (!is_new && errno != EEXIST) return refuse("make");
+  if (!is_new && errno != EEXIST) return failure_to("make");
   file_descriptor opened{::open(absolute.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  if (!opened) return refuse("open");
+  if (!opened) return failure_to("open");
   if (is_new) (void)::fchmod(opened.get(), mode);  // not every file system has modes
   return directory{std::move(opened), std::move(absolute)};
 }
@@ -53,17 +53,17 @@ result<directory> directory::open(const std::filesystem::path& location, mode_t 
 std::string directory::path_of(std::string_view name) const { return fmt::format("{}/{}", path_, name); }
 
 tl::unexpected<error> directory::failure(std::string_view verb, std::string_view name) const {
-  const int number = errno;
-  return storage_failure(number, fmt::format("cannot {} '{}'", verb, path_of(name)));
+  const int errno_value = errno;
+  return storage_failure(errno_value, fmt::format("cannot {} '{}'", verb, path_of(name)));
 }
 
 result<std::vector<std::string>> directory::names() const {
   // Open the directory again, because each listing needs its own read position.
-  const int again = ::openat(fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (again < 0) return failure("list", "");
-  const std::unique_ptr<DIR, int (*)(DIR*)> listing{::fdopendir(again), &::closedir};
+  const int listing_fd = ::openat(fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (listing_fd < 0) return failure("list", "");
+  const std::unique_ptr<DIR, int (*)(DIR*)> listing{::fdopendir(listing_fd), &::closedir};
   if (!listing) {
-    const file_descriptor unused{again};
+    const file_descriptor closer{listing_fd};
     return failure("list", "");
   }
   std::vector<std::string> out;
@@ -84,13 +84,13 @@ result<directory> directory::open_child(const std::string& name) const {
 result<void> directory::make_child(const std::string& name, const std::optional<account>& owner) const {
   if (::mkdirat(fd(), name.c_str(), public_mode) != 0) return errno == EEXIST ? result<void>{} : failure("make", name);
   if (!owner) return {};
-  const file_descriptor made = open_file(name, O_RDONLY | O_DIRECTORY);
-  if (!made || ::fchown(made.get(), owner->user, owner->group) != 0) return failure("change the owner of", name);
+  const file_descriptor child = open_file(name, O_RDONLY | O_DIRECTORY);
+  if (!child || ::fchown(child.get(), owner->user, owner->group) != 0) return failure("change the owner of", name);
   return {};
 }
 
 result<directory> directory::open_or_make_child(const std::string& name, const std::optional<account>& owner) const {
-  if (auto made = make_child(name, owner); !made) return fail(made.error());
+  if (auto created = make_child(name, owner); !created) return fail(created.error());
   return open_child(name);
 }
 
@@ -103,8 +103,8 @@ std::string directory::read(const std::string& name, std::size_t bytes_max) cons
   const file_descriptor in = open_file(name, O_RDONLY);
   if (!in) return {};
   std::string out(bytes_max, '\0');
-  const ssize_t got = ::read(in.get(), out.data(), out.size());
-  out.resize(got < 0 ? 0 : static_cast<std::size_t>(got));
+  const ssize_t bytes_read = ::read(in.get(), out.data(), out.size());
+  out.resize(bytes_read < 0 ? 0 : static_cast<std::size_t>(bytes_read));
   return out;
 }
 
@@ -115,11 +115,11 @@ result<void> directory::write(const std::string& name, std::string_view content,
   ::unlinkat(fd(), temporary, 0);
   const file_descriptor out = open_file(temporary, O_WRONLY | O_CREAT | O_EXCL);
   const bool is_complete =
-      out && write_whole(out.get(), content) && (!owner || ::fchown(out.get(), owner->user, owner->group) == 0);
+      out && write_fully(out.get(), content) && (!owner || ::fchown(out.get(), owner->user, owner->group) == 0);
   if (is_complete && ::renameat(fd(), temporary, fd(), name.c_str()) == 0) return {};
-  auto failed = failure("write", name);
+  auto write_error = failure("write", name);
   ::unlinkat(fd(), temporary, 0);
-  return failed;
+  return write_error;
 }
 
 }  // namespace muster::os

@@ -29,8 +29,8 @@ variable_reference reference_at_start(std::string_view text) {
 
 environment environment::inherited() {
   environment out;
-  for (char** at = ::environ; at != nullptr && *at != nullptr; ++at) {
-    const std::string_view entry = *at;
+  for (char** variable = ::environ; variable != nullptr && *variable != nullptr; ++variable) {
+    const std::string_view entry = *variable;
     const std::size_t equals = entry.find('=');
     if (equals != std::string_view::npos) out.variables_.emplace(entry.substr(0, equals), entry.substr(equals + 1));
   }

@@ -28,9 +28,9 @@ bool is_unfinished_character(std::string_view text) {
          std::ranges::all_of(text.substr(1), [&](char byte) { return leading_ones(byte) == 1; });
 }
 
-/// Cuts the text to the whole characters that fit in `room` bytes, and replaces bytes that are not UTF-8 with '?'.
-/// Returns true if `room` was too small.
-bool fit_text(std::string& text, std::size_t room) {
+/// Cuts the text to the whole characters that fit in `bytes_max` bytes, and replaces bytes that are not UTF-8 with '?'.
+/// Returns true if `bytes_max` was too small.
+bool fit_text(std::string& text, std::size_t bytes_max) {
   std::size_t used = node_protocol::line_overhead_bytes;
   std::size_t end = 0;
   while (end < text.size()) {
@@ -42,11 +42,11 @@ bool fit_text(std::string& text, std::size_t room) {
       length = 1;
     }
     used += text[end] == '\n' ? node_protocol::line_overhead_bytes : length;
-    if (used > room) break;
+    if (used > bytes_max) break;
     end += length;
   }
   text.resize(end);
-  return used > room;
+  return used > bytes_max;
 }
 
 class text_file {
@@ -75,8 +75,8 @@ class text_file {
       const auto begin = end - std::min(end, scan_block_bytes);
       const auto block = read(begin, end - begin);
       if (!block) return fail(block.error());
-      for (auto at = block->size(); at > 0; --at) {
-        if ((*block)[at - 1] == '\n' && --count == 0) return position_at(begin + at);
+      for (auto index = block->size(); index > 0; --index) {
+        if ((*block)[index - 1] == '\n' && --count == 0) return position_at(begin + index);
       }
       end = begin;
     }
@@ -85,15 +85,15 @@ class text_file {
 
   /// Reads from the position, or from the beginning if the file was truncated or replaced after the position was
   /// recorded.
-  [[nodiscard]] result<file_chunk> read_on(const file_position& from, std::uint32_t room) const {
-    const auto present = position_at(std::min(from.offset, size_));
-    if (!present) return fail(present.error());
+  [[nodiscard]] result<file_chunk> read_from(const file_position& from, std::uint32_t bytes_max) const {
+    const auto current = position_at(std::min(from.offset, size_));
+    if (!current) return fail(current.error());
     const bool is_same_content =
-        present->file == from.file && from.offset <= size_ && present->preceding == from.preceding;
+        current->file == from.file && from.offset <= size_ && current->preceding == from.preceding;
     const std::uint64_t offset = is_same_content ? from.offset : 0;
-    auto text = read(offset, std::min<std::uint64_t>(room, size_ - offset));
+    auto text = read(offset, std::min<std::uint64_t>(bytes_max, size_ - offset));
     if (!text) return fail(text.error());
-    const bool is_full = fit_text(*text, room);
+    const bool is_full = fit_text(*text, bytes_max);
     auto next = position_at(offset + text->size());
     if (!next) return fail(next.error());
     return file_chunk{*std::move(text), *std::move(next), !is_full};
@@ -107,9 +107,9 @@ class text_file {
 
   [[nodiscard]] result<std::string> read(std::uint64_t offset, std::uint64_t count) const {
     std::string text(count, '\0');
-    const auto got = ::pread(fd_.get(), text.data(), text.size(), static_cast<off_t>(offset));
-    if (got < 0) return last_failure();
-    text.resize(static_cast<std::size_t>(got));
+    const auto bytes_read = ::pread(fd_.get(), text.data(), text.size(), static_cast<off_t>(offset));
+    if (bytes_read < 0) return last_failure();
+    text.resize(static_cast<std::size_t>(bytes_read));
     return text;
   }
 
@@ -147,18 +147,18 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
     return file_chunk{.next = *std::move(start)};
   }
   const auto& from = *request.from;
-  const auto room = std::clamp(request.bytes_max, node_protocol::chunk_bytes_min, node_protocol::chunk_bytes_max);
-  if (file && file->identity() == from.file) return file->read_on(from, room);
+  const auto bytes_max = std::clamp(request.bytes_max, node_protocol::chunk_bytes_min, node_protocol::chunk_bytes_max);
+  if (file && file->identity() == from.file) return file->read_from(from, bytes_max);
 
   if (const auto rotated = find_rotated(path, from.file)) {
-    auto rest = rotated->read_on(from, room);
+    auto rest = rotated->read_from(from, bytes_max);
     // Until the new file has content, the writer may still use the old one.
     if (!rest || !file || file->is_empty()) return rest;
     rest->is_at_end = false;
     if (!rest->text.empty()) return rest;
   }
   if (!file) return fail(file.error());
-  return file->read_on(from, room);
+  return file->read_from(from, bytes_max);
 }
 
 }  // namespace muster::os

@@ -25,9 +25,9 @@ std::string_view stream_property(file_kind kind) {
 result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan,
                                              const node_protocol::file_read& request) {
   if (request.kind == file_kind::log) {
-    const auto asked = full_path(request.log).lexically_normal();
+    const auto requested = full_path(request.log).lexically_normal();
     for (const auto& log : plan.logs) {
-      if (full_path(log).lexically_normal() == asked) return full_path(log);
+      if (full_path(log).lexically_normal() == requested) return full_path(log);
     }
     return fail(errc::permission_denied, "server '{}' has no log '{}'; use a path from one of its <log> elements",
                 plan.id, request.log);
@@ -43,10 +43,10 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
 
 }  // namespace
 
-void file_reader::read_own_file(const streams& own, const node_protocol::file_read& request,
+void file_reader::read_own_file(const streams& own_streams, const node_protocol::file_read& request,
                                 const node_protocol::inspection_done& done) {
   if (request.kind == file_kind::log) return done(fail(errc::permission_denied, "only servers have log files"));
-  const auto& name = request.kind == file_kind::standard_output ? own.output : own.errors;
+  const auto& name = request.kind == file_kind::standard_output ? own_streams.output : own_streams.errors;
   if (name.empty()) {
     return done(fail(errc::unavailable, "the process has no such file; set its {}", stream_property(request.kind)));
   }
@@ -58,28 +58,28 @@ void file_reader::read_own_file(const streams& own, const node_protocol::file_re
 void file_reader::read_server_file(const descriptor::server_plan& plan, bool allows_root,
                                    const node_protocol::file_read& request,
                                    const node_protocol::inspection_done& done) {
-  const auto found = file_of_server(plan, request);
-  if (!found) return done(fail(found.error()));
-  auto read = [path = *found, name = plan.user, allows_root, request]() -> result<node_protocol::file_chunk> {
+  const auto file = file_of_server(plan, request);
+  if (!file) return done(fail(file.error()));
+  auto read = [path = *file, name = plan.user, allows_root, request]() -> result<node_protocol::file_chunk> {
     const auto user = account_for(name, allows_root);
     if (!user) return fail(user.error());
     if (!*user) return read_chunk(path, request);
-    const file_user_guard rights{**user};
-    if (rights.is_active()) return read_chunk(path, request);
+    const file_user_guard guard{**user};
+    if (guard.is_active()) return read_chunk(path, request);
     return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
   };
-  post(*found, std::move(read), done);
+  post(*file, std::move(read), done);
 }
 
 void file_reader::post(const std::filesystem::path& path, std::function<result<node_protocol::file_chunk>()> read,
                        const node_protocol::inspection_done& done) {
-  if (++waiting_ > waiting_reads_max) {
-    --waiting_;
+  if (++waiting_reads_ > waiting_reads_max) {
+    --waiting_reads_;
     return done(fail(errc::limit_exceeded, "{} file reads are already waiting", waiting_reads_max));
   }
   jobs_.post(path, path.parent_path(), [this, read = std::move(read), done] {
     auto chunk = read();
-    --waiting_;
+    --waiting_reads_;
     chunk ? done(node_protocol::inspection_result{*std::move(chunk)}) : done(fail(chunk.error()));
   });
 }

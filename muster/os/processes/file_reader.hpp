@@ -20,7 +20,7 @@ class file_reader {
     std::string errors;
   };
 
-  void read_own_file(const streams& own, const node_protocol::file_read& request,
+  void read_own_file(const streams& own_streams, const node_protocol::file_read& request,
                      const node_protocol::inspection_done& done);
   /// If this process runs as root, it reads the file as the server's user. So neither a server descriptor nor a
   /// symbolic link can expose a file that the server cannot read. `allows_root` is
@@ -34,7 +34,7 @@ class file_reader {
   void post(const std::filesystem::path& path, std::function<result<node_protocol::file_chunk>()> read,
             const node_protocol::inspection_done& done);
 
-  std::atomic<std::size_t> waiting_{0};
+  std::atomic<std::size_t> waiting_reads_{0};
   job_queues jobs_;
 };
 

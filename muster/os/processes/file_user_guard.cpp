@@ -7,7 +7,7 @@
 namespace muster::os {
 namespace {
 
-bool set_file_rights(uid_t user, gid_t group, const std::vector<gid_t>& groups) {
+bool set_file_user(uid_t user, gid_t group, const std::vector<gid_t>& groups) {
   // The C library's setgroups would change all threads.
 #ifdef SYS_setgroups32
   const bool has_groups = ::syscall(SYS_setgroups32, groups.size(), groups.data()) == 0;
@@ -23,10 +23,10 @@ bool set_file_rights(uid_t user, gid_t group, const std::vector<gid_t>& groups) 
 }  // namespace
 
 file_user_guard::file_user_guard(const account& user) : own_groups_(static_cast<std::size_t>(::getgroups(0, nullptr))) {
-  are_in_effect_ = ::getgroups(static_cast<int>(own_groups_.size()), own_groups_.data()) >= 0 &&
-                   set_file_rights(user.user, user.group, groups_of(user));
+  is_active_ = ::getgroups(static_cast<int>(own_groups_.size()), own_groups_.data()) >= 0 &&
+               set_file_user(user.user, user.group, groups_of(user));
 }
 
-file_user_guard::~file_user_guard() { set_file_rights(::geteuid(), ::getegid(), own_groups_); }
+file_user_guard::~file_user_guard() { set_file_user(::geteuid(), ::getegid(), own_groups_); }
 
 }  // namespace muster::os

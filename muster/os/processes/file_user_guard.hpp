@@ -17,12 +17,12 @@ class file_user_guard {
   ~file_user_guard();
 
   /// False if the system has refused the switch.
-  [[nodiscard]] bool is_active() const noexcept { return are_in_effect_; }
+  [[nodiscard]] bool is_active() const noexcept { return is_active_; }
 
  private:
   core_dump_guard core_dumps_;
   std::vector<gid_t> own_groups_;
-  bool are_in_effect_{false};
+  bool is_active_{false};
 };
 
 }  // namespace muster::os

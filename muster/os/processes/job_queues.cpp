@@ -6,7 +6,7 @@ namespace muster::os {
 
 result<void> job_queues::start() {
   const std::lock_guard lock{mutex_};
-  threads_kept_ = 1;
+  threads_min_ = 1;
   if (add_thread()) return {};
   return fail(errc::limit_exceeded, "cannot start a thread for the servers' files and processes");
 }
@@ -14,9 +14,9 @@ result<void> job_queues::start() {
 void job_queues::post(const std::string& queue, std::string lane, task work) {
   const std::lock_guard lock{mutex_};
   if (is_stopping_) return;
-  const auto [at, was_empty] = queues_.try_emplace(queue);
-  at->second.push_back({std::move(lane), std::move(work)});
-  if (was_empty) enter_lane(at);
+  const auto [it, was_empty] = queues_.try_emplace(queue);
+  it->second.push_back({std::move(lane), std::move(work)});
+  if (was_empty) enter_lane(it);
 }
 
 void job_queues::stop() {
@@ -70,7 +70,7 @@ void job_queues::finish_front(queue_map::iterator queue) {
 bool job_queues::wait_for_job(std::unique_lock<std::mutex>& lock) {
   constexpr std::chrono::milliseconds idle_max{500};
   const auto is_needed = [&] { return !runnable_.empty() || is_stopping_; };
-  if (!changed_.wait_for(lock, idle_max, is_needed) && thread_count_ == threads_kept_) changed_.wait(lock, is_needed);
+  if (!changed_.wait_for(lock, idle_max, is_needed) && thread_count_ == threads_min_) changed_.wait(lock, is_needed);
   return !runnable_.empty();
 }
 

@@ -60,7 +60,7 @@ class job_queues {
   std::map<std::string, lane_state> lanes_;
   std::deque<queue_map::iterator> runnable_;
   std::size_t thread_count_{0};
-  std::size_t threads_kept_{0};
+  std::size_t threads_min_{0};
   std::size_t busy_count_{0};
   bool is_stopping_{false};
   thread_group threads_{"server-jobs"};

@@ -41,9 +41,9 @@ descriptor::node_facts machine_facts(std::string node_name, const std::filesyste
 }
 
 node_protocol::load_averages machine_load() {
-  struct sysinfo figures {};
-  ::sysinfo(&figures);
-  const auto average = [&](int period) { return static_cast<float>(figures.loads[period]) / (1U << SI_LOAD_SHIFT); };
+  struct sysinfo info {};
+  ::sysinfo(&info);
+  const auto average = [&](int period) { return static_cast<float>(info.loads[period]) / (1U << SI_LOAD_SHIFT); };
   return {average(0), average(1), average(2)};
 }
 

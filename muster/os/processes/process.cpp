@@ -17,8 +17,8 @@ result<process> process::open(pid_t pid) {
   file_descriptor opened{static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))};
   if (opened) return process{pid, std::move(opened)};
   // EINVAL and ENOENT mean that the pid has been reused as the id of a thread.
-  const bool is_gone = errno == ESRCH || errno == EINVAL || errno == ENOENT;
-  return fail(is_gone ? errc::not_found : errc::unavailable, "cannot watch the process {} with pidfd_open: {}", pid,
+  const bool has_exited = errno == ESRCH || errno == EINVAL || errno == ENOENT;
+  return fail(has_exited ? errc::not_found : errc::unavailable, "cannot watch the process {} with pidfd_open: {}", pid,
               system_message(errno));
 }
 
@@ -28,7 +28,7 @@ bool process::has_ended() const {
 }
 
 result<void> process::signal(int number) const {
-  const auto send = [&](int sent) { return ::syscall(SYS_pidfd_send_signal, fd(), sent, nullptr, 0) == 0; };
+  const auto send = [&](int signo) { return ::syscall(SYS_pidfd_send_signal, fd(), signo, nullptr, 0) == 0; };
   // While the process exists, no other process group can reuse its group id.
   if (number == SIGKILL && send(0)) ::killpg(group_, SIGKILL);
   if (send(number) || errno == ESRCH) return {};

@@ -9,30 +9,30 @@ namespace muster::os {
 
 std::vector<listed_process> list_processes() {
   constexpr std::size_t status_bytes_needed = 256;
-  std::vector<listed_process> all;
+  std::vector<listed_process> processes;
   const auto proc = directory::open("/proc");
-  if (!proc) return all;
+  if (!proc) return processes;
   for (const std::string& entry : proc->names().value_or(std::vector<std::string>{})) {
     listed_process listed;
     if (!(std::istringstream{entry} >> listed.pid)) continue;
-    const auto own = proc->open_child(entry);
+    const auto process_dir = proc->open_child(entry);
     // "pid (name) state parent group ...", where the name may contain anything.
-    const std::string status = own ? own->read("stat", status_bytes_needed) : "";
+    const std::string status = process_dir ? process_dir->read("stat", status_bytes_needed) : "";
     const std::size_t name_begin = status.find('(') + 1;
     const std::size_t name_end = status.rfind(')');
     char state{};
     if (!(std::istringstream{status.substr(name_end + 1)} >> state >> listed.parent >> listed.group)) continue;
     listed.name = status.substr(name_begin, name_end - name_begin);
-    all.push_back(std::move(listed));
+    processes.push_back(std::move(listed));
   }
-  return all;
+  return processes;
 }
 
 std::vector<std::string> command_line_of(pid_t pid) {
-  std::vector<std::string> words;
+  std::vector<std::string> arguments;
   std::ifstream file{fmt::format("/proc/{}/cmdline", pid)};
-  for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
-  return words;
+  for (std::string argument; std::getline(file, argument, '\0');) arguments.push_back(argument);
+  return arguments;
 }
 
 }  // namespace muster::os

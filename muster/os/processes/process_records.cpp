@@ -38,23 +38,23 @@ result<file_descriptor> process_records::begin(const std::string& server, std::i
 void process_records::remove(const std::string& server) const { ::unlinkat(files_.fd(), server.c_str(), 0); }
 
 result<surviving_process> process_records::find(const std::string& server) const {
-  const auto gone = [&] { return fail(errc::not_found, "the process of the server '{}' has ended", server); };
+  const auto ended_error = [&] { return fail(errc::not_found, "the process of the server '{}' has ended", server); };
   const auto content = read_file(files_.path_of(server), record_bytes_max);
-  if (!content) return content.error().code == errc::limit_exceeded ? gone() : fail(content.error());
+  if (!content) return content.error().code == errc::limit_exceeded ? ended_error() : fail(content.error());
   const std::string record{content->begin(), content->end()};
   std::string boot_id;
   std::int32_t timeout_s = 0;
   pid_t pid = 0;
-  if (!(std::istringstream{record} >> boot_id >> timeout_s >> pid) || boot_id != boot_id_) return gone();
+  if (!(std::istringstream{record} >> boot_id >> timeout_s >> pid) || boot_id != boot_id_) return ended_error();
 
   // Open the process, read its status, and then check that it still runs. This proves that the pid was not reused in
   // between.
   auto running = process::open(pid);
   if (!running) return fail(running.error());
   const auto status = read_file(fmt::format("/proc/{}/stat", pid), record_bytes_max);
-  if (running->has_ended()) return gone();
+  if (running->has_ended()) return ended_error();
   if (!status) return fail(status.error());
-  if (start_time_in({status->begin(), status->end()}) != start_time_in(record)) return gone();
+  if (start_time_in({status->begin(), status->end()}) != start_time_in(record)) return ended_error();
   return surviving_process{server, *std::move(running), timeout_s};
 }
 

@@ -24,7 +24,7 @@ class process_table {
   ~process_table() { stop(); }
 
   /// Starts the thread. Call it before any other function.
-  [[nodiscard]] result<void> start(end_handler ended);
+  [[nodiscard]] result<void> start(end_handler on_end);
   /// Ends the thread. The table stays usable.
   void stop();
 
@@ -45,15 +45,15 @@ class process_table {
   struct entry {
     process running;
     std::string failure_hint;
-    bool has_had_sigterm{false};
+    bool was_sent_sigterm{false};
     /// Set if `running` has replaced the server's original process in `reap`: how that original process ended.
-    std::optional<process_exit> first_end{};
+    std::optional<process_exit> original_exit{};
   };
   using entry_map = std::map<std::string, entry>;
 
-  [[nodiscard]] result<void> insert(const std::string& server, entry watched);
-  [[nodiscard]] bool watch(int fd, entry_map::value_type* subject) const;
-  void report_ends(const end_handler& ended) const;
+  [[nodiscard]] result<void> insert(const std::string& server, entry new_entry);
+  [[nodiscard]] bool watch(int fd, entry_map::value_type* table_entry) const;
+  void report_ends(const end_handler& on_end) const;
 
   file_descriptor poller_;
   file_descriptor stop_event_;

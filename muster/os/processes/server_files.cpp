@@ -19,84 +19,84 @@ std::string configuration_name(const descriptor::communicator_plan& communicator
 
 result<void> check_names_in(const descriptor::server_plan& plan) {
   for (const auto& communicator : plan.communicators) {
-    if (auto usable = check_file_name(configuration_name(communicator)); !usable) return usable;
+    if (auto checked = check_file_name(configuration_name(communicator)); !checked) return checked;
   }
   for (const auto& database : plan.databases) {
-    if (auto usable = check_file_name(database.name); !usable) return usable;
+    if (auto checked = check_file_name(database.name); !checked) return checked;
   }
   return {};
 }
 
-result<void> make_data_directories(const directory& home, const descriptor::server_plan& plan,
+result<void> make_data_directories(const directory& server_dir, const descriptor::server_plan& plan,
                                    const std::optional<account>& owner) {
   std::vector<std::string> names{"data", "dbs", "distrib"};
   for (const auto& communicator : plan.communicators) {
     if (!communicator.service.empty()) names.push_back("data_" + communicator.service);
   }
   for (const std::string& name : names) {
-    if (auto made = home.make_child(name, owner); !made) return made;
+    if (auto created = server_dir.make_child(name, owner); !created) return created;
   }
   return {};
 }
 
-result<void> write_configurations(const directory& home, const descriptor::server_plan& plan,
+result<void> write_configurations(const directory& server_dir, const descriptor::server_plan& plan,
                                   const std::optional<account>& owner) {
-  const auto files = home.open_or_make_child("config", owner);
-  if (!files) return fail(files.error());
-  auto former = files->names();
-  if (!former) return fail(former.error());
+  const auto config_dir = server_dir.open_or_make_child("config", owner);
+  if (!config_dir) return fail(config_dir.error());
+  auto stale_names = config_dir->names();
+  if (!stale_names) return fail(stale_names.error());
   for (const auto& communicator : plan.communicators) {
     const std::string name = configuration_name(communicator);
     const std::string text = grid_node::configuration_text(communicator, plan.ice_version);
-    if (auto written = files->write(name, text, owner); !written) return written;
-    std::erase(*former, name);
+    if (auto written = config_dir->write(name, text, owner); !written) return written;
+    std::erase(*stale_names, name);
   }
-  for (const std::string& name : *former) {
-    if (name.starts_with("config_")) ::unlinkat(files->fd(), name.c_str(), 0);
+  for (const std::string& name : *stale_names) {
+    if (name.starts_with("config_")) ::unlinkat(config_dir->fd(), name.c_str(), 0);
   }
   return {};
 }
 
-result<void> install_database(const directory& home, const descriptor::database_plan& database,
+result<void> install_database(const directory& server_dir, const descriptor::database_plan& database,
                               const std::optional<account>& owner) {
-  const auto all = home.open_child("dbs");
-  if (!all) return fail(all.error());
-  if (database.properties.empty()) return all->make_child(database.name, owner);
-  const auto own = all->open_or_make_child(database.name, owner);
-  if (!own) return fail(own.error());
-  return own->write("DB_CONFIG", grid_node::configuration_text(database), owner);
+  const auto dbs_dir = server_dir.open_child("dbs");
+  if (!dbs_dir) return fail(dbs_dir.error());
+  if (database.properties.empty()) return dbs_dir->make_child(database.name, owner);
+  const auto database_dir = dbs_dir->open_or_make_child(database.name, owner);
+  if (!database_dir) return fail(database_dir.error());
+  return database_dir->write("DB_CONFIG", grid_node::configuration_text(database), owner);
 }
 
 /// Returns the owner of the directory if this process runs as root, because new files must then be assigned to that
 /// owner.
-std::optional<account> inherited_owner(const directory& home) {
+std::optional<account> inherited_owner(const directory& server_dir) {
   struct stat status {};
-  if (::geteuid() != 0 || ::fstat(home.fd(), &status) != 0) return std::nullopt;
+  if (::geteuid() != 0 || ::fstat(server_dir.fd(), &status) != 0) return std::nullopt;
   return account{"", status.st_uid, status.st_gid};
 }
 
 }  // namespace
 
 result<void> server_files::install(const descriptor::server_plan& plan, const std::optional<account>& owner) const {
-  if (auto usable = check_names_in(plan); !usable) return usable;
-  const auto home = servers_.open_or_make_child(plan.id, owner);
-  if (!home) return fail(home.error());
+  if (auto checked = check_names_in(plan); !checked) return checked;
+  const auto server_dir = servers_.open_or_make_child(plan.id, owner);
+  if (!server_dir) return fail(server_dir.error());
   if (owner) {
-    if (auto owned = chown_tree(*home, *owner); !owned) return owned;
+    if (auto chowned = chown_tree(*server_dir, *owner); !chowned) return chowned;
   }
-  const std::optional<account> of_new_files = owner ? owner : inherited_owner(*home);
-  if (auto made = make_data_directories(*home, plan, of_new_files); !made) return made;
+  const std::optional<account> files_owner = owner ? owner : inherited_owner(*server_dir);
+  if (auto created = make_data_directories(*server_dir, plan, files_owner); !created) return created;
   for (const auto& database : plan.databases) {
-    if (auto installed = install_database(*home, database, of_new_files); !installed) return installed;
+    if (auto installed = install_database(*server_dir, database, files_owner); !installed) return installed;
   }
-  return write_configurations(*home, plan, of_new_files);
+  return write_configurations(*server_dir, plan, files_owner);
 }
 
 result<void> server_files::prepare_start(const descriptor::server_plan& plan,
                                          const std::optional<account>& owner) const {
-  const auto home = servers_.open_child(plan.id);
-  if (!home || ::faccessat(home->fd(), "config/config", F_OK, 0) != 0) return install(plan, owner);
-  return owner ? chown_tree(*home, *owner) : result<void>{};
+  const auto server_dir = servers_.open_child(plan.id);
+  if (!server_dir || ::faccessat(server_dir->fd(), "config/config", F_OK, 0) != 0) return install(plan, owner);
+  return owner ? chown_tree(*server_dir, *owner) : result<void>{};
 }
 
 std::string server_files::configuration_path(const std::string& server) const {
@@ -106,10 +106,10 @@ std::string server_files::configuration_path(const std::string& server) const {
 result<void> server_files::erase(const std::string& server, const std::string& service) const {
   if (service.empty()) return discard(servers_, server);
   const std::string name = "data_" + service;
-  if (auto usable = check_file_name(name); !usable) return usable;
-  const auto home = servers_.open_child(server);
-  if (home) return discard(*home, name);
-  return home.error().code == errc::not_found ? result<void>{} : fail(home.error());
+  if (auto checked = check_file_name(name); !checked) return checked;
+  const auto server_dir = servers_.open_child(server);
+  if (server_dir) return discard(*server_dir, name);
+  return server_dir.error().code == errc::not_found ? result<void>{} : fail(server_dir.error());
 }
 
 result<void> server_files::discard(const directory& parent, const std::string& name) const {

@@ -9,54 +9,55 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using hosted_files = host_fixture;
 
-descriptor::server_plan box_plan() {
+descriptor::server_plan icebox_plan() {
   return {
       .id = "s", .communicators = {{}, {"a", {{"A", "1"}}}, {"b", {}}}, .databases = {{"db", {{"set_flags", "X"}}}}};
 }
 
 TEST_F(hosted_files, are_laid_out_like_those_of_icegridnode_and_belong_to_the_server) {
-  ASSERT_EQ(install(box_plan()), "");
+  ASSERT_EQ(install(icebox_plan()), "");
   const uid_t owner = is_root ? account_for("nobody", false).value()->user : ::geteuid();
   for (const char* name : {".", "config", "config/config", "config/config_b", "data", "data_a", "dbs/db", "distrib"}) {
-    EXPECT_EQ(status_of(home / name).st_uid, owner) << name;
+    EXPECT_EQ(status_of(server_dir / name).st_uid, owner) << name;
   }
-  EXPECT_THAT(text_of(home / "config/config_a"), EndsWith("\nA=1\n"));
-  EXPECT_EQ(text_of(home / "dbs/db/DB_CONFIG"), "set_flags X\n");
+  EXPECT_THAT(text_of(server_dir / "config/config_a"), EndsWith("\nA=1\n"));
+  EXPECT_EQ(text_of(server_dir / "dbs/db/DB_CONFIG"), "set_flags X\n");
 }
 
 TEST_F(hosted_files, are_replaced_only_when_they_change) {
-  auto plan = box_plan();
+  auto plan = icebox_plan();
   ASSERT_EQ(install(plan), "");
-  const auto unchanged = status_of(home / "config/config").st_ino;
-  const auto changed = status_of(home / "config/config_a").st_ino;
+  const auto unchanged_inode = status_of(server_dir / "config/config").st_ino;
+  const auto changed_inode = status_of(server_dir / "config/config_a").st_ino;
   plan.communicators[1].properties.clear();
   ASSERT_EQ(install(plan), "");
-  EXPECT_EQ(status_of(home / "config/config").st_ino, unchanged);
-  EXPECT_NE(status_of(home / "config/config_a").st_ino, changed);
+  EXPECT_EQ(status_of(server_dir / "config/config").st_ino, unchanged_inode);
+  EXPECT_NE(status_of(server_dir / "config/config_a").st_ino, changed_inode);
 }
 
 TEST_F(hosted_files, that_exist_before_the_node_starts_are_adopted_with_all_their_data) {
-  const auto kept = {"revision", "data/deep/file", "data_old/file", "dbs/old/file"};
-  for (const char* name : kept) put_file(home / name);
-  put_file(home / "config/config_old");
+  const auto existing_files = {"revision", "data/deep/file", "data_old/file", "dbs/old/file"};
+  for (const char* name : existing_files) put_file(server_dir / name);
+  put_file(server_dir / "config/config_old");
   put_file(data / "servers/notes.txt");
   reopen();
   ASSERT_EQ(host->found_servers().size(), 1U);
   EXPECT_EQ(host->found_servers()[0].id, "s");
-  ASSERT_EQ(install(box_plan()), "");
-  for (const char* name : kept) EXPECT_EQ(status_of(home / name).st_uid, status_of(home / "data_a").st_uid) << name;
-  EXPECT_FALSE(exists(home / "config/config_old"));
+  ASSERT_EQ(install(icebox_plan()), "");
+  for (const char* name : existing_files)
+    EXPECT_EQ(status_of(server_dir / name).st_uid, status_of(server_dir / "data_a").st_uid) << name;
+  EXPECT_FALSE(exists(server_dir / "config/config_old"));
 }
 
 TEST_F(hosted_files, are_erased_for_one_service_or_the_whole_server) {
-  ASSERT_EQ(install(box_plan()), "");
-  put_file(home / "data_a/closed/file");
-  ::chmod((home / "data_a/closed").c_str(), 0);
+  ASSERT_EQ(install(icebox_plan()), "");
+  put_file(server_dir / "data_a/closed/file");
+  ::chmod((server_dir / "data_a/closed").c_str(), 0);
   EXPECT_EQ(perform("s", grid_node::erase_data{"a"}), "");
-  EXPECT_FALSE(exists(home / "data_a"));
-  EXPECT_TRUE(exists(home / "data_b"));
+  EXPECT_FALSE(exists(server_dir / "data_a"));
+  EXPECT_TRUE(exists(server_dir / "data_b"));
   for (const char* service : {"", "", "b"}) EXPECT_EQ(perform("s", grid_node::erase_data{service}), "");
-  EXPECT_FALSE(exists(home));
+  EXPECT_FALSE(exists(server_dir));
   EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));
 }
 
@@ -82,16 +83,17 @@ TEST_F(hosted_files, cannot_have_names_that_escape_their_directory) {
 TEST_F(hosted_files, are_not_written_chowned_or_erased_through_a_symbolic_link) {
   const auto outside = scratch.path() / "outside/config";
   put_file(outside);
-  create_directories(home / "config");
-  for (const auto& link : {home / "config/config", home / "config/.new", logs / "s.out"}) create_symlink(outside, link);
-  create_symlink(outside.parent_path(), home / "data");
-  EXPECT_EQ(install(box_plan()), "");
+  create_directories(server_dir / "config");
+  for (const auto& link : {server_dir / "config/config", server_dir / "config/.new", logs / "s.out"})
+    create_symlink(outside, link);
+  create_symlink(outside.parent_path(), server_dir / "data");
+  EXPECT_EQ(install(icebox_plan()), "");
   ASSERT_FALSE(start(shell("printf \" \"")).failure);
-  end_of();
+  wait_for_end();
 
-  remove_all(home / "config");
-  create_symlink(outside.parent_path(), home / "config");
-  EXPECT_THAT(install(box_plan()), HasSubstr("symbolic link"));
+  remove_all(server_dir / "config");
+  create_symlink(outside.parent_path(), server_dir / "config");
+  EXPECT_THAT(install(icebox_plan()), HasSubstr("symbolic link"));
   EXPECT_EQ(perform("s", grid_node::erase_data{}), "");
   EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));
   EXPECT_EQ(text_of(outside), "kept");

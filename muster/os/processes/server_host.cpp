@@ -48,13 +48,12 @@ class server_host::parts {
 
   const std::filesystem::path& data_directory() const { return node_.path; }
   const std::filesystem::path& output_directory() const { return output_; }
-  const std::vector<grid_node::found_server>& found_servers() const { return found_; }
+  const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
 
   result<void> start() {
     if (auto started = jobs_.start(); !started) return started;
-    auto watching = processes_.start([this](const std::string& server) {
-      jobs_.post(server, quick_lane, [this, ended = server] { report_end(ended); });
-    });
+    auto watching = processes_.start(
+        [this](const std::string& server) { jobs_.post(server, quick_lane, [this, id = server] { report_end(id); }); });
     if (!watching) return watching;
     empty_trash();
     return find_servers();
@@ -91,7 +90,7 @@ class server_host::parts {
       by_id[survivor.server].deactivation_timeout_s = survivor.deactivation_timeout_s;
       if (auto added = processes_.add(survivor.server, std::move(survivor.running), ""); !added) return added;
     }
-    for (const auto& [id, server] : by_id) found_.emplace_back(server).id = id;
+    for (const auto& [id, server] : by_id) found_servers_.emplace_back(server).id = id;
     return {};
   }
 
@@ -136,7 +135,7 @@ class server_host::parts {
     if (const process* running = processes_.find(server)) {
       return fail(errc::conflict, "the server's process {} is still running", running->pid());
     }
-    if (auto room = launcher_.check_open_file_limit(processes_.size()); !room) return room;
+    if (auto checked = launcher_.check_open_file_limit(processes_.size()); !checked) return checked;
     const auto user = account_for(plan.user, allows_root_);
     if (!user) return fail(user.error());
     if (auto prepared = files_.prepare_start(plan, *user); !prepared) return prepared;
@@ -164,10 +163,10 @@ class server_host::parts {
   }
 
   void report_end(const std::string& server) {
-    auto end = processes_.reap(server);
-    if (!end) return;
+    auto exit_status = processes_.reap(server);
+    if (!exit_status) return;
     records_.remove(server);
-    report_.ended({.server = server, .has_failed = end->has_failed, .cause = std::move(end->cause)});
+    report_.ended({.server = server, .has_failed = exit_status->has_failed, .cause = std::move(exit_status->cause)});
   }
 
   void empty_trash() {
@@ -185,7 +184,7 @@ class server_host::parts {
   const server_launcher launcher_;
   const process_records records_{node_.processes};
   server_files files_{node_};
-  std::vector<grid_node::found_server> found_;
+  std::vector<grid_node::found_server> found_servers_;
   process_table processes_;
   job_queues jobs_;
 };
@@ -199,12 +198,12 @@ result<std::unique_ptr<server_host>> server_host::open(const options& settings, 
     if (!logs) return property_error("IceGrid.Node.Output", settings.output_directory, logs.error());
     output = logs->path();
   }
-  auto opened = std::make_unique<parts>(*std::move(node), output, settings.allows_root, std::move(report));
-  if (auto started = opened->start(); !started) return fail(started.error());
-  return std::unique_ptr<server_host>{new server_host{std::move(opened)}};
+  auto state = std::make_unique<parts>(*std::move(node), output, settings.allows_root, std::move(report));
+  if (auto started = state->start(); !started) return fail(started.error());
+  return std::unique_ptr<server_host>{new server_host{std::move(state)}};
 }
 
-server_host::server_host(std::unique_ptr<parts> opened) : parts_{std::move(opened)} {}
+server_host::server_host(std::unique_ptr<parts> state) : parts_{std::move(state)} {}
 server_host::~server_host() = default;
 
 const std::filesystem::path& server_host::data_directory() const { return parts_->data_directory(); }

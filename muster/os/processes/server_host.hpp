@@ -56,7 +56,7 @@ class server_host {
 
  private:
   class parts;
-  explicit server_host(std::unique_ptr<parts> opened);
+  explicit server_host(std::unique_ptr<parts> state);
 
   std::unique_ptr<parts> parts_;
 };

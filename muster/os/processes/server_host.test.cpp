@@ -22,8 +22,8 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-std::ptrdiff_t entries_in(const std::filesystem::path& place) {
-  return std::distance(std::filesystem::directory_iterator{place}, {});
+std::ptrdiff_t entries_in(const std::filesystem::path& path) {
+  return std::distance(std::filesystem::directory_iterator{path}, {});
 }
 
 bool has_children() { return ::waitpid(-1, nullptr, WNOHANG) >= 0; }
@@ -34,7 +34,7 @@ class hosted_process : public host_fixture {
   std::string run(const descriptor::server_plan& plan) {
     remove(logs / "s.out");
     if (const auto done = start(plan); done.failure) return done.failure->message;
-    end_of();
+    wait_for_end();
     return text_of(logs / "s.out");
   }
 
@@ -51,9 +51,9 @@ class hosted_process : public host_fixture {
 TEST_F(hosted_process, gets_its_configuration_environment_directory_and_output_files) {
   auto plan = shell("echo $0; echo $COPY; pwd; cat; echo complaint >&2");
   plan.environment = {"COPY=<$PATH>"};
-  plan.working_directory = home / "data";
+  plan.working_directory = server_dir / "data";
   EXPECT_EQ(run(plan),
-            fmt::format("--Ice.Config={0}/config/config\n<{1}>\n{0}/data\n", home.string(), std::getenv("PATH")));
+            fmt::format("--Ice.Config={0}/config/config\n<{1}>\n{0}/data\n", server_dir.string(), std::getenv("PATH")));
   run(plan);
   EXPECT_EQ(text_of(logs / "s.err"), "complaint\ncomplaint\n");
 }
@@ -70,8 +70,8 @@ TEST_F(hosted_process, has_its_executable_looked_up_in_the_path_of_its_own_envir
 }
 
 TEST_F(hosted_process, inherits_no_files_signal_handling_or_process_group) {
-  const file_descriptor low{::open("/dev/null", O_RDONLY)};
-  const file_descriptor high{::fcntl(low.get(), F_DUPFD, 200)};
+  const file_descriptor low_fd{::open("/dev/null", O_RDONLY)};
+  const file_descriptor high_fd{::fcntl(low_fd.get(), F_DUPFD, 200)};
   ignore_write_signals();
   EXPECT_EQ(run(shell("ls /proc/$$/fd; true")), "0\n1\n2\n");
   // A shell would clear the signal mask itself, so `cat` runs without a shell.
@@ -98,9 +98,9 @@ TEST_F(hosted_process, switches_its_user_only_if_the_node_runs_as_root) {
     EXPECT_THAT(run_as("root", ""), EndsWith("the node does not run as root"));
     return;
   }
-  const gid_t of_the_node = 12345;
-  ASSERT_EQ(::setgroups(1, &of_the_node), 0);
-  const std::string append = fmt::format("echo >>{}/data/file && ", home.string());
+  const gid_t node_group = 12345;
+  ASSERT_EQ(::setgroups(1, &node_group), 0);
+  const std::string append = fmt::format("echo >>{}/data/file && ", server_dir.string());
   EXPECT_EQ(run_as("", append + "id"), run_as("", "id nobody"));
   EXPECT_EQ(run_as("daemon", append + "id -un"), "daemon\n");
   EXPECT_EQ(::prctl(PR_GET_DUMPABLE, 0, 0, 0, 0), 1);
@@ -123,21 +123,21 @@ TEST_F(hosted_process, that_cannot_start_reports_the_reason_and_leaves_no_proces
 TEST_F(hosted_process, counts_as_failed_after_a_nonzero_exit_code_or_a_crash) {
   const auto end_after = [&](const std::string& command) {
     start(shell(command));
-    const auto end = end_of();
+    const auto end = wait_for_end();
     return (end.has_failed ? "failed: " : "") + end.cause;
   };
   EXPECT_EQ(end_after("true"), "exit code 0");
   EXPECT_EQ(end_after("exit 3"), "failed: exit code 3");
   EXPECT_EQ(end_after("kill $$"), "signal SIGTERM");
   EXPECT_EQ(end_after("ulimit -c 0; kill -SEGV $$"), "failed: signal SIGSEGV");
-  ::chmod((home / "config/config").c_str(), 0);
+  ::chmod((server_dir / "config/config").c_str(), 0);
   EXPECT_THAT(end_after("exit 1"), StartsWith("failed: exit code 1 (its user cannot read '"));
 }
 
 TEST_F(hosted_process, accepts_signals_by_name_or_number) {
   for (const char* signal : {"SIGHUP", "HUP", "1"}) {
     start(sleeper);
-    EXPECT_EQ(end_with(signal).cause, "signal SIGHUP");
+    EXPECT_EQ(signal_and_wait(signal).cause, "signal SIGHUP");
   }
   for (const char* signal : {"", "SIG", "0", "-1", "999", "LOUD"}) {
     EXPECT_THAT(perform("s", grid_node::signal_process{signal}), StartsWith("unknown signal"));
@@ -149,7 +149,7 @@ TEST_F(hosted_process, is_killed_together_with_the_program_that_it_wraps) {
   start(shell("sleep 300 & echo $!; wait"));
   ASSERT_TRUE(tests::eventually([&] { return text_of(logs / "s.out").ends_with('\n'); }));
   const process wrapped = process::open(std::stoi(text_of(logs / "s.out"))).value();
-  end_with("KILL");
+  signal_and_wait("KILL");
   EXPECT_TRUE(tests::eventually([&] { return wrapped.has_ended(); }));
 }
 
@@ -162,7 +162,7 @@ TEST_F(hosted_process, is_found_and_watched_after_its_node_restarts) {
   EXPECT_EQ(host->found_servers().at(0).pid, pid);
   EXPECT_EQ(host->found_servers().at(0).deactivation_timeout_s, 7);
   EXPECT_THAT(run(plan), EndsWith("is still running"));
-  end_with("TERM");
+  signal_and_wait("TERM");
   reopen();
   EXPECT_EQ(host->found_servers().at(0).pid, 0);
 }
@@ -188,7 +188,7 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
   ::flock(file_descriptor{::open((data / "muster/lock").c_str(), O_RDONLY)}.get(), LOCK_EX);
   reopen();
   for (const auto& found : host->found_servers()) {
-    if (found.pid != 0) end_with("KILL", found.id);
+    if (found.pid != 0) signal_and_wait("KILL", found.id);
   }
   EXPECT_FALSE(has_children());
 }
@@ -197,9 +197,9 @@ TEST_F(hosted_process, is_not_confused_with_another_that_had_its_pid) {
   const pid_t pid = start(sleeper).pid;
   const auto records = data / "muster/processes";
   const std::string record = text_of(records / "s");
-  const std::string of_init = text_of("/proc/1/stat");
+  const std::string init_stat = text_of("/proc/1/stat");
   put_file(records / "other-boot", "x" + record);
-  put_file(records / "other-time", record.substr(0, record.find('(')) + of_init.substr(of_init.find('(')));
+  put_file(records / "other-time", record.substr(0, record.find('(')) + init_stat.substr(init_stat.find('(')));
   put_file(records / "never-started", record.substr(0, record.find(' ')) + " 0 ");
   reopen();
   ASSERT_EQ(host->found_servers().size(), 1U);
@@ -222,7 +222,7 @@ TEST_F(hosted_process, leaves_no_files_threads_or_zombies_in_a_thousand_cycles) 
     }
     for (const auto& [id, ticket] : tickets) {
       ASSERT_GT(outcome(ticket).pid, 0);
-      EXPECT_EQ(end_of(id).cause, "signal SIGTERM");
+      EXPECT_EQ(wait_for_end(id).cause, "signal SIGTERM");
     }
   }
   EXPECT_LE(entries_in("/proc/self/fd"), files);

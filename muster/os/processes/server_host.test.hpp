@@ -48,25 +48,26 @@ class host_fixture : public ::testing::Test {
 
   ~host_fixture() override {
     for (const auto& [id, count] : std::map{unreaped_}) {
-      if (count > 0) end_with("KILL", id);
+      if (count > 0) signal_and_wait("KILL", id);
     }
     host.reset();
   }
 
   void reopen(bool allows_root = false) {
     host.reset();
-    host = server_host::open({data, logs, allows_root}, {[this](const auto& done) { keep(done_, done.ticket, done); },
-                                                         [this](const auto& end) { keep(ended_, end.server, end); }})
-               .value();
+    host =
+        server_host::open({data, logs, allows_root}, {[this](const auto& done) { add_event(done_, done.ticket, done); },
+                                                      [this](const auto& end) { add_event(ended_, end.server, end); }})
+            .value();
   }
 
   std::uint64_t post(const std::string& id, action content) {
-    host->perform({id, ++tickets_, std::move(content)});
-    return tickets_;
+    host->perform({id, ++last_ticket_, std::move(content)});
+    return last_ticket_;
   }
 
   grid_node::action_done outcome(std::uint64_t ticket) {
-    auto done = take(done_, ticket);
+    auto done = take_event(done_, ticket);
     if (done.pid != 0) ++unreaped_[done.server];
     return done;
   }
@@ -87,14 +88,14 @@ class host_fixture : public ::testing::Test {
     return outcome(post(plan.id, grid_node::spawn_process{configured(plan)}));
   }
 
-  grid_node::process_ended end_of(const std::string& id = "s") {
+  grid_node::process_ended wait_for_end(const std::string& id = "s") {
     --unreaped_[id];
-    return take(ended_, id);
+    return take_event(ended_, id);
   }
 
-  grid_node::process_ended end_with(const std::string& signal, const std::string& id = "s") {
+  grid_node::process_ended signal_and_wait(const std::string& signal, const std::string& id = "s") {
     EXPECT_EQ(perform(id, grid_node::signal_process{signal}), "");
-    return end_of(id);
+    return wait_for_end(id);
   }
 
   /// A server that runs a shell command, in which `$0` is the option --Ice.Config.
@@ -106,19 +107,19 @@ class host_fixture : public ::testing::Test {
   const tests::scratch_directory scratch;
   const std::filesystem::path data = scratch.path() / "node";
   const std::filesystem::path logs = scratch.path() / "logs";
-  const std::filesystem::path home = data / "servers/s";
+  const std::filesystem::path server_dir = data / "servers/s";
   std::unique_ptr<server_host> host;
 
  private:
   template <typename Key, typename Event>
-  void keep(std::map<Key, Event>& events, const Key& key, const Event& event) {
+  void add_event(std::map<Key, Event>& events, const Key& key, const Event& event) {
     const std::lock_guard lock{mutex_};
     EXPECT_TRUE(events.emplace(key, event).second) << "reported twice: " << key;
     arrived_.notify_all();
   }
 
   template <typename Key, typename Event>
-  Event take(std::map<Key, Event>& events, const Key& key) {
+  Event take_event(std::map<Key, Event>& events, const Key& key) {
     std::unique_lock lock{mutex_};
     if (arrived_.wait_for(lock, std::chrono::seconds{60}, [&] { return events.contains(key); })) {
       return events.extract(key).mapped();
@@ -127,7 +128,7 @@ class host_fixture : public ::testing::Test {
     return {};
   }
 
-  std::uint64_t tickets_{0};
+  std::uint64_t last_ticket_{0};
   std::map<std::string, int> unreaped_;
   std::mutex mutex_;
   std::condition_variable arrived_;

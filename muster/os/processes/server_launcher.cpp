@@ -14,23 +14,23 @@ namespace muster::os {
 server_launcher::server_launcher(std::string output_directory) : output_directory_{std::move(output_directory)} {
   // The node raises its own limit of open files. Its servers get the original limit, because select(2) fails with high
   // descriptor numbers.
-  ::getrlimit(RLIMIT_NOFILE, &open_files_of_servers_);
-  const rlimit raised{open_files_of_servers_.rlim_max, open_files_of_servers_.rlim_max};
-  open_files_of_node_ = ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : open_files_of_servers_.rlim_cur;
+  ::getrlimit(RLIMIT_NOFILE, &server_file_limit_);
+  const rlimit raised{server_file_limit_.rlim_max, server_file_limit_.rlim_max};
+  node_file_limit_ = ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : server_file_limit_.rlim_cur;
   // If SIGCHLD is ignored, the kernel discards exit statuses.
   ::signal(SIGCHLD, SIG_DFL);
 }
 
-result<void> server_launcher::check_open_file_limit(std::size_t running) const {
+result<void> server_launcher::check_open_file_limit(std::size_t running_servers) const {
   // The node holds one file descriptor for each running server. To stop the server it needs a second one, for the
   // connection to the server's `Ice::Process` object.
   constexpr std::size_t files_per_server = 2;
   constexpr std::size_t files_reserved = 64;
-  if ((running + 1) * files_per_server + files_reserved <= open_files_of_node_) return {};
+  if ((running_servers + 1) * files_per_server + files_reserved <= node_file_limit_) return {};
   return fail(errc::limit_exceeded,
               "the node runs {} servers, and its limit of {} open files allows no more; raise the hard limit (ulimit "
               "-Hn, LimitNOFILE)",
-              running, open_files_of_node_);
+              running_servers, node_file_limit_);
 }
 
 result<file_descriptor> server_launcher::open_output(const descriptor::server_plan& plan, std::string_view property,
@@ -79,7 +79,7 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
       .groups = user ? groups_of(*user) : std::vector<gid_t>{},
       .standard_output = *std::move(output),
       .standard_error = *std::move(errors),
-      .open_files = open_files_of_servers_,
+      .open_files = server_file_limit_,
       .record = std::move(record),
       .configuration = configuration,
   });

@@ -22,7 +22,7 @@ class server_launcher {
   explicit server_launcher(std::string output_directory);
 
   /// Fails if one more server would leave the node too few open files for its own work.
-  [[nodiscard]] result<void> check_open_file_limit(std::size_t running) const;
+  [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
 
   /// `configuration` is the path for --Ice.Config; `record` is as in `spawn_request`.
   [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
@@ -37,8 +37,8 @@ class server_launcher {
 
   const std::string output_directory_;
   const environment environment_{environment::inherited()};
-  rlimit open_files_of_servers_{};
-  rlim_t open_files_of_node_{};
+  rlimit server_file_limit_{};
+  rlim_t node_file_limit_{};
 };
 
 }  // namespace muster::os

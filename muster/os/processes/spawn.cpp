@@ -61,8 +61,9 @@ class child_setup {
     close_other_files();
     ::setrlimit(RLIMIT_NOFILE, &request_.open_files);
     if (request_.user && !switch_user()) give_up(spawn_step::user);
-    const std::string& place = request_.working_directory;
-    if (!place.empty() && ::syscall(SYS_chdir, place.c_str()) != 0) give_up(spawn_step::working_directory);
+    const std::string& working_directory = request_.working_directory;
+    if (!working_directory.empty() && ::syscall(SYS_chdir, working_directory.c_str()) != 0)
+      give_up(spawn_step::working_directory);
     if (::syscall(SYS_faccessat, AT_FDCWD, request_.configuration.c_str(), R_OK) != 0) {
       report(spawn_step::configuration);
     }
@@ -163,20 +164,22 @@ std::string describe_step(spawn_step step, const spawn_request& request) {
 }  // namespace
 
 result<spawned_process> spawn(const spawn_request& request) {
-  const auto no_process = [] { return fail(errc::unavailable, "cannot create a process: {}", system_message(errno)); };
-  std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return no_process();
-  const file_descriptor reports{ends[0]};
-  file_descriptor childs_end{ends[1]};
+  const auto create_error = [] {
+    return fail(errc::unavailable, "cannot create a process: {}", system_message(errno));
+  };
+  std::array<int, 2> pipe_fds{};
+  if (::pipe2(pipe_fds.data(), O_CLOEXEC) != 0) return create_error();
+  const file_descriptor read_end{pipe_fds[0]};
+  file_descriptor write_end{pipe_fds[1]};
 
-  const child_setup child{request, childs_end.get()};
+  const child_setup child{request, write_end.get()};
   const scoped_signal_block no_handler_runs_in_the_child;
-  const core_dump_guard after_exec;
+  const core_dump_guard core_dumps;
   spawned_process out{.pid = child.start()};
-  if (out.pid < 0) return no_process();
-  childs_end = {};
+  if (out.pid < 0) return create_error();
+  write_end = {};
 
-  for (failed_step failed; ::read(reports.get(), &failed, sizeof failed) > 0;) {
+  for (failed_step failed; ::read(read_end.get(), &failed, sizeof failed) > 0;) {
     if (failed.step != spawn_step::configuration) {
       ::waitpid(out.pid, nullptr, 0);
       return fail(errc::unavailable, "cannot {}: {}", describe_step(failed.step, request),
