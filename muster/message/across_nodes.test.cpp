@@ -37,7 +37,7 @@ struct parcel {
   std::string label;
   actor_ref<credit> payee;
   any_ref sender;
-  actor_ref<parcel> back;
+  actor_ref<parcel> recipient;
 };
 struct choice {
   static constexpr std::string_view message_name = "across.choice";
@@ -69,10 +69,10 @@ struct with_instance {
 class counting_streams final : public ice_streams {
  public:
   [[nodiscard]] std::unique_ptr<Ice::InputStream> make_stream(byte_view) const override {
-    ++asked;
+    ++request_count;
     return nullptr;
   }
-  mutable int asked{0};
+  mutable int request_count{0};
 };
 
 /// Registers the types, as a service key would. It need not be called: instantiating `make_decodable` is enough.
@@ -98,7 +98,9 @@ class two_nodes : public ::testing::Test {
                             .wall_clock_ms = 1'000'000,
                             .seed = 5});
     }
-    [[nodiscard]] std::uint64_t dead(dead_letter_reason why) { return system.dead_letters().count(why); }
+    [[nodiscard]] std::uint64_t dead_letter_count(dead_letter_reason reason) {
+      return system.dead_letters().count(reason);
+    }
 
     recording_log log;
     actor_system system;
@@ -117,13 +119,13 @@ class two_nodes : public ::testing::Test {
   }
   /// Returns a ref through which node A reaches an actor on node B.
   template <typename M>
-  actor_ref<M> remote_to(const any_ref& on_b) {
-    return remote_ref_of<M>(a_.system.kernel(), on_b.address());
+  actor_ref<M> remote_to(const any_ref& target) {
+    return remote_ref_of<M>(a_.system.kernel(), target.address());
   }
   actor_ref<account_message> start_account() {
     return b_.system.spawn<account_message>("account", [this](const account_message& message) {
-      if (const auto* more = std::get_if<credit>(&message)) balance_ += more->amount;
-      if (const auto* question = std::get_if<query>(&message)) question->reply_to.tell(balance_);
+      if (const auto* deposit = std::get_if<credit>(&message)) balance_ += deposit->amount;
+      if (const auto* request = std::get_if<query>(&message)) request->reply_to.tell(balance_);
     });
   }
 
@@ -150,10 +152,10 @@ TEST_F(two_nodes, answer_with_one_of_several_messages) {
   const auto chooser =
       b_.system.spawn<choice>("chooser", [](const choice& received) { received.reply_to.tell(std::string{"both"}); });
   using answer = std::variant<std::int32_t, std::string>;
-  auto got = a_.system.ask<answer>(
+  auto reply = a_.system.ask<answer>(
       remote_to<choice>(chooser), [](auto reply_to) { return choice{reply_to}; }, 5s);
-  ASSERT_TRUE(becomes_ready(got));
-  EXPECT_EQ(got.get(), result<answer>{std::string{"both"}});
+  ASSERT_TRUE(becomes_ready(reply));
+  EXPECT_EQ(reply.get(), result<answer>{std::string{"both"}});
 }
 
 TEST_F(two_nodes, send_refs_that_can_be_told_watched_and_compared) {
@@ -162,29 +164,29 @@ TEST_F(two_nodes, send_refs_that_can_be_told_watched_and_compared) {
   probe<parcel> sender{a_.system, {.name = "sender"}};
   remote_to<parcel>(receiver.ref()).tell({"x", payee.ref(), sender.ref(), remote_to<parcel>(receiver.ref())});
   ASSERT_TRUE(run_until([&] { return !receiver.messages().empty(); }));
-  const parcel got = receiver.messages().front();
-  EXPECT_EQ(got.label, "x");
-  EXPECT_EQ(got.payee.address(), payee.ref().address());
-  EXPECT_TRUE(got.payee.is_remote());
-  EXPECT_EQ(got.sender.address(), sender.ref().address());
-  EXPECT_EQ(got.back, receiver.ref()) << "a ref sent back to its own node resolves to the local actor";
-  EXPECT_FALSE(got.back.is_remote());
-  got.payee.tell({7});
+  const parcel received = receiver.messages().front();
+  EXPECT_EQ(received.label, "x");
+  EXPECT_EQ(received.payee.address(), payee.ref().address());
+  EXPECT_TRUE(received.payee.is_remote());
+  EXPECT_EQ(received.sender.address(), sender.ref().address());
+  EXPECT_EQ(received.recipient, receiver.ref()) << "a ref sent back to its own node resolves to the local actor";
+  EXPECT_FALSE(received.recipient.is_remote());
+  received.payee.tell({7});
   EXPECT_TRUE(run_until([&] { return !payee.messages().empty(); }));
   EXPECT_EQ(payee.messages().front().amount, 7);
 
-  const auto ended = std::make_shared<bool>(false);
+  const auto has_terminated = std::make_shared<bool>(false);
   b_.system
       .spawn<std::variant<int, terminated>>(
           "w",
-          [target = got.sender, ended](auto& self, const std::variant<int, terminated>& message) {
+          [target = received.sender, has_terminated](auto& self, const std::variant<int, terminated>& message) {
             if (message.index() == 0) self.watch(target);
-            *ended = message.index() == 1;
+            *has_terminated = message.index() == 1;
           })
       .tell(0);
   executor_->run();
   a_.system.stop(sender.ref());
-  EXPECT_TRUE(run_until([&] { return *ended; }));
+  EXPECT_TRUE(run_until([&] { return *has_terminated; }));
 }
 
 TEST_F(two_nodes, transmit_null_refs) {
@@ -199,11 +201,11 @@ TEST_F(two_nodes, do_not_send_unsendable_messages) {
   probe<std::variant<credit, unsendable>> receiver{b_.system, {.name = "receiver"}};
   const auto remote_receiver = remote_to<std::variant<credit, unsendable>>(receiver.ref());
   remote_receiver.tell(unsendable{});
-  EXPECT_EQ(a_.dead(dead_letter_reason::unsendable), 1U);
-  const auto refused = remote_receiver.try_tell(unsendable{});
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().code, errc::unsupported);
-  EXPECT_NE(refused.error().message.find("message_name"), std::string::npos) << refused.error().message;
+  EXPECT_EQ(a_.dead_letter_count(dead_letter_reason::unsendable), 1U);
+  const auto outcome = remote_receiver.try_tell(unsendable{});
+  ASSERT_FALSE(outcome);
+  EXPECT_EQ(outcome.error().code, errc::unsupported);
+  EXPECT_NE(outcome.error().message.find("message_name"), std::string::npos) << outcome.error().message;
   remote_receiver.tell(credit{1});
   EXPECT_TRUE(run_until([&] { return receiver.messages().size() == 1; })) << "the sendable alternative still arrives";
 }
@@ -211,11 +213,11 @@ TEST_F(two_nodes, do_not_send_unsendable_messages) {
 TEST_F(two_nodes, drop_malformed_messages_and_notify_the_sender) {
   const auto account = start_account();
   remote_to<forged>(account).tell({""});  // too short for an amount
-  ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; }));
+  ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 1; }));
   remote_to<unheard_of>(account).tell({});
-  ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 2; }));
+  ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 2; }));
   remote_to<parcel>(account).tell({});
-  ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 3; }))
+  ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 3; }))
       << "this actor does not accept parcels";
   std::uint64_t undelivered = 0;
   b_.node->inspect([&](const cluster::node_core& core) { undelivered = core.actors().counters().undelivered; });
@@ -229,8 +231,9 @@ TEST_F(two_nodes, drop_malformed_messages_and_notify_the_sender) {
 TEST_F(two_nodes, read_class_instances_with_the_configured_streams) {
   probe<with_instance> receiver{b_.system, {.name = "receiver"}};
   remote_to<with_instance>(receiver.ref()).tell({std::make_shared<MusterTest::Room>()});
-  ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; })) << "no stream was available";
-  EXPECT_EQ(streams_->asked, 1);
+  ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 1; }))
+      << "no stream was available";
+  EXPECT_EQ(streams_->request_count, 1);
   EXPECT_TRUE(receiver.messages().empty());
 }
 
@@ -238,7 +241,7 @@ TEST_F(two_nodes, reject_a_ref_with_the_wrong_message_type) {
   const auto account = start_account();
   // `reply_to` claims that the account on node B accepts strings, which it does not.
   remote_to<forged_query>(account).tell({remote_to<std::string>(account)});
-  EXPECT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; }));
+  EXPECT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 1; }));
 }
 
 TEST(inbound_messages_of_a_process, are_registered_during_static_initialisation) {

@@ -37,18 +37,18 @@ class enumerators {
       return true;
     } else {
       if (value < first || value >= first + static_cast<std::int64_t>(count)) return has_fixed_range<E>;
-      return (has_fixed_range<E> && !found.any) || found.values[static_cast<std::size_t>(value - first)];
+      return (has_fixed_range<E> && !scanned.has_any) || scanned.is_enumerator[static_cast<std::size_t>(value - first)];
     }
   }
 
  private:
   struct table {
-    std::array<bool, count> values{};
-    bool any{false};
+    std::array<bool, count> is_enumerator{};
+    bool has_any{false};
   };
 
   template <E... Values>
-  static constexpr std::string_view spelled() {
+  static constexpr std::string_view signature_with() {
     return __PRETTY_FUNCTION__;
   }
 
@@ -61,37 +61,37 @@ class enumerators {
 #endif
 #endif
   template <std::size_t... Offsets>
-  static constexpr std::string_view spell(std::index_sequence<Offsets...>) {
-    return spelled<static_cast<E>(static_cast<number>(first + static_cast<std::int64_t>(Offsets)))...>();
+  static constexpr std::string_view signature_for_range(std::index_sequence<Offsets...>) {
+    return signature_with<static_cast<E>(static_cast<number>(first + static_cast<std::int64_t>(Offsets)))...>();
   }
 #pragma GCC diagnostic pop
 
   /// "(scope::color)7" is a number, "scope::color::red" a name.
   static constexpr bool is_name(std::string_view text) {
-    const auto cast = text.rfind(')');
-    if (cast == text.npos || cast + 1 == text.size()) return true;
-    for (const char c : text.substr(cast + 1)) {
+    const auto cast_end = text.rfind(')');
+    if (cast_end == text.npos || cast_end + 1 == text.size()) return true;
+    for (const char c : text.substr(cast_end + 1)) {
       if ((c < '0' || c > '9') && c != '-') return true;
     }
     return false;
   }
 
-  static constexpr table find() {
+  static constexpr table scan() {
     table out;
-    std::string_view rest = spell(std::make_index_sequence<count>{});
-    constexpr std::string_view before = "Values = ";
-    rest.remove_prefix(rest.find(before) + before.size() + 1);
+    std::string_view rest = signature_for_range(std::make_index_sequence<count>{});
+    constexpr std::string_view marker = "Values = ";
+    rest.remove_prefix(rest.find(marker) + marker.size() + 1);
     // Split the list at commas. A comma inside brackets is part of a qualified name, so it does not count.
-    std::size_t number_of_value = 0;
+    std::size_t index = 0;
     std::size_t begin = 0;
     int depth = 0;
-    for (std::size_t i = 0; number_of_value != count; ++i) {
+    for (std::size_t i = 0; index != count; ++i) {
       const char c = rest[i];
       const bool ends_list = depth == 0 && (c == '}' || c == '>');
       if (ends_list || (depth == 0 && c == ',')) {
-        out.values[number_of_value] = is_name(rest.substr(begin, i - begin));
-        out.any = out.any || out.values[number_of_value];
-        ++number_of_value;
+        out.is_enumerator[index] = is_name(rest.substr(begin, i - begin));
+        out.has_any = out.has_any || out.is_enumerator[index];
+        ++index;
         begin = i + 2;
       } else if (c == '<' || c == '(' || c == '{') {
         ++depth;
@@ -102,7 +102,7 @@ class enumerators {
     return out;
   }
 
-  static constexpr table found = find();
+  static constexpr table scanned = scan();
 };
 
 }  // namespace muster::message

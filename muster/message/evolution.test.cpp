@@ -39,7 +39,7 @@ struct order {
   std::string currency{"EUR"};
   std::map<std::string, std::string> labels;
 };
-struct grown {
+struct extended {
   static constexpr std::string_view message_name = "test.grows";
   std::string product{"nothing"};
 };
@@ -48,34 +48,34 @@ struct grown {
 
 TEST(message_of_a_later_build, is_read_without_the_members_that_were_added) {
   const after::order sent{"ann", {{"tea", 2, "hot"}, {"cake", 1, {}}}, 7, "USD", {{"a", "b"}}};
-  const auto read = message_of<before::order>(content_of(sent));
-  ASSERT_TRUE(read);
-  EXPECT_EQ(read->customer, "ann");
-  ASSERT_EQ(read->items.size(), 2U);
-  EXPECT_EQ(read->items[1].name, "cake") << "the added members are skipped in each nested aggregate";
-  EXPECT_EQ(read->after_items, 7);
+  const auto decoded = message_of<before::order>(content_of(sent));
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(decoded->customer, "ann");
+  ASSERT_EQ(decoded->items.size(), 2U);
+  EXPECT_EQ(decoded->items[1].name, "cake") << "the added members are skipped in each nested aggregate";
+  EXPECT_EQ(decoded->after_items, 7);
 }
 
 TEST(message_of_an_earlier_build, leaves_added_members_at_their_defaults) {
   const before::order sent{"ann", {{"tea"}, {"cake"}}, 7};
-  const auto read = message_of<after::order>(content_of(sent));
-  ASSERT_TRUE(read);
-  EXPECT_EQ(read->customer, "ann");
-  ASSERT_EQ(read->items.size(), 2U);
-  EXPECT_EQ(read->items[0].name, "tea");
-  EXPECT_EQ(read->items[0].count, 1);
-  EXPECT_EQ(read->items[1].name, "cake");
-  EXPECT_FALSE(read->items[1].note);
-  EXPECT_EQ(read->after_items, 7);
-  EXPECT_EQ(read->currency, "EUR");
-  EXPECT_TRUE(read->labels.empty());
+  const auto decoded = message_of<after::order>(content_of(sent));
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(decoded->customer, "ann");
+  ASSERT_EQ(decoded->items.size(), 2U);
+  EXPECT_EQ(decoded->items[0].name, "tea");
+  EXPECT_EQ(decoded->items[0].count, 1);
+  EXPECT_EQ(decoded->items[1].name, "cake");
+  EXPECT_FALSE(decoded->items[1].note);
+  EXPECT_EQ(decoded->after_items, 7);
+  EXPECT_EQ(decoded->currency, "EUR");
+  EXPECT_TRUE(decoded->labels.empty());
 }
 
 TEST(message_of_an_earlier_build, may_have_had_no_members_at_all) {
-  const auto read = message_of<after::grown>(content_of(before::empty{}));
-  ASSERT_TRUE(read);
-  EXPECT_EQ(read->product, "nothing");
-  EXPECT_TRUE(message_of<before::empty>(content_of(after::grown{"more"})));
+  const auto decoded = message_of<after::extended>(content_of(before::empty{}));
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(decoded->product, "nothing");
+  EXPECT_TRUE(message_of<before::empty>(content_of(after::extended{"more"})));
 }
 
 TEST(message_of_a_later_build, with_an_unknown_content_version_is_rejected) {

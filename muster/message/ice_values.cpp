@@ -35,7 +35,7 @@ constexpr std::size_t instance_memory_bytes = 1024;
 /// slices refer to.
 constexpr std::size_t instances_max = 5'000;
 
-struct refused_instance final : std::exception {
+struct too_many_instances final : std::exception {
   [[nodiscard]] const char* what() const noexcept override { return "too many instances"; }
 };
 
@@ -56,37 +56,38 @@ class instance_counter final : public Ice::ValueFactoryManager {
     };
   }
   void count() const {
-    ++counted_;
-    if (counted_ > charged_) {
+    ++count_;
+    if (count_ > charged_count_) {
       from_.keep(instance_memory_bytes);
-      charged_ = counted_;
+      charged_count_ = count_;
     }
-    if (from_.failed() || counted_ > instances_max) throw refused_instance{};
+    if (from_.failed() || count_ > instances_max) throw too_many_instances{};
   }
   /// Prepares for a second pass over the same instances, whose memory is already charged to the reader's budget.
-  void begin_again() { counted_ = 0; }
+  void restart() { count_ = 0; }
 
  private:
   reader& from_;
-  mutable std::size_t counted_{0};
-  mutable std::size_t charged_{0};
+  mutable std::size_t count_{0};
+  mutable std::size_t charged_count_{0};
 };
 
 /// Returns an upper bound on the number of class instances in `content` that have an indirection table but no type
 /// name. Ice recurses into such an instance before it asks for a factory, so `instance_counter` would count the
 /// instance too late. This function searches for the byte pattern of such instances. Other bytes can match the pattern
 /// by chance, but too rarely to affect a real message.
-std::size_t nameless_instances(byte_view content) noexcept {
+std::size_t count_nameless_instances(byte_view content) noexcept {
   constexpr unsigned with_table_and_size = 0x18;
   constexpr unsigned type_id_mask = 3;  // mask for the kind of type id: none, string, index or compact id
   std::size_t out = 0;
-  for (std::size_t at = 1; at < content.size(); ++at) {
-    const unsigned flags = content[at];
+  for (std::size_t offset = 1; offset < content.size(); ++offset) {
+    const unsigned flags = content[offset];
     // An instance begins with the marker 1. In an indirection table Ice also accepts 0.
-    if (content[at - 1] > 1 || (flags & with_table_and_size) != with_table_and_size || (flags & type_id_mask) == 3) {
+    if (content[offset - 1] > 1 || (flags & with_table_and_size) != with_table_and_size ||
+        (flags & type_id_mask) == 3) {
       continue;
     }
-    byte_view rest = content.subspan(at + 1);
+    byte_view rest = content.subspan(offset + 1);
     if ((flags & type_id_mask) != 0) {
       if (rest.empty()) break;
       const bool is_long = rest.front() == 255;
@@ -111,16 +112,16 @@ bool skip_proxy(reader& from) {
     if (has_category) from.set_failed();
     return false;
   }
-  const std::size_t facets = from.count(1);
-  if (facets > 1) from.set_failed();
-  if (facets == 1) static_cast<void>(from.string());
+  const std::size_t facet_count = from.count(1);
+  if (facet_count > 1) from.set_failed();
+  if (facet_count == 1) static_cast<void>(from.string());
   static_cast<void>(from.u8());
   static_cast<void>(from.boolean());
   static_cast<void>(from.u32());
-  const std::size_t endpoints = from.count(endpoint_bytes_min);
-  from.keep(proxy_memory_bytes + endpoints * endpoint_memory_bytes);
-  if (endpoints == 0) static_cast<void>(from.string());
-  for (std::size_t left = endpoints; left != 0 && !from.failed(); --left) {
+  const std::size_t endpoint_count = from.count(endpoint_bytes_min);
+  from.keep(proxy_memory_bytes + endpoint_count * endpoint_memory_bytes);
+  if (endpoint_count == 0) static_cast<void>(from.string());
+  for (std::size_t remaining = endpoint_count; remaining != 0 && !from.failed(); --remaining) {
     static_cast<void>(from.u16());
     const std::uint32_t size = from.u32();
     if (size < encapsulation_bytes_min) {
@@ -134,8 +135,8 @@ bool skip_proxy(reader& from) {
 
 /// Calls `read` with an Ice stream over `content`. Marks the reader as failed if it cannot provide such a stream, or if
 /// `read` throws.
-template <typename Reading>
-void read_by_ice(reader& from, byte_view content, Reading&& read) {
+template <typename Read>
+void read_with_ice(reader& from, byte_view content, Read&& read) {
   if (from.failed()) return;
   try {
     const auto stream = from.streams() == nullptr ? nullptr : from.streams()->make_stream(content);
@@ -163,10 +164,10 @@ void write_with_ice(writer& into, const void* value, ice_write_function write) {
 }
 
 void read_proxy(reader& from, void* value, ice_read_function read) {
-  const byte_view whole = from.rest();
+  const byte_view input = from.rest();
   if (!skip_proxy(from)) return;
-  const byte_view content = whole.first(whole.size() - from.rest().size());
-  read_by_ice(from, content, [&](Ice::InputStream& stream) {
+  const byte_view content = input.first(input.size() - from.rest().size());
+  read_with_ice(from, content, [&](Ice::InputStream& stream) {
     read(stream, value);
     if (stream.pos() != content.size()) from.set_failed();
   });
@@ -186,21 +187,21 @@ void read_graph(reader& from, void* value, ice_read_function read) {
     read(stream, value);
     stream.readPendingValues();
   };
-  bool has_unknown = false;
-  read_by_ice(from, content, [&](Ice::InputStream& stream) {
+  bool has_unknown_class = false;
+  read_with_ice(from, content, [&](Ice::InputStream& stream) {
     stream.setSliceValues(false);
     try {
       read_all(stream);
     } catch (const Ice::NoValueFactoryException&) {
-      has_unknown = true;
+      has_unknown_class = true;
     }
   });
-  if (from.failed() || !has_unknown) return;
+  if (from.failed() || !has_unknown_class) return;
   // The unknown classes may come from a newer version of the program. Read again, skipping their slices, if that is
   // safe.
-  if (nameless_instances(content) > instances_max) return from.set_failed();
-  counter->begin_again();
-  read_by_ice(from, content, read_all);
+  if (count_nameless_instances(content) > instances_max) return from.set_failed();
+  counter->restart();
+  read_with_ice(from, content, read_all);
 }
 
 }  // namespace muster::message

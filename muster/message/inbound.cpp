@@ -13,7 +13,7 @@ namespace {
 
 using table = actor_kernel::guarded<std::map<std::string_view, inbound_type>>;
 
-table& all_inbound() {
+table& inbound_table() {
   // Created on first use, during static initialisation. Never destroyed, because actors may outlive static objects.
   static table& types = *new table;
   return types;
@@ -26,20 +26,21 @@ bool is_in_unnamed_namespace(std::string_view type) {
 }  // namespace
 
 void add_inbound(const inbound_type& entry) {
-  const auto known = all_inbound().with([&](auto& types) { return types.emplace(entry.name, entry).first->second; });
+  const auto registered =
+      inbound_table().with([&](auto& types) { return types.emplace(entry.name, entry).first->second; });
   // A shared library and its program may both register one type, so compare the C++ names. Different types in the
   // unnamed namespaces of two source files can have the same C++ name, so for those compare the function pointers too.
-  const bool is_same = known.type == entry.type &&
-                       (known.decode_and_deliver == entry.decode_and_deliver || !is_in_unnamed_namespace(entry.type));
+  const bool is_same = registered.type == entry.type && (registered.decode_and_deliver == entry.decode_and_deliver ||
+                                                         !is_in_unnamed_namespace(entry.type));
   if (is_same) return;
   const auto explanation =
       fmt::format("two message types have the name '{}': {} and {}; give one of them another message_name", entry.name,
-                  known.type, entry.type);
+                  registered.type, entry.type);
   MUSTER_INVARIANT(is_same, explanation);
 }
 
 const inbound_type* find_inbound(std::string_view name) {
-  return all_inbound().with([&](const auto& types) -> const inbound_type* {
+  return inbound_table().with([&](const auto& types) -> const inbound_type* {
     const auto found = types.find(name);
     // Entries are never removed, so the pointer stays valid.
     return found == types.end() ? nullptr : &found->second;
@@ -49,10 +50,10 @@ const inbound_type* find_inbound(std::string_view name) {
 std::shared_ptr<const cluster::inbound_codecs> inbound_messages(std::shared_ptr<const ice_streams> streams) {
   auto out = std::make_shared<cluster::inbound_codecs>();
   out->set_fallback([streams = std::move(streams)](std::string_view name) -> cluster::inbound_codecs::decoder {
-    const inbound_type* const known = find_inbound(name);
-    if (known == nullptr) return {};
+    const inbound_type* const entry = find_inbound(name);
+    if (entry == nullptr) return {};
     // Capturing only two pointers avoids an allocation per message. The codecs keep the streams alive.
-    return [decode = known->decode_and_deliver, stream_source = streams.get()](
+    return [decode = entry->decode_and_deliver, stream_source = streams.get()](
                const actor_system& system, const actor_address& to, byte_view content) {
       return decode(system, to, content, stream_source);
     };

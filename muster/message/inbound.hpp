@@ -56,9 +56,9 @@ template <sendable A>
   std::optional<A> message = content_codec<A>::read(from);
   if (target->is_stopped()) return cluster::delivery_failure::stopped;
   if (!message) return cluster::delivery_failure::undecodable;
-  if (const auto told = target->try_tell(*std::move(message)); !told) {
-    return told.error().code == errc::limit_exceeded ? cluster::delivery_failure::full
-                                                     : cluster::delivery_failure::stopped;
+  if (const auto outcome = target->try_tell(*std::move(message)); !outcome) {
+    return outcome.error().code == errc::limit_exceeded ? cluster::delivery_failure::full
+                                                        : cluster::delivery_failure::stopped;
   }
   return std::nullopt;
 }

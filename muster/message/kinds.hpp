@@ -174,36 +174,36 @@ template <typename T>
 enum class encoding : std::uint8_t { message, slice };
 
 /// The smallest encoded size of a T. It can be zero, for example for an empty array.
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 [[nodiscard]] consteval std::size_t bytes_min() {
   constexpr kind value_kind = kind_of<T>();
   if constexpr (value_kind == kind::number || value_kind == kind::real) {
     return sizeof(T);
   } else if constexpr (value_kind == kind::proxy) {
-    return In == encoding::slice ? 2 : 1;
+    return Encoding == encoding::slice ? 2 : 1;
   } else if constexpr (value_kind == kind::enumerator) {
-    return In == encoding::slice ? 1 : sizeof(T);
+    return Encoding == encoding::slice ? 1 : sizeof(T);
   } else if constexpr (value_kind == kind::duration || value_kind == kind::time_point) {
     return 8;
   } else if constexpr (value_kind == kind::array) {
-    return std::tuple_size_v<T> * bytes_min<In, typename T::value_type>();
+    return std::tuple_size_v<T> * bytes_min<Encoding, typename T::value_type>();
   } else if constexpr (value_kind == kind::tuple) {
     return []<std::size_t... I>(std::index_sequence<I...>) {
-      return (std::size_t{0} + ... + bytes_min<In, std::tuple_element_t<I, T>>());
+      return (std::size_t{0} + ... + bytes_min<Encoding, std::tuple_element_t<I, T>>());
     }
     (std::make_index_sequence<std::tuple_size_v<T>>{});
   } else if constexpr (value_kind == kind::strong) {
-    return bytes_min<In, typename T::value_type>();
+    return bytes_min<Encoding, typename T::value_type>();
   } else {
     return 1;
   }
 }
 
-/// True if T can be serialised. `Holders` are the enclosing types. They end the recursion for a type that contains
+/// True if T can be serialised. `Parents` are the enclosing types. They end the recursion for a type that contains
 /// itself, such as a tree.
-template <typename T, typename... Holders>
+template <typename T, typename... Parents>
 [[nodiscard]] consteval bool is_serialisable() {
-  if constexpr ((std::same_as<T, Holders> || ...)) {
+  if constexpr ((std::same_as<T, Parents> || ...)) {
     return true;
   } else {
     constexpr kind value_kind = kind_of<T>();
@@ -219,26 +219,26 @@ template <typename T, typename... Holders>
       // A steady clock's origin has no meaning on another machine.
       return !T::clock::is_steady && std::is_arithmetic_v<typename T::rep>;
     } else if constexpr (value_kind == kind::optional || value_kind == kind::strong) {
-      return is_serialisable<typename T::value_type, T, Holders...>();
+      return is_serialisable<typename T::value_type, T, Parents...>();
     } else if constexpr (value_kind == kind::array || value_kind == kind::sequence || value_kind == kind::set) {
-      return is_serialisable<typename T::value_type, T, Holders...>() &&
+      return is_serialisable<typename T::value_type, T, Parents...>() &&
              (value_kind == kind::array || bytes_min<encoding::message, typename T::value_type>() != 0);
     } else if constexpr (value_kind == kind::map) {
-      return is_serialisable<typename T::key_type, T, Holders...>() &&
-             is_serialisable<typename T::mapped_type, T, Holders...>() &&
+      return is_serialisable<typename T::key_type, T, Parents...>() &&
+             is_serialisable<typename T::mapped_type, T, Parents...>() &&
              bytes_min<encoding::message, typename T::key_type>() != 0;
     } else if constexpr (value_kind == kind::variant) {
-      return []<typename... As>(std::type_identity<std::variant<As...>>) {
-        return (is_serialisable<As, T, Holders...>() && ...);
+      return []<typename... Alternatives>(std::type_identity<std::variant<Alternatives...>>) {
+        return (is_serialisable<Alternatives, T, Parents...>() && ...);
       }(std::type_identity<T>{});
     } else if constexpr (value_kind == kind::tuple) {
       return []<std::size_t... I>(std::index_sequence<I...>) {
-        return (is_serialisable<std::tuple_element_t<I, T>, T, Holders...>() && ...);
+        return (is_serialisable<std::tuple_element_t<I, T>, T, Parents...>() && ...);
       }
       (std::make_index_sequence<std::tuple_size_v<T>>{});
     } else if constexpr (value_kind == kind::aggregate) {
       return []<std::size_t... I>(std::index_sequence<I...>) {
-        return (is_serialisable<member_type<I, T>, T, Holders...>() && ...);
+        return (is_serialisable<member_type<I, T>, T, Parents...>() && ...);
       }
       (std::make_index_sequence<member_count<T>>{});
     } else {

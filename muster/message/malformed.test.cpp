@@ -30,15 +30,15 @@ struct counting_allocator {
   friend bool operator==(const counting_allocator&, const counting_allocator&) { return true; }
 };
 template <typename T>
-using counted = std::vector<T, counting_allocator<T>>;
+using counted_vector = std::vector<T, counting_allocator<T>>;
 
 struct large {
-  std::array<std::int64_t, 128> many{};
+  std::array<std::int64_t, 128> values{};
 };
 struct large_containers {
   static constexpr std::string_view message_name = "test.large_containers";
-  counted<std::int64_t> longs;
-  counted<large> larges;
+  counted_vector<std::int64_t> longs;
+  counted_vector<large> larges;
 };
 
 TEST(malformed_content, with_a_forged_count_is_rejected_before_allocating) {
@@ -49,15 +49,15 @@ TEST(malformed_content, with_a_forged_count_is_rejected_before_allocating) {
 }
 
 TEST(malformed_content, with_many_empty_items_uses_memory_in_proportion_to_its_size) {
-  writer block;
+  writer body;
   {
-    const writer::block scope{block};
-    block.size(0);
-    block.size(1'000'000);
-    for (int i = 0; i < 1'000'000; ++i) block.u8(0);  // each item takes 1 KiB of memory when it is read
+    const writer::block scope{body};
+    body.size(0);
+    body.size(1'000'000);
+    for (int i = 0; i < 1'000'000; ++i) body.u8(0);  // each item takes 1 KiB of memory when it is read
   }
   bytes content{content_version};
-  content.insert(content.end(), block.written().begin(), block.written().end());
+  content.insert(content.end(), body.written().begin(), body.written().end());
   allocated_bytes = 0;
   EXPECT_FALSE(message_of<large_containers>(content));
   EXPECT_LT(allocated_bytes, 4 * content.size() * reader::memory_factor_max)
@@ -66,10 +66,10 @@ TEST(malformed_content, with_many_empty_items_uses_memory_in_proportion_to_its_s
 
 struct constrained {
   static constexpr std::string_view message_name = "test.constrained";
-  bool yes{false};
+  bool flag{false};
   colour paint{colour::red};
-  std::variant<std::int32_t, std::string> either;
-  std::optional<std::int8_t> maybe;
+  std::variant<std::int32_t, std::string> variant;
+  std::optional<std::int8_t> optional;
   plain_number plain{zero};
   handle_number handle{};
   right rights{};
@@ -77,11 +77,11 @@ struct constrained {
   std::set<std::int8_t> set;
 };
 
-bytes constrained_content(std::size_t at, std::uint8_t value) {
-  // The offsets are: 0 version, 1 block size, 2 `yes`, 3 `paint`, 4 `either`, 9 `maybe`, 10 `plain`, 14 `handle`, 22
-  // `rights`, 24 `map`, 29 `set`.
+bytes constrained_content(std::size_t offset, std::uint8_t value) {
+  // Offsets: 0 version, 1 block size, 2 `flag`, 3 `paint`, 4 `variant`, 9 `optional`, 10 `plain`, 14 `handle`,
+  // 22 `rights`, 24 `map`, 29 `set`.
   bytes content = content_of(constrained{true, colour::blue, 5, {}, two, {}, {}, {{1, 1}, {2, 2}}, {{1, 2}}});
-  content.at(at) = value;
+  content.at(offset) = value;
   return content;
 }
 
@@ -115,7 +115,7 @@ struct deep {
 TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
   const auto nested = [](std::size_t levels) {
     deep out;
-    for (tree* at = &out.root; levels != 0; --levels) at = &at->branches.emplace_back();
+    for (tree* node = &out.root; levels != 0; --levels) node = &node->branches.emplace_back();
     return out;
   };
   EXPECT_TRUE(message_of<deep>(content_of(nested(nesting_max - 2))));
@@ -123,11 +123,11 @@ TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
   EXPECT_FALSE(message_of<deep>(content_of(nested(nesting_max))));
 
   // Build the bytes by hand, because another program's writer may have no limit on nesting.
-  const auto written = [](int levels) {
+  const auto nested_by_hand = [](int levels) {
     const auto block_of = [](bytes content) {
-      writer size;
-      size.size(content.size());
-      content.insert(content.begin(), size.written().begin(), size.written().end());
+      writer prefix;
+      prefix.size(content.size());
+      content.insert(content.begin(), prefix.written().begin(), prefix.written().end());
       return content;
     };
     bytes content = block_of({0, 0});  // no name, no branches
@@ -139,9 +139,9 @@ TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
     content.insert(content.begin(), content_version);
     return content;
   };
-  EXPECT_TRUE(message_of<deep>(written(nesting_max - 2)));
-  EXPECT_FALSE(message_of<deep>(written(nesting_max - 1)));
-  EXPECT_FALSE(message_of<deep>(written(10'000)));
+  EXPECT_TRUE(message_of<deep>(nested_by_hand(nesting_max - 2)));
+  EXPECT_FALSE(message_of<deep>(nested_by_hand(nesting_max - 1)));
+  EXPECT_FALSE(message_of<deep>(nested_by_hand(10'000)));
 }
 
 TEST(malformed_content, truncated_at_any_byte_is_rejected) {
@@ -154,8 +154,8 @@ TEST(malformed_content, truncated_at_any_byte_is_rejected) {
   ASSERT_TRUE(message_of<sample>(content));
   for (std::size_t size = 0; size < content.size(); ++size) {
     // An exact-size copy, so that a sanitizer detects a read past the end.
-    const bytes cut(content.begin(), content.begin() + static_cast<std::ptrdiff_t>(size));
-    ASSERT_FALSE(message_of<sample>(cut)) << size;
+    const bytes truncated(content.begin(), content.begin() + static_cast<std::ptrdiff_t>(size));
+    ASSERT_FALSE(message_of<sample>(truncated)) << size;
   }
 }
 
@@ -166,20 +166,20 @@ TEST(malformed_content, with_random_bytes_is_read_safely) {
   message.table = {{"a", "b"}, {}, {"c"}};
   message.grown = {"a", {{"b", {}, {}}}, {{"c", {"d", {}, {}}}}};
   const bytes valid = content_of(message);
-  std::size_t accepted = 0;
+  std::size_t accepted_count = 0;
   for (int i = 0; i < 20'000; ++i) {
     bytes content = valid;
     for (auto changes = random.below(8); changes != 0; --changes) {
       content[random.below(content.size())] = static_cast<std::uint8_t>(random());
     }
     if (random.below(4) == 0) content.resize(random.below(content.size()));
-    const auto read = message_of<sample>(content);
-    accepted += read ? 1U : 0U;
+    const auto decoded = message_of<sample>(content);
+    accepted_count += decoded ? 1U : 0U;
     // If a message is accepted, it must be possible to write it and read it again.
-    ASSERT_TRUE(!read || message_of<sample>(content_of(*read)).has_value());
+    ASSERT_TRUE(!decoded || message_of<sample>(content_of(*decoded)).has_value());
   }
-  EXPECT_GT(accepted, 0U);
-  EXPECT_LT(accepted, 20'000U);
+  EXPECT_GT(accepted_count, 0U);
+  EXPECT_LT(accepted_count, 20'000U);
   for (int i = 0; i < 20'000; ++i) {
     bytes content(random.below(200));
     for (auto& octet : content) octet = static_cast<std::uint8_t>(random());

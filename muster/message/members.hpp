@@ -42,15 +42,15 @@ namespace members_detail {
 
 inline constexpr std::size_t members_max = 100;  // the limit of Boost.PFR
 
-template <typename T, typename Some, std::size_t... Numbers>
-[[nodiscard]] consteval bool is_initializable(std::index_sequence<Numbers...>) {
-  return requires { T{Some{Numbers}...}; };
+template <typename T, typename Initializer, std::size_t... Indices>
+[[nodiscard]] consteval bool is_initializable(std::index_sequence<Indices...>) {
+  return requires { T{Initializer{Indices}...}; };
 }
 
-template <typename T, typename Some, std::size_t Count = 0>
+template <typename T, typename Initializer, std::size_t Count = 0>
 [[nodiscard]] consteval std::size_t count() {
-  if constexpr (Count < members_max && is_initializable<T, Some>(std::make_index_sequence<Count + 1>{})) {
-    return count<T, Some, Count + 1>();
+  if constexpr (Count < members_max && is_initializable<T, Initializer>(std::make_index_sequence<Count + 1>{})) {
+    return count<T, Initializer, Count + 1>();
   } else {
     return Count;
   }
@@ -71,15 +71,15 @@ template <typename T>
   return pfr::tie_as_tuple(value, pfr::size_t_<member_count<std::remove_const_t<T>>>{});
 }
 
-template <std::size_t Number, plain_aggregate T>
+template <std::size_t Index, plain_aggregate T>
 using member_type =
-    std::remove_reference_t<decltype(boost::pfr::detail::sequence_tuple::get<Number>(members_of(std::declval<T&>())))>;
+    std::remove_reference_t<decltype(boost::pfr::detail::sequence_tuple::get<Index>(members_of(std::declval<T&>())))>;
 
 template <typename T, typename Function>
 constexpr void for_each_member(T& value, Function&& function) {
   auto members = members_of(value);
-  [&]<std::size_t... Numbers>(std::index_sequence<Numbers...>) {
-    (function(boost::pfr::detail::sequence_tuple::get<Numbers>(members)), ...);
+  [&]<std::size_t... Indices>(std::index_sequence<Indices...>) {
+    (function(boost::pfr::detail::sequence_tuple::get<Indices>(members)), ...);
   }
   (std::make_index_sequence<member_count<std::remove_const_t<T>>>{});
 }

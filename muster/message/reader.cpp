@@ -16,17 +16,17 @@ byte_view reader::raw(std::size_t byte_count) noexcept {
     set_failed();
     return {};
   }
-  const byte_view taken = rest_.first(byte_count);
+  const byte_view content = rest_.first(byte_count);
   rest_ = rest_.subspan(byte_count);
-  return taken;
+  return content;
 }
 
 template <typename Number>
 Number reader::little_endian() noexcept {
   std::uint64_t out = 0;
   unsigned shift = 0;
-  for (const std::uint8_t part : raw(sizeof(Number))) {
-    out |= std::uint64_t{part} << shift;
+  for (const std::uint8_t octet : raw(sizeof(Number))) {
+    out |= std::uint64_t{octet} << shift;
     shift += 8;
   }
   return static_cast<Number>(out);
@@ -73,8 +73,8 @@ void reader::keep(std::size_t item_memory_bytes) noexcept {
 }
 
 std::string_view reader::string() noexcept {
-  const byte_view taken = raw(size());
-  return {reinterpret_cast<const char*>(taken.data()), taken.size()};
+  const byte_view content = raw(size());
+  return {reinterpret_cast<const char*>(content.data()), content.size()};
 }
 
 reader::block::block(reader& from) noexcept : from_{from} {

@@ -19,18 +19,18 @@ class remote_actor final : public actor_kernel::remote_target {
 
   template <typename A>
   static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&& message,
-                                           actor_kernel::on_refusal otherwise) {
+                                           actor_kernel::on_refusal refusal_mode) {
     auto& target = static_cast<remote_actor&>(to);
     if constexpr (actor_kernel::is_variant<A>) {
       return std::visit(
-          [&]<typename Held>(Held&& held) {
-            return accept<std::remove_cvref_t<Held>>(to, std::forward<Held>(held), otherwise);
+          [&]<typename Alternative>(Alternative&& alternative) {
+            return accept<std::remove_cvref_t<Alternative>>(to, std::forward<Alternative>(alternative), refusal_mode);
           },
           std::forward<A>(message));
     } else if constexpr (sendable<A>) {
-      return target.send(actor_kernel::outbound<A, content_codec<A>>{message}, actor_kernel::type_of<A>, otherwise);
+      return target.send(actor_kernel::outbound<A, content_codec<A>>{message}, actor_kernel::type_of<A>, refusal_mode);
     } else {
-      return target.refuse(actor_kernel::type_of<A>, otherwise);
+      return target.refuse(actor_kernel::type_of<A>, refusal_mode);
     }
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
@@ -43,9 +43,9 @@ class remote_actor final : public actor_kernel::remote_target {
 template <typename M>
 [[nodiscard]] actor_ref<M> remote_ref_of(const std::shared_ptr<actor_kernel::kernel_state>& system,
                                          const actor_address& address) {
-  const boost::intrusive_ptr<remote_actor<M>> made{new remote_actor<M>{system, address}};
-  made->expect_answer();
-  return actor_kernel::refs::typed<M>(made, &remote_actor<M>::template accept<M>);
+  const boost::intrusive_ptr<remote_actor<M>> target{new remote_actor<M>{system, address}};
+  target->expect_answer();
+  return actor_kernel::refs::typed<M>(target, &remote_actor<M>::template accept<M>);
 }
 
 /// Reads the address of a ref. A null ref has an empty path.

@@ -22,12 +22,12 @@ extern const sample<T> sample_of;
 
 #if defined(__clang__) && __clang_major__ < 18
 /// This compiler cannot print the member's name, so the error shows its index, from 0.
-template <typename T, std::size_t Number>
-inline constexpr std::size_t member = Number;
+template <typename T, std::size_t Index>
+inline constexpr std::size_t member = Index;
 #else
-template <typename T, std::size_t Number>
+template <typename T, std::size_t Index>
 inline constexpr auto member =
-    &boost::pfr::detail::sequence_tuple::get<Number>(members_of(sample_of<std::remove_const_t<T>>.value));
+    &boost::pfr::detail::sequence_tuple::get<Index>(members_of(sample_of<std::remove_const_t<T>>.value));
 #endif
 
 /// The compiler's error prints the template arguments: the message, the member and its type.
@@ -41,12 +41,12 @@ struct member_that_cannot_be_sent {
 
 template <typename T>
 constexpr void check_members() {
-  [&]<std::size_t... Number>(std::index_sequence<Number...>) {
+  [&]<std::size_t... Indices>(std::index_sequence<Indices...>) {
     const auto check = []<std::size_t Index>(std::integral_constant<std::size_t, Index>) {
       using type = member_type<Index, T>;
       if constexpr (!is_serialisable<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, member<T, Index>, type>);
     };
-    (check(std::integral_constant<std::size_t, Number>{}), ...);
+    (check(std::integral_constant<std::size_t, Indices>{}), ...);
   }
   (std::make_index_sequence<member_count<T>>{});
 }
@@ -57,8 +57,8 @@ constexpr void check_members() {
 template <typename T>
 constexpr void require_sendable() {
   if constexpr (actor_kernel::is_variant<T>) {
-    []<typename... As>(std::type_identity<std::variant<As...>>) {
-      (require_sendable<As>(), ...);
+    []<typename... Alternatives>(std::type_identity<std::variant<Alternatives...>>) {
+      (require_sendable<Alternatives>(), ...);
     }(std::type_identity<T>{});
   } else {
     static_assert(

@@ -58,10 +58,10 @@ template <sendable... Alternatives>
 struct content_codec<std::variant<Alternatives...>> {
   using variant = std::variant<Alternatives...>;
   [[nodiscard]] static std::string_view name(const variant& message) {
-    return std::visit([]<typename A>(const A& held) { return content_codec<A>::name(held); }, message);
+    return std::visit([]<typename A>(const A& alternative) { return content_codec<A>::name(alternative); }, message);
   }
   static void write(const variant& message, byte_writer& into) {
-    std::visit([&]<typename A>(const A& held) { content_codec<A>::write(held, into); }, message);
+    std::visit([&]<typename A>(const A& alternative) { content_codec<A>::write(alternative, into); }, message);
   }
 };
 

@@ -35,7 +35,7 @@ namespace muster::message::testing {
 namespace {
 
 template <typename T>
-bytes as_ice_writes(const T& value) {
+bytes encode_with_ice(const T& value) {
   Ice::OutputStream stream;
   stream.setFormat(Ice::FormatType::SlicedFormat);
   stream.write(value);
@@ -48,7 +48,7 @@ bytes as_ice_writes(const T& value) {
 /// The expected bytes: the version, the size of the block, and then Ice's encoding of the value.
 template <typename T>
 bytes expected_content(const T& value) {
-  const bytes inner = as_ice_writes(value);
+  const bytes inner = encode_with_ice(value);
   writer out;
   out.u8(content_version);
   out.size(inner.size());
@@ -56,7 +56,7 @@ bytes expected_content(const T& value) {
   return out.written();
 }
 
-IceGrid::AdapterDescriptor some_adapter() {
+IceGrid::AdapterDescriptor make_adapter() {
   IceGrid::AdapterDescriptor out{};
   out.name = "api";
   out.id = std::string(300, 'i');
@@ -71,23 +71,23 @@ TEST(slice_struct_in_a_message, is_encoded_as_a_size_followed_by_ices_encoding) 
   EXPECT_EQ(hex(content_of(identity)), hex(expected_content(identity)));
   const IceGrid::ServerDynamicInfo info{"server", IceGrid::ServerState::Active, 4711, true};
   EXPECT_EQ(hex(content_of(info)), hex(expected_content(info)));
-  EXPECT_EQ(hex(content_of(some_adapter())), hex(expected_content(some_adapter()))) << "with structs within structs";
+  EXPECT_EQ(hex(content_of(make_adapter())), hex(expected_content(make_adapter()))) << "with structs within structs";
 }
 
 TEST(slice_struct_in_a_message, is_read_back) {
   const IceGrid::ServerDynamicInfo info{"server", IceGrid::ServerState::Activating, -1, true};
   EXPECT_EQ(message_of<IceGrid::ServerDynamicInfo>(content_of(info)), info);
-  EXPECT_EQ(message_of<IceGrid::AdapterDescriptor>(content_of(some_adapter())), some_adapter());
+  EXPECT_EQ(message_of<IceGrid::AdapterDescriptor>(content_of(make_adapter())), make_adapter());
 }
 
 TEST(slice_struct_in_a_message, is_rejected_if_truncated_or_invalid) {
-  const bytes content = content_of(some_adapter());
+  const bytes content = content_of(make_adapter());
   for (std::size_t size = 0; size < content.size(); ++size) {
     ASSERT_FALSE(message_of<IceGrid::AdapterDescriptor>(byte_view{content}.first(size))) << size;
   }
-  bytes wrong = content_of(IceGrid::ServerDynamicInfo{"s", IceGrid::ServerState::Active, 1, true});
-  wrong[4] = 100;
-  EXPECT_FALSE(message_of<IceGrid::ServerDynamicInfo>(wrong)) << "there is no such state";
+  bytes corrupted = content_of(IceGrid::ServerDynamicInfo{"s", IceGrid::ServerState::Active, 1, true});
+  corrupted[4] = 100;
+  EXPECT_FALSE(message_of<IceGrid::ServerDynamicInfo>(corrupted)) << "there is no such state";
 }
 
 TEST(slice_struct_in_a_message, may_have_more_or_fewer_members_at_its_end) {
@@ -98,18 +98,18 @@ TEST(slice_struct_in_a_message, may_have_more_or_fewer_members_at_its_end) {
 
 struct located {
   static constexpr std::string_view message_name = "test.located";
-  std::vector<Ice::Identity> all;
+  std::vector<Ice::Identity> identities;
   std::map<std::string, IceGrid::ServerState> states;
-  std::int32_t after{0};
+  std::int32_t last_member{0};
 };
 
 TEST(slice_struct_in_a_message, may_be_a_member) {
-  const auto read =
+  const auto decoded =
       message_of<located>(content_of(located{{{"a", "b"}, {"c", "d"}}, {{"x", IceGrid::ServerState::Inactive}}, 9}));
-  ASSERT_TRUE(read);
-  EXPECT_EQ(read->all, (std::vector<Ice::Identity>{{"a", "b"}, {"c", "d"}}));
-  EXPECT_EQ(read->states.at("x"), IceGrid::ServerState::Inactive);
-  EXPECT_EQ(read->after, 9);
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(decoded->identities, (std::vector<Ice::Identity>{{"a", "b"}, {"c", "d"}}));
+  EXPECT_EQ(decoded->states.at("x"), IceGrid::ServerState::Inactive);
+  EXPECT_EQ(decoded->last_member, 9);
 }
 
 TEST(slice_type, is_sendable) {
@@ -136,20 +136,20 @@ TEST(slice_type, is_not_serialisable_unless_it_is_a_struct_a_proxy_or_a_class_po
 TEST(null_proxy_in_a_message, is_encoded_as_by_ice_and_needs_no_communicator) {
   using proxy = std::shared_ptr<MusterTest::GatePrx>;
   EXPECT_EQ(hex(content_of(proxy{})), "01 02 00 00") << "a block with an empty identity";
-  const auto read = message_of<proxy>(from_hex("01 02 00 00"));
-  ASSERT_TRUE(read);
-  EXPECT_EQ(*read, nullptr);
+  const auto decoded = message_of<proxy>(from_hex("01 02 00 00"));
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(*decoded, nullptr);
 
   const MusterTest::Door door{"d", nullptr, nullptr, {nullptr, nullptr}, 7};
   EXPECT_EQ(hex(content_of(door)), hex(expected_content(door)));
-  const auto back = message_of<MusterTest::Door>(content_of(door));
-  ASSERT_TRUE(back);
-  EXPECT_EQ(back->name, "d");
-  EXPECT_EQ(back->others.size(), 2U);
-  EXPECT_EQ(back->number, 7);
+  const auto decoded_door = message_of<MusterTest::Door>(content_of(door));
+  ASSERT_TRUE(decoded_door);
+  EXPECT_EQ(decoded_door->name, "d");
+  EXPECT_EQ(decoded_door->others.size(), 2U);
+  EXPECT_EQ(decoded_door->number, 7);
 }
 
-std::shared_ptr<MusterTest::Room> some_room(const std::string& name) {
+std::shared_ptr<MusterTest::Room> make_room(const std::string& name) {
   auto out = std::make_shared<MusterTest::Hall>();
   out->name = name;
   out->height = 2.5;
@@ -157,8 +157,8 @@ std::shared_ptr<MusterTest::Room> some_room(const std::string& name) {
 }
 
 TEST(instance_in_a_message, is_encoded_in_ices_sliced_format) {
-  const auto room = some_room("r");
-  room->next = {some_room("s"), room, nullptr};  // a cycle
+  const auto room = make_room("r");
+  room->next = {make_room("s"), room, nullptr};  // a cycle
   EXPECT_EQ(hex(content_of(room)), hex(expected_content(room)));
   const MusterTest::House house{5, room, room, "street"};
   EXPECT_EQ(hex(content_of(house)), hex(expected_content(house)));
@@ -166,13 +166,13 @@ TEST(instance_in_a_message, is_encoded_in_ices_sliced_format) {
 }
 
 TEST(instance_in_a_message, is_rejected_without_a_communicator) {
-  EXPECT_FALSE(message_of<std::shared_ptr<MusterTest::Room>>(content_of(some_room("r"))));
+  EXPECT_FALSE(message_of<std::shared_ptr<MusterTest::Room>>(content_of(make_room("r"))));
   EXPECT_FALSE(message_of<MusterTest::House>(content_of(MusterTest::House{})));
 }
 
 struct reading {
   static constexpr std::string_view message_name = "test.reading";
-  bool yes{true};
+  bool flag{true};
   std::int16_t small{-2};
   std::int32_t number{3};
   std::int64_t large{-4};
@@ -191,21 +191,21 @@ TEST(aggregate_in_a_message, is_readable_by_ice_streams) {
   stream.read(version);
   EXPECT_EQ(version, content_version);
   EXPECT_EQ(static_cast<std::size_t>(stream.readSize()), content.size() - 1 - 5);
-  reading read;
-  read = {false, 0, 0, 0, 0, 0, {}, {}, {}};
-  stream.readAll(read.yes, read.small, read.number);
+  reading decoded;
+  decoded = {false, 0, 0, 0, 0, 0, {}, {}, {}};
+  stream.readAll(decoded.flag, decoded.small, decoded.number);
   Ice::Long large = 0;
   stream.read(large);
-  stream.readAll(read.f32, read.f64, read.text, read.numbers, read.map);
-  EXPECT_EQ(read.yes, sent.yes);
-  EXPECT_EQ(read.small, sent.small);
-  EXPECT_EQ(read.number, sent.number);
+  stream.readAll(decoded.f32, decoded.f64, decoded.text, decoded.numbers, decoded.map);
+  EXPECT_EQ(decoded.flag, sent.flag);
+  EXPECT_EQ(decoded.small, sent.small);
+  EXPECT_EQ(decoded.number, sent.number);
   EXPECT_EQ(large, sent.large);
-  EXPECT_EQ(read.f32, sent.f32);
-  EXPECT_EQ(read.f64, sent.f64);
-  EXPECT_EQ(read.text, sent.text);
-  EXPECT_EQ(read.numbers, sent.numbers);
-  EXPECT_EQ(read.map, sent.map);
+  EXPECT_EQ(decoded.f32, sent.f32);
+  EXPECT_EQ(decoded.f64, sent.f64);
+  EXPECT_EQ(decoded.text, sent.text);
+  EXPECT_EQ(decoded.numbers, sent.numbers);
+  EXPECT_EQ(decoded.map, sent.map);
 }
 
 }  // namespace

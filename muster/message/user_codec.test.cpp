@@ -51,11 +51,11 @@ struct bill {
 TEST(user_codec, writes_its_type_as_a_whole_message_and_as_a_member_of_other_types) {
   EXPECT_EQ(hex(content_of(money{5})), "01 0c 05 00 00 00 00 00 00 00 03 45 55 52");
   EXPECT_EQ(message_of<money>(content_of(money{5, "USD"})), (money{5, "USD"}));
-  const auto read = message_of<bill>(content_of(bill{{money{1}, money{2}}, money{3}, money{4}}));
-  ASSERT_TRUE(read);
-  EXPECT_EQ(read->items, (std::vector{money{1}, money{2}}));
-  EXPECT_EQ(read->tip, money{3});
-  EXPECT_EQ(std::get<money>(read->either), money{4});
+  const auto decoded = message_of<bill>(content_of(bill{{money{1}, money{2}}, money{3}, money{4}}));
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(decoded->items, (std::vector{money{1}, money{2}}));
+  EXPECT_EQ(decoded->tip, money{3});
+  EXPECT_EQ(std::get<money>(decoded->either), money{4});
 }
 
 TEST(user_codec, may_read_less_or_more_than_another_build_writes) {

@@ -30,12 +30,12 @@ template <typename M>
 template <typename M>
 void make_decodable() noexcept;
 
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void put(writer& into, const T& value);
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void get(reader& from, T& value);
 
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 [[nodiscard]] T take(reader& from) {
   if constexpr (kind_of<T>() == kind::custom_codec) {
     static_assert(valid_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
@@ -43,7 +43,7 @@ template <encoding In, typename T>
     return codec<T>::read(from);
   } else {
     T out{};
-    get<In>(from, out);
+    get<Encoding>(from, out);
     return out;
   }
 }
@@ -76,24 +76,24 @@ template <typename Number>
   }
 }
 
-template <encoding In, typename E>
+template <encoding Encoding, typename E>
 void put_enumerator(writer& into, E value) {
   const auto number = static_cast<std::underlying_type_t<E>>(value);
-  if constexpr (In == encoding::slice) {
+  if constexpr (Encoding == encoding::slice) {
     into.size(static_cast<std::size_t>(number));
   } else {
     put_number(into, number);
   }
 }
 
-template <encoding In, typename E>
+template <encoding Encoding, typename E>
 [[nodiscard]] E take_enumerator(reader& from) {
   using number = std::underlying_type_t<E>;
   number value{};
-  if constexpr (In == encoding::slice) {
-    const std::size_t read = from.size();
-    value = static_cast<number>(read);
-    if (static_cast<std::size_t>(value) != read) from.set_failed();
+  if constexpr (Encoding == encoding::slice) {
+    const std::size_t raw_value = from.size();
+    value = static_cast<number>(raw_value);
+    if (static_cast<std::size_t>(value) != raw_value) from.set_failed();
   } else if constexpr (std::is_same_v<number, bool>) {
     value = from.boolean();
   } else {
@@ -121,9 +121,9 @@ template <typename Rep>
   if constexpr (std::is_floating_point_v<Rep>) {
     return static_cast<Rep>(from.f64());
   } else {
-    const auto read = static_cast<std::int64_t>(from.u64());
-    const Rep ticks = static_cast<Rep>(read);
-    if (static_cast<std::int64_t>(ticks) != read) from.set_failed();
+    const auto raw_value = static_cast<std::int64_t>(from.u64());
+    const Rep ticks = static_cast<Rep>(raw_value);
+    if (static_cast<std::int64_t>(ticks) != raw_value) from.set_failed();
     return ticks;
   }
 }
@@ -138,7 +138,7 @@ concept packed_numbers = std::endian::native == std::endian::little&& requires(T
 }
 &&(kind_of<typename T::value_type>() == kind::number || kind_of<typename T::value_type>() == kind::real);
 
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void get_sequence(reader& from, T& value) {
   using item = typename T::value_type;
   value.clear();
@@ -148,77 +148,80 @@ void get_sequence(reader& from, T& value) {
     if (!content.empty()) std::memcpy(value.data(), content.data(), content.size());
   } else {
     // Grow item by item, so that a forged count cannot cause a large allocation.
-    for (std::size_t left = from.count(bytes_min<In, item>()); left != 0 && !from.failed(); --left) {
+    for (std::size_t remaining = from.count(bytes_min<Encoding, item>()); remaining != 0 && !from.failed();
+         --remaining) {
       from.keep(sizeof(item));
-      value.push_back(take<In, item>(from));
+      value.push_back(take<Encoding, item>(from));
     }
   }
 }
 
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void get_map(reader& from, T& value) {
   using key = typename T::key_type;
   value.clear();
-  for (std::size_t left = from.count(bytes_min<In, key>()); left != 0 && !from.failed(); --left) {
+  for (std::size_t remaining = from.count(bytes_min<Encoding, key>()); remaining != 0 && !from.failed(); --remaining) {
     from.keep(sizeof(typename T::value_type));
     // A separate statement, so that the key is read before the value.
-    key item_key = take<In, key>(from);
-    auto inserted = value.emplace(std::move(item_key), take<In, typename T::mapped_type>(from));
+    key item_key = take<Encoding, key>(from);
+    auto inserted = value.emplace(std::move(item_key), take<Encoding, typename T::mapped_type>(from));
     if constexpr (requires { inserted.second; }) {
       if (!inserted.second) from.set_failed();  // duplicate key
     }
   }
 }
 
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void get_set(reader& from, T& value) {
   using item = typename T::value_type;
   value.clear();
-  for (std::size_t left = from.count(bytes_min<In, item>()); left != 0 && !from.failed(); --left) {
+  for (std::size_t remaining = from.count(bytes_min<Encoding, item>()); remaining != 0 && !from.failed(); --remaining) {
     from.keep(sizeof(item));
-    auto inserted = value.insert(take<In, item>(from));
+    auto inserted = value.insert(take<Encoding, item>(from));
     if constexpr (requires { inserted.second; }) {
       if (!inserted.second) from.set_failed();
     }
   }
 }
 
-template <encoding In, typename... Alternatives>
+template <encoding Encoding, typename... Alternatives>
 void get_variant(reader& from, std::variant<Alternatives...>& value) {
   const std::size_t index = from.size();
-  const bool is_known = [&]<std::size_t... I>(std::index_sequence<I...>) {
-    return ((index == I && (value.template emplace<I>(take<In, Alternatives>(from)), true)) || ...);
+  const bool is_valid_index = [&]<std::size_t... I>(std::index_sequence<I...>) {
+    return ((index == I && (value.template emplace<I>(take<Encoding, Alternatives>(from)), true)) || ...);
   }
   (std::index_sequence_for<Alternatives...>{});
-  if (!is_known) from.set_failed();
+  if (!is_valid_index) from.set_failed();
 }
 
 /// Writes a Slice struct. It gets a length prefix, unless it is inside another Slice struct.
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void put_slice(writer& into, const T& value) {
-  const auto members = [&] {
+  const auto write_members = [&] {
     std::apply([&](const auto&... parts) { (put<encoding::slice>(into, parts), ...); }, value.ice_tuple());
   };
-  if constexpr (In == encoding::slice) {
-    members();
+  if constexpr (Encoding == encoding::slice) {
+    write_members();
   } else {
     const writer::block scope{into};
-    members();
+    write_members();
   }
 }
 
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void get_slice(reader& from, T& value) {
   // `ice_tuple` returns const references, but `value` is not const, so the cast is safe.
   const auto read_member = [&]<typename Member>(const Member& member) {
-    if (In == encoding::slice || !from.at_end()) get<encoding::slice>(from, const_cast<Member&>(member));
+    if (Encoding == encoding::slice || !from.at_end()) get<encoding::slice>(from, const_cast<Member&>(member));
   };
-  const auto members = [&] { std::apply([&](const auto&... parts) { (read_member(parts), ...); }, value.ice_tuple()); };
-  if constexpr (In == encoding::slice) {
-    members();
+  const auto read_members = [&] {
+    std::apply([&](const auto&... parts) { (read_member(parts), ...); }, value.ice_tuple());
+  };
+  if constexpr (Encoding == encoding::slice) {
+    read_members();
   } else {
     const reader::block scope{from};
-    members();
+    read_members();
   }
 }
 
@@ -233,9 +236,9 @@ void put_with_ice(writer& into, const T& value) {
 }
 
 /// Writes a proxy. It gets a length prefix, unless it is inside a Slice struct.
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void put_proxy(writer& into, const T& value) {
-  if constexpr (In == encoding::slice) {
+  if constexpr (Encoding == encoding::slice) {
     put_with_ice(into, value);
   } else {
     const writer::block scope{into};
@@ -243,11 +246,11 @@ void put_proxy(writer& into, const T& value) {
   }
 }
 
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void get_proxy(reader& from, T& value) {
-  const ice_read_function read = [](auto& stream, void* into) { stream.read(*static_cast<T*>(into)); };
+  const ice_read_function read = [](auto& stream, void* erased) { stream.read(*static_cast<T*>(erased)); };
   value = nullptr;
-  if constexpr (In == encoding::slice) {
+  if constexpr (Encoding == encoding::slice) {
     read_proxy(from, &value, read);
   } else {
     const reader::block scope{from};
@@ -257,15 +260,15 @@ void get_proxy(reader& from, T& value) {
 
 template <typename T>
 void get_graph(reader& from, T& value) {
-  struct attempt {
+  struct read_target {
     T& value;
-    const T before;
+    const T initial;
   };
   const reader::block scope{from};
-  attempt into{value, value};
-  read_graph(from, &into, [](auto& stream, void* erased) {
-    T& out = static_cast<attempt*>(erased)->value;
-    out = static_cast<attempt*>(erased)->before;
+  read_target target{value, value};
+  read_graph(from, &target, [](auto& stream, void* erased) {
+    T& out = static_cast<read_target*>(erased)->value;
+    out = static_cast<read_target*>(erased)->initial;
     if constexpr (slice_struct<T>) {
       // As in other structs, trailing members that an earlier build did not write keep their defaults.
       const auto read_member = [&](const auto& member) {
@@ -280,7 +283,7 @@ void get_graph(reader& from, T& value) {
 
 // --- dispatch by kind ---
 
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void put(writer& into, const T& value) {
   constexpr kind value_kind = kind_of<T>();
   static_assert(value_kind != kind::none,
@@ -301,7 +304,7 @@ void put(writer& into, const T& value) {
       into.f64(value);
     }
   } else if constexpr (value_kind == kind::enumerator) {
-    put_enumerator<In>(into, value);
+    put_enumerator<Encoding>(into, value);
   } else if constexpr (value_kind == kind::text) {
     into.string(value);
   } else if constexpr (value_kind == kind::duration) {
@@ -310,57 +313,57 @@ void put(writer& into, const T& value) {
     put_ticks(into, value.time_since_epoch().count());
   } else if constexpr (value_kind == kind::optional) {
     into.boolean(value.has_value());
-    if (value) put<In, typename T::value_type>(into, *value);
+    if (value) put<Encoding, typename T::value_type>(into, *value);
   } else if constexpr (value_kind == kind::variant) {
     if (value.valueless_by_exception()) return into.set_failed();
     into.size(value.index());
-    std::visit([&](const auto& held) { put<In>(into, held); }, value);
+    std::visit([&](const auto& alternative) { put<Encoding>(into, alternative); }, value);
   } else if constexpr (value_kind == kind::array) {
-    for (const auto& item : value) put<In>(into, item);
+    for (const auto& item : value) put<Encoding>(into, item);
   } else if constexpr (value_kind == kind::tuple) {
-    std::apply([&](const auto&... parts) { (put<In>(into, parts), ...); }, value);
+    std::apply([&](const auto&... parts) { (put<Encoding>(into, parts), ...); }, value);
   } else if constexpr (value_kind == kind::sequence) {
     into.size(value.size());
     if constexpr (packed_numbers<T>) {
       into.raw({reinterpret_cast<const std::uint8_t*>(value.data()), value.size() * sizeof(typename T::value_type)});
     } else {
-      for (const auto& item : value) put<In, typename T::value_type>(into, item);
+      for (const auto& item : value) put<Encoding, typename T::value_type>(into, item);
     }
   } else if constexpr (value_kind == kind::set) {
     into.size(value.size());
-    for (const auto& item : value) put<In>(into, item);
+    for (const auto& item : value) put<Encoding>(into, item);
   } else if constexpr (value_kind == kind::map) {
     into.size(value.size());
     for (const auto& [key, item] : value) {
-      put<In>(into, key);
-      put<In>(into, item);
+      put<Encoding>(into, key);
+      put<Encoding>(into, item);
     }
   } else if constexpr (value_kind == kind::strong) {
-    put<In>(into, value.value());
+    put<Encoding>(into, value.value());
   } else if constexpr (value_kind == kind::actor_ref) {
     make_decodable<typename T::message_type>();
     write_ref(into, value);
   } else if constexpr (value_kind == kind::any_ref) {
     write_ref(into, value);
   } else if constexpr (value_kind == kind::slice) {
-    put_slice<In>(into, value);
+    put_slice<Encoding>(into, value);
   } else if constexpr (value_kind == kind::proxy) {
-    put_proxy<In>(into, value);
+    put_proxy<Encoding>(into, value);
   } else if constexpr (value_kind == kind::graph) {
     const writer::block scope{into};
     put_with_ice(into, value);
   } else if constexpr (value_kind == kind::aggregate) {
     const writer::block scope{into};
-    for_each_member(value, [&](const auto& member) { put<In>(into, member); });
+    for_each_member(value, [&](const auto& member) { put<Encoding>(into, member); });
   }
 }
 
-template <encoding In, typename T>
+template <encoding Encoding, typename T>
 void get(reader& from, T& value) {
   constexpr kind value_kind = kind_of<T>();
   static_assert(value_kind != kind::none, "this type cannot be read: see docs/guide-messages.md");
   if constexpr (value_kind == kind::custom_codec) {
-    value = take<In, T>(from);
+    value = take<Encoding, T>(from);
   } else if constexpr (value_kind == kind::boolean) {
     value = from.boolean();
   } else if constexpr (value_kind == kind::number) {
@@ -372,7 +375,7 @@ void get(reader& from, T& value) {
       value = from.f64();
     }
   } else if constexpr (value_kind == kind::enumerator) {
-    value = take_enumerator<In, T>(from);
+    value = take_enumerator<Encoding, T>(from);
   } else if constexpr (value_kind == kind::text) {
     value = from.string();
   } else if constexpr (value_kind == kind::duration) {
@@ -381,36 +384,36 @@ void get(reader& from, T& value) {
     value = T{typename T::duration{take_ticks<typename T::rep>(from)}};
   } else if constexpr (value_kind == kind::optional) {
     value.reset();
-    if (from.boolean()) value.emplace(take<In, typename T::value_type>(from));
+    if (from.boolean()) value.emplace(take<Encoding, typename T::value_type>(from));
   } else if constexpr (value_kind == kind::variant) {
-    get_variant<In>(from, value);
+    get_variant<Encoding>(from, value);
   } else if constexpr (value_kind == kind::array) {
-    for (auto& item : value) get<In>(from, item);
+    for (auto& item : value) get<Encoding>(from, item);
   } else if constexpr (value_kind == kind::tuple) {
-    std::apply([&](auto&... parts) { (get<In>(from, parts), ...); }, value);
+    std::apply([&](auto&... parts) { (get<Encoding>(from, parts), ...); }, value);
   } else if constexpr (value_kind == kind::sequence) {
-    get_sequence<In>(from, value);
+    get_sequence<Encoding>(from, value);
   } else if constexpr (value_kind == kind::set) {
-    get_set<In>(from, value);
+    get_set<Encoding>(from, value);
   } else if constexpr (value_kind == kind::map) {
-    get_map<In>(from, value);
+    get_map<Encoding>(from, value);
   } else if constexpr (value_kind == kind::strong) {
-    value = T{take<In, typename T::value_type>(from)};
+    value = T{take<Encoding, typename T::value_type>(from)};
   } else if constexpr (value_kind == kind::actor_ref) {
     make_decodable<typename T::message_type>();
     value = read_ref<typename T::message_type>(from);
   } else if constexpr (value_kind == kind::any_ref) {
     value = read_any_ref(from);
   } else if constexpr (value_kind == kind::slice) {
-    get_slice<In>(from, value);
+    get_slice<Encoding>(from, value);
   } else if constexpr (value_kind == kind::proxy) {
-    get_proxy<In>(from, value);
+    get_proxy<Encoding>(from, value);
   } else if constexpr (value_kind == kind::graph) {
     get_graph(from, value);
   } else if constexpr (value_kind == kind::aggregate) {
     const reader::block scope{from};
     for_each_member(value, [&](auto& member) {
-      if (!from.at_end()) get<In>(from, member);
+      if (!from.at_end()) get<Encoding>(from, member);
     });
   }
 }

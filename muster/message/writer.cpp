@@ -61,8 +61,9 @@ writer::block::~block() {
     into_.out_[begin_] = static_cast<std::uint8_t>(size);
   } else {
     into_.out_[begin_] = long_size;
-    const auto wide = octets<4>(size);
-    into_.out_.insert(into_.out_.begin() + static_cast<std::ptrdiff_t>(begin_ + 1), wide.begin(), wide.end());
+    const auto size_octets = octets<4>(size);
+    into_.out_.insert(into_.out_.begin() + static_cast<std::ptrdiff_t>(begin_ + 1), size_octets.begin(),
+                      size_octets.end());
   }
 }
 
