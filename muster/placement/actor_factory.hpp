@@ -33,11 +33,11 @@ struct actor_factory {
 /// this object after the last instance, so the destructor can report that the actor has ended. Watching the actor
 /// instead would increase the memory for each actor by a third.
 template <typename M, typename Make>
-class keyed_source final : public actor_kernel::instance_factory<M> {
+class keyed_factory final : public actor_kernel::instance_factory<M> {
  public:
-  keyed_source(std::shared_ptr<const Make> make_instance, actor_ended notice, actor_ref<actor_ended> region)
+  keyed_factory(std::shared_ptr<const Make> make_instance, actor_ended notice, actor_ref<actor_ended> region)
       : make_{std::move(make_instance)}, notice_{std::move(notice)}, region_{std::move(region)} {}
-  ~keyed_source() override { region_.tell(std::move(notice_)); }
+  ~keyed_factory() override { region_.tell(std::move(notice_)); }
 
   [[nodiscard]] std::unique_ptr<actor<M>> make() override { return (*make_)(notice_.key); }
   [[nodiscard]] bool can_restart() const noexcept override { return true; }
@@ -54,14 +54,14 @@ template <typename T, actor_class A, typename Make>
   using actor_message = typename A::message_type;
   static_assert(actor_kernel::accepts_message<actor_message, T>,
                 "the actor must accept every message that can be sent to it");
-  auto make_cell = [shared = std::make_shared<const Make>(std::move(make))](
+  auto make_cell = [shared_make = std::make_shared<const Make>(std::move(make))](
                        actor_kernel::cell::init_args args, std::string_view key, const actor_ref<actor_ended>& region) {
     args.actor_type = actor_kernel::compiler_name<A>();
-    auto source =
-        actor_kernel::make_as<actor_kernel::instance_factory<actor_message>, keyed_source<actor_message, Make>>(
-            shared, actor_ended{std::string{key}, args.incarnation}, region);
+    auto factory =
+        actor_kernel::make_as<actor_kernel::instance_factory<actor_message>, keyed_factory<actor_message, Make>>(
+            shared_make, actor_ended{std::string{key}, args.incarnation}, region);
     return boost::intrusive_ptr<actor_kernel::cell>{
-        new actor_kernel::typed_cell<actor_message>{std::move(args), std::move(source)}};
+        new actor_kernel::typed_cell<actor_message>{std::move(args), std::move(factory)}};
   };
   return {std::move(make_cell), &deliver_as<T, actor_message>};
 }

@@ -55,11 +55,11 @@ std::size_t dispatcher::waiting_count() const {
 // --- messages ---
 
 tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
-  const auto delivered = state_.with([&](state& locked) {
+  const auto local_outcome = state_.with([&](state& locked) {
     const bool is_direct = locked.local[to.slot()] && !locked.waiting.contains(to.key());
     return is_direct ? locked.actors->deliver(to, item) : std::nullopt;
   });
-  if (delivered) return *delivered;
+  if (local_outcome) return *local_outcome;
 
   byte_writer into;
   item->write(into);
@@ -67,7 +67,7 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
   return state_.with([&](state& locked) {
     if (locked.is_closed) return tell_outcome::stopped;
     if (!locked.waiting.contains(to.key())) {
-      if (const auto sent = try_send(locked, to, item, encoded)) return *sent;
+      if (const auto outcome = try_send(locked, to, item, encoded)) return *outcome;
     }
     if (!has_room(locked, to.key(), encoded.size())) return tell_outcome::full;
     ++locked.waiting_count;
@@ -83,10 +83,10 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
 bool dispatcher::has_room(const state& locked, std::string_view key, std::size_t size_bytes) const {
   // `waiting_max` limits the waiting messages of all entities together. The messages that already wait for this entity
   // count twice towards that limit, so one stuck entity can use only half of the limit.
-  const auto own_queue = locked.waiting.find(key);
-  const std::size_t extra =
-      setup_.kind == layout::entities && own_queue != locked.waiting.end() ? own_queue->second.size() : 0;
-  return locked.waiting_count + extra < setup_.options.waiting_max &&
+  const auto key_queue = locked.waiting.find(key);
+  const std::size_t waiting_for_key =
+      setup_.kind == layout::entities && key_queue != locked.waiting.end() ? key_queue->second.size() : 0;
+  return locked.waiting_count + waiting_for_key < setup_.options.waiting_max &&
          locked.waiting_bytes + size_bytes <= setup_.options.waiting_bytes_max;
 }
 
@@ -96,13 +96,13 @@ std::optional<tell_outcome> dispatcher::try_send(state& locked, const key_endpoi
   const actor_node* const owner = locked.remote_owner(to.slot());
   const auto route = owner != nullptr ? setup_.kernel->route() : nullptr;
   if (route == nullptr) return std::nullopt;
-  const auto sent = route->tell({*owner, to.path(), any_incarnation}, encoded_message{item->type()->name, encoded});
-  if (sent) return tell_outcome::accepted;
-  if (sent.error().code == errc::invalid_argument) return tell_outcome::too_large;
+  const auto outcome = route->tell({*owner, to.path(), any_incarnation}, encoded_message{item->type()->name, encoded});
+  if (outcome) return tell_outcome::accepted;
+  if (outcome.error().code == errc::invalid_argument) return tell_outcome::too_large;
   return std::nullopt;  // the node is unreachable, or its send queue is full
 }
 
-void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue& done) const {
+void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue& finished) const {
   while (!queue.empty()) {
     waiting_message& first = queue.front();
     auto outcome = first.was_local && locked.vacating[first.to->slot()]
@@ -112,18 +112,18 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
     first.outcome = outcome.value_or(tell_outcome::unreachable);
     --locked.waiting_count;
     locked.waiting_bytes -= first.encoded.size();
-    done.splice(done.end(), queue, queue.begin());
+    finished.splice(finished.end(), queue, queue.begin());
   }
 }
 
 void dispatcher::flush() {
-  message_queue done;
+  message_queue finished;
   state_.with([&](state& locked) {
-    for (auto& [key, queue] : locked.waiting) flush_queue(locked, queue, done);
+    for (auto& [key, queue] : locked.waiting) flush_queue(locked, queue, finished);
     std::erase_if(locked.waiting, [](const auto& entry) { return entry.second.empty(); });
   });
-  for (const waiting_message& sent : done) {
-    if (sent.outcome != tell_outcome::accepted) sent.to->publish_dead_letter(*sent.item, sent.outcome);
+  for (const waiting_message& entry : finished) {
+    if (entry.outcome != tell_outcome::accepted) entry.to->publish_dead_letter(*entry.item, entry.outcome);
   }
 }
 
@@ -162,17 +162,17 @@ void dispatcher::set_routes(const slot_set& local, remote_slots remote) {
 }
 
 slot_set dispatcher::vacate(const slot_set& slots) {
-  slot_set empty;
-  if (slots.none()) return empty;
+  slot_set vacated;
+  if (slots.none()) return vacated;
   // Release the lock after each slot (a group of keys), so that senders can run in between.
   for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
     if (!slots[slot]) continue;
     state_.with([&](state& locked) {
-      empty[slot] = !locked.actors || locked.actors->stop_all(slot);
-      if (empty[slot]) locked.vacating.reset(slot);
+      vacated[slot] = !locked.actors || locked.actors->stop_all(slot);
+      if (vacated[slot]) locked.vacating.reset(slot);
     });
   }
-  return empty;
+  return vacated;
 }
 
 any_ref dispatcher::start_singleton() {

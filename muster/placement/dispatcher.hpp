@@ -87,8 +87,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// Returns nullopt if the message has to wait.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_send(state& locked, const key_endpoint& to,
                                                                    erased_message_ptr& item, byte_view encoded) const;
-  /// Moves the messages that need not wait any longer to `done`.
-  void flush_queue(state& locked, message_queue& queue, message_queue& done) const;
+  /// Moves the messages that need not wait any longer to `finished`.
+  void flush_queue(state& locked, message_queue& queue, message_queue& finished) const;
 
   const region_setup setup_;
   actor_kernel::guarded<state> state_;

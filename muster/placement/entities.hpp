@@ -25,16 +25,17 @@ template <typename T>
 class entities {
  public:
   /// Throws `refused` for an invalid name or option, or if the system has entities of this name already.
-  entities(actor_system& system, const std::shared_ptr<cluster::node>& joined, std::string_view name,
+  entities(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, std::string_view name,
            const placement_options& options = {})
-      : region_{system, joined, placement::layout::entities, name, options, placement::region::acceptors_for<T>()} {}
+      : region_{system, cluster_node, placement::layout::entities,
+                name,   options,      placement::region::acceptors_for<T>()} {}
 
   /// Lets this node take its share of the keys. Each entity is constructed as `A(key, args...)`, from a `std::string`
   /// and copies of the arguments. A second call throws `refused`.
   template <actor_class A, typename... Args>
   void host(Args... args) const {
-    region_.host({placement::make_factory<T, A>([... kept = std::move(args)](const std::string& key) {
-      return actor_kernel::make_as<actor<typename A::message_type>, A>(key, kept...);
+    region_.host({placement::make_factory<T, A>([... stored_args = std::move(args)](const std::string& key) {
+      return actor_kernel::make_as<actor<typename A::message_type>, A>(key, stored_args...);
     })});
   }
 

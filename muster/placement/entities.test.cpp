@@ -3,21 +3,23 @@
 namespace muster::placement::testing {
 
 /// Calls a function whenever it is moved, written or destroyed.
-struct meddler {
+struct hooked_message {
   static constexpr std::string_view message_name = "test.placement.meddler";
-  static inline std::function<void()> meddle;
+  static inline std::function<void()> hook;
 
-  meddler() = default;
-  meddler(meddler&&) noexcept { meddle(); }
-  ~meddler() { meddle(); }
+  hooked_message() = default;
+  hooked_message(hooked_message&&) noexcept { hook(); }
+  ~hooked_message() { hook(); }
 };
 
 }  // namespace muster::placement::testing
 
 template <>
-struct muster::codec<muster::placement::testing::meddler> {
-  static void write(const placement::testing::meddler&, message::writer&) { placement::testing::meddler::meddle(); }
-  static placement::testing::meddler read(message::reader&) { return {}; }
+struct muster::codec<muster::placement::testing::hooked_message> {
+  static void write(const placement::testing::hooked_message&, message::writer&) {
+    placement::testing::hooked_message::hook();
+  }
+  static placement::testing::hooked_message read(message::reader&) { return {}; }
 };
 
 namespace muster::placement::testing {
@@ -35,7 +37,7 @@ class text_keeper final : public actor<std::variant<terminated, std::string, tex
  public:
   explicit text_keeper(std::string key) : text_{std::move(key)} {}
   void receive(context&, message_type received) override {
-    if (const auto* more = std::get_if<std::string>(&received)) text_ += *more;
+    if (const auto* suffix = std::get_if<std::string>(&received)) text_ += *suffix;
     if (const auto* query = std::get_if<text_query>(&received)) query->reply_to.tell(text_);
   }
 
@@ -46,8 +48,8 @@ class text_keeper final : public actor<std::variant<terminated, std::string, tex
 std::string refusal_of(const std::function<void()>& call) {
   try {
     call();
-  } catch (const refused& thrown) {
-    return thrown.what();
+  } catch (const refused& exception) {
+    return exception.what();
   }
   return {};
 }
@@ -156,24 +158,24 @@ TEST_F(an_entity, is_not_started_beyond_entities_max_and_the_sender_logs_a_dead_
 }
 
 TEST_F(an_entity, does_not_deadlock_when_moving_encoding_or_destroying_a_message_calls_local_count) {
-  struct sink final : actor<meddler> {
+  struct sink final : actor<hooked_message> {
     explicit sink(const std::string&) {}
-    void receive(context&, meddler) override {}
+    void receive(context&, hooked_message) override {}
   };
   start_hosts({"A", "B"});
-  const placement_options tight{.waiting_max = 4, .actors = {.mailbox = {.capacity = 1}}};
-  const entities<meddler> here{nodes_.system("A"), nodes_.at("A").handle, "sink", tight};
-  const entities<meddler> there{nodes_.system("B"), nodes_.at("B").handle, "sink", tight};
-  meddler::meddle = [&] { EXPECT_LE(here.local_count() + there.local_count(), 1U); };
-  here.host<sink>();
+  const placement_options small_limits{.waiting_max = 4, .actors = {.mailbox = {.capacity = 1}}};
+  const entities<hooked_message> sinks_a{nodes_.system("A"), nodes_.at("A").handle, "sink", small_limits};
+  const entities<hooked_message> sinks_b{nodes_.system("B"), nodes_.at("B").handle, "sink", small_limits};
+  hooked_message::hook = [&] { EXPECT_LE(sinks_a.local_count() + sinks_b.local_count(), 1U); };
+  sinks_a.host<sink>();
   // In the first round the messages are queued until node A may run entity "1". In both rounds, some are refused.
   for (int round = 0; round < 2; ++round) {
-    for (const auto* from : {&here, &here, &here, &there}) from->tell("1", {});
+    for (const auto* sender : {&sinks_a, &sinks_a, &sinks_a, &sinks_b}) sender->tell("1", {});
     nodes_.run(seconds{1});
   }
-  EXPECT_EQ(here.local_count(), 1U);
+  EXPECT_EQ(sinks_a.local_count(), 1U);
   EXPECT_EQ(dead_letters_of("A"), 4U);
-  meddler::meddle = nullptr;
+  hooked_message::hook = nullptr;
 }
 
 TEST_F(an_entity, refuses_bad_arguments_with_an_error_message) {

@@ -21,11 +21,11 @@ class erased_message : public actor_kernel::envelope {
   virtual void write(byte_writer& into) const = 0;
   /// Sets the function that passes the message to the actor. Call it before the message enters a mailbox. The sender
   /// cannot set it, because the sender does not know the actor's type.
-  void set_deliver_function(deliver_function open) noexcept { open_ = open; }
-  void deliver(actor_kernel::cell& to) final { open_(*this, to); }
+  void set_deliver_function(deliver_function function) noexcept { deliver_function_ = function; }
+  void deliver(actor_kernel::cell& to) final { deliver_function_(*this, to); }
 
  private:
-  deliver_function open_{nullptr};
+  deliver_function deliver_function_{nullptr};
 };
 using erased_message_ptr = std::unique_ptr<erased_message>;
 

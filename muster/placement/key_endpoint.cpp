@@ -29,9 +29,9 @@ actor_kernel::erased_acceptor key_endpoint::find_acceptor(const actor_kernel::me
   return dispatcher_->setup().find_acceptor(type);
 }
 
-actor_kernel::tell_outcome key_endpoint::send(erased_message_ptr& item, actor_kernel::on_refusal otherwise) {
+actor_kernel::tell_outcome key_endpoint::send(erased_message_ptr& item, actor_kernel::on_refusal refusal_mode) {
   const auto outcome = dispatcher_->send(*this, item);
-  if (outcome != actor_kernel::tell_outcome::accepted && otherwise == actor_kernel::on_refusal::dead_letter) {
+  if (outcome != actor_kernel::tell_outcome::accepted && refusal_mode == actor_kernel::on_refusal::dead_letter) {
     publish_dead_letter(*item, outcome);
   }
   return outcome;

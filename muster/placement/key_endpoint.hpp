@@ -23,12 +23,12 @@ class key_endpoint final : public actor_kernel::endpoint {
   key_endpoint(std::shared_ptr<dispatcher> owner, std::string_view key);
 
   template <typename A>
-  static actor_kernel::tell_outcome accept(endpoint& to, A&& content, actor_kernel::on_refusal otherwise) {
+  static actor_kernel::tell_outcome accept(endpoint& to, A&& content, actor_kernel::on_refusal refusal_mode) {
     if constexpr (actor_kernel::is_variant<A>) {
-      return actor_kernel::accept_by_alternative<A>(to, std::forward<A>(content), otherwise);
+      return actor_kernel::accept_by_alternative<A>(to, std::forward<A>(content), refusal_mode);
     } else {
       auto item = actor_kernel::make_as<erased_message, typed_message<A>>(std::forward<A>(content));
-      return static_cast<key_endpoint&>(to).send(item, otherwise);
+      return static_cast<key_endpoint&>(to).send(item, refusal_mode);
     }
   }
 
@@ -45,7 +45,7 @@ class key_endpoint final : public actor_kernel::endpoint {
   void publish_dead_letter(const erased_message& item, actor_kernel::tell_outcome outcome);
 
  private:
-  [[nodiscard]] actor_kernel::tell_outcome send(erased_message_ptr& item, actor_kernel::on_refusal otherwise);
+  [[nodiscard]] actor_kernel::tell_outcome send(erased_message_ptr& item, actor_kernel::on_refusal refusal_mode);
 
   const std::shared_ptr<dispatcher> dispatcher_;
   const std::string_view key_;  // a view into `endpoint::path()`, which ends with the key

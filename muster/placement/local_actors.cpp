@@ -39,17 +39,16 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   if (by_slot_[slot].contains(key)) return nullptr;
   auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel}, setup_.options.actors, {}, true);
   if (!args) return nullptr;
-  // `prepare` has generated a name that makes the path unique. The region's name and the key are appended to make the
-  // log readable.
+  // `prepare_spawn` has made the path unique. Append the region's name and the key to make the log readable.
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
   args->run_lease = lease_;
-  const auto made = factory_.make_cell(*std::move(args), key, region_);
-  if (!actor_kernel::add_and_start(made, nullptr)) return nullptr;
-  const std::string_view path = made->path();
-  by_slot_[slot].emplace(path.substr(path.size() - key.size()), entry{made});
+  const auto new_cell = factory_.make_cell(*std::move(args), key, region_);
+  if (!actor_kernel::add_and_start(new_cell, nullptr)) return nullptr;
+  const std::string_view path = new_cell->path();
+  by_slot_[slot].emplace(path.substr(path.size() - key.size()), entry{new_cell});
   all_stopping_.reset(slot);
   ++size_;
-  return made;
+  return new_cell;
 }
 
 void local_actors::handle_ended(const actor_ended& notice) {
@@ -63,15 +62,15 @@ void local_actors::handle_ended(const actor_ended& notice) {
 
 bool local_actors::stop_all(std::size_t slot) {
   if (!all_stopping_[slot]) {
-    for (auto& [key, running] : by_slot_[slot]) running.stop();
+    for (auto& [key, actor_entry] : by_slot_[slot]) actor_entry.stop();
     all_stopping_.set(slot);
   }
   return by_slot_[slot].empty();
 }
 
 void local_actors::stop_idle(std::size_t slot) {
-  for (auto& [key, running] : by_slot_[slot]) {
-    if (!running.is_stopping && ++running.idle_sweeps > sweeps_per_timeout) running.stop();
+  for (auto& [key, actor_entry] : by_slot_[slot]) {
+    if (!actor_entry.is_stopping && ++actor_entry.idle_sweeps > sweeps_per_timeout) actor_entry.stop();
   }
 }
 

@@ -14,13 +14,13 @@ void ownership::handle_members(const cluster::member_snapshot& snapshot, const s
     peers_.clear();
     share_ = share_of(kind_, self_, other_hosts_);
   }
-  auto former = std::exchange(peers_, {});
+  auto former_peers = std::exchange(peers_, {});
   members_hash_ = 0;
   for (const cluster::member& member : snapshot.members) {
     if (silenced.contains(member.node)) continue;
     members_hash_ ^= gossip::hash_text(member.node.name, member.node.incarnation.value());
     if (member.node == self_) continue;
-    peers_.emplace(member.node, former[member.node]).first->second.is_reachable = member.is_reachable;
+    peers_.emplace(member.node, former_peers[member.node]).first->second.is_reachable = member.is_reachable;
   }
 }
 
@@ -60,21 +60,21 @@ void ownership::handle_absent(const actor_node& node) {
 }
 
 void ownership::handle_retry() {
-  for (auto& [node, other] : peers_) other.needs_status = other.needs_status || !other.has_seen(version_);
+  for (auto& [node, other] : peers_) other.needs_status = other.needs_status || !other.has_confirmed(version_);
 }
 
 // --- decisions ---
 
 bool ownership::is_confirmed_by_reachable(std::uint64_t version) const {
   return std::ranges::all_of(
-      peers_, [&](const auto& entry) { return !entry.second.is_reachable || entry.second.has_seen(version); });
+      peers_, [&](const auto& entry) { return !entry.second.is_reachable || entry.second.has_confirmed(version); });
 }
 
 bool ownership::is_confirmed_by_all(std::uint64_t version) const {
-  return std::ranges::all_of(peers_, [&](const auto& entry) { return entry.second.has_seen(version); });
+  return std::ranges::all_of(peers_, [&](const auto& entry) { return entry.second.has_confirmed(version); });
 }
 
-bool ownership::reaches_all() const {
+bool ownership::are_all_reachable() const {
   return std::ranges::all_of(peers_, [](const auto& entry) { return entry.second.is_reachable; });
 }
 
@@ -104,14 +104,14 @@ void ownership::update_share() {
 }
 
 void ownership::advance_slots() {
-  const slot_set wanted = is_host() ? share_ : slot_set{};
+  const slot_set desired_slots = is_host() ? share_ : slot_set{};
   slot_set contested;
   for (const auto& [node, other] : peers_) contested |= other.announced.claimed;
 
-  const slot_set to_claim = wanted & ~(open_ | closing_ | stopping_);
-  if ((to_claim & ~claiming_).any()) claimed_in_ = version_ + 1;
+  const slot_set to_claim = desired_slots & ~(open_ | closing_ | stopping_);
+  if ((to_claim & ~claiming_).any()) claim_version_ = version_ + 1;
   claiming_ = to_claim;
-  if (is_confirmed_by_all(claimed_in_)) {
+  if (is_confirmed_by_all(claim_version_)) {
     open_ |= claiming_ & ~contested;
     claiming_ &= contested;
   }
@@ -119,20 +119,20 @@ void ownership::advance_slots() {
   // While this node is a host (a node that may claim slots), it closes a slot outside its share only after another node
   // has claimed the slot. All peers must also be reachable, because the claiming node needs their confirmation before
   // it can open the slot.
-  slot_set to_close = open_ & ~wanted;
-  if (is_host()) to_close &= reaches_all() ? contested : slot_set{};
-  if (to_close.any()) closed_in_ = version_ + 1;
+  slot_set to_close = open_ & ~desired_slots;
+  if (is_host()) to_close &= are_all_reachable() ? contested : slot_set{};
+  if (to_close.any()) close_version_ = version_ + 1;
   open_ &= ~to_close;
   closing_ |= to_close;
   // A peer confirms that these slots are closing only after it has sent its last message to their actors. So when all
   // reachable peers have confirmed, the actors can stop without losing a message.
-  if (is_confirmed_by_reachable(closed_in_)) stopping_ |= std::exchange(closing_, {});
+  if (is_confirmed_by_reachable(close_version_)) stopping_ |= std::exchange(closing_, {});
 }
 
 void ownership::announce() {
-  const announcement present{is_host(), members_hash_, claiming_ | open_ | closing_ | stopping_, open_};
-  if (present == announced_ && std::max(claimed_in_, closed_in_) <= version_) return;
-  announced_ = present;
+  const announcement current{is_host(), members_hash_, claiming_ | open_ | closing_ | stopping_, open_};
+  if (current == announced_ && std::max(claim_version_, close_version_) <= version_) return;
+  announced_ = current;
   ++version_;
   handle_retry();
 }
@@ -141,11 +141,11 @@ void ownership::announce() {
 
 std::vector<std::string> ownership::awaited_peers() const {
   std::vector<std::string> names;
-  if (!is_willing_ || !has_lease_ || (is_admitted_ && claiming_.none())) return names;
+  if (!wants_to_host_ || !has_lease_ || (is_admitted_ && claiming_.none())) return names;
   for (const auto& [node, other] : peers_) {
     const bool is_blocking =
         is_admitted_ ? (other.announced.claimed & claiming_).any() : other.announced.members_hash != members_hash_;
-    if (!other.is_absent && (is_blocking || !other.has_seen(version_))) names.push_back(node.name);
+    if (!other.is_absent && (is_blocking || !other.has_confirmed(version_))) names.push_back(node.name);
   }
   return names;
 }
@@ -161,7 +161,8 @@ ownership::effects ownership::poll_effects() {
     if (!other.is_reachable) continue;
     if (other.announced.open.any()) out.remote.emplace_back(node, other.announced.open);
     if (std::exchange(other.needs_status, false)) {
-      out.statuses.emplace_back(node, status{self_, version_, other.version, !other.has_seen(version_), announced_});
+      out.statuses.emplace_back(node,
+                                status{self_, version_, other.version, !other.has_confirmed(version_), announced_});
     }
   }
   return out;

@@ -41,7 +41,7 @@ class ownership {
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
   /// Whether this node wants to run actors.
-  void set_wants_to_host(bool is_willing) noexcept { is_willing_ = is_willing; }
+  void set_wants_to_host(bool wants_to_host) noexcept { wants_to_host_ = wants_to_host; }
   void handle_status(const status& received);
   /// Records that the member `node` does not have this region, and therefore claims nothing.
   void handle_absent(const actor_node& node);
@@ -77,14 +77,16 @@ class ownership {
     std::uint64_t confirmed{0};  ///< the latest of our versions that it has seen
     announcement announced{};
 
-    [[nodiscard]] bool has_seen(std::uint64_t ours) const noexcept { return is_absent || confirmed >= ours; }
+    [[nodiscard]] bool has_confirmed(std::uint64_t own_version) const noexcept {
+      return is_absent || confirmed >= own_version;
+    }
   };
 
   [[nodiscard]] bool is_confirmed_by_reachable(std::uint64_t version) const;
   [[nodiscard]] bool is_confirmed_by_all(std::uint64_t version) const;
-  [[nodiscard]] bool reaches_all() const;
+  [[nodiscard]] bool are_all_reachable() const;
   [[nodiscard]] bool has_enough_members() const noexcept;
-  [[nodiscard]] bool is_host() const noexcept { return is_willing_ && is_admitted_; }
+  [[nodiscard]] bool is_host() const noexcept { return wants_to_host_ && is_admitted_; }
   void try_admit();
   void update_share();
   void advance_slots();
@@ -99,7 +101,7 @@ class ownership {
   std::map<actor_node, peer> peers_;  // the other members, except silenced ones
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
-  bool is_willing_{false};
+  bool wants_to_host_{false};
   bool is_admitted_{false};  // under this lease, all peers have confirmed our status and seen the same members
 
   std::vector<actor_node> other_hosts_;
@@ -109,8 +111,8 @@ class ownership {
   slot_set open_;
   slot_set closing_;
   slot_set stopping_;
-  std::uint64_t claimed_in_{0};  // the version that announces the latest addition to `claiming_`
-  std::uint64_t closed_in_{0};   // the same for `closing_`
+  std::uint64_t claim_version_{0};  // the version that announces the latest addition to `claiming_`
+  std::uint64_t close_version_{0};  // the same for `closing_`
 
   announcement announced_;
   std::uint64_t version_{1};

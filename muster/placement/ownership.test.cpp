@@ -19,15 +19,15 @@ slot_set share_among(std::size_t count, std::size_t host) {
 }
 
 TEST(slots, are_spread_evenly_and_move_only_to_a_new_host) {
-  slot_set taken = share_among(5, 4);
+  slot_set assigned = share_among(5, 4);
   for (std::size_t host = 0; host < 4; ++host) {
     const slot_set share = share_among(5, host);
     EXPECT_NEAR(static_cast<double>(share.count()), 205, 30);
     EXPECT_EQ(share, share_among(4, host) & ~share_among(5, 4));
-    EXPECT_TRUE((taken & share).none());
-    taken |= share;
+    EXPECT_TRUE((assigned & share).none());
+    assigned |= share;
   }
-  EXPECT_TRUE(taken.all());
+  EXPECT_TRUE(assigned.all());
 }
 
 TEST(slots, are_the_same_in_every_build) {
@@ -51,14 +51,14 @@ class a_claim : public ::testing::Test {
     a_.handle_lease(true);
     a_.set_wants_to_host(true);
   }
-  static void set_members(ownership& to, std::size_t self, std::size_t count,
+  static void set_members(ownership& core, std::size_t self, std::size_t count,
                           const std::set<actor_node>& silenced = {}) {
     cluster::member_snapshot snapshot;
     snapshot.self = five_nodes[self];
     for (std::size_t i = 0; i < count; ++i) snapshot.members.emplace_back().node = five_nodes[i];
-    to.handle_members(snapshot, silenced);
+    core.handle_members(snapshot, silenced);
   }
-  bool succeeds() {
+  bool claim_succeeds() {
     for (int round = 0; round < 5; ++round) {
       a_.handle_retry();
       for (const auto& [to, sent] : a_.poll_effects().statuses) b_.handle_status(sent);
@@ -75,14 +75,14 @@ class a_claim : public ::testing::Test {
 
 TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
   set_members(b_, 1, 3);
-  EXPECT_FALSE(succeeds());
+  EXPECT_FALSE(claim_succeeds());
   set_members(b_, 1, 2);
-  EXPECT_TRUE(succeeds());
+  EXPECT_TRUE(claim_succeeds());
 }
 
 TEST_F(a_claim, is_not_confirmed_by_a_peer_that_may_take_over_the_work_of_the_claimer) {
   set_members(b_, 1, 2, {five_nodes[0]});
-  EXPECT_FALSE(succeeds());
+  EXPECT_FALSE(claim_succeeds());
 }
 
 TEST_F(a_claim, under_a_new_lease_is_sent_again_to_a_member_that_did_not_have_the_singleton) {
@@ -91,7 +91,7 @@ TEST_F(a_claim, under_a_new_lease_is_sent_again_to_a_member_that_did_not_have_th
   a_.handle_lease(true);
   a_.handle_stopped(a_.poll_effects().stopping);
   EXPECT_FALSE(a_.poll_effects().local.any());
-  EXPECT_TRUE(succeeds());
+  EXPECT_TRUE(claim_succeeds());
 }
 
 }  // namespace

@@ -9,14 +9,14 @@ namespace muster::placement {
 namespace {
 
 template <typename T>
-void throw_if_failed(const result<T>& checked) {
-  if (!checked) throw refused{checked.error()};
+void throw_if_failed(const result<T>& outcome) {
+  if (!outcome) throw refused{outcome.error()};
 }
 
 }  // namespace
 
-region::region(actor_system& system, const std::shared_ptr<cluster::node>& joined, layout kind, std::string_view name,
-               placement_options options, key_endpoint::acceptor_finder find_acceptor)
+region::region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind,
+               std::string_view name, placement_options options, key_endpoint::acceptor_finder find_acceptor)
     : is_host_{std::make_shared<std::atomic<bool>>(false)} {
   const bool is_singleton = kind == layout::singleton;
   throw_if_failed(
@@ -25,7 +25,7 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& joine
   options.actors.name = name;  // for the error message
   throw_if_failed(actor_kernel::prepare_spawn(system.here(), options.actors, {}, true));
   options.actors.name.clear();
-  if (joined == nullptr || joined->members()->phase == cluster::phase::ended) {
+  if (cluster_node == nullptr || cluster_node->members()->phase == cluster::phase::ended) {
     throw refused{
         {errc::unavailable, fmt::format("'{}' needs a running cluster node; call cluster::join first", name)}};
   }
@@ -33,10 +33,10 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& joine
   const std::string actor_name = fmt::format("{}/{}", is_singleton ? "singleton" : "entities", name);
   dispatcher_ = std::make_shared<dispatcher>(region_setup{system.kernel(), kind, std::string{name},
                                                           "/system/" + actor_name, std::move(options), find_acceptor});
-  const auto started = system.spawn_system<region_actor>({.name = actor_name, .is_brief = true}, dispatcher_);
-  actor_ = started;
-  system.kernel()->add_mount(started.path() + '/', dispatcher_);
-  joined->add_tenant(started);
+  const auto new_actor = system.spawn_system<region_actor>({.name = actor_name, .is_brief = true}, dispatcher_);
+  actor_ = new_actor;
+  system.kernel()->add_mount(new_actor.path() + '/', dispatcher_);
+  cluster_node->add_tenant(new_actor);
 }
 
 void region::host(host_request request) const {
@@ -47,7 +47,7 @@ void region::host(host_request request) const {
 }
 
 actor_kernel::endpoint_ptr region::endpoint_of(std::string_view key) const {
-  if (auto found = dispatcher_->find(key)) return found;
+  if (auto target = dispatcher_->find(key)) return target;
   throw refused{{errc::invalid_argument, fmt::format("a key of '{}' has {} bytes; it must have 1 to {}",
                                                      dispatcher_->setup().name, key.size(), key_bytes_max)}};
 }

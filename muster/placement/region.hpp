@@ -27,7 +27,7 @@ struct host_request {
 /// thrown as `refused`.
 class region {
  public:
-  region(actor_system& system, const std::shared_ptr<cluster::node>& joined, layout kind, std::string_view name,
+  region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind, std::string_view name,
          placement_options options, key_endpoint::acceptor_finder find_acceptor);
 
   /// Returns the constructor's `find_acceptor` argument for messages of type T.

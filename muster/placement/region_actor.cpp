@@ -20,8 +20,8 @@ constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
 
 }  // namespace
 
-region_actor::region_actor(std::shared_ptr<dispatcher> shared)
-    : dispatcher_{std::move(shared)}, setup_{dispatcher_->setup()}, core_{setup_.kind} {
+region_actor::region_actor(std::shared_ptr<dispatcher> region_dispatcher)
+    : dispatcher_{std::move(region_dispatcher)}, setup_{dispatcher_->setup()}, core_{setup_.kind} {
   message::make_decodable<status>();
 }
 
@@ -34,33 +34,35 @@ void region_actor::receive(context& self, region_message input) {
   self.call_when_drained();
 }
 
-void region_actor::handle(context& self, cluster::tenant_news& news) {
-  wait_for_members(self, news);
-  core_.handle_members(*news.members, news.silenced);
-  if (news.lease != lease_) {
-    lease_ = std::move(news.lease);
+void region_actor::handle(context& self, cluster::tenant_news& update) {
+  wait_for_members(self, update);
+  core_.handle_members(*update.members, update.silenced);
+  if (update.lease != lease_) {
+    lease_ = std::move(update.lease);
     core_.handle_lease(lease_ != nullptr);
     dispatcher_->set_lease(lease_);
   }
-  if (news.leave_guard && !is_leaving_) {
+  if (update.leave_guard && !is_leaving_) {
     is_leaving_ = true;
-    leave_guard_ = std::move(news.leave_guard);
+    leave_guard_ = std::move(update.leave_guard);
     self.cancel(handover_timer_);
     handover_timer_ = self.after(setup_.options.handover_timeout, region_timer::handover);
   }
-  if (news.members->phase == cluster::phase::ended) is_leaving_ = false;  // the system may join again
+  if (update.members->phase == cluster::phase::ended) is_leaving_ = false;  // the system may join again
 }
 
-void region_actor::wait_for_members(context& self, const cluster::tenant_news& news) {
-  const std::size_t quorum = news.seed_count / 2 + 1;
-  const std::size_t needed = core_.was_admitted() ? quorum : std::max(setup_.options.members_min.value_or(1), quorum);
-  const auto reachable = std::ranges::count_if(news.members->members, &cluster::member::is_reachable);
-  const bool has_enough = std::cmp_greater_equal(reachable, needed);
-  core_.set_members_min(needed);
-  const bool had_quorum = std::exchange(has_quorum_, std::cmp_greater_equal(reachable, quorum));
-  const bool is_first = !std::exchange(has_news_, true);
-  if (is_first ? !has_enough : had_quorum && !has_quorum_ && !is_leaving_) {
-    self.write(event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed));
+void region_actor::wait_for_members(context& self, const cluster::tenant_news& update) {
+  const std::size_t quorum = update.seed_count / 2 + 1;
+  const std::size_t needed_count =
+      core_.was_admitted() ? quorum : std::max(setup_.options.members_min.value_or(1), quorum);
+  const auto reachable_count = std::ranges::count_if(update.members->members, &cluster::member::is_reachable);
+  const bool has_enough_members = std::cmp_greater_equal(reachable_count, needed_count);
+  core_.set_members_min(needed_count);
+  const bool had_quorum = std::exchange(has_quorum_, std::cmp_greater_equal(reachable_count, quorum));
+  const bool is_first_update = !std::exchange(has_had_update_, true);
+  if (is_first_update ? !has_enough_members : had_quorum && !has_quorum_ && !is_leaving_) {
+    self.write(
+        event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed_count));
   }
   // A node may run actors only under a *lease*. With `keep_majority`, the lease needs the votes of other members
   // (docs/protocols/placement.md). A node that is cut off may still have valid votes from processes that have since
@@ -68,13 +70,14 @@ void region_actor::wait_for_members(context& self, const cluster::tenant_news& n
   // They skip this wait if they find a member that is already allowed to run actors, or if they reach as many members
   // as there are seeds. A node that has lost its lease waits in the same way, because other nodes may have started the
   // actors meanwhile.
-  const bool keeps_lease = news.lease != nullptr && news.lease == lease_;
+  const bool keeps_lease = update.lease != nullptr && update.lease == lease_;
   if (quorum > 1 && !keeps_lease) core_.suspect_second_cluster();
-  if (has_enough && keeps_lease && founding_timer_) return;
-  core_.set_first_host_members_min(news.seed_count);
-  if (founding_timer_) self.cancel(*founding_timer_);
-  founding_timer_.reset();
-  if (has_enough && news.lease) founding_timer_ = self.after(news.majority_delay, region_timer::first_host);
+  if (has_enough_members && keeps_lease && first_host_timer_) return;
+  core_.set_first_host_members_min(update.seed_count);
+  if (first_host_timer_) self.cancel(*first_host_timer_);
+  first_host_timer_.reset();
+  if (has_enough_members && update.lease)
+    first_host_timer_ = self.after(update.majority_delay, region_timer::first_host);
 }
 
 void region_actor::handle(context& self, host_request& request) {
@@ -127,33 +130,33 @@ bool region_actor::apply(context& self, ownership::effects effects) {
   if (effects.local.none()) has_just_started_singleton_ = false;
   if (setup_.kind == layout::singleton && effects.local.any()) start_singleton(self);
   dispatcher_->flush();
-  const slot_set stopped = dispatcher_->vacate(effects.stopping);
+  const slot_set stopped_slots = dispatcher_->vacate(effects.stopping);
   for (auto& [node, own_status] : effects.statuses) {
     // A failed send can be ignored, because the status is repeated.
     (void)message::remote_ref_of<status>(setup_.kernel, {node, setup_.path, any_incarnation})
         .try_tell(std::move(own_status));
   }
-  core_.handle_stopped(stopped);
-  return stopped.any();
+  core_.handle_stopped(stopped_slots);
+  return stopped_slots.any();
 }
 
 void region_actor::start_singleton(context& self) {
   if (has_just_started_singleton_ || dispatcher_->actor_count() != 0) return;
   has_just_started_singleton_ = true;
   self.after(restart_interval, region_timer::restart);
-  if (const any_ref started = dispatcher_->start_singleton()) {
-    self.write(event{severity::info, "singleton_started"}.with("name", setup_.name).with("actor", started.address()));
-    on_singleton_start_(started);
+  if (const any_ref new_actor = dispatcher_->start_singleton()) {
+    self.write(event{severity::info, "singleton_started"}.with("name", setup_.name).with("actor", new_actor.address()));
+    on_singleton_start_(new_actor);
   }
 }
 
 void region_actor::warn_if_stalled(context& self) {
-  const auto awaited = core_.awaited_peers();
-  stalled_for_ = awaited.empty() ? duration{0} : stalled_for_ + retry_interval;
+  const auto awaited_peers = core_.awaited_peers();
+  stalled_for_ = awaited_peers.empty() ? duration{0} : stalled_for_ + retry_interval;
   if (stalled_for_ != stall_warning_delay) return;
   self.write(event{severity::warning, "placement_stalled"}
                  .with("name", setup_.name)
-                 .with("awaited", fmt::format("{}", fmt::join(awaited, ","))));
+                 .with("awaited", fmt::format("{}", fmt::join(awaited_peers, ","))));
 }
 
 bool region_actor::has_handed_over() const {

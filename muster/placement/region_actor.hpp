@@ -20,7 +20,7 @@ using region_message =
 /// Internal to this folder.
 class region_actor final : public actor<region_message> {
  public:
-  explicit region_actor(std::shared_ptr<dispatcher> shared);
+  explicit region_actor(std::shared_ptr<dispatcher> region_dispatcher);
 
   void on_start(context& self) override;
   void receive(context& self, region_message input) override;
@@ -28,14 +28,14 @@ class region_actor final : public actor<region_message> {
   void on_stop(context&) override { dispatcher_->close(); }
 
  private:
-  void handle(context& self, cluster::tenant_news& news);
+  void handle(context& self, cluster::tenant_news& update);
   void handle(context&, const cluster::tenant_absent& notice) { core_.handle_absent(notice.node); }
   void handle(context&, const status& received) { core_.handle_status(received); }
   void handle(context& self, host_request& request);
   void handle(context& self, const actor_ended& notice);
   void handle(context& self, region_timer timer);
 
-  void wait_for_members(context& self, const cluster::tenant_news& news);
+  void wait_for_members(context& self, const cluster::tenant_news& update);
   /// Returns true if this gave `core_` new input, so that the caller must poll its effects again.
   bool apply(context& self, ownership::effects effects);
   void warn_if_stalled(context& self);
@@ -48,7 +48,7 @@ class region_actor final : public actor<region_message> {
   std::shared_ptr<const actor_kernel::lease> lease_;
   std::function<void(const any_ref&)> on_singleton_start_;
   duration stalled_for_{0};
-  bool has_news_{false};
+  bool has_had_update_{false};
   bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
@@ -57,7 +57,7 @@ class region_actor final : public actor<region_message> {
   timer_id handover_timer_;
   // Ends this node's wait before it may become the first to run the region's actors (see `wait_for_members`). Set while
   // the node has `lease_` and reaches enough members.
-  std::optional<timer_id> founding_timer_;
+  std::optional<timer_id> first_host_timer_;
 };
 
 }  // namespace muster::placement

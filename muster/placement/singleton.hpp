@@ -25,9 +25,10 @@ class singleton {
  public:
   /// Throws `refused` for an invalid option, for a key that is not a valid actor name, or if `system` already has a
   /// singleton with this key.
-  singleton(actor_system& system, const std::shared_ptr<node>& joined, receptionist::handle services,
+  singleton(actor_system& system, const std::shared_ptr<node>& cluster_node, receptionist::handle services,
             const service_key<T>& key, const placement_options& options = {})
-      : region_{system, joined, placement::layout::singleton, key.id(), options, placement::region::acceptors_for<T>()},
+      : region_{system,   cluster_node, placement::layout::singleton,
+                key.id(), options,      placement::region::acceptors_for<T>()},
         services_{std::move(services)},
         key_{key},
         ref_{region_.ref<T>(placement::singleton_key)} {}
@@ -36,11 +37,11 @@ class singleton {
   /// arguments. A second call throws `refused`.
   template <actor_class A, typename... Args>
   void host(Args... args) const {
-    auto make = [... kept = std::move(args)](const std::string&) {
-      return actor_kernel::make_as<actor<typename A::message_type>, A>(kept...);
+    auto make = [... stored_args = std::move(args)](const std::string&) {
+      return actor_kernel::make_as<actor<typename A::message_type>, A>(stored_args...);
     };
-    auto register_actor = [services = services_, key = key_](const any_ref& started) {
-      const auto& target = actor_kernel::refs::target(started);
+    auto register_actor = [services = services_, key = key_](const any_ref& new_actor) {
+      const auto& target = actor_kernel::refs::target(new_actor);
       const auto typed = actor_kernel::refs::typed<T>(target, actor_kernel::acceptor_of<T>(*target));
       services.tell(receptionist::register_{key, typed}.while_alive());
     };

@@ -11,9 +11,9 @@ TEST_F(a_singleton, runs_on_the_oldest_host_and_is_listed_everywhere) {
   EXPECT_EQ(singleton_.running_on, names{"D"});
   EXPECT_EQ(singleton_.starts, 1U);
   for (const std::string& name : nodes_.running()) {
-    const auto found = services(name).lookup(note_key);
-    ASSERT_EQ(found.refs.size(), 1U);
-    EXPECT_EQ(singletons_.at(name).location(), found.refs[0].address().node);
+    const auto lookup_result = services(name).lookup(note_key);
+    ASSERT_EQ(lookup_result.refs.size(), 1U);
+    EXPECT_EQ(singletons_.at(name).location(), lookup_result.refs[0].address().node);
   }
 }
 

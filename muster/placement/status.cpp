@@ -14,8 +14,8 @@ void write_slots(placement::slot_set slots, message::writer& into) {
 placement::slot_set read_slots(message::reader& from) {
   const message::reader::block bitmap{from};
   placement::slot_set slots;
-  for (std::size_t first = 0; first < slots.size() && !from.at_end(); first += word_bits) {
-    slots |= placement::slot_set{from.u64()} << first;
+  for (std::size_t first_slot = 0; first_slot < slots.size() && !from.at_end(); first_slot += word_bits) {
+    slots |= placement::slot_set{from.u64()} << first_slot;
   }
   return slots;
 }

@@ -97,12 +97,11 @@ class hosts : public ::testing::Test {
   }
 
   /// Sends 0, 1, 2, ... to each target for 100 ms, and returns those numbers.
-  std::vector<std::int32_t> stream(const std::vector<actor_ref<note>>& targets,
-                                   const std::function<void()>& meanwhile) {
+  std::vector<std::int32_t> stream(const std::vector<actor_ref<note>>& targets, const std::function<void()>& disrupt) {
     std::vector<std::int32_t> numbers(200);
     std::iota(numbers.begin(), numbers.end(), 0);
     for (const std::int32_t number : numbers) {
-      if (number == 20) meanwhile();
+      if (number == 20) disrupt();
       for (const auto& target : targets) target.tell({number});
       nodes_.run(std::chrono::microseconds{500});
     }
