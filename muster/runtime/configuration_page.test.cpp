@@ -19,7 +19,7 @@
 namespace muster::cluster {
 namespace {
 
-const joining_process reader{.system = "shop", .node = "a", .host = "web", .unique_suffix = "1"};
+const joining_process sample_process{.system = "shop", .node = "a", .host = "web", .unique_suffix = "1"};
 
 /// A row of the table of settings.
 struct row {
@@ -28,7 +28,7 @@ struct row {
 };
 
 /// Returns the rows of the table, by the name of the setting.
-std::map<std::string, row> documented() {
+std::map<std::string, row> documented_rows() {
   std::ifstream file{MUSTER_DOCS "/configuration.md"};
   std::map<std::string, row> out;
   for (std::string line; std::getline(file, line);) {
@@ -40,24 +40,25 @@ std::map<std::string, row> documented() {
     std::getline(cells, name, '|');
     std::getline(cells, value, '|');
     std::getline(cells, allowed, '|');
-    const auto bare = [](std::string text) {
+    const auto code_in_cell = [](std::string text) {
       text.erase(0, text.find_first_not_of(' '));
       text.erase(text.find_last_not_of(' ') + 1);
       const bool is_code = text.size() > 1 && text.front() == '`' && text.find('`', 1) == text.size() - 1;
       return is_code ? text.substr(1, text.size() - 2) : std::string{};
     };
-    EXPECT_TRUE(out.emplace(bare(name), row{bare(value), allowed.substr(1)}).second) << name << " has two rows";
+    EXPECT_TRUE(out.emplace(code_in_cell(name), row{code_in_cell(value), allowed.substr(1)}).second)
+        << name << " has two rows";
   }
   return out;
 }
 
-/// The error for an unknown property lists the known names after the text `before`. Returns these names, each with
+/// The error for an unknown property lists the known names after the text `marker`. Returns these names, each with
 /// `prefix` in front.
-std::set<std::string> names_in_error(const std::string& error_text, std::string_view before,
+std::set<std::string> names_in_error(const std::string& error_text, std::string_view marker,
                                      const std::string& prefix) {
   std::set<std::string> out;
-  std::string list = error_text.substr(error_text.find(before) + before.size());
-  for (std::size_t at; (at = list.find(" and ")) != std::string::npos;) list.replace(at, 5, ", ");
+  std::string list = error_text.substr(error_text.find(marker) + marker.size());
+  for (std::size_t position; (position = list.find(" and ")) != std::string::npos;) list.replace(position, 5, ", ");
   std::istringstream names{list};
   for (std::string name; std::getline(names, name, ',');) {
     name.erase(0, name.find_first_not_of(' '));
@@ -68,7 +69,7 @@ std::set<std::string> names_in_error(const std::string& error_text, std::string_
 }
 
 std::string settings_of(const config::property_map& properties) {
-  const auto plan = plan_join({.properties = properties}, reader);
+  const auto plan = plan_join({.properties = properties}, sample_process);
   if (!plan) return plan.error().message;
   const auto& node = plan->node;
   const auto& timing = node.membership;
@@ -83,24 +84,25 @@ std::string settings_of(const config::property_map& properties) {
 }
 
 std::string receptionist_settings_of(const config::property_map& properties) {
-  const auto read = receptionist::options{}.configuration(properties).resolve(receptionist::settings{}.gossip_interval);
-  if (!read) return read.error().message;
-  return fmt::format("{} {} {} {}", read->max_subscribers_per_key, read->max_subscribers_total, read->gossip_interval,
-                     read->watch_registered);
+  const auto resolved =
+      receptionist::options{}.configuration(properties).resolve(receptionist::settings{}.gossip_interval);
+  if (!resolved) return resolved.error().message;
+  return fmt::format("{} {} {} {}", resolved->max_subscribers_per_key, resolved->max_subscribers_total,
+                     resolved->gossip_interval, resolved->watch_registered);
 }
 
 TEST(configuration_page, has_a_row_for_each_setting_and_for_nothing_else) {
-  auto known = names_in_error(settings_of({{"cluster.no-such", "1"}}), "' are ", "cluster.");
-  known.merge(names_in_error(receptionist_settings_of({{"cluster.receptionist.no-such", "1"}}), "' are ",
-                             "cluster.receptionist."));
-  std::set<std::string> rows;
-  for (const auto& [name, documented_row] : documented()) rows.insert(name);
-  EXPECT_EQ(rows, known);
+  auto known_names = names_in_error(settings_of({{"cluster.no-such", "1"}}), "' are ", "cluster.");
+  known_names.merge(names_in_error(receptionist_settings_of({{"cluster.receptionist.no-such", "1"}}), "' are ",
+                                   "cluster.receptionist."));
+  std::set<std::string> documented_names;
+  for (const auto& [name, documented_row] : documented_rows()) documented_names.insert(name);
+  EXPECT_EQ(documented_names, known_names);
 }
 
 TEST(configuration_page, gives_the_actual_defaults) {
-  std::size_t compared = 0;
-  for (const auto& [name, documented_row] : documented()) {
+  std::size_t compared_count = 0;
+  for (const auto& [name, documented_row] : documented_rows()) {
     const std::string& value = documented_row.default_value;
     if (value.empty()) continue;  // a sentence instead of a value
     if (name.starts_with("cluster.receptionist.")) {
@@ -108,58 +110,60 @@ TEST(configuration_page, gives_the_actual_defaults) {
     } else {
       EXPECT_EQ(settings_of({{name, value}}), settings_of({})) << name;
     }
-    ++compared;
+    ++compared_count;
   }
-  EXPECT_GE(compared, 20U);
+  EXPECT_GE(compared_count, 20U);
 }
 
 /// Returns the error message for these settings, or an empty string if they are valid.
 std::string validation_error(const config::property_map& properties) {
-  const auto plan = plan_join({.properties = properties}, reader);
+  const auto plan = plan_join({.properties = properties}, sample_process);
   if (!plan) return plan.error().message;
-  membership::options whole = plan->node.membership;
-  whole.name = plan->node.name;
-  whole.cluster = plan->node.cluster;
-  whole.address = "somewhere";
-  whole.incarnation = membership::incarnation{1};
+  membership::options membership_options = plan->node.membership;
+  membership_options.name = plan->node.name;
+  membership_options.cluster = plan->node.cluster;
+  membership_options.address = "somewhere";
+  membership_options.incarnation = membership::incarnation{1};
   if (const auto valid = validate(plan->node); !valid) return valid.error().message;
-  if (const auto valid = membership::validate(whole); !valid) return valid.error().message;
-  const auto read = receptionist::options{}.configuration(properties).resolve(receptionist::settings{}.gossip_interval);
-  return read ? std::string{} : read.error().message;
+  if (const auto valid = membership::validate(membership_options); !valid) return valid.error().message;
+  const auto resolved =
+      receptionist::options{}.configuration(properties).resolve(receptionist::settings{}.gossip_interval);
+  return resolved ? std::string{} : resolved.error().message;
 }
 
 TEST(configuration_page, gives_the_actual_ranges) {
   const std::regex range{"^`([^`]+)` (to `([^`]+)`|or more).*"};
-  std::size_t compared = 0;
-  for (const auto& [name, documented_row] : documented()) {
+  std::size_t compared_count = 0;
+  for (const auto& [name, documented_row] : documented_rows()) {
     const bool is_time = documented_row.allowed.starts_with("a time");
     std::smatch bounds;
     if (!is_time && !std::regex_match(documented_row.allowed, bounds, range)) continue;  // a word or a sentence
-    const std::string least = is_time ? "1ms" : bounds.str(1);
-    const std::string most = is_time ? "24h" : bounds.str(3);
+    const std::string minimum = is_time ? "1ms" : bounds.str(1);
+    const std::string maximum = is_time ? "24h" : bounds.str(3);
     const auto error_with = [&name = name](const std::string& value) {
       config::property_map properties{{name, value}};
       if (name == "cluster.join-retry-min") properties.emplace("cluster.join-retry-max", "24h");
       if (name == "cluster.join-retry-max") properties.emplace("cluster.join-retry-min", "1ms");
       return validation_error(properties);
     };
-    const auto beyond = [](const std::string& bound, int by) {
+    const auto shifted = [](const std::string& bound, int delta) {
       const bool is_number = bound.find_first_not_of("0123456789") == std::string::npos;
       return is_number
-                 ? fmt::to_string(std::stoll(bound) + by)
+                 ? fmt::to_string(std::stoll(bound) + delta)
                  : fmt::format(
                        "{}us",
-                       std::chrono::duration_cast<std::chrono::microseconds>(*parse_duration(bound)).count() + by);
+                       std::chrono::duration_cast<std::chrono::microseconds>(*parse_duration(bound)).count() + delta);
     };
-    EXPECT_EQ(error_with(least), "") << name;
-    EXPECT_TRUE(error_with(beyond(least, -1)).starts_with(name + " is '")) << error_with(beyond(least, -1));
-    if (!most.empty()) {
-      EXPECT_EQ(error_with(most), "") << name;
-      EXPECT_TRUE(error_with(beyond(most, 1)).starts_with(name + " is '")) << name << error_with(beyond(most, 1));
+    EXPECT_EQ(error_with(minimum), "") << name;
+    EXPECT_TRUE(error_with(shifted(minimum, -1)).starts_with(name + " is '")) << error_with(shifted(minimum, -1));
+    if (!maximum.empty()) {
+      EXPECT_EQ(error_with(maximum), "") << name;
+      EXPECT_TRUE(error_with(shifted(maximum, 1)).starts_with(name + " is '"))
+          << name << error_with(shifted(maximum, 1));
     }
-    ++compared;
+    ++compared_count;
   }
-  EXPECT_GE(compared, 16U);
+  EXPECT_GE(compared_count, 16U);
 }
 
 }  // namespace

@@ -31,8 +31,8 @@ class system_log final : public event_log {
 
 named_seeds::lookup make_lookup(bool is_needed) {
   if (!is_needed) return [](const std::string&, const named_seeds::lookup_done&) {};
-  return [names = std::make_shared<os::name_resolver>()](const std::string& host, named_seeds::lookup_done then) {
-    (void)names->look_up(host, std::move(then));
+  return [resolver = std::make_shared<os::name_resolver>()](const std::string& host, named_seeds::lookup_done on_done) {
+    (void)resolver->look_up(host, std::move(on_done));
   };
 }
 
@@ -51,22 +51,22 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   if (codecs == nullptr) {
     codecs = message::inbound_messages(std::make_shared<ice::message_streams>(plan->transport_options.properties, log));
   }
-  auto wire = ice::cluster_transport::make(std::move(plan->transport_options), *log);
-  if (!wire) return fail(std::move(wire).error());
-  const bool has_names = !plan->seed_names.empty();
-  auto over = std::make_shared<named_seeds>(std::move(log), *std::move(wire), std::move(plan->seed_names),
-                                            make_lookup(has_names));
+  auto ice_transport = ice::cluster_transport::make(std::move(plan->transport_options), *log);
+  if (!ice_transport) return fail(std::move(ice_transport).error());
+  const bool has_seed_names = !plan->seed_names.empty();
+  auto seed_transport = std::make_shared<named_seeds>(std::move(log), *std::move(ice_transport),
+                                                      std::move(plan->seed_names), make_lookup(has_seed_names));
   return try_join(system, std::move(plan->node),
-                  attachment{.over = std::move(over),
+                  attachment{.over = std::move(seed_transport),
                              .codecs = std::move(codecs),
                              .wall_clock_ms = static_cast<std::uint64_t>(os::wall_clock_ms()),
                              .seed = os::entropy_seed()});
 }
 
 std::shared_ptr<node> join(actor_system& system, join_options settings) {
-  auto joined = try_join(system, std::move(settings));
-  if (!joined) throw refused{std::move(joined).error()};
-  return *std::move(joined);
+  auto cluster_node = try_join(system, std::move(settings));
+  if (!cluster_node) throw refused{std::move(cluster_node).error()};
+  return *std::move(cluster_node);
 }
 
 }  // namespace muster::cluster

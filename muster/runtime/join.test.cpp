@@ -41,8 +41,8 @@ class text_recorder {
   std::vector<std::string> texts_;
 };
 
-actor_ref<std::string> spawn_recorder(actor_system& system, text_recorder& into) {
-  return system.spawn<std::string>("", [&into](std::string text) { into.write(std::move(text)); });
+actor_ref<std::string> spawn_recorder(actor_system& system, text_recorder& recorder) {
+  return system.spawn<std::string>("", [&recorder](std::string text) { recorder.write(std::move(text)); });
 }
 
 actor_ref<order> spawn_kitchen(actor_system& system, const std::string& name) {
@@ -53,25 +53,25 @@ actor_ref<order> spawn_kitchen(actor_system& system, const std::string& name) {
 /// Records when a watched actor stops.
 class stop_watcher : public actor<std::variant<actor_ref<order>, terminated>> {
  public:
-  explicit stop_watcher(text_recorder* into) : into_{into} {}
+  explicit stop_watcher(text_recorder* recorder) : recorder_{recorder} {}
   void receive(context& self, std::variant<actor_ref<order>, terminated> message) override {
     if (const auto* target = std::get_if<actor_ref<order>>(&message)) {
       self.watch(*target);
-      into_->write("watching");
+      recorder_->write("watching");
     } else {
-      into_->write(std::get<terminated>(message).ref.path());
+      recorder_->write(std::get<terminated>(message).ref.path());
     }
   }
 
  private:
-  text_recorder* const into_;
+  text_recorder* const recorder_;
 };
 
 /// The number of probes that this node has started and that have not failed.
 std::uint64_t successful_probes(const program& prober) {
-  membership::counters counted;
-  prober.node->inspect([&](const node_core& core) { counted = core.membership_status().counters; }).get();
-  return counted.probes - counted.probes_failed;
+  membership::counters probe_counters;
+  prober.node->inspect([&](const node_core& core) { probe_counters = core.membership_status().counters; }).get();
+  return probe_counters.probes - probe_counters.probes_failed;
 }
 
 TEST(join, two_programs_become_one_cluster_whose_actors_find_and_tell_each_other) {
@@ -87,10 +87,10 @@ TEST(join, two_programs_become_one_cluster_whose_actors_find_and_tell_each_other
 
   text_recorder answers;
   const auto answer_to = spawn_recorder(*b.system, answers);
-  constexpr std::size_t orders = 200;
-  for (std::size_t i = 0; i < orders; ++i) remote_kitchen.tell({std::to_string(i), answer_to});
-  ASSERT_TRUE(eventually([&] { return answers.texts().size() == orders; }));
-  for (std::size_t i = 0; i < orders; ++i) EXPECT_EQ(answers.texts()[i], fmt::format("{} from kitchen", i));
+  constexpr std::size_t order_count = 200;
+  for (std::size_t i = 0; i < order_count; ++i) remote_kitchen.tell({std::to_string(i), answer_to});
+  ASSERT_TRUE(eventually([&] { return answers.texts().size() == order_count; }));
+  for (std::size_t i = 0; i < order_count; ++i) EXPECT_EQ(answers.texts()[i], fmt::format("{} from kitchen", i));
 
   a.services->tell(receptionist::deregister{order_key, kitchen});
   EXPECT_TRUE(eventually([&] { return b.services->lookup(order_key).refs.empty(); }));
@@ -117,12 +117,12 @@ TEST(join, a_seed_may_be_a_host_name_that_resolves_to_the_node_itself) {
 }
 
 TEST(join, a_seed_that_has_not_started_yet_is_tried_again) {
-  const std::string late = fmt::format("tcp -h 127.0.0.1 -p {}", free_port());
-  const program b{"b", {.seeds = {late, "tcp -h nowhere.invalid -p 4070"}}};
+  const std::string late_seed = fmt::format("tcp -h 127.0.0.1 -p {}", free_port());
+  const program b{"b", {.seeds = {late_seed, "tcp -h nowhere.invalid -p 4070"}}};
   EXPECT_TRUE(b.log.wait_for("seed_not_found", "nowhere.invalid"));
-  EXPECT_TRUE(b.log.wait_for("node_not_reached", late));
+  EXPECT_TRUE(b.log.wait_for("node_not_reached", late_seed));
   EXPECT_EQ(b.node->members()->phase, phase::joining);
-  const program a{"a", {.listen = late}};
+  const program a{"a", {.listen = late_seed}};
   EXPECT_TRUE(are_one_cluster(a, b));
 }
 
@@ -147,16 +147,16 @@ TEST(join, a_watcher_is_notified_once_when_a_remote_actor_or_its_node_stops) {
   b->services->tell(receptionist::register_{order_key, second});
   ASSERT_TRUE(eventually([&] { return a.services->lookup(order_key).refs.size() == 2; }));
 
-  text_recorder ends;
-  const auto watcher = a.system->spawn<stop_watcher>("", &ends);
+  text_recorder watcher_log;
+  const auto watcher = a.system->spawn<stop_watcher>("", &watcher_log);
   for (const auto& service : a.services->lookup(order_key).refs) watcher.tell(service);
-  ASSERT_TRUE(eventually([&] { return ends.texts().size() == 2; }));
+  ASSERT_TRUE(eventually([&] { return watcher_log.texts().size() == 2; }));
   b->system->stop(first);
-  ASSERT_TRUE(eventually([&] { return ends.texts().size() == 3; }));
-  EXPECT_EQ(ends.texts().back(), "/user/first");
+  ASSERT_TRUE(eventually([&] { return watcher_log.texts().size() == 3; }));
+  EXPECT_EQ(watcher_log.texts().back(), "/user/first");
   b.reset();
-  ASSERT_TRUE(eventually([&] { return ends.texts().size() == 4; }));
-  EXPECT_EQ(ends.texts().back(), "/user/second");
+  ASSERT_TRUE(eventually([&] { return watcher_log.texts().size() == 4; }));
+  EXPECT_EQ(watcher_log.texts().back(), "/user/second");
   EXPECT_TRUE(eventually([&] { return a.services->lookup(order_key).all_refs.empty(); }));
 }
 
@@ -187,8 +187,8 @@ TEST(join, a_node_that_has_left_joins_again_and_its_registered_actor_gets_messag
   ASSERT_TRUE(eventually([&] { return has_left.load(); }));
   ASSERT_TRUE(eventually([&] { return a.members() == 1 && a.services->lookup(order_key).all_refs.empty(); }));
 
-  const auto again = try_join(*b.system, settings);
-  ASSERT_TRUE(again) << again.error().message;
+  const auto second_join = try_join(*b.system, settings);
+  ASSERT_TRUE(second_join) << second_join.error().message;
   ASSERT_TRUE(are_one_cluster(a, b));
   ASSERT_TRUE(eventually([&] { return a.services->lookup(order_key).refs.size() == 1; }))
       << "the node must restore the registration that it withdrew";
@@ -202,33 +202,33 @@ TEST(join, a_node_answers_probes_while_user_actors_block_all_threads_that_they_m
   join_options settings{.probe_interval = 20ms};
   settings.more.membership.probe_timeout = 100ms;
   settings.more.membership.suspicion_time = 1s;
-  constexpr std::uint64_t probes = 100;
+  constexpr std::uint64_t probe_count = 100;
   constexpr std::size_t user_threads = 1 + os::turn_schedule::lent_max;
   std::atomic<bool> was_unreachable{false};
-  std::atomic<std::size_t> blocked{0};
+  std::atomic<std::size_t> blocked_count{0};
   const program a{"a", settings};
   settings.seeds = {a.node->address()};
   const program b{"b", settings, os::actor_pool::make({.threads = 1}).value()};
   ASSERT_TRUE(are_one_cluster(a, b));
-  a.node->subscribe(a.system->spawn<member_news>("listener", [&](const member_news& news) {
-    for (const auto& change : news.events) {
+  a.node->subscribe(a.system->spawn<member_news>("listener", [&](const member_news& update) {
+    for (const auto& change : update.events) {
       if (change.kind == member_event_kind::unreachable) was_unreachable = true;
     }
   }));
 
   std::promise<void> release;  // Its destructor releases the actors, before `b` ends.
-  const auto block = [&blocked, released = release.get_future().share()](int) {
-    ++blocked;
+  const auto block = [&blocked_count, released = release.get_future().share()](int) {
+    ++blocked_count;
     released.wait();
   };
   for (std::size_t i = 0; i < user_threads + 20; ++i) b.system->spawn<int>("", block).tell(1);
-  ASSERT_TRUE(eventually([&] { return blocked == user_threads; }));
+  ASSERT_TRUE(eventually([&] { return blocked_count == user_threads; }));
 
-  const std::uint64_t enough = successful_probes(a) + probes;
-  EXPECT_TRUE(eventually([&] { return was_unreachable || successful_probes(a) >= enough; }));
+  const std::uint64_t probes_target = successful_probes(a) + probe_count;
+  EXPECT_TRUE(eventually([&] { return was_unreachable || successful_probes(a) >= probes_target; }));
   EXPECT_FALSE(was_unreachable.load());
-  EXPECT_TRUE(a.sees("b"));
-  EXPECT_EQ(blocked.load(), user_threads) << "the pool must have no thread left for the other user actors";
+  EXPECT_TRUE(a.can_reach("b"));
+  EXPECT_EQ(blocked_count.load(), user_threads) << "the pool must have no thread left for the other user actors";
 }
 
 TEST(join, a_program_that_ends_is_removed_immediately) {
@@ -243,21 +243,21 @@ TEST(join, a_program_that_ends_is_removed_even_if_an_actor_is_busy) {
   const program a{"a"};
   auto b = std::make_unique<program>("b", join_options{.seeds = {a.node->address()}});
   ASSERT_TRUE(are_one_cluster(a, *b));
-  std::promise<void> busy;
+  std::promise<void> started;
   std::promise<void> release;
   b->system
       ->spawn<int>("busy",
                    [&](int) {
-                     busy.set_value();
+                     started.set_value();
                      release.get_future().wait();
                    })
       .tell(1);
-  busy.get_future().wait();
-  const auto ended = b->system->shutdown(2s);
+  started.get_future().wait();
+  const auto shutdown_result = b->system->shutdown(2s);
   EXPECT_TRUE(eventually([&] { return a.members() == 1; }, 5s));
   release.set_value();
-  ASSERT_FALSE(ended);
-  EXPECT_EQ(ended.error().message,
+  ASSERT_FALSE(shutdown_result);
+  EXPECT_EQ(shutdown_result.error().message,
             "in the actor system 'shop', 1 of the actors did not stop within 2000 ms: /user/busy");
 }
 
@@ -266,22 +266,22 @@ TEST(join, a_restarted_node_at_the_same_address_replaces_the_old_member) {
   const std::string address = fmt::format("tcp -h 127.0.0.1 -p {}", free_port());
   auto b = std::make_unique<program>("b", join_options{.listen = address, .seeds = {a.node->address()}});
   ASSERT_TRUE(are_one_cluster(a, *b));
-  const auto before = b->node->self();
+  const auto old_node = b->node->self();
   b.reset();
   b = std::make_unique<program>("b", join_options{.listen = address, .seeds = {a.node->address()}});
   ASSERT_TRUE(are_one_cluster(a, *b));
-  EXPECT_GT(b->node->self().incarnation, before.incarnation);
+  EXPECT_GT(b->node->self().incarnation, old_node.incarnation);
   EXPECT_TRUE(eventually([&] { return a.node->members()->find(b->node->self()) != nullptr; }));
 }
 
 TEST(join, works_over_tls_and_checks_the_names_in_the_certificates) {
-  tests::certificate_authority ours{"ours"};
-  const auto with = [&](const std::string& name, std::vector<std::string> seeds = {}) {
+  tests::certificate_authority authority{"ours"};
+  const auto tls_options = [&](const std::string& name, std::vector<std::string> seeds = {}) {
     return join_options{
-        .listen = "ssl -h 127.0.0.1", .seeds = std::move(seeds), .properties = ours.issue("/O=Test/CN=" + name)};
+        .listen = "ssl -h 127.0.0.1", .seeds = std::move(seeds), .properties = authority.issue("/O=Test/CN=" + name)};
   };
-  program a{"a", with("a")};
-  program b{"b", with("b", {a.node->address()})};
+  program a{"a", tls_options("a")};
+  program b{"b", tls_options("b", {a.node->address()})};
   ASSERT_TRUE(are_one_cluster(a, b));
   const auto kitchen = spawn_kitchen(*a.system, "kitchen");
   a.services->tell(receptionist::register_{order_key, kitchen});
@@ -291,7 +291,7 @@ TEST(join, works_over_tls_and_checks_the_names_in_the_certificates) {
   EXPECT_TRUE(eventually([&] { return !answers.texts().empty(); }));
 
   // A node whose name differs from its certificate.
-  const program intruder{"c", with("b", {a.node->address()})};
+  const program intruder{"c", tls_options("b", {a.node->address()})};
   EXPECT_TRUE(a.log.wait_for("impersonated", "it claimed to be 'c'"));
   EXPECT_EQ(a.members(), 2U);
 }
@@ -305,18 +305,18 @@ TEST(join, a_node_of_another_cluster_is_refused_and_logs_both_names) {
 
 TEST(join, fails_if_the_system_is_already_a_node) {
   const program a{"a"};
-  const auto again = try_join(*a.system, join_options{.name = "again"});
-  ASSERT_FALSE(again);
-  EXPECT_EQ(again.error().code, errc::already_exists);
+  const auto second_join = try_join(*a.system, join_options{.name = "again"});
+  ASSERT_FALSE(second_join);
+  EXPECT_EQ(second_join.error().code, errc::already_exists);
   EXPECT_EQ(a.system->node().name, "a");
 }
 
 TEST(join, a_failed_attempt_leaves_the_system_as_it_was) {
   const program a{"a"};
   actor_system system{"shop", {.runs_on = make_pool()}};
-  const auto refused = try_join(system, {.listen = a.node->address()});
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().code, errc::already_exists);
+  const auto failed_join = try_join(system, {.listen = a.node->address()});
+  ASSERT_FALSE(failed_join);
+  EXPECT_EQ(failed_join.error().code, errc::already_exists);
   EXPECT_THROW((void)join(system, {.listen = "udp -p 1"}), muster::refused);
   const auto joined = try_join(system, {.seeds = {a.node->address()}});
   ASSERT_TRUE(joined) << joined.error().message;

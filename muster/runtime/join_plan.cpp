@@ -34,7 +34,7 @@ std::string_view trimmed(std::string_view text) {
 }
 
 /// Splits at the separator, trims each piece and drops empty ones.
-std::vector<std::string> pieces(std::string_view text, char separator) {
+std::vector<std::string> split_trimmed(std::string_view text, char separator) {
   std::vector<std::string> out;
   while (!text.empty()) {
     const auto end = std::min(text.find(separator), text.size());
@@ -51,7 +51,7 @@ result<std::vector<std::string>> read_seeds_file(const std::string& path) {
                 content.error().message);
   }
   std::vector<std::string> out;
-  for (const auto& line : pieces({reinterpret_cast<const char*>(content->data()), content->size()}, '\n')) {
+  for (const auto& line : split_trimmed({reinterpret_cast<const char*>(content->data()), content->size()}, '\n')) {
     if (const auto seed = trimmed(std::string_view{line}.substr(0, line.find('#'))); !seed.empty()) {
       out.emplace_back(seed);
     }
@@ -60,29 +60,29 @@ result<std::vector<std::string>> read_seeds_file(const std::string& path) {
 }
 
 /// Adds each endpoint as a separate seed, and records the host names that need resolving.
-result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& to) {
-  const auto read = ice::parse_cluster_address(seed);
-  if (!read) return fail(errc::invalid_argument, "the seed {}", read.error().message);
-  if (read->is_encrypted != is_encrypted) {
+result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& plan) {
+  const auto parsed = ice::parse_cluster_address(seed);
+  if (!parsed) return fail(errc::invalid_argument, "the seed {}", parsed.error().message);
+  if (parsed->is_encrypted != is_encrypted) {
     return fail(errc::invalid_argument, "the seed '{}' does not match this node, which listens {} TLS; use {}", seed,
                 is_encrypted ? "with" : "without", is_encrypted ? "ssl or wss" : "tcp or ws");
   }
-  const auto endpoints = config::parse_endpoints(read->text);
+  const auto endpoints = config::parse_endpoints(parsed->text);
   for (const auto& endpoint : *endpoints) {
     auto address = ice::format_endpoint(endpoint.transport, *endpoint.host, endpoint.port);
-    if (std::ranges::find(to.node.seeds, address) != to.node.seeds.end()) continue;
+    if (std::ranges::find(plan.node.seeds, address) != plan.node.seeds.end()) continue;
     if (!os::is_numeric_host(*endpoint.host)) {
-      to.seed_names.push_back({address, endpoint.transport, *endpoint.host, endpoint.port});
+      plan.seed_names.push_back({address, endpoint.transport, *endpoint.host, endpoint.port});
     }
-    to.node.seeds.push_back(std::move(address));
+    plan.node.seeds.push_back(std::move(address));
   }
   return {};
 }
 
-void read_settings(property_reader& from, options& node, ice::cluster_transport_options& wire) {
+void read_settings(property_reader& from, options& node, ice::cluster_transport_options& transport) {
   std::string roles;
   from.text("roles", roles);
-  if (!roles.empty()) node.roles = pieces(roles, ',');
+  if (!roles.empty()) node.roles = split_trimmed(roles, ',');
   auto& membership = node.membership;
   from.time("probe-interval", membership.probe_interval);
   from.time("probe-timeout", membership.probe_timeout);
@@ -102,30 +102,30 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, 2 * node.frame_bytes_max);
   // The transport must accept the largest frame that the node sends.
-  wire.frame_bytes_max =
+  transport.frame_bytes_max =
       std::max({node.frame_bytes_max, node.gossip.message_bytes_max, membership::any_message_bytes_max}) +
       frame_overhead_bytes_max;
-  wire.in_flight_bytes_max = std::max(wire.in_flight_bytes_max, 4 * node.frame_bytes_max);
-  const std::size_t two_frames = 2 * wire.frame_bytes_max;
+  transport.in_flight_bytes_max = std::max(transport.in_flight_bytes_max, 4 * node.frame_bytes_max);
+  const std::size_t two_frames = 2 * transport.frame_bytes_max;
   from.bytes(
-      "in-flight-bytes-max", wire.in_flight_bytes_max, two_frames, std::numeric_limits<std::size_t>::max(),
+      "in-flight-bytes-max", transport.in_flight_bytes_max, two_frames, std::numeric_limits<std::size_t>::max(),
       fmt::format("a number of bytes of at least {}, enough for two frames (cluster.frame-bytes-max)", two_frames));
-  const auto milliseconds = [&](std::string_view leaf, std::chrono::milliseconds& setting) {
+  const auto read_milliseconds = [&](std::string_view short_name, std::chrono::milliseconds& setting) {
     duration time{setting};
-    from.time(leaf, time);
+    from.time(short_name, time);
     setting = std::chrono::ceil<std::chrono::milliseconds>(time);
   };
-  milliseconds("connect-timeout", wire.connect_timeout);
-  milliseconds("stop-timeout", wire.stop_timeout);
-  duration silence{wire.silence_timeout};
+  read_milliseconds("connect-timeout", transport.connect_timeout);
+  read_milliseconds("stop-timeout", transport.stop_timeout);
+  duration silence{transport.silence_timeout};
   from.time("silence-timeout", silence, std::chrono::seconds{1});
-  wire.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
+  transport.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
 }
 
 /// Chooses the node's name. The actor system's name is not used, because all copies of a program share it. With TLS no
 /// name is generated, because it would not match the certificate.
-result<std::string> name_of(std::string given, bool is_encrypted, const joining_process& process) {
-  if (!given.empty()) return given;
+result<std::string> choose_node_name(std::string configured_name, bool is_encrypted, const joining_process& process) {
+  if (!configured_name.empty()) return configured_name;
   if (process.node != process.system) return process.node;
   if (is_encrypted) {
     return fail(errc::invalid_argument,
@@ -143,12 +143,12 @@ result<std::string> name_of(std::string given, bool is_encrypted, const joining_
 }
 
 /// Checks the settings that depend on each other or have a computed default.
-result<void> check_together(const options& node) {
+result<void> check_dependent_settings(const options& node) {
   const auto& membership = node.membership;
-  if (auto named =
+  if (auto valid =
           actor_kernel::check_name("the node's name (cluster.node-name)", node.name, membership::name_bytes_max);
-      !named) {
-    return named;
+      !valid) {
+    return valid;
   }
   if (node.cluster.size() > membership::cluster_bytes_max) {
     return fail(errc::invalid_argument, "cluster.name is '{}', which has {} bytes; it must have 1 to {}", node.cluster,
@@ -218,12 +218,12 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
     out.node.gossip.taken_from =
         only_from_origin.value_or(true) ? gossip::news_source::origin_only : gossip::news_source::any_member;
   }
-  auto named = name_of(!settings.name.empty() ? settings.name
-                       : !name.empty()        ? name
-                                              : out.node.name,
-                       is_encrypted, process);
-  if (!named) return fail(std::move(named).error());
-  out.node.name = *std::move(named);
+  auto node_name = choose_node_name(!settings.name.empty() ? settings.name
+                                    : !name.empty()        ? name
+                                                           : out.node.name,
+                                    is_encrypted, process);
+  if (!node_name) return fail(std::move(node_name).error());
+  out.node.name = *std::move(node_name);
   if (!settings.cluster.empty()) {
     out.node.cluster = std::move(settings.cluster);
   } else if (!cluster.empty()) {
@@ -234,17 +234,17 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
 
   std::vector<std::string> all_seeds = std::exchange(out.node.seeds, {});
   // Seeds in `settings.seeds` replace those of the property `cluster.seeds`. Seeds from a file are added.
-  std::ranges::move(settings.seeds.empty() ? pieces(seeds, ',') : std::move(settings.seeds),
+  std::ranges::move(settings.seeds.empty() ? split_trimmed(seeds, ',') : std::move(settings.seeds),
                     std::back_inserter(all_seeds));
   if (const auto& file = settings.seeds_file.empty() ? seeds_file : settings.seeds_file; !file.empty()) {
-    auto more = read_seeds_file(file);
-    if (!more) return fail(std::move(more).error());
-    std::ranges::move(*more, std::back_inserter(all_seeds));
+    auto file_seeds = read_seeds_file(file);
+    if (!file_seeds) return fail(std::move(file_seeds).error());
+    std::ranges::move(*file_seeds, std::back_inserter(all_seeds));
   }
   for (const auto& seed : all_seeds) {
     if (auto added = add_seed(seed, is_encrypted, out); !added) return fail(std::move(added).error());
   }
-  if (auto valid = check_together(out.node); !valid) return fail(std::move(valid).error());
+  if (auto valid = check_dependent_settings(out.node); !valid) return fail(std::move(valid).error());
 
   out.transport_options.properties = std::move(settings.properties);
   return out;

@@ -60,38 +60,38 @@ TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
   settings.name = "from-option";
   settings.cluster = "market";
   settings.keep_majority = false;
-  const auto other = plan_join(settings, shop);
-  EXPECT_EQ(other->node.name, "from-option");
-  EXPECT_EQ(other->node.cluster, "market");
-  EXPECT_FALSE(other->node.membership.keep_majority);
+  const auto overridden = plan_join(settings, shop);
+  EXPECT_EQ(overridden->node.name, "from-option");
+  EXPECT_EQ(overridden->node.cluster, "market");
+  EXPECT_FALSE(overridden->node.membership.keep_majority);
 }
 
 TEST(join_plan, accepts_registrations_only_from_their_own_node_if_configured_and_by_default_with_tls) {
   using gossip::news_source;
-  const auto taken_from = [](const std::string& listen, const std::string& property, std::optional<bool> option,
-                             news_source more = news_source::any_member) {
+  const auto source_for = [](const std::string& listen, const std::string& property, std::optional<bool> option,
+                             news_source base_source = news_source::any_member) {
     join_options settings{.name = "a", .listen = listen, .properties = {{"cluster.only-from-origin", property}}};
     settings.only_from_origin = option;
-    settings.more.gossip.taken_from = more;
+    settings.more.gossip.taken_from = base_source;
     return plan_join(settings, shop)->node.gossip.taken_from;
   };
   const std::string plain = "tcp -h 127.0.0.1";
   const std::string encrypted = "ssl -h 127.0.0.1";
-  EXPECT_EQ(taken_from(plain, "", {}), news_source::any_member);
-  EXPECT_EQ(taken_from(encrypted, "", {}), news_source::origin_only);
-  EXPECT_EQ(taken_from(encrypted, "false", {}), news_source::any_member);
-  EXPECT_EQ(taken_from(encrypted, "false", true), news_source::origin_only);
-  EXPECT_EQ(taken_from(plain, "true", {}), news_source::origin_only);
-  EXPECT_EQ(taken_from(plain, "true", false), news_source::any_member);
-  EXPECT_EQ(taken_from(plain, "", {}, news_source::origin_only), news_source::origin_only);
+  EXPECT_EQ(source_for(plain, "", {}), news_source::any_member);
+  EXPECT_EQ(source_for(encrypted, "", {}), news_source::origin_only);
+  EXPECT_EQ(source_for(encrypted, "false", {}), news_source::any_member);
+  EXPECT_EQ(source_for(encrypted, "false", true), news_source::origin_only);
+  EXPECT_EQ(source_for(plain, "true", {}), news_source::origin_only);
+  EXPECT_EQ(source_for(plain, "true", false), news_source::any_member);
+  EXPECT_EQ(source_for(plain, "", {}, news_source::origin_only), news_source::origin_only);
   EXPECT_EQ(error_for({.properties = {{"cluster.only-from-origin", "perhaps"}}}),
             "cluster.only-from-origin is 'perhaps'; expected true or false");
 }
 
 TEST(join_plan, uses_the_node_name_of_the_actor_system) {
-  auto named = shop;
-  named.node = "till-4";
-  EXPECT_EQ(plan_join({}, named)->node.name, "till-4");
+  auto process = shop;
+  process.node = "till-4";
+  EXPECT_EQ(plan_join({}, process)->node.name, "till-4");
 }
 
 TEST(join_plan, splits_seeds_into_endpoints_and_lists_the_host_names_to_resolve) {
@@ -134,24 +134,24 @@ TEST(join_plan, names_both_properties_when_two_settings_conflict) {
 
 TEST(join_plan, limits_the_length_of_names_and_the_number_of_seeds) {
   EXPECT_EQ(error_for({.properties = {{"cluster.node-name", std::string(128, 'x')}}}), "");
-  const std::string sentence = "' must be 1 to 128 letters, digits or any of _-.:@";
+  const std::string error_suffix = "' must be 1 to 128 letters, digits or any of _-.:@";
   EXPECT_EQ(error_for({.properties = {{"cluster.node-name", std::string(129, 'x')}}}),
-            "the node's name (cluster.node-name) '" + std::string(128, 'x') + sentence);
-  options named;
-  named.name = "a b";
-  EXPECT_EQ(validate(named).error().message, "the name of a node 'a b" + sentence);
+            "the node's name (cluster.node-name) '" + std::string(128, 'x') + error_suffix);
+  options node_options;
+  node_options.name = "a b";
+  EXPECT_EQ(validate(node_options).error().message, "the name of a node 'a b" + error_suffix);
   EXPECT_EQ(error_for({.properties = {{"cluster.name", std::string(65, 'x')}}}),
             "cluster.name is '" + std::string(65, 'x') + "', which has 65 bytes; it must have 1 to 64");
-  join_options crowded;
-  for (int i = 1; i <= 65; ++i) crowded.seeds.push_back(fmt::format("tcp -h 10.0.0.1 -p {}", i));
-  EXPECT_EQ(error_for(crowded), "cluster.seeds and cluster.seeds-file give 65 addresses; the limit is 64");
+  join_options too_many_seeds;
+  for (int i = 1; i <= 65; ++i) too_many_seeds.seeds.push_back(fmt::format("tcp -h 10.0.0.1 -p {}", i));
+  EXPECT_EQ(error_for(too_many_seeds), "cluster.seeds and cluster.seeds-file give 65 addresses; the limit is 64");
 }
 
 TEST(join_plan, takes_roles_from_the_option_or_else_the_property) {
-  join_options given{.properties = {{"cluster.roles", "web, worker"}}};
-  EXPECT_EQ(plan_join(given, shop)->node.roles, (std::vector<std::string>{"web", "worker"}));
-  given.roles = {"store"};
-  EXPECT_EQ(plan_join(given, shop)->node.roles, given.roles);
+  join_options settings{.properties = {{"cluster.roles", "web, worker"}}};
+  EXPECT_EQ(plan_join(settings, shop)->node.roles, (std::vector<std::string>{"web", "worker"}));
+  settings.roles = {"store"};
+  EXPECT_EQ(plan_join(settings, shop)->node.roles, settings.roles);
 }
 
 TEST(join_plan, names_the_invalid_setting) {

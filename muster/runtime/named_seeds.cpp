@@ -15,22 +15,22 @@ constexpr std::size_t waiting_max = 8;
 
 }  // namespace
 
-named_seeds::named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transport> over, std::vector<seed_name> names,
-                         lookup look_up)
-    : log_{std::move(log)}, over_{std::move(over)}, look_up_{std::move(look_up)} {
-  for (auto& seed : names) {
+named_seeds::named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transport> inner,
+                         std::vector<seed_name> seed_names, lookup look_up)
+    : log_{std::move(log)}, inner_{std::move(inner)}, look_up_{std::move(look_up)} {
+  for (auto& seed : seed_names) {
     std::string address = seed.address;
     names_.emplace(std::move(address), name_state{.name = std::move(seed)});
   }
 }
 
-result<std::string> named_seeds::start(std::shared_ptr<transport_receiver> to) {
-  auto address = over_->start(std::move(to));
-  if (address) exclude(*address);
+result<std::string> named_seeds::start(std::shared_ptr<transport_receiver> receiver) {
+  auto address = inner_->start(std::move(receiver));
+  if (address) add_own_addresses(*address);
   return address;
 }
 
-void named_seeds::exclude(const std::string& address) {
+void named_seeds::add_own_addresses(const std::string& address) {
   const auto endpoints = config::parse_endpoints(address);
   if (!endpoints) return;
   for (const auto& endpoint : *endpoints) {
@@ -55,46 +55,46 @@ void named_seeds::stop() {
     is_stopped_ = true;
     for (auto& [address, seed] : names_) seed.waiting.clear();
   }
-  over_->stop();
+  inner_->stop();
 }
 
-send_outcome named_seeds::send(const std::string& address, channel on, const shared_frame& frame) {
-  return queue_for_lookup(address, on, frame) ? send_outcome::accepted : over_->send(address, on, frame);
+send_outcome named_seeds::send(const std::string& address, channel channel, const shared_frame& frame) {
+  return queue_for_lookup(address, channel, frame) ? send_outcome::accepted : inner_->send(address, channel, frame);
 }
 
-bool named_seeds::has_room(const std::string& address, channel on, std::size_t frame_bytes) const {
-  return over_->has_room(address, on, frame_bytes);
+bool named_seeds::has_room(const std::string& address, channel channel, std::size_t frame_bytes) const {
+  return inner_->has_room(address, channel, frame_bytes);
 }
 
 void named_seeds::expect(const std::string& address, std::string_view name) {
   {
     const std::lock_guard lock{mutex_};
-    if (const auto known = names_.find(address); known != names_.end()) known->second.is_member = !name.empty();
+    if (const auto found = names_.find(address); found != names_.end()) found->second.is_member = !name.empty();
   }
-  over_->expect(address, name);
+  inner_->expect(address, name);
 }
 
-bool named_seeds::queue_for_lookup(const std::string& address, channel on, const shared_frame& frame) {
+bool named_seeds::queue_for_lookup(const std::string& address, channel channel, const shared_frame& frame) {
   std::string host;
   {
     const std::lock_guard lock{mutex_};
-    const auto known = names_.find(address);
-    if (known == names_.end() || known->second.is_member) return false;
-    auto& seed = known->second;
+    const auto found = names_.find(address);
+    if (found == names_.end() || found->second.is_member) return false;
+    auto& seed = found->second;
     if (is_stopped_) return true;
-    if (seed.waiting.size() < waiting_max) seed.waiting.emplace_back(on, frame);
+    if (seed.waiting.size() < waiting_max) seed.waiting.emplace_back(channel, frame);
     if (std::exchange(seed.is_resolving, true)) return true;
     host = seed.name.host;
   }
   look_up_(host, [weak = weak_from_this(), address](const result<std::vector<std::string>>& hosts) {
-    if (const auto self = weak.lock()) self->handle_found(address, hosts);
+    if (const auto self = weak.lock()) self->handle_resolved(address, hosts);
   });
   return true;
 }
 
-void named_seeds::handle_found(const std::string& address, const result<std::vector<std::string>>& hosts) {
+void named_seeds::handle_resolved(const std::string& address, const result<std::vector<std::string>>& hosts) {
   std::vector<std::pair<channel, shared_frame>> frames;
-  std::vector<std::string> to;
+  std::vector<std::string> targets;
   bool must_warn = false;
   {
     const std::lock_guard lock{mutex_};
@@ -107,16 +107,16 @@ void named_seeds::handle_found(const std::string& address, const result<std::vec
     if (hosts) {
       for (const auto& host : *hosts) {
         auto numeric_address = ice::format_endpoint(seed.name.transport, host, seed.name.port);
-        if (!own_addresses_.contains(numeric_address)) to.push_back(std::move(numeric_address));
+        if (!own_addresses_.contains(numeric_address)) targets.push_back(std::move(numeric_address));
       }
     }
   }
   if (must_warn) {
     log_->write(event{severity::warning, "seed_not_found"}.with("seed", address).with("why", hosts.error().message));
   }
-  for (const auto& target : to) {
+  for (const auto& target : targets) {
     // If the transport refuses a frame, dropping it is safe, because the node retries its join.
-    for (const auto& [on, frame] : frames) (void)over_->send(target, on, frame);
+    for (const auto& [channel, frame] : frames) (void)inner_->send(target, channel, frame);
   }
 }
 

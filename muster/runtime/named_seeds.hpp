@@ -24,18 +24,18 @@ namespace muster::cluster {
 class named_seeds final : public transport, public std::enable_shared_from_this<named_seeds> {
  public:
   using lookup_done = std::function<void(result<std::vector<std::string>>)>;
-  /// Resolves a host name, and must not block. It may call `then` on any thread, or not at all.
-  using lookup = std::function<void(const std::string& host, lookup_done then)>;
+  /// Resolves a host name, and must not block. It may call `on_done` on any thread, or not at all.
+  using lookup = std::function<void(const std::string& host, lookup_done on_done)>;
 
-  named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transport> over, std::vector<seed_name> names,
+  named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transport> inner, std::vector<seed_name> seed_names,
               lookup look_up);
 
-  [[nodiscard]] result<std::string> start(std::shared_ptr<transport_receiver> to) override;
+  [[nodiscard]] result<std::string> start(std::shared_ptr<transport_receiver> receiver) override;
   void stop() override;
-  [[nodiscard]] send_outcome send(const std::string& address, channel on, const shared_frame& frame) override;
-  [[nodiscard]] bool has_room(const std::string& address, channel on, std::size_t frame_bytes) const override;
-  void connect(const std::string& address, channel on) override { over_->connect(address, on); }
-  void disconnect(const std::string& address) override { over_->disconnect(address); }
+  [[nodiscard]] send_outcome send(const std::string& address, channel channel, const shared_frame& frame) override;
+  [[nodiscard]] bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const override;
+  void connect(const std::string& address, channel channel) override { inner_->connect(address, channel); }
+  void disconnect(const std::string& address) override { inner_->disconnect(address); }
   void expect(const std::string& address, std::string_view name) override;
 
  private:
@@ -48,13 +48,13 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   };
 
   /// Queues a frame for a named seed. Returns false if the caller should send it directly.
-  [[nodiscard]] bool queue_for_lookup(const std::string& address, channel on, const shared_frame& frame);
-  void handle_found(const std::string& address, const result<std::vector<std::string>>& hosts);
+  [[nodiscard]] bool queue_for_lookup(const std::string& address, channel channel, const shared_frame& frame);
+  void handle_resolved(const std::string& address, const result<std::vector<std::string>>& hosts);
   /// Records this node's own addresses, so that it sends no frames to itself.
-  void exclude(const std::string& address);
+  void add_own_addresses(const std::string& address);
 
-  const std::shared_ptr<event_log> log_;  // declared first, so that it outlives `over_`, which writes to it
-  const std::shared_ptr<transport> over_;
+  const std::shared_ptr<event_log> log_;  // declared first, so that it outlives `inner_`, which writes to it
+  const std::shared_ptr<transport> inner_;
   const lookup look_up_;
   mutable std::mutex mutex_;  // never held during a call to another object
   std::map<std::string, name_state, std::less<>> names_;

@@ -11,7 +11,7 @@ namespace {
 class recording_transport final : public transport {
  public:
   result<std::string> start(std::shared_ptr<transport_receiver>) override { return address; }
-  void stop() override { ++stops; }
+  void stop() override { ++stop_count; }
   send_outcome send(const std::string& to, channel, const shared_frame& frame) override {
     sent.emplace_back(to, std::string{frame->begin(), frame->end()});
     return send_outcome::accepted;
@@ -20,7 +20,7 @@ class recording_transport final : public transport {
 
   std::string address{"tcp -h 10.0.0.1 -p 4070"};
   std::vector<std::pair<std::string, std::string>> sent;
-  int stops{0};
+  int stop_count{0};
 };
 
 class named_seeds_test : public ::testing::Test {
@@ -31,88 +31,90 @@ class named_seeds_test : public ::testing::Test {
               send_outcome::accepted);
   }
   /// Answers the oldest pending lookup.
-  void find(result<std::vector<std::string>> addresses) {
-    ASSERT_FALSE(asked_.empty());
-    const auto [host, then] = std::move(asked_.front());
-    asked_.erase(asked_.begin());
-    then(std::move(addresses));
+  void answer_lookup(result<std::vector<std::string>> addresses) {
+    ASSERT_FALSE(lookups_.empty());
+    const auto [host, on_done] = std::move(lookups_.front());
+    lookups_.erase(lookups_.begin());
+    on_done(std::move(addresses));
   }
 
   using sent_frames = std::vector<std::pair<std::string, std::string>>;
-  const std::string name_{"tcp -h seeds.example -p 4070"};
+  const std::string seed_address_{"tcp -h seeds.example -p 4070"};
   const std::shared_ptr<tests::event_recorder> log_ = std::make_shared<tests::event_recorder>();
   const std::shared_ptr<recording_transport> transport_ = std::make_shared<recording_transport>();
-  std::vector<std::pair<std::string, named_seeds::lookup_done>> asked_;
+  std::vector<std::pair<std::string, named_seeds::lookup_done>> lookups_;
   const std::shared_ptr<named_seeds> seeds_ = std::make_shared<named_seeds>(
-      log_, transport_, std::vector<seed_name>{{name_, "tcp", "seeds.example", "4070"}},
-      [this](const std::string& host, named_seeds::lookup_done then) { asked_.emplace_back(host, std::move(then)); });
+      log_, transport_, std::vector<seed_name>{{seed_address_, "tcp", "seeds.example", "4070"}},
+      [this](const std::string& host, named_seeds::lookup_done on_done) {
+        lookups_.emplace_back(host, std::move(on_done));
+      });
 };
 
 TEST_F(named_seeds_test, send_to_all_addresses_of_a_name_except_this_nodes_own) {
   start();
-  send(name_, "hello");
+  send(seed_address_, "hello");
   EXPECT_TRUE(transport_->sent.empty());
-  find(std::vector<std::string>{"10.0.0.1", "10.0.0.2", "::7"});
+  answer_lookup(std::vector<std::string>{"10.0.0.1", "10.0.0.2", "::7"});
   EXPECT_EQ(transport_->sent, (sent_frames{{"tcp -h 10.0.0.2 -p 4070", "hello"}, {"tcp -h \"::7\" -p 4070", "hello"}}));
 }
 
 TEST_F(named_seeds_test, resolve_a_name_for_each_send_with_one_lookup_at_a_time) {
   start();
-  send(name_, "one");
-  send(name_, "two");
-  EXPECT_EQ(asked_.size(), 1U);
-  find(std::vector<std::string>{"10.0.0.2"});
+  send(seed_address_, "one");
+  send(seed_address_, "two");
+  EXPECT_EQ(lookups_.size(), 1U);
+  answer_lookup(std::vector<std::string>{"10.0.0.2"});
   EXPECT_EQ(transport_->sent.size(), 2U);
-  send(name_, "three");
-  find(std::vector<std::string>{"10.0.0.3"});
+  send(seed_address_, "three");
+  answer_lookup(std::vector<std::string>{"10.0.0.3"});
   EXPECT_EQ(transport_->sent.back(), (std::pair<std::string, std::string>{"tcp -h 10.0.0.3 -p 4070", "three"}));
 }
 
 TEST_F(named_seeds_test, warn_once_about_an_unknown_name) {
   start();
   for (int i = 0; i < 3; ++i) {
-    send(name_, "hello");
-    find(fail(errc::not_found, "no such host"));
+    send(seed_address_, "hello");
+    answer_lookup(fail(errc::not_found, "no such host"));
   }
-  EXPECT_EQ(log_->lines(), (std::vector<std::string>{"seed_not_found seed=" + name_ + " why=no such host"}));
+  EXPECT_EQ(log_->lines(), (std::vector<std::string>{"seed_not_found seed=" + seed_address_ + " why=no such host"}));
   EXPECT_TRUE(transport_->sent.empty());
-  send(name_, "hello");
-  find(std::vector<std::string>{"10.0.0.2"});
-  send(name_, "hello");
-  find(fail(errc::not_found, "no such host"));
+  send(seed_address_, "hello");
+  answer_lookup(std::vector<std::string>{"10.0.0.2"});
+  send(seed_address_, "hello");
+  answer_lookup(fail(errc::not_found, "no such host"));
   EXPECT_EQ(log_->lines().size(), 2U);
 }
 
 TEST_F(named_seeds_test, do_not_resolve_numeric_addresses_or_the_addresses_of_known_members) {
   start();
   send("tcp -h 10.0.0.9 -p 4070", "x");
-  seeds_->expect(name_, "a");
-  send(name_, "y");
-  EXPECT_TRUE(asked_.empty());
-  EXPECT_EQ(transport_->sent, (sent_frames{{"tcp -h 10.0.0.9 -p 4070", "x"}, {name_, "y"}}));
-  seeds_->expect(name_, "");
-  send(name_, "z");
-  EXPECT_EQ(asked_.size(), 1U);
+  seeds_->expect(seed_address_, "a");
+  send(seed_address_, "y");
+  EXPECT_TRUE(lookups_.empty());
+  EXPECT_EQ(transport_->sent, (sent_frames{{"tcp -h 10.0.0.9 -p 4070", "x"}, {seed_address_, "y"}}));
+  seeds_->expect(seed_address_, "");
+  send(seed_address_, "z");
+  EXPECT_EQ(lookups_.size(), 1U);
 }
 
 TEST_F(named_seeds_test, skip_this_node_even_if_its_own_address_has_a_host_name) {
   transport_->address = "tcp -h me.example -p 4070";
   start();
-  find(std::vector<std::string>{"10.0.0.5"});
-  send(name_, "hello");
-  find(std::vector<std::string>{"10.0.0.5", "10.0.0.6"});
+  answer_lookup(std::vector<std::string>{"10.0.0.5"});
+  send(seed_address_, "hello");
+  answer_lookup(std::vector<std::string>{"10.0.0.5", "10.0.0.6"});
   EXPECT_EQ(transport_->sent, (sent_frames{{"tcp -h 10.0.0.6 -p 4070", "hello"}}));
 }
 
 TEST_F(named_seeds_test, send_nothing_after_stop) {
   start();
-  send(name_, "hello");
+  send(seed_address_, "hello");
   seeds_->stop();
-  find(std::vector<std::string>{"10.0.0.2"});
-  send(name_, "hello");
+  answer_lookup(std::vector<std::string>{"10.0.0.2"});
+  send(seed_address_, "hello");
   EXPECT_TRUE(transport_->sent.empty());
-  EXPECT_TRUE(asked_.empty());
-  EXPECT_EQ(transport_->stops, 1);
+  EXPECT_TRUE(lookups_.empty());
+  EXPECT_EQ(transport_->stop_count, 1);
 }
 
 }  // namespace

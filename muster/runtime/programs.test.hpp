@@ -20,15 +20,15 @@ namespace muster::cluster::testing {
 
 using namespace std::chrono_literals;
 
-inline constexpr std::chrono::seconds generous{30};
+inline constexpr std::chrono::seconds generous_timeout{30};
 
 using tests::eventually;
 using tests::free_port;
 
 inline std::shared_ptr<actor_executor> make_pool() {
-  auto made = os::actor_pool::make({.threads = 2});
-  EXPECT_TRUE(made);
-  return *made;
+  auto pool = os::actor_pool::make({.threads = 2});
+  EXPECT_TRUE(pool);
+  return *pool;
 }
 
 /// A program in a cluster: an actor system, a node and a receptionist.
@@ -39,10 +39,10 @@ class program {
       : system{
             std::make_unique<actor_system>("shop", actor_system_options{.runs_on = std::move(runs_on), .log = &log})} {
     settings.name = name;
-    auto joined = try_join(*system, std::move(settings));
-    EXPECT_TRUE(joined) << (joined ? "" : joined.error().message);
-    if (!joined) return;
-    node = *std::move(joined);
+    auto cluster_node = try_join(*system, std::move(settings));
+    EXPECT_TRUE(cluster_node) << (cluster_node ? "" : cluster_node.error().message);
+    if (!cluster_node) return;
+    node = *std::move(cluster_node);
     services = std::make_unique<receptionist::handle>(receptionist::start(*system, node));
   }
   program(const program&) = delete;
@@ -50,7 +50,7 @@ class program {
   ~program() = default;
 
   [[nodiscard]] std::size_t members() const { return node->members()->members.size(); }
-  [[nodiscard]] bool sees(const std::string& name) const {
+  [[nodiscard]] bool can_reach(const std::string& name) const {
     for (const auto& peer : node->members()->members) {
       if (peer.node.name == name) return peer.is_reachable;
     }

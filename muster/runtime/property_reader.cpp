@@ -14,49 +14,50 @@ constexpr std::string_view receptionist_prefix = "cluster.receptionist.";
 
 }  // namespace
 
-void property_reader::text(std::string_view leaf, std::string& setting) {
-  if (const auto* value = find(leaf)) setting = *value;
+void property_reader::text(std::string_view short_name, std::string& setting) {
+  if (const auto* value = find(short_name)) setting = *value;
 }
 
-void property_reader::time(std::string_view leaf, duration& setting, duration least, std::chrono::hours most) {
-  const auto* value = find(leaf);
+void property_reader::time(std::string_view short_name, duration& setting, duration minimum,
+                           std::chrono::hours maximum) {
+  const auto* value = find(short_name);
   if (value == nullptr) return;
-  const auto read = parse_duration(*value);
-  if (read && *read >= least && *read <= most) {
-    setting = *read;
+  const auto parsed = parse_duration(*value);
+  if (parsed && *parsed >= minimum && *parsed <= maximum) {
+    setting = *parsed;
   } else {
-    reject(fmt::format("{}{}", prefix, leaf), *value,
-           fmt::format("a duration from {} to {}h, such as 500ms or 3s", to_duration_text(least), most.count()));
+    reject(fmt::format("{}{}", prefix, short_name), *value,
+           fmt::format("a duration from {} to {}h, such as 500ms or 3s", to_duration_text(minimum), maximum.count()));
   }
 }
 
-void property_reader::flag(std::string_view leaf, bool& setting) {
-  const auto* value = find(leaf);
+void property_reader::flag(std::string_view short_name, bool& setting) {
+  const auto* value = find(short_name);
   if (value == nullptr) return;
   if (*value == "true" || *value == "yes" || *value == "on" || *value == "1") {
     setting = true;
   } else if (*value == "false" || *value == "no" || *value == "off" || *value == "0") {
     setting = false;
   } else {
-    reject(fmt::format("{}{}", prefix, leaf), *value, "true or false");
+    reject(fmt::format("{}{}", prefix, short_name), *value, "true or false");
   }
 }
 
-void property_reader::flag(std::string_view leaf, std::optional<bool>& setting) {
-  if (find(leaf) != nullptr) flag(leaf, setting.emplace());
+void property_reader::flag(std::string_view short_name, std::optional<bool>& setting) {
+  if (find(short_name) != nullptr) flag(short_name, setting.emplace());
 }
 
-void property_reader::bytes(std::string_view leaf, std::size_t& setting, std::size_t least, std::size_t most,
+void property_reader::bytes(std::string_view short_name, std::size_t& setting, std::size_t minimum, std::size_t maximum,
                             std::string_view allowed) {
-  const auto* value = find(leaf);
+  const auto* value = find(short_name);
   if (value == nullptr) return;
-  std::size_t read = 0;
+  std::size_t parsed = 0;
   const auto* const end = value->data() + value->size();
-  const auto [at, failed] = std::from_chars(value->data(), end, read);
-  if (failed == std::errc{} && at == end && read >= least && read <= most) {
-    setting = read;
+  const auto [parsed_end, parse_error] = std::from_chars(value->data(), end, parsed);
+  if (parse_error == std::errc{} && parsed_end == end && parsed >= minimum && parsed <= maximum) {
+    setting = parsed;
   } else {
-    reject(fmt::format("{}{}", prefix, leaf), *value, allowed);
+    reject(fmt::format("{}{}", prefix, short_name), *value, allowed);
   }
 }
 
@@ -66,17 +67,17 @@ void property_reader::refuse_unknown() {
     if (entry->second.empty() || entry->first.starts_with(receptionist_prefix) || known_names_.contains(entry->first)) {
       continue;
     }
-    std::string known;
+    std::string name_list;
     for (const auto& name : known_names_) {
-      known += fmt::format("{}{}", known.empty() ? "" : ", ", name.substr(prefix.size()));
+      name_list += fmt::format("{}{}", name_list.empty() ? "" : ", ", name.substr(prefix.size()));
     }
     reject(entry->first, entry->second,
-           fmt::format("a known property name; the names after 'cluster.' are receptionist.* and {}", known));
+           fmt::format("a known property name; the names after 'cluster.' are receptionist.* and {}", name_list));
   }
 }
 
-const std::string* property_reader::find(std::string_view leaf) {
-  auto name = fmt::format("{}{}", prefix, leaf);
+const std::string* property_reader::find(std::string_view short_name) {
+  auto name = fmt::format("{}{}", prefix, short_name);
   const auto found = properties_.find(name);
   known_names_.insert(std::move(name));
   // As in Ice, a property with an empty value counts as not set.

@@ -18,15 +18,15 @@ class property_reader {
  public:
   explicit property_reader(const config::property_map& properties) : properties_{properties} {}
 
-  /// These functions leave the setting unchanged if the property is not set. `leaf` is the property's name without the
-  /// prefix `cluster.`.
-  void text(std::string_view leaf, std::string& setting);
-  void time(std::string_view leaf, duration& setting, duration least = std::chrono::milliseconds{1},
-            std::chrono::hours most = std::chrono::hours{24});
-  void flag(std::string_view leaf, bool& setting);
-  void flag(std::string_view leaf, std::optional<bool>& setting);
+  /// These functions leave the setting unchanged if the property is not set. `short_name` is the property's name
+  /// without the prefix `cluster.`.
+  void text(std::string_view short_name, std::string& setting);
+  void time(std::string_view short_name, duration& setting, duration minimum = std::chrono::milliseconds{1},
+            std::chrono::hours maximum = std::chrono::hours{24});
+  void flag(std::string_view short_name, bool& setting);
+  void flag(std::string_view short_name, std::optional<bool>& setting);
   /// `allowed` describes the range in the error message.
-  void bytes(std::string_view leaf, std::size_t& setting, std::size_t least, std::size_t most,
+  void bytes(std::string_view short_name, std::size_t& setting, std::size_t minimum, std::size_t maximum,
              std::string_view allowed);
 
   /// Rejects properties that were never read, which are probably typos. Skips `cluster.receptionist.*`, because the
@@ -35,7 +35,7 @@ class property_reader {
   [[nodiscard]] const result<void>& outcome() const noexcept { return outcome_; }
 
  private:
-  [[nodiscard]] const std::string* find(std::string_view leaf);
+  [[nodiscard]] const std::string* find(std::string_view short_name);
   void reject(std::string_view name, std::string_view value, std::string_view allowed);
 
   const config::property_map& properties_;

@@ -25,21 +25,21 @@ const service_key<visit> visit_key{"visits"};
 /// Calls the proxy, walks the instances, and reports the results.
 actor_ref<visit> spawn_visitor(actor_system& system) {
   return system.spawn<visit>("visitor", [](const visit& received) {
-    std::string seen;
+    std::string report;
     try {
       received.door.front->open();
-      seen = "open";
-    } catch (const std::exception& failed) {
-      seen = failed.what();
+      report = "open";
+    } catch (const std::exception& exception) {
+      report = exception.what();
     }
     const auto& hall = received.house.first;
     const auto& room = hall->next.at(0);
-    seen += ", " + hall->name + ", " + room->name;
-    if (std::dynamic_pointer_cast<MusterTest::Hall>(hall) != nullptr) seen += ", a hall";
-    if (room == received.house.second) seen += ", the same room";
-    if (room->next.at(0) == hall) seen += ", round";
+    report += ", " + hall->name + ", " + room->name;
+    if (std::dynamic_pointer_cast<MusterTest::Hall>(hall) != nullptr) report += ", a hall";
+    if (room == received.house.second) report += ", the same room";
+    if (room->next.at(0) == hall) report += ", round";
     room->next.clear();
-    received.answer_to.tell(seen);
+    received.answer_to.tell(report);
   });
 }
 
@@ -63,10 +63,10 @@ class visits : public ::testing::Test {
         [&](auto answer_to) {
           return visit{{"door", gates_.proxy(), nullptr, {}, 1}, {2, hall, room, "street"}, answer_to};
         },
-        generous);
-    auto got = answer.get();
+        generous_timeout);
+    auto reply = answer.get();
     room->next.clear();
-    return got;
+    return reply;
   }
 
   tests::gate_server gates_;

@@ -17,103 +17,103 @@ struct product {
 
 const service_key<product> product_key{"products"};
 
-double median_us(std::vector<duration>& times) {
-  const auto middle = times.begin() + static_cast<std::ptrdiff_t>(times.size() / 2);
-  std::ranges::nth_element(times, middle);
+double median_us(std::vector<duration>& latencies) {
+  const auto middle = latencies.begin() + static_cast<std::ptrdiff_t>(latencies.size() / 2);
+  std::ranges::nth_element(latencies, middle);
   return std::chrono::duration<double, std::micro>{*middle}.count();
 }
 
-/// Sends each frame on to `to`. If `to` is empty, it records and signals the frame's arrival instead.
+/// Sends each frame to `forward_to`. If that is empty, it records and signals the frame's arrival instead.
 class echo final : public transport_receiver {
  public:
   void handle_frame(bytes frame, std::string_view) override {
-    if (to.empty()) {
-      arrived = os::now();
-      has_come.release();
+    if (forward_to.empty()) {
+      arrival_time = os::now();
+      arrival_signal.release();
     } else {
-      (void)over->send(to, channel::gossip, std::make_shared<const bytes>(std::move(frame)));
+      (void)own_transport->send(forward_to, channel::gossip, std::make_shared<const bytes>(std::move(frame)));
     }
   }
   void handle_connection_lost(std::string_view) override {}
   void handle_connection_refused(std::string_view) override {}
 
-  std::shared_ptr<transport> over;
-  std::string to;
-  std::atomic<instant> arrived{};
-  std::binary_semaphore has_come{0};
+  std::shared_ptr<transport> own_transport;
+  std::string forward_to;
+  std::atomic<instant> arrival_time{};
+  std::binary_semaphore arrival_signal{0};
 };
 
 /// The one-way latency between two transports: half a round trip.
 double one_way_us() {
   tests::event_recorder log;
-  const auto here = std::make_shared<echo>();
-  const auto there = std::make_shared<echo>();
-  std::string here_at;
-  for (const auto& end : {here, there}) {
-    end->over = *ice::cluster_transport::make({.now = os::now}, log);
-    const auto at = end->over->start(end);
-    if (end == here) {
-      here_at = *at;
+  const auto sender = std::make_shared<echo>();
+  const auto reflector = std::make_shared<echo>();
+  std::string peer_address;
+  for (const auto& side : {sender, reflector}) {
+    side->own_transport = *ice::cluster_transport::make({.now = os::now}, log);
+    const auto address = side->own_transport->start(side);
+    if (side == sender) {
+      peer_address = *address;
     } else {
-      here->to = {};
-      there->to = here_at;
-      here_at = *at;
+      sender->forward_to = {};
+      reflector->forward_to = peer_address;
+      peer_address = *address;
     }
   }
   const auto frame = std::make_shared<const bytes>(100);
-  std::vector<duration> times;
+  std::vector<duration> latencies;
   for (int i = 0; i < 3000; ++i) {
-    const instant begin = os::now();
-    (void)here->over->send(here_at, channel::gossip, frame);
-    here->has_come.acquire();
-    times.push_back((here->arrived.load() - begin) / 2);
+    const instant start_time = os::now();
+    (void)sender->own_transport->send(peer_address, channel::gossip, frame);
+    sender->arrival_signal.acquire();
+    latencies.push_back((sender->arrival_time.load() - start_time) / 2);
   }
-  for (const auto& end : {here, there}) {
-    end->over->stop();
-    end->over = nullptr;
+  for (const auto& side : {sender, reflector}) {
+    side->own_transport->stop();
+    side->own_transport = nullptr;
   }
-  return median_us(times);
+  return median_us(latencies);
 }
 
 /// The median time from a registration on one node until a subscriber on another node gets the listing.
 double register_to_listing_us() {
-  std::atomic<instant> arrived{};
-  std::atomic<std::size_t> wanted{0};
-  std::counting_semaphore<> has_come{0};
+  std::atomic<instant> arrival_time{};
+  std::atomic<std::size_t> expected_count{0};
+  std::counting_semaphore<> arrival_signal{0};
   program a{"a"};
   program b{"b", {.seeds = {a.node->address()}}};
   EXPECT_TRUE(are_one_cluster(a, b));
-  const auto subscriber = b.system->spawn<listing<product>>("", [&](const listing<product>& now) {
-    if (now.refs.size() != wanted) return;
-    arrived = os::now();
-    has_come.release();
+  const auto subscriber = b.system->spawn<listing<product>>("", [&](const listing<product>& update) {
+    if (update.refs.size() != expected_count) return;
+    arrival_time = os::now();
+    arrival_signal.release();
   });
   b.services->tell(receptionist::subscribe{product_key, subscriber});
-  has_come.acquire();
-  const auto offer = a.system->spawn<product>("", [](const product&) {});
-  std::vector<duration> times;
+  arrival_signal.acquire();
+  const auto service = a.system->spawn<product>("", [](const product&) {});
+  std::vector<duration> latencies;
   for (int i = 0; i < 2000; ++i) {
-    wanted = 1;
-    const instant begin = os::now();
-    a.services->tell(receptionist::register_{product_key, offer});
-    has_come.acquire();
-    times.push_back(arrived.load() - begin);
-    wanted = 0;
-    a.services->tell(receptionist::deregister{product_key, offer});
-    has_come.acquire();
+    expected_count = 1;
+    const instant start_time = os::now();
+    a.services->tell(receptionist::register_{product_key, service});
+    arrival_signal.acquire();
+    latencies.push_back(arrival_time.load() - start_time);
+    expected_count = 0;
+    a.services->tell(receptionist::deregister{product_key, service});
+    arrival_signal.acquire();
   }
-  return median_us(times);
+  return median_us(latencies);
 }
 
 // ./dev bench measures the latency. This test checks only that no step waits for a timer.
 TEST(speed, a_registration_is_in_the_listing_of_another_node_without_waiting_for_any_interval) {
-  const double raw = one_way_us();
-  const double whole = register_to_listing_us();
-  std::printf("transport latency: %.1f us; registration to remote listing: %.1f us (p50); ratio %.2f\n", raw, whole,
-              whole / raw);
-  RecordProperty("one_way_us", std::to_string(raw));
-  RecordProperty("register_to_listing_us", std::to_string(whole));
-  EXPECT_LT(whole, 20'000.0);
+  const double transport_us = one_way_us();
+  const double listing_us = register_to_listing_us();
+  std::printf("transport latency: %.1f us; registration to remote listing: %.1f us (p50); ratio %.2f\n", transport_us,
+              listing_us, listing_us / transport_us);
+  RecordProperty("one_way_us", std::to_string(transport_us));
+  RecordProperty("register_to_listing_us", std::to_string(listing_us));
+  EXPECT_LT(listing_us, 20'000.0);
 }
 
 }  // namespace
