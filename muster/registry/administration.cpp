@@ -15,15 +15,15 @@ bool is_traced(const config::trace_settings& trace, const catalog::change& chang
   return std::holds_alternative<catalog::remove_adapter>(change) ? trace.adapter > 0 : trace.application > 0;
 }
 
-std::string describe_master(const published_state& at) {
-  if (!at.master_name.empty()) return fmt::format("the master is replica '{}'", at.master_name);
-  if (at.last_master_name.empty()) return "it does not know of a master";
-  return fmt::format("the master, last known as replica '{}', cannot be reached now", at.last_master_name);
+std::string describe_master(const published_state& state) {
+  if (!state.master_name.empty()) return fmt::format("the master is replica '{}'", state.master_name);
+  if (state.last_master_name.empty()) return "it does not know of a master";
+  return fmt::format("the master, last known as replica '{}', cannot be reached now", state.last_master_name);
 }
 
 Ice::Identity identity_of(const catalog::encoded_proxy& proxy) { return catalog::to_identity(proxy.view().identity); }
 
-service::change_done about_object(Ice::Identity id, administration::done answer) {
+service::change_done to_object_change_done(Ice::Identity id, administration::done answer) {
   return [id = std::move(id), answer = std::move(answer)](const result<replication::serial>& outcome) {
     if (outcome) return answer({});
     admin_error refusal{.cause = outcome.error(), .object = id};
@@ -35,15 +35,15 @@ service::change_done about_object(Ice::Identity id, administration::done answer)
 
 }  // namespace
 
-administration::administration(const config::registry_settings& settings, ports used)
-    : settings_{settings}, ports_{std::move(used)} {}
+administration::administration(const config::registry_settings& settings, ports dependencies)
+    : settings_{settings}, ports_{std::move(dependencies)} {}
 
 result<void> administration::may_change() const {
-  const auto at = ports_.service.current();
-  if (at->accepts_changes) return {};
-  const auto reason = at->role == replication::role::master
-                          ? fmt::format("accepts no changes{}{}", at->trouble.empty() ? "" : ", ", at->trouble)
-                          : fmt::format("is a slave, and {}", describe_master(*at));
+  const auto state = ports_.service.current();
+  if (state->accepts_changes) return {};
+  const auto reason = state->role == replication::role::master
+                          ? fmt::format("accepts no changes{}{}", state->trouble.empty() ? "" : ", ", state->trouble)
+                          : fmt::format("is a slave, and {}", describe_master(*state));
   return fail(errc::not_master, "this operation is not allowed on a slave or read-only master registry: '{}' {}",
               settings_.replica_name, reason);
 }
@@ -62,7 +62,7 @@ void administration::propose(const requester& caller, catalog::change change, se
   ports_.service.propose(std::move(change), std::move(log_and_answer));
 }
 
-administration::done administration::recording(audit_record record, done answer) const {
+administration::done administration::with_audit(audit_record record, done answer) const {
   return [&audit = ports_.service.audit(), record = std::move(record),
           answer = std::move(answer)](const admin_result<void>& outcome) {
     outcome ? audit.add(record) : audit.add(record, fail(outcome.error().cause));
@@ -70,16 +70,16 @@ administration::done administration::recording(audit_record record, done answer)
   };
 }
 
-result<void> administration::may_change_object(const Ice::Identity& id, std::string_view doing) const {
+result<void> administration::may_change_object(const Ice::Identity& id, std::string_view verb) const {
   if (auto allowed = may_change(); !allowed) return allowed;
   if (!ports_.service.current()->view.builtins->is_reserved(catalog::view_of(id))) return {};
   return fail(errc::invalid_argument,
-              "{} object `{}' is not allowed:\nobjects with identity category `{}' are managed by IceGrid", doing,
+              "{} object `{}' is not allowed:\nobjects with identity category `{}' are managed by IceGrid", verb,
               catalog::to_text(catalog::view_of(id)), id.category);
 }
 
-result<void> administration::may_change_object(const catalog::encoded_proxy& proxy, std::string_view doing) const {
-  if (!proxy.is_null()) return may_change_object(identity_of(proxy), doing);
+result<void> administration::may_change_object(const catalog::encoded_proxy& proxy, std::string_view verb) const {
+  if (!proxy.is_null()) return may_change_object(identity_of(proxy), verb);
   if (auto allowed = may_change(); !allowed) return allowed;
   return fail(errc::invalid_argument, "proxy is null");
 }
@@ -90,19 +90,19 @@ result<void> administration::may_add_object(const catalog::encoded_proxy& proxy)
 
 void administration::add_object(const requester& caller, catalog::encoded_proxy proxy, std::string type, done answer) {
   if (const auto allowed = may_add_object(proxy); !allowed) return answer(refuse(allowed.error()));
-  auto decided = about_object(identity_of(proxy), std::move(answer));
-  propose(caller, catalog::add_object{std::move(type), std::move(proxy)}, std::move(decided));
+  auto on_decided = to_object_change_done(identity_of(proxy), std::move(answer));
+  propose(caller, catalog::add_object{std::move(type), std::move(proxy)}, std::move(on_decided));
 }
 
 void administration::update_object(const requester& caller, catalog::encoded_proxy proxy, done answer) {
   if (const auto allowed = may_change_object(proxy, "updating"); !allowed) return answer(refuse(allowed.error()));
-  auto decided = about_object(identity_of(proxy), std::move(answer));
-  propose(caller, catalog::update_object{std::move(proxy)}, std::move(decided));
+  auto on_decided = to_object_change_done(identity_of(proxy), std::move(answer));
+  propose(caller, catalog::update_object{std::move(proxy)}, std::move(on_decided));
 }
 
 void administration::remove_object(const requester& caller, const Ice::Identity& id, done answer) {
   if (const auto allowed = may_change_object(id, "removing"); !allowed) return answer(refuse(allowed.error()));
-  propose(caller, catalog::remove_object{id}, about_object(id, std::move(answer)));
+  propose(caller, catalog::remove_object{id}, to_object_change_done(id, std::move(answer)));
 }
 
 void administration::remove_adapter(const requester& caller, const std::string& id, done answer) {

@@ -53,7 +53,7 @@ class administration : public std::enable_shared_from_this<administration> {
   using done = admin_answer<void>;
 
   /// The settings must outlive this object.
-  administration(const config::registry_settings& settings, ports used);
+  administration(const config::registry_settings& settings, ports dependencies);
 
   /// Fails with `not_master`, and names the master, unless this replica accepts changes. Each change checks this first.
   [[nodiscard]] result<void> may_change() const;
@@ -115,7 +115,7 @@ class administration : public std::enable_shared_from_this<administration> {
   [[nodiscard]] std::vector<std::string> node_names() const;
   /// Answers from memory if the node is connected.
   void describe_node(const std::string& name, admin_answer<node_description> answer) const;
-  /// Asks the node for its present load.
+  /// Asks the node for its current load.
   void query_node_load(const std::string& name, admin_answer<node_description> answer) const;
   void ping_node(const std::string& name, done answer) const;
   void shut_down_node(const requester& caller, const std::string& name, done answer) const;
@@ -143,21 +143,21 @@ class administration : public std::enable_shared_from_this<administration> {
   /// change.
   void propose(const requester& caller, catalog::change change, service::change_done answer);
 
-  /// `doing` is "adding", "updating" or "removing".
-  [[nodiscard]] result<void> may_change_object(const Ice::Identity& id, std::string_view doing) const;
-  [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view doing) const;
+  /// `verb` is "adding", "updating" or "removing".
+  [[nodiscard]] result<void> may_change_object(const Ice::Identity& id, std::string_view verb) const;
+  [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view verb) const;
 
-  [[nodiscard]] catalog::edit_stamp edited_now(const requester& caller) const;
+  [[nodiscard]] catalog::edit_stamp make_edit_stamp(const requester& caller) const;
   void change_application(const requester& caller, const std::string& name, catalog::change change, restarts policy,
                           done answer);
   void enqueue(application_request request);
   // These two run on the strand.
   void begin_change(const application_request& request);
-  void roll_out(const std::string& application, replication::serial change, done answer);
+  void roll_out(const std::string& application, replication::serial serial, done answer);
 
   /// Wraps `answer`, so that the command is recorded in the `audit_trail` unless it is refused.
-  [[nodiscard]] done recording(audit_record record, done answer) const;
-  void command_server(const std::string& id, node_protocol::command command, admin_failure if_refused,
+  [[nodiscard]] done with_audit(audit_record record, done answer) const;
+  void command_server(const std::string& id, node_protocol::command command, admin_failure failure_if_refused,
                       done answer) const;
   void command_node(const std::string& name, node_protocol::command command, done answer) const;
   void inspect(const process_name& process, node_protocol::inspection request,

@@ -13,7 +13,7 @@ tl::unexpected<admin_error> refuse_access(const session::access_denied& denied) 
   return refuse(denied.as_error(), admin_failure::locked, denied.holder);
 }
 
-tl::unexpected<admin_error> refuse_for(const std::string& application, const error& cause) {
+tl::unexpected<admin_error> refuse_application(const std::string& application, const error& cause) {
   return cause.code == errc::not_found ? refuse(cause, admin_failure::application_unknown, application) : refuse(cause);
 }
 
@@ -22,8 +22,8 @@ std::shared_ptr<const T> share(T value) {
   return std::make_shared<const T>(std::move(value));
 }
 
-result<const catalog::application*> find_application(const published_state& at, const std::string& name) {
-  if (const auto* application = at.view.state.find_application(name)) return application;
+result<const catalog::application*> find_application(const published_state& state, const std::string& name) {
+  if (const auto* application = state.view.state.find_application(name)) return application;
   return fail(errc::not_found, "no application is named `{}'", name);
 }
 
@@ -31,12 +31,12 @@ result<const catalog::application*> find_application(const published_state& at, 
 /// `icepatch` attribute that expands to an empty string turns distribution off.
 bool has_distribution(const IceGrid::ApplicationDescriptor& application) {
   if (application.distrib.icepatch.empty()) return false;
-  descriptor::expansion_state ignored;
-  return !descriptor::expand_distribution({application, ignored}, application.distrib).icepatch.empty();
+  descriptor::expansion_state expansion;
+  return !descriptor::expand_distribution({application, expansion}, application.distrib).icepatch.empty();
 }
 
-admin_result<void> patch(const std::string& application, bool application_has_files,
-                         const IceGrid::ServerDescriptor& server) {
+admin_result<void> check_no_distribution(const std::string& application, bool application_has_files,
+                                         const IceGrid::ServerDescriptor& server) {
   if (server.distrib.icepatch.empty() && !(application_has_files && server.applicationDistrib)) return {};
   return refuse({errc::unsupported, fmt::format("server `{}' of application `{}' has a distribution, but files are not "
                                                 "distributed (IcePatch2): install them on the node by other means",
@@ -66,24 +66,24 @@ void administration::finish_update(const requester& caller, done answer) {
 
 // --- Changes ---
 
-catalog::edit_stamp administration::edited_now(const requester& caller) const {
+catalog::edit_stamp administration::make_edit_stamp(const requester& caller) const {
   return {ports_.wall_clock_ms(), caller.user};
 }
 
 void administration::add_application(const requester& caller, IceGrid::ApplicationDescriptor application, done answer) {
-  const catalog::add_application change{ports_.make_uuid(), edited_now(caller), share(std::move(application))};
+  const catalog::add_application change{ports_.make_uuid(), make_edit_stamp(caller), share(std::move(application))};
   change_application(caller, change.descriptor->name, change, restarts::allowed, std::move(answer));
 }
 
 void administration::sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
                                       restarts policy, done answer) {
-  const catalog::sync_application change{edited_now(caller), share(std::move(application))};
+  const catalog::sync_application change{make_edit_stamp(caller), share(std::move(application))};
   change_application(caller, change.descriptor->name, change, policy, std::move(answer));
 }
 
 void administration::update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,
                                         restarts policy, done answer) {
-  const catalog::update_application change{edited_now(caller), share(std::move(update))};
+  const catalog::update_application change{make_edit_stamp(caller), share(std::move(update))};
   change_application(caller, change.update->name, change, policy, std::move(answer));
 }
 
@@ -94,22 +94,23 @@ void administration::remove_application(const requester& caller, const std::stri
 void administration::instantiate_server(const requester& caller, const std::string& application,
                                         const std::string& node, IceGrid::ServerInstanceDescriptor instance,
                                         done answer) {
-  auto make_change = [edited = edited_now(caller), application, node,
-                      instance = std::move(instance)](const published_state& at) -> result<catalog::change> {
-    const auto found = find_application(at, application);
+  auto make_change = [stamp = make_edit_stamp(caller), application, node,
+                      instance = std::move(instance)](const published_state& state) -> result<catalog::change> {
+    const auto found = find_application(state, application);
     if (!found) return fail(found.error());
     auto update = descriptor::make_instance_update((*found)->info->descriptor, node, instance);
     if (!update) return fail(update.error());
-    return catalog::update_application{edited, share(*std::move(update))};
+    return catalog::update_application{stamp, share(*std::move(update))};
   };
   enqueue({caller, application, change_queue::kind::reads_state, std::move(make_change), std::move(answer)});
 }
 
 void administration::change_application(const requester& caller, const std::string& name, catalog::change change,
                                         restarts policy, done answer) {
-  auto make_change = [name, change = std::move(change), policy](const published_state& at) -> result<catalog::change> {
+  auto make_change = [name, change = std::move(change),
+                      policy](const published_state& state) -> result<catalog::change> {
     if (policy == restarts::allowed) return change;
-    return check_no_restart(at, name, change).map([&] { return change; });
+    return check_no_restart(state, name, change).map([&] { return change; });
   };
   const auto kind = policy == restarts::allowed ? change_queue::kind::independent : change_queue::kind::reads_state;
   enqueue({caller, name, kind, std::move(make_change), std::move(answer)});
@@ -117,14 +118,15 @@ void administration::change_application(const requester& caller, const std::stri
 
 void administration::enqueue(application_request request) {
   if (const auto allowed = may_change(); !allowed) return request.answer(refuse(allowed.error()));
-  const auto shared = share(std::move(request));
-  auto push = [self = shared_from_this(), shared] {
+  const auto shared_request = share(std::move(request));
+  auto push = [self = shared_from_this(), shared_request] {
     // This object owns the queue, so a queued task must not own this object: that would be a reference cycle.
-    const auto queued = self->queue_.push(shared->kind, [&owner = *self, shared] { owner.begin_change(*shared); });
-    if (!queued) shared->answer(refuse(queued.error()));
+    const auto queued = self->queue_.push(shared_request->kind,
+                                          [&owner = *self, shared_request] { owner.begin_change(*shared_request); });
+    if (!queued) shared_request->answer(refuse(queued.error()));
   };
-  auto deny = [shared](const session::access_denied& why) { shared->answer(refuse_access(why)); };
-  ports_.service.sessions().when_not_locked(shared->caller.id, std::move(push), std::move(deny));
+  auto deny = [shared_request](const session::access_denied& denial) { shared_request->answer(refuse_access(denial)); };
+  ports_.service.sessions().when_not_locked(shared_request->caller.id, std::move(push), std::move(deny));
 }
 
 void administration::begin_change(const application_request& request) {
@@ -133,19 +135,19 @@ void administration::begin_change(const application_request& request) {
     request.answer(refuse_access(allowed.error()));
     return queue_.finish();
   }
-  auto decided = [self = shared_from_this(), name = request.application,
-                  answer = request.answer](const result<replication::serial>& outcome) {
-    outcome ? self->roll_out(name, *outcome, answer) : answer(refuse_for(name, outcome.error()));
+  auto on_decided = [self = shared_from_this(), name = request.application,
+                     answer = request.answer](const result<replication::serial>& outcome) {
+    outcome ? self->roll_out(name, *outcome, answer) : answer(refuse_application(name, outcome.error()));
     self->queue_.finish();
   };
   auto change = request.make_change(*ports_.service.current());
-  if (!change) return decided(fail(change.error()));
-  propose(request.caller, *std::move(change), std::move(decided));
+  if (!change) return on_decided(fail(change.error()));
+  propose(request.caller, *std::move(change), std::move(on_decided));
 }
 
-void administration::roll_out(const std::string& application, replication::serial change, done answer) {
-  const auto at = ports_.service.current();
-  if (const auto* stored = at->view.state.find_application(application)) {
+void administration::roll_out(const std::string& application, replication::serial serial, done answer) {
+  const auto state = ports_.service.current();
+  if (const auto* stored = state->view.state.find_application(application)) {
     for (const auto& warning : stored->contents->warnings) {
       ports_.log.write(
           event{severity::warning, "application_warning"}.with("application", application).with("message", warning));
@@ -169,16 +171,16 @@ void administration::roll_out(const std::string& application, replication::seria
     }
     answer(refuse({errc::conflict, std::move(reason)}));
   };
-  ports_.service.nodes().await_applied(change, std::move(on_applied));
+  ports_.service.nodes().await_applied(serial, std::move(on_applied));
 }
 
 // --- Requests that change nothing ---
 
 admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> administration::application_info(
     const std::string& name) const {
-  const auto at = ports_.service.current();
-  const auto application = find_application(*at, name);
-  if (!application) return refuse_for(name, application.error());
+  const auto state = ports_.service.current();
+  const auto application = find_application(*state, name);
+  if (!application) return refuse_application(name, application.error());
   return (*application)->info;
 }
 
@@ -187,18 +189,19 @@ admin_result<IceGrid::ApplicationDescriptor> administration::default_templates()
     return refuse(
         {errc::not_found, "no default templates configured: set IceGrid.Registry.DefaultTemplates to their file"});
   }
-  auto read = ports_.read_templates(settings_.default_templates);
-  if (!read) return refuse({read.error().code, "IceGrid.Registry.DefaultTemplates: " + read.error().message});
-  return *std::move(read);
+  auto templates = ports_.read_templates(settings_.default_templates);
+  if (!templates)
+    return refuse({templates.error().code, "IceGrid.Registry.DefaultTemplates: " + templates.error().message});
+  return *std::move(templates);
 }
 
 admin_result<void> administration::patch_application(const std::string& name) const {
-  const auto at = ports_.service.current();
-  const auto application = find_application(*at, name);
-  if (!application) return refuse_for(name, application.error());
+  const auto state = ports_.service.current();
+  const auto application = find_application(*state, name);
+  if (!application) return refuse_application(name, application.error());
   const bool has_files = has_distribution((*application)->info->descriptor);
   for (const auto& entry : (*application)->contents->servers) {
-    if (auto patched = patch(name, has_files, *entry.server); !patched) return patched;
+    if (auto checked = check_no_distribution(name, has_files, *entry.server); !checked) return checked;
   }
   return {};
 }
@@ -209,7 +212,7 @@ admin_result<void> administration::patch_server(const std::string& id) const {
   const auto application = application_info(server->application);
   // The application may have been removed since the call of `server_info`.
   if (!application) return refuse(application.error().cause, admin_failure::server_unknown, id);
-  return patch(server->application, has_distribution((*application)->descriptor), *server->descriptor);
+  return check_no_distribution(server->application, has_distribution((*application)->descriptor), *server->descriptor);
 }
 
 }  // namespace muster::registry

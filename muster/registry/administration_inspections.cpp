@@ -9,11 +9,11 @@ namespace muster::registry {
 namespace {
 
 /// Checks the type of the answer, because a peer could send any type.
-template <typename Finding>
-admin_answer<node_protocol::inspection_result> expecting(admin_answer<Finding> answer) {
+template <typename Reply>
+admin_answer<node_protocol::inspection_result> with_type_check(admin_answer<Reply> answer) {
   return [answer = std::move(answer)](const admin_result<node_protocol::inspection_result>& outcome) {
     if (!outcome) return answer(tl::unexpected{outcome.error()});
-    if (const auto* found = std::get_if<Finding>(&*outcome)) return answer(*found);
+    if (const auto* reply = std::get_if<Reply>(&*outcome)) return answer(*reply);
     answer(refuse({errc::corrupt, "the answer does not match the request"}, admin_failure::not_inspected));
   };
 }
@@ -30,23 +30,24 @@ bool changes_process(const node_protocol::facet_call& call) {
 void administration::call_facet(const requester& caller, const process_name& process, node_protocol::facet_call call,
                                 admin_answer<node_protocol::facet_reply> answer) const {
   if (changes_process(call)) {
-    auto record = recording({.caller = caller,
-                             .action = "call_facet",
-                             .subject = process.name,
-                             .detail = call.facet + "." + call.operation},
-                            [](const admin_result<void>&) {});
-    answer = [&strand = ports_.service.sessions().strand(), record = std::move(record),
-              reply = std::move(answer)](const admin_result<node_protocol::facet_reply>& outcome) {
-      if (!outcome || outcome->is_ok) strand.post([record, ended = outcome.map([](const auto&) {})] { record(ended); });
-      reply(outcome);
+    auto write_audit = with_audit({.caller = caller,
+                                   .action = "call_facet",
+                                   .subject = process.name,
+                                   .detail = call.facet + "." + call.operation},
+                                  [](const admin_result<void>&) {});
+    answer = [&strand = ports_.service.sessions().strand(), write_audit = std::move(write_audit),
+              inner_answer = std::move(answer)](const admin_result<node_protocol::facet_reply>& outcome) {
+      if (!outcome || outcome->is_ok)
+        strand.post([write_audit, audit_outcome = outcome.map([](const auto&) {})] { write_audit(audit_outcome); });
+      inner_answer(outcome);
     };
   }
-  inspect(process, std::move(call), expecting(std::move(answer)));
+  inspect(process, std::move(call), with_type_check(std::move(answer)));
 }
 
 void administration::read_file(const process_name& process, node_protocol::file_read request,
                                admin_answer<node_protocol::file_chunk> answer) const {
-  inspect(process, std::move(request), expecting(std::move(answer)));
+  inspect(process, std::move(request), with_type_check(std::move(answer)));
 }
 
 void administration::inspect(const process_name& process, node_protocol::inspection request,

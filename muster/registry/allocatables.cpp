@@ -20,25 +20,25 @@ availability availability_of(const locator::node_activity* node) {
   return node->presence == locator::node_presence::awaited ? availability::awaited : availability::ready;
 }
 
-availability availability_of(const descriptor::server_entry& server, const locator::activity& running) {
-  if (!server.problem.empty() || is_disabled(running.servers.find(server.id))) return availability::disabled;
-  return availability_of(running.nodes.find(server.node));
+availability availability_of(const descriptor::server_entry& server, const locator::activity& activity) {
+  if (!server.problem.empty() || is_disabled(activity.servers.find(server.id))) return availability::disabled;
+  return availability_of(activity.nodes.find(server.node));
 }
 
 }  // namespace
 
-session::offer offer_of(const locator::view& at) {
+session::offer offer_of(const locator::view& view) {
   std::map<std::string_view, std::vector<session::offered_object>> by_server;
-  for (const auto& application : at.state.applications()) {
+  for (const auto& application : view.state.applications()) {
     for (const auto& adapter : application.contents->adapters) {
       for (const auto& object : adapter.allocatables) by_server[adapter.server].push_back({object.id, object.type});
     }
   }
   session::offer servers;
   for (auto& [id, objects] : by_server) {
-    const auto& entry = at.state.find_server(id)->entry;
+    const auto& entry = view.state.find_server(id)->entry;
     const bool is_exclusive = entry.server->allocatable || descriptor::has_session_activation(entry);
-    servers.push_back({entry.id, is_exclusive, availability_of(entry, at.running), std::move(objects)});
+    servers.push_back({entry.id, is_exclusive, availability_of(entry, view.running), std::move(objects)});
   }
   return servers;
 }
@@ -46,12 +46,14 @@ session::offer offer_of(const locator::view& at) {
 bool have_same_offer(const locator::view& left, const locator::view& right) {
   if (!left.state.applications().is_same_as(right.state.applications())) return false;
   bool is_same = true;
-  observation::for_each_difference(left.running.servers, right.running.servers, [&](const auto* was, const auto* is) {
-    if (is_disabled(was) != is_disabled(is)) is_same = false;
-  });
-  observation::for_each_difference(left.running.nodes, right.running.nodes, [&](const auto* was, const auto* is) {
-    if (availability_of(was) != availability_of(is)) is_same = false;
-  });
+  observation::for_each_difference(left.running.servers, right.running.servers,
+                                   [&](const auto* old_server, const auto* new_server) {
+                                     if (is_disabled(old_server) != is_disabled(new_server)) is_same = false;
+                                   });
+  observation::for_each_difference(left.running.nodes, right.running.nodes,
+                                   [&](const auto* old_node, const auto* new_node) {
+                                     if (availability_of(old_node) != availability_of(new_node)) is_same = false;
+                                   });
   return is_same;
 }
 

@@ -9,7 +9,7 @@
 namespace muster::registry {
 
 /// The allocatable objects of all applications, with the state of their servers.
-[[nodiscard]] session::offer offer_of(const locator::view& at);
+[[nodiscard]] session::offer offer_of(const locator::view& view);
 
 /// True only if `offer_of` gives the same result for both views. It costs O(log n) for each difference between them.
 [[nodiscard]] bool have_same_offer(const locator::view& left, const locator::view& right);

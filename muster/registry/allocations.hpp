@@ -33,11 +33,12 @@ class allocations {
   using allocate_done = std::function<void(const result<bytes>& proxy)>;
   using release_done = std::function<void(const result<void>&)>;
 
-  allocations(ports used, std::uint64_t seed) : ports_{used}, table_{seed}, last_number_{seed / 2} {}
+  allocations(ports dependencies, std::uint64_t seed)
+      : ports_{dependencies}, table_{seed}, last_allocation_{seed / 2} {}
 
   /// Waits for a free object, without a time limit if `timeout` is negative. If the object's server has
   /// `activation="session"`, `done` runs after the server has started or has failed to start. Any thread may call it.
-  void allocate(session::session_id asker, session::allocation_target target, duration timeout, allocate_done done);
+  void allocate(session::session_id caller, session::allocation_target target, duration timeout, allocate_done done);
   /// If this frees a server with `activation="session"`, `done` runs after the server has stopped. Any thread may call
   /// it.
   void release(session::session_id holder, Ice::Identity id, release_done done);
@@ -65,8 +66,8 @@ class allocations {
   void refresh();
   [[nodiscard]] result<void> admit(session::session_id id);
   void perform_effects();
-  void start_server(session::session_id asker, const Ice::Identity& id, allocate_done done);
-  [[nodiscard]] result<bytes> finish_start(session::session_id asker, const Ice::Identity& id,
+  void start_server(session::session_id caller, const Ice::Identity& id, allocate_done done);
+  [[nodiscard]] result<bytes> finish_start(session::session_id caller, const Ice::Identity& id,
                                            const deployment::request_outcome& outcome);
   [[nodiscard]] bytes proxy_of(const Ice::Identity& id) const;
   void release_now(session::session_id holder, const Ice::Identity& id, const release_done& done);
@@ -74,12 +75,12 @@ class allocations {
   const ports ports_;
   session::allocation_table table_;
   /// The registry state from which `table_` got its allocatable objects; null until a session allocates.
-  std::shared_ptr<const published_state> offered_;
+  std::shared_ptr<const published_state> offered_state_;
   std::map<session::session_id, client> clients_;
   std::map<session::allocation_ticket, allocate_done> requests_;
   /// The number of the last allocation. It starts at a random value, so that a node can distinguish this master's
   /// allocations from those of the previous master.
-  std::uint64_t last_number_;
+  std::uint64_t last_allocation_;
 };
 
 }  // namespace muster::registry

@@ -5,9 +5,9 @@
 namespace muster::registry {
 
 void application_problems::log_new(const catalog::state& current, event_log& log) {
-  if (seen_.is_same_as(current.applications())) return;
+  if (last_applications_.is_same_as(current.applications())) return;
   for (const auto& application : current.applications()) {
-    const auto* before = seen_.find(application.id());
+    const auto* before = last_applications_.find(application.id());
     for (const auto& problem : application.contents->problems) {
       if (before != nullptr && std::ranges::count(before->contents->problems, problem) != 0) continue;
       log.write(event{severity::warning, "application_invalid"}
@@ -15,7 +15,7 @@ void application_problems::log_new(const catalog::state& current, event_log& log
                     .with("message", problem));
     }
   }
-  seen_ = current.applications();
+  last_applications_ = current.applications();
 }
 
 }  // namespace muster::registry

@@ -14,7 +14,7 @@ class application_problems {
   void log_new(const catalog::state& current, event_log& log);
 
  private:
-  catalog::application_map seen_;
+  catalog::application_map last_applications_;
 };
 
 }  // namespace muster::registry

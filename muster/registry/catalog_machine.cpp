@@ -21,7 +21,7 @@ constexpr std::size_t updated_application_bytes_max = std::size_t{32} << 20U;
 
 class row_chunks final : public replication::snapshot_source {
  public:
-  explicit row_chunks(catalog::state from) : rows_{std::move(from)}, next_{rows_.next()} {}
+  explicit row_chunks(catalog::state state) : rows_{std::move(state)}, next_{rows_.next()} {}
 
   std::optional<bytes> next_chunk(std::size_t bytes_max) override {
     if (!next_) return std::nullopt;
@@ -61,20 +61,20 @@ class state_builder final : public replication::snapshot_sink {
   }
 
   result<void> finish() override {
-    auto built = loader_.finish();
-    if (!built) return fail(std::move(built).error());
-    built_ = std::move(*built);
+    auto state = loader_.finish();
+    if (!state) return fail(std::move(state).error());
+    state_ = std::move(*state);
     return {};
   }
 
   [[nodiscard]] catalog::state take() && {
-    MUSTER_INVARIANT(built_.has_value(), "install() comes after the sink's finish()");
-    return std::move(*built_);
+    MUSTER_INVARIANT(state_.has_value(), "install() comes after the sink's finish()");
+    return std::move(*state_);
   }
 
  private:
   catalog::loader loader_;
-  std::optional<catalog::state> built_;
+  std::optional<catalog::state> state_;
 };
 
 }  // namespace
@@ -84,9 +84,9 @@ result<void> catalog_machine::load_row(std::uint8_t table, std::uint64_t key, by
 }
 
 result<void> catalog_machine::finish_load() {
-  auto loaded = loader_.finish();
-  if (!loaded) return fail(std::move(loaded).error());
-  make_published(std::move(*loaded));
+  auto state = loader_.finish();
+  if (!state) return fail(std::move(state).error());
+  replace_state(std::move(*state));
   return {};
 }
 
@@ -108,9 +108,9 @@ result<void> catalog_machine::stage_proposal(replication::serial number, bytes& 
   if (const auto* update = std::get_if<catalog::update_application>(&*decoded)) {
     // Send slaves the whole updated descriptor instead of the update, because a slave that runs an earlier version of
     // Muster would merge the update by other rules.
-    auto whole = catalog::as_sync(staged_, *update, catalog::change_origin::proposal);
-    if (!whole) return fail(whole.error());
-    *decoded = std::move(*whole);
+    auto sync_change = catalog::as_sync(staged_, *update, catalog::change_origin::proposal);
+    if (!sync_change) return fail(sync_change.error());
+    *decoded = std::move(*sync_change);
     change = catalog::encode(*decoded);
     if (change.size() > updated_application_bytes_max) {
       return fail(errc::invalid_argument, "the updated application would have {} bytes; the limit is {}", change.size(),
@@ -150,11 +150,11 @@ std::unique_ptr<replication::snapshot_sink> catalog_machine::begin_install() {
 void catalog_machine::install(std::unique_ptr<replication::snapshot_sink> sink) {
   auto* builder = dynamic_cast<state_builder*>(sink.get());
   MUSTER_INVARIANT(builder != nullptr, "install() takes only sinks from begin_install()");
-  make_published(std::move(*builder).take());
+  replace_state(std::move(*builder).take());
 }
 
-void catalog_machine::make_published(catalog::state next) {
-  published_ = std::move(next);
+void catalog_machine::replace_state(catalog::state state) {
+  published_ = std::move(state);
   discard();
   if (on_published_) on_published_(published_);
 }

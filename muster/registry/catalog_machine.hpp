@@ -24,7 +24,7 @@ class catalog_machine final : public replication::state_machine {
 
   /// Sets whether the state after each change of a batch is kept for `steps`. Keeping them has a cost: a change cannot
   /// modify the previous state in place.
-  void keep_steps(bool is_wanted) noexcept { keeps_steps_ = is_wanted; }
+  void keep_steps(bool is_enabled) noexcept { keeps_steps_ = is_enabled; }
   /// For the observer: the kept states of the batch that is being published, the oldest first.
   [[nodiscard]] const std::vector<catalog::state>& steps() const noexcept { return steps_; }
 
@@ -49,7 +49,7 @@ class catalog_machine final : public replication::state_machine {
 
  private:
   void finish_step(std::vector<replication::row_write>& rows);
-  void make_published(catalog::state next);
+  void replace_state(catalog::state state);
 
   catalog::loader loader_;
   catalog::state published_;

@@ -21,20 +21,20 @@ class change_queue {
   static constexpr std::size_t waiting_max = 1000;
 
   /// Calls `start` now or later. `limit_exceeded` if too many changes wait.
-  [[nodiscard]] result<void> push(kind of_change, task start);
+  [[nodiscard]] result<void> push(kind change_kind, task start);
   /// Call it once for each started change, when the change is published or refused. `start` itself may call it.
   void finish();
 
  private:
-  struct waiting {
-    kind of_change{};
+  struct waiting_change {
+    kind change_kind{};
     task start;
   };
 
   void start_next();
 
-  std::deque<waiting> waiting_;
-  std::size_t undecided_{0};
+  std::deque<waiting_change> waiting_;
+  std::size_t running_count_{0};
   bool is_starting_{false};
 };
 

@@ -22,9 +22,9 @@ TEST(change_queue, starts_a_change_that_reads_the_state_only_after_earlier_chang
 
 TEST(change_queue, is_bounded_and_continues_after_changes_that_are_refused_immediately) {
   change_queue queue;
-  std::size_t refused = 0;
+  std::size_t refused_count = 0;
   const auto refuse_immediately = [&] {
-    ++refused;
+    ++refused_count;
     queue.finish();
   };
   ASSERT_TRUE(queue.push(change_queue::kind::independent, [] {}));
@@ -33,7 +33,7 @@ TEST(change_queue, is_bounded_and_continues_after_changes_that_are_refused_immed
   }
   EXPECT_FALSE(queue.push(change_queue::kind::reads_state, refuse_immediately));
   queue.finish();
-  EXPECT_EQ(refused, change_queue::waiting_max);
+  EXPECT_EQ(refused_count, change_queue::waiting_max);
 }
 
 }  // namespace

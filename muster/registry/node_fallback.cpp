@@ -10,37 +10,37 @@ namespace {
 
 struct node_search {
   node_protocol::command registration;
-  std::set<std::string> unasked;
+  std::set<std::string> remaining_nodes;
   registration_outcome refusal;
   registration_done done;
 };
 
-std::set<std::string> nodes_that_may_be_ahead(const deployment::grid_state& reported) {
+std::set<std::string> nodes_that_may_be_ahead(const deployment::grid_state& grid) {
   std::set<std::string> names;
-  for (const auto& server : reported.leaving_servers) names.insert(server.node);
-  for (const auto& server : reported.servers) {
+  for (const auto& server : grid.leaving_servers) names.insert(server.node);
+  for (const auto& server : grid.servers) {
     if (server.status.state == node_protocol::server_state::activating) names.insert(server.node);
   }
   std::erase_if(names, [&](const std::string& name) {
-    const auto* condition = reported.activity.nodes.find(name);
-    return condition == nullptr || condition->presence != locator::node_presence::responsive;
+    const auto* node = grid.activity.nodes.find(name);
+    return node == nullptr || node->presence != locator::node_presence::responsive;
   });
   return names;
 }
 
 void ask_next_node(node_registry& nodes, const std::shared_ptr<node_search>& search) {
-  if (search->unasked.empty()) return search->done(search->refusal);
-  const std::string next = *search->unasked.begin();
-  search->unasked.erase(next);
-  nodes.send(next, search->registration, [&nodes, search](const deployment::request_outcome& outcome) {
+  if (search->remaining_nodes.empty()) return search->done(search->refusal);
+  const std::string node = *search->remaining_nodes.begin();
+  search->remaining_nodes.erase(node);
+  nodes.send(node, search->registration, [&nodes, search](const deployment::request_outcome& outcome) {
     if (outcome) return search->done({});
-    if (outcome.error().origin == deployment::failure_origin::replica) search->unasked.clear();
+    if (outcome.error().origin == deployment::failure_origin::replica) search->remaining_nodes.clear();
     ask_next_node(nodes, search);
   });
 }
 
-registration_done or_search(node_protocol::command registration, const publisher& states, node_registry& nodes,
-                            registration_done done) {
+registration_done with_node_search(node_protocol::command registration, const publisher& states, node_registry& nodes,
+                                   registration_done done) {
   return [registration = std::move(registration), &states, &nodes,
           done = std::move(done)](const registration_outcome& outcome) {
     if (outcome) return done(outcome);
@@ -54,17 +54,17 @@ registration_done or_search(node_protocol::command registration, const publisher
 registration_done with_node_fallback(const adapter_registration& registration, const publisher& states,
                                      node_registry& nodes, registration_done done) {
   // A null proxy unregisters the adapter. Such a request is not passed to the nodes: it may come from an earlier
-  // process of the server, and must not remove the endpoints of the present process.
+  // process of the server, and must not remove the endpoints of the current process.
   if (registration.proxy.is_null()) return done;
-  return or_search(node_protocol::register_adapter{"", registration.adapter_id, registration.proxy}, states, nodes,
-                   std::move(done));
+  return with_node_search(node_protocol::register_adapter{"", registration.adapter_id, registration.proxy}, states,
+                          nodes, std::move(done));
 }
 
 registration_done with_node_fallback(const process_registration& registration, const publisher& states,
                                      node_registry& nodes, registration_done done) {
   if (registration.process.is_null()) return done;
-  return or_search(node_protocol::register_process{registration.server_id, registration.process}, states, nodes,
-                   std::move(done));
+  return with_node_search(node_protocol::register_process{registration.server_id, registration.process}, states, nodes,
+                          std::move(done));
 }
 
 }  // namespace muster::registry

@@ -12,16 +12,16 @@ deployment::replica_state to_replica_state(const published_state& state, const r
       .contents = state.view.state, .is_serving = state.is_serving, .accepts_changes = state.accepts_changes};
   replica.status.is_master = state.role == replication::role::master && !state.master_name.empty();
   replica.status.log_position = {history.database, history.terms.current().number, history.last.value()};
-  for (const auto& active : state.replicas->replicas) {
-    replica.status.replicas.push_back({active.objects.name, active.objects.internal});
+  for (const auto& endpoints : state.replicas->replicas) {
+    replica.status.replicas.push_back({endpoints.objects.name, endpoints.objects.internal});
   }
   return replica;
 }
 
 template <typename Callbacks, typename Outcome>
-void call_back(Callbacks& callbacks, deployment::ticket caller, Outcome outcome) {
-  const auto done = std::move(callbacks.at(caller.value()));
-  callbacks.erase(caller.value());
+void run_callback(Callbacks& callbacks, deployment::ticket ticket, Outcome outcome) {
+  const auto done = std::move(callbacks.at(ticket.value()));
+  callbacks.erase(ticket.value());
   done(std::move(outcome));
 }
 
@@ -53,20 +53,20 @@ void node_registry::handle_closed(node_protocol::link_id link) {
 
 template <typename Start>
 void node_registry::post_request(request_done done, Start start) {
-  auto shared = std::make_shared<request_done>(std::move(done));
-  auto posted = strand_.try_post([this, shared, start = std::move(start)]() mutable {
-    requests_.emplace(++last_ticket_, std::move(*shared));
+  auto shared_done = std::make_shared<request_done>(std::move(done));
+  auto posted = strand_.try_post([this, shared_done, start = std::move(start)]() mutable {
+    requests_.emplace(++last_ticket_, std::move(*shared_done));
     start(deployment::ticket{last_ticket_});
   });
   if (posted) return;
-  (*shared)(
+  (*shared_done)(
       tl::unexpected{deployment::request_failure{deployment::failure_origin::replica, std::move(posted).error()}});
 }
 
 void node_registry::send(std::string node, node_protocol::command command, request_done done) {
   post_request(std::move(done),
-               [this, node = std::move(node), command = std::move(command)](deployment::ticket caller) mutable {
-                 tracker_->handle_request(caller, node, std::move(command), strand_.now());
+               [this, node = std::move(node), command = std::move(command)](deployment::ticket ticket) mutable {
+                 tracker_->handle_request(ticket, node, std::move(command), strand_.now());
                });
 }
 
@@ -76,10 +76,10 @@ void node_registry::set_owner(std::string server, descriptor::server_owner owner
   });
 }
 
-void node_registry::await_active(std::string id, locator::activation_candidates demand, request_done done) {
+void node_registry::await_active(std::string id, locator::activation_candidates candidates, request_done done) {
   post_request(std::move(done),
-               [this, id = std::move(id), demand = std::move(demand)](deployment::ticket caller) mutable {
-                 tracker_->handle_locate(caller, id, std::move(demand), strand_.now());
+               [this, id = std::move(id), candidates = std::move(candidates)](deployment::ticket ticket) mutable {
+                 tracker_->handle_locate(ticket, id, std::move(candidates), strand_.now());
                });
 }
 
@@ -90,20 +90,20 @@ void node_registry::activate(std::vector<std::string> adapters) {
   });
 }
 
-void node_registry::await_applied(replication::serial change, rollout_done done) {
-  auto shared = std::make_shared<rollout_done>(std::move(done));
-  const bool posted = strand_.post([this, change, shared] {
-    rollouts_.emplace(++last_ticket_, std::move(*shared));
-    tracker_->handle_await_applied(deployment::ticket{last_ticket_}, change.value(), strand_.now());
+void node_registry::await_applied(replication::serial serial, rollout_done done) {
+  auto shared_done = std::make_shared<rollout_done>(std::move(done));
+  const bool posted = strand_.post([this, serial, shared_done] {
+    rollouts_.emplace(++last_ticket_, std::move(*shared_done));
+    tracker_->handle_await_applied(deployment::ticket{last_ticket_}, serial.value(), strand_.now());
   });
-  if (!posted) (*shared)({});
+  if (!posted) (*shared_done)({});
 }
 
 // --- The strand ---
 
 void node_registry::turn(const std::shared_ptr<const published_state>& state, const replication::history& history) {
-  if (state != noted_) {
-    noted_ = state;
+  if (state != last_state_) {
+    last_state_ = state;
     tracker_->handle_replica(to_replica_state(*state, history), strand_.now());
   }
   perform(tracker_->poll_ready(strand_.now()));
@@ -117,16 +117,16 @@ void node_registry::close() {
 }
 
 void node_registry::perform(deployment::ready effects) {
-  measure(effects);
+  update_metrics(effects);
   if (effects.grid_state) publish_(*effects.grid_state);
   for (const auto& message : effects.messages) transport_->send(message.link, message.content);
   for (const auto link : effects.links_to_close) transport_->close(link);
   for (const auto& line : effects.events) log_.write(line);
-  for (auto& [caller, outcome] : effects.answers) call_back(requests_, caller, std::move(outcome));
-  for (auto& [caller, outcome] : effects.rollouts) call_back(rollouts_, caller, std::move(outcome));
+  for (auto& [ticket, outcome] : effects.answers) run_callback(requests_, ticket, std::move(outcome));
+  for (auto& [ticket, outcome] : effects.rollouts) run_callback(rollouts_, ticket, std::move(outcome));
 }
 
-void node_registry::measure(const deployment::ready& effects) {
+void node_registry::update_metrics(const deployment::ready& effects) {
   if (effects.grid_state) {
     metrics_.active_nodes.set_count(effects.grid_state->nodes.size());
     metrics_.active_adapters.set_count(effects.grid_state->activity.adapters.size());

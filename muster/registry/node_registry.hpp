@@ -60,15 +60,15 @@ class node_registry {
   /// `server_plan` before any later command.
   void set_owner(std::string server, descriptor::server_owner owner);
 
-  /// Waits until the nodes that a change concerns have carried it out. `change` is the serial from `service::propose`.
-  void await_applied(replication::serial change, rollout_done done);
+  /// Waits until the nodes that a change concerns have carried it out. `serial` comes from `service::propose`.
+  void await_applied(replication::serial serial, rollout_done done);
 
   /// Activates these adapters, unless their activation is already in progress. Failures are logged.
   void activate(std::vector<std::string> adapters);
-  /// Activates adapters from `demand`, and waits until one is active or none is left to try. `id` is the adapter or
-  /// replica group that a client wants to locate. The call fails only if this replica is stopping or has too many
+  /// Activates adapters from `candidates`, and waits until one is active or none is left to try. `id` is the adapter
+  /// or replica group that a client wants to locate. The call fails only if this replica is stopping or has too many
   /// requests (`failure_origin::replica`).
-  void await_active(std::string id, locator::activation_candidates demand, request_done done);
+  void await_active(std::string id, locator::activation_candidates candidates, request_done done);
 
   // `registry::service` calls these on the strand.
   /// Passes the replica's state to the `node_tracker`. Then sends the messages and runs the callbacks that have become
@@ -77,7 +77,7 @@ class node_registry {
   [[nodiscard]] instant next_deadline() const noexcept;
   /// While this is on, the state of the nodes is published after each message from a node, not just once per `turn`. So
   /// observers miss no intermediate state.
-  void publish_steps(bool is_wanted) noexcept { publishes_steps_ = is_wanted; }
+  void publish_steps(bool is_enabled) noexcept { publishes_steps_ = is_enabled; }
   /// Ends all sessions, refuses new ones, and answers all waiting callers.
   void close();
 
@@ -85,7 +85,7 @@ class node_registry {
   template <typename Start>
   void post_request(request_done done, Start start);
   void perform(deployment::ready effects);
-  void measure(const deployment::ready& effects);
+  void update_metrics(const deployment::ready& effects);
 
   executor& strand_;
   event_log& log_;
@@ -94,7 +94,7 @@ class node_registry {
   node_transport* transport_{nullptr};
 
   std::unique_ptr<deployment::node_tracker> tracker_;
-  std::shared_ptr<const published_state> noted_;                     ///< the state that the tracker knows
+  std::shared_ptr<const published_state> last_state_;                ///< the state that the tracker knows
   boost::unordered_flat_map<std::uint64_t, request_done> requests_;  ///< by ticket
   boost::unordered_flat_map<std::uint64_t, rollout_done> rollouts_;  ///< by ticket
   std::uint64_t last_ticket_{0};

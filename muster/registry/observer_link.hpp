@@ -18,10 +18,10 @@ class observer_link {
   observer_link& operator=(const observer_link&) = delete;
   virtual ~observer_link() = default;
 
-  /// Makes one call for each notification, each after the previous call has returned. Then it calls `finished`, on any
+  /// Makes one call for each notification, each after the previous call has returned. Then it calls `on_done`, on any
   /// thread. The first call that fails or takes too long ends the delivery.
-  virtual void deliver(observation::notification_list notifications, done finished) = 0;
-  /// Abandons the delivery in progress, perhaps without a call of its `finished`.
+  virtual void deliver(observation::notification_list notifications, done on_done) = 0;
+  /// Abandons the delivery in progress, perhaps without a call of its `on_done`.
   virtual void close() = 0;
 };
 

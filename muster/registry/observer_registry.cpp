@@ -4,7 +4,8 @@
 
 namespace muster::registry {
 
-observer_registry::observer_registry(std::size_t queue_max, ports used) : ports_{std::move(used)}, feed_{queue_max} {}
+observer_registry::observer_registry(std::size_t queue_max, ports dependencies)
+    : ports_{std::move(dependencies)}, feed_{queue_max} {}
 
 void observer_registry::set(requester session, links observers, done answer) {
   const auto pending = std::make_shared<request>(request{std::move(session), std::move(observers), std::move(answer)});
@@ -15,7 +16,7 @@ void observer_registry::set(requester session, links observers, done answer) {
 void observer_registry::remove(session::session_id session) {
   const auto found = by_session_.find(session);
   if (found == by_session_.end()) return;
-  for (const auto id : found->second) end(id);
+  for (const auto id : found->second) end_subscription(id);
   by_session_.erase(found);
 }
 
@@ -35,7 +36,7 @@ void observer_registry::turn() {
   for (const auto id : effects.overflowed) {
     drop(id, "it does not keep up, and its queue is full (Muster.Registry.ObserverQueueMax)");
   }
-  for (auto& next : effects.deliveries) deliver(std::move(next));
+  for (auto& delivery : effects.deliveries) deliver(std::move(delivery));
 }
 
 void observer_registry::admit(const request& pending) {
@@ -52,19 +53,19 @@ void observer_registry::admit(const request& pending) {
   pending.answer({});
 }
 
-void observer_registry::deliver(observation::delivery next) {
-  auto finished = [this, id = next.subscription](const result<void>& outcome) {
+void observer_registry::deliver(observation::delivery delivery) {
+  auto on_done = [this, id = delivery.subscription](const result<void>& outcome) {
     ports_.strand.post(
         [this, id, outcome] { outcome ? feed_.handle_delivered(id) : drop(id, outcome.error().message); });
   };
-  observers_.at(next.subscription).link->deliver(std::move(next.notifications), finished);
+  observers_.at(delivery.subscription).link->deliver(std::move(delivery.notifications), on_done);
 }
 
 void observer_registry::drop(observation::subscription_id id, std::string_view reason) {
   const auto found = observers_.find(id);
   if (found == observers_.end()) return;
   const auto dropped = found->second;
-  end(id);
+  end_subscription(id);
   ports_.metrics.observers_dropped.add();
   ports_.log.write(event{severity::warning, "observer_dropped"}
                        .with("topic", observation::to_string(dropped.subject))
@@ -73,7 +74,7 @@ void observer_registry::drop(observation::subscription_id id, std::string_view r
                        .with("message", reason));
 }
 
-void observer_registry::end(observation::subscription_id id) {
+void observer_registry::end_subscription(observation::subscription_id id) {
   const auto found = observers_.find(id);
   if (found == observers_.end()) return;
   found->second.link->close();

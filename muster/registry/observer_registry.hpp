@@ -31,9 +31,9 @@ class observer_registry {
   using links = std::array<std::shared_ptr<observer_link>, observation::topic_count>;
   using done = std::function<void(const result<void>&)>;
 
-  observer_registry(std::size_t queue_max, ports used);
+  observer_registry(std::size_t queue_max, ports dependencies);
 
-  /// Replaces all observers of a session. Each observer first gets the complete present state. `not_found` if the
+  /// Replaces all observers of a session. Each observer first gets the complete current state. `not_found` if the
   /// session has ended.
   void set(requester session, links observers, done answer);
   /// Removes all observers of a session.
@@ -63,9 +63,9 @@ class observer_registry {
   };
 
   void admit(const request& pending);
-  void deliver(observation::delivery next);
+  void deliver(observation::delivery delivery);
   void drop(observation::subscription_id id, std::string_view reason);
-  void end(observation::subscription_id id);
+  void end_subscription(observation::subscription_id id);
 
   ports ports_;
   observation::feed feed_;

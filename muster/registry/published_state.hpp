@@ -44,7 +44,7 @@ struct published_state {
   replication::phase phase{replication::phase::asking};
   replication::term term;
   replication::serial serial;
-  /// A sentence for the operator: what is wrong and what to do. Empty while all is well.
+  /// A message for the operator: what is wrong and what to do. Empty while all is well.
   std::string trouble;
 };
 

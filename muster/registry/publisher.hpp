@@ -19,8 +19,8 @@ class publisher {
  public:
   using observer = std::function<void(const published_state&)>;
 
-  /// `own.objects.name` is this replica's name.
-  publisher(std::string instance_name, replica_endpoints own, const replication_driver& driver, event_log& log);
+  /// `endpoints.objects.name` is this replica's name.
+  publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver, event_log& log);
 
   /// Publishes the first state. Call it once the driver has loaded the store. `on_published` gets each state.
   void start(observer on_published);
@@ -37,7 +37,7 @@ class publisher {
   /// Publishes a new list of the active replicas.
   void set_replicas(std::shared_ptr<const replication::replica_set> replicas);
   /// Publishes new endpoints of this replica.
-  void set_endpoints(replica_endpoints own);
+  void set_endpoints(replica_endpoints endpoints);
   /// Publishes a new state of the grid's nodes and their servers.
   void set_nodes(const deployment::grid_state& nodes);
 
@@ -47,7 +47,7 @@ class publisher {
 
   std::string instance_name_;
   std::string name_;
-  replica_endpoints own_;
+  replica_endpoints own_endpoints_;
   const replication_driver& driver_;
   event_log& log_;
   observer on_published_;

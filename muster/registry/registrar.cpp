@@ -9,21 +9,21 @@
 namespace muster::registry {
 namespace {
 
-// `unknown` is the failure for an adapter or server id that does not exist. As in Ice 3.7, a server whose node is
+// `unknown_id_failure` is for an adapter or server id that does not exist. As in Ice 3.7, a server whose node is
 // unreachable gets the same failure.
-node_registry::request_done to_request_done(registration_done done, registration_failure unknown) {
-  return [done = std::move(done), unknown](const deployment::request_outcome& outcome) {
+node_registry::request_done to_request_done(registration_done done, registration_failure unknown_id_failure) {
+  return [done = std::move(done), unknown_id_failure](const deployment::request_outcome& outcome) {
     if (outcome) {
       done({});
       return;
     }
     const auto& [origin, cause] = outcome.error();
-    auto failure = unknown;
+    auto failure = unknown_id_failure;
     if (origin == deployment::failure_origin::replica) {
       failure = registration_failure::unavailable;
     } else if (cause.code == errc::outcome_unknown) {
       failure = registration_failure::outcome_unknown;
-    } else if (cause.code == errc::already_exists && unknown == registration_failure::adapter_unknown) {
+    } else if (cause.code == errc::already_exists && unknown_id_failure == registration_failure::adapter_unknown) {
       failure = registration_failure::adapter_active;
     }
     done(tl::unexpected<registration_refusal>{{failure, cause.message}});
@@ -32,44 +32,44 @@ node_registry::request_done to_request_done(registration_done done, registration
 
 }  // namespace
 
-registrar::registrar(options chosen, ports used)
-    : options_{std::move(chosen)},
-      strand_{used.strand},
-      driver_{used.driver},
-      publisher_{used.publisher},
-      nodes_{used.nodes},
-      peers_{used.peers},
-      log_{used.log},
-      audit_{used.audit} {}
+registrar::registrar(options settings, ports dependencies)
+    : options_{std::move(settings)},
+      strand_{dependencies.strand},
+      driver_{dependencies.driver},
+      publisher_{dependencies.publisher},
+      nodes_{dependencies.nodes},
+      peers_{dependencies.peers},
+      log_{dependencies.log},
+      audit_{dependencies.audit} {}
 
 template <typename Registration>
 void registrar::register_or_forward(Registration registration, registration_done done) {
-  auto shared = std::make_shared<registration_done>(std::move(done));
-  auto posted = strand_.try_post([this, registration = std::move(registration), shared]() mutable {
+  auto shared_done = std::make_shared<registration_done>(std::move(done));
+  auto posted = strand_.try_post([this, registration = std::move(registration), shared_done]() mutable {
     const bool is_master = driver_.replica().own_role() == replication::role::master;
-    if (!is_master) *shared = with_node_fallback(registration, publisher_, nodes_, std::move(*shared));
-    if (pass_to_node(registration, *shared)) return;
+    if (!is_master) *shared_done = with_node_fallback(registration, publisher_, nodes_, std::move(*shared_done));
+    if (pass_to_node(registration, *shared_done)) return;
     if (is_master) {
-      register_here(std::move(registration), std::move(*shared));
+      register_on_master(std::move(registration), std::move(*shared_done));
       return;
     }
     if (auto allowed = may_forward(registration); !allowed) {
-      (*shared)(std::move(allowed));
+      (*shared_done)(std::move(allowed));
       return;
     }
     if (const auto master = driver_.replica().master_peer()) {
-      peers_.forward(*master, std::move(registration), std::move(*shared));
+      peers_.forward(*master, std::move(registration), std::move(*shared_done));
       return;
     }
     const auto last_master = publisher_.current()->last_master_name;
-    (*shared)(tl::unexpected<registration_refusal>{
+    (*shared_done)(tl::unexpected<registration_refusal>{
         {registration_failure::unavailable,
          fmt::format("only the master accepts registrations, and slave '{}' cannot reach a master{}",
                      options_.replica_name,
                      last_master.empty() ? "" : fmt::format("; the last master was '{}'", last_master))}});
   });
   if (!posted) {
-    (*shared)(tl::unexpected<registration_refusal>{{registration_failure::unavailable, posted.error().message}});
+    (*shared_done)(tl::unexpected<registration_refusal>{{registration_failure::unavailable, posted.error().message}});
   }
 }
 
@@ -95,13 +95,13 @@ void registrar::register_process(process_registration registration, registration
 }
 
 bool registrar::pass_to_node(const adapter_registration& registration, registration_done& done) {
-  const auto now = publisher_.current();
-  const auto* deployed = now->view.state.find_deployed_adapter(registration.adapter_id);
+  const auto state = publisher_.current();
+  const auto* deployed = state->view.state.find_deployed_adapter(registration.adapter_id);
   if (deployed == nullptr) return false;
   const auto& adapter = deployed->entry;
   if (auto allowed = may_register_deployed(adapter, registration); !allowed) {
     done(std::move(allowed));
-  } else if (registration.proxy.is_null() && now->nodes.leaving_servers.find(adapter.server) != nullptr) {
+  } else if (registration.proxy.is_null() && state->nodes.leaving_servers.find(adapter.server) != nullptr) {
     // The server has moved to another node, and its old process unregisters while it stops. That must not remove the
     // registration of the new process.
     done({});
@@ -120,7 +120,7 @@ bool registrar::pass_to_node(const process_registration& registration, registrat
   return true;
 }
 
-void registrar::register_here(adapter_registration registration, registration_done done) {
+void registrar::register_on_master(adapter_registration registration, registration_done done) {
   if (auto allowed = may_register(driver_.machine().staged(), registration, options_.dynamic_registration); !allowed) {
     done(std::move(allowed));
     return;
@@ -145,7 +145,7 @@ void registrar::register_here(adapter_registration registration, registration_do
   });
 }
 
-void registrar::register_here(const process_registration& registration, const registration_done& done) {
+void registrar::register_on_master(const process_registration& registration, const registration_done& done) {
   done(tl::unexpected<registration_refusal>{
       {registration_failure::server_unknown,
        fmt::format("no application describes server '{}'", registration.server_id)}});
@@ -161,7 +161,7 @@ void registrar::log_refusal(const adapter_registration& registration, const regi
 void registrar::handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done) {
   strand_.post([this, from, registration = std::move(registration), done = std::move(done)]() mutable {
     if (driver_.replica().is_active_slave(from)) {
-      if (!pass_to_node(registration, done)) register_here(std::move(registration), std::move(done));
+      if (!pass_to_node(registration, done)) register_on_master(std::move(registration), std::move(done));
       return;
     }
     done(tl::unexpected<registration_refusal>{
@@ -172,7 +172,7 @@ void registrar::handle_forwarded(replication::peer_id from, adapter_registration
 void registrar::handle_forwarded(replication::peer_id from, process_registration registration, registration_done done) {
   strand_.post([this, from, registration = std::move(registration), done = std::move(done)]() mutable {
     if (driver_.replica().is_active_slave(from)) {
-      if (!pass_to_node(registration, done)) register_here(registration, done);
+      if (!pass_to_node(registration, done)) register_on_master(registration, done);
       return;
     }
     done(tl::unexpected<registration_refusal>{

@@ -35,7 +35,7 @@ class registrar {
     audit_trail& audit;
   };
 
-  registrar(options chosen, ports used);
+  registrar(options settings, ports dependencies);
 
   void register_adapter(adapter_registration registration, registration_done done);
   void register_process(process_registration registration, registration_done done);
@@ -52,8 +52,8 @@ class registrar {
   /// Returns false, and does not use `done`, if no application describes the adapter or server.
   [[nodiscard]] bool pass_to_node(const adapter_registration& registration, registration_done& done);
   [[nodiscard]] bool pass_to_node(const process_registration& registration, registration_done& done);
-  void register_here(adapter_registration registration, registration_done done);
-  static void register_here(const process_registration& registration, const registration_done& done);
+  void register_on_master(adapter_registration registration, registration_done done);
+  static void register_on_master(const process_registration& registration, const registration_done& done);
   template <typename Registration>
   void register_or_forward(Registration registration, registration_done done);
   void log_refusal(const adapter_registration& registration, const registration_refusal& refusal);

@@ -8,9 +8,9 @@ namespace muster::registry {
 namespace {
 
 template <typename... Args>
-tl::unexpected<registration_refusal> refuse(registration_failure failure, fmt::format_string<Args...> sentence,
+tl::unexpected<registration_refusal> refuse(registration_failure failure, fmt::format_string<Args...> format,
                                             Args&&... args) {
-  return tl::unexpected<registration_refusal>{{failure, fmt::format(sentence, std::forward<Args>(args)...)}};
+  return tl::unexpected<registration_refusal>{{failure, fmt::format(format, std::forward<Args>(args)...)}};
 }
 
 }  // namespace
@@ -36,7 +36,7 @@ registration_outcome may_register(const catalog::state& state, const adapter_reg
                   "adapter '{}' belongs to server '{}' of application '{}', so it cannot register dynamically",
                   registration.adapter_id, deployed->entry.server, deployed->application->text());
   }
-  if (auto known = may_register_id(state, registration.adapter_id, dynamic_registration); !known) return known;
+  if (auto allowed = may_register_id(state, registration.adapter_id, dynamic_registration); !allowed) return allowed;
   if (state.find_replica_group(registration.adapter_id) != nullptr) {
     return refuse(registration_failure::adapter_unknown, "'{}' is the id of a replica group, not of an adapter",
                   registration.adapter_id);
@@ -72,7 +72,7 @@ registration_outcome may_register_deployed(const descriptor::adapter_entry& adap
 }
 
 registration_refusal to_refusal(const error& cause, const adapter_registration& registration) {
-  const auto of_code = [&] {
+  const auto failure_of_code = [&] {
     switch (cause.code) {
       case errc::outcome_unknown:
       case errc::io_error: return registration_failure::outcome_unknown;
@@ -95,7 +95,7 @@ registration_refusal to_refusal(const error& cause, const adapter_registration& 
     }
     return registration_failure::unavailable;
   };
-  return {of_code(), cause.message};
+  return {failure_of_code(), cause.message};
 }
 
 }  // namespace muster::registry

@@ -37,7 +37,7 @@ enum class registration_failure {
   outcome_unknown,        ///< the change may have been stored
 };
 
-/// The failure, with a sentence for the log and for those exceptions that carry a text.
+/// The failure, with a message for the log and for those exceptions that carry a text.
 struct registration_refusal {
   registration_failure failure{};
   std::string reason;

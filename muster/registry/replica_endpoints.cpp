@@ -35,10 +35,10 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   endpoints.host = in.string();
   for (auto* proxy : {&endpoints.objects.client, &endpoints.objects.server, &endpoints.objects.internal,
                       &endpoints.objects.session_manager, &endpoints.objects.admin_session_manager}) {
-    auto read = catalog::encoded_proxy::read(in.blob());
+    auto decoded = catalog::encoded_proxy::read(in.blob());
     if (in.failed()) break;
-    if (!read) return fail(std::move(read).error());
-    *proxy = std::move(*read);
+    if (!decoded) return fail(std::move(decoded).error());
+    *proxy = std::move(*decoded);
   }
   endpoints.objects.has_user_account_mapper = in.u8() != 0;
   if (in.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica end too early");

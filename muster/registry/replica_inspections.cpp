@@ -6,7 +6,7 @@ namespace muster::registry {
 
 void replica_inspections::inspect(const std::string& replica, node_protocol::inspection request,
                                   const node_protocol::inspection_done& done) {
-  if (replica == own_name_) return own_(request, done);
+  if (replica == own_name_) return inspect_self_(request, done);
   auto forward = [this, replica, request = std::move(request), done] {
     if (const auto slave = driver_.replica().slave_peer(replica)) return peers_.inspect(*slave, request, done);
     done(fail(errc::outcome_unknown,
@@ -19,7 +19,7 @@ void replica_inspections::inspect(const std::string& replica, node_protocol::ins
 void replica_inspections::handle_forwarded(replication::peer_id from, node_protocol::inspection request,
                                            const node_protocol::inspection_done& done) {
   auto answer = [this, from, request = std::move(request), done] {
-    if (driver_.replica().master_peer() == from) return own_(request, done);
+    if (driver_.replica().master_peer() == from) return inspect_self_(request, done);
     done(fail(errc::permission_denied, "replica '{}' answers only its master", own_name_));
   };
   post(std::move(answer), done);

@@ -24,7 +24,7 @@ class replica_inspections {
       : own_name_{std::move(own_name)}, strand_{strand}, driver_{driver}, peers_{peers} {}
 
   /// Call it once, before the first inspection of this replica.
-  void attach(inspector own) { own_ = std::move(own); }
+  void attach(inspector inspect_self) { inspect_self_ = std::move(inspect_self); }
 
   void inspect(const std::string& replica, node_protocol::inspection request,
                const node_protocol::inspection_done& done);
@@ -38,7 +38,7 @@ class replica_inspections {
   executor& strand_;
   replication_driver& driver_;
   transport& peers_;
-  inspector own_;
+  inspector inspect_self_;
 };
 
 }  // namespace muster::registry

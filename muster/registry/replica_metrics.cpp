@@ -29,16 +29,16 @@ void replica_metrics::count_commit(std::size_t changes, duration latency) {
 
 void replica_metrics::count_saved_tail() { metrics_.diverged_tails_saved.add(); }
 
-void replica_metrics::count_event(const replication::event& reported) {
+void replica_metrics::count_event(const replication::event& core_event) {
   using enum replication::event_kind;
-  switch (reported.kind) {
-    case slave_dropped: metrics_.slaves_dropped[drop_reason_of(reported.reason)].add(); break;
+  switch (core_event.kind) {
+    case slave_dropped: metrics_.slaves_dropped[drop_reason_of(core_event.reason)].add(); break;
     case snapshot_sent: metrics_.snapshots_sent.add(); break;
     case snapshot_installed: metrics_.snapshots_installed.add(); break;
     default: break;
   }
-  if (reported.kind == slave_dropped) metrics_.remove_slave(reported.replica);
-  measured_ = {};
+  if (core_event.kind == slave_dropped) metrics_.remove_slave(core_event.replica);
+  measured_at_ = {};
 }
 
 void replica_metrics::measure_catalog(const catalog::state& state) {
@@ -58,17 +58,17 @@ void replica_metrics::measure_replica(const replication::replica& replica, activ
   metrics_.acknowledged_serial.set_count(history.acknowledged.value());
 
   // `replica.status()` copies the names of all slaves, so it is called at intervals only.
-  if (now - measured_ < measure_interval && measured_ != instant{}) return;
-  measured_ = now;
+  if (now - measured_at_ < measure_interval && measured_at_ != instant{}) return;
+  measured_at_ = now;
   const auto status = replica.status();
   metrics_.log_entries.set_count(status.log_entries);
   metrics_.log_bytes.set_count(status.log_bytes);
-  std::size_t active = 0;
+  std::size_t active_count = 0;
   for (const auto& slave : status.slaves) {
     metrics_.set_slave(slave.name, history.last.value() - std::min(history.last, slave.matched).value(), slave.active);
-    if (slave.active) ++active;
+    if (slave.active) ++active_count;
   }
-  metrics_.active_slaves.set_count(active);
+  metrics_.active_slaves.set_count(active_count);
 }
 
 }  // namespace muster::registry

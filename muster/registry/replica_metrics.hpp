@@ -22,7 +22,7 @@ class replica_metrics {
   void count_answer(const result<replication::serial>& outcome, duration latency);
   void count_commit(std::size_t changes, duration latency);
   void count_saved_tail();
-  void count_event(const replication::event& reported);
+  void count_event(const replication::event& core_event);
 
   void measure_catalog(const catalog::state& state);
   /// Updates the metrics of the replication log and of the slaves only at intervals, and in the first call after
@@ -31,7 +31,7 @@ class replica_metrics {
 
  private:
   metrics::registry_metrics& metrics_;
-  instant measured_{};
+  instant measured_at_{};
 };
 
 }  // namespace muster::registry

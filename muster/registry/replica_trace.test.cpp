@@ -17,23 +17,23 @@ bool is_shown(const message& message, int level) {
 }
 
 TEST(replica_trace, shows_the_opening_and_closing_of_sessions_from_level_2_on_and_keep_alives_at_level_3) {
-  const std::vector<message> attempts{replication::open{}, replication::opened{}, replication::refused{},
-                                      replication::closed{}};
-  const std::vector<message> alive{replication::append{}, replication::appended{}};
-  for (const auto& message : attempts) {
+  const std::vector<message> session_messages{replication::open{}, replication::opened{}, replication::refused{},
+                                              replication::closed{}};
+  const std::vector<message> keep_alives{replication::append{}, replication::appended{}};
+  for (const auto& message : session_messages) {
     EXPECT_FALSE(is_shown(message, 1)) << message.index();
     EXPECT_TRUE(is_shown(message, 2)) << message.index();
   }
-  for (const auto& message : alive) {
+  for (const auto& message : keep_alives) {
     EXPECT_FALSE(is_shown(message, 2)) << message.index();
     EXPECT_TRUE(is_shown(message, 3)) << message.index();
   }
 }
 
 TEST(replica_trace, omits_messages_that_carry_changes_or_snapshots) {
-  replication::append some;
-  some.entries.push_back({replication::serial{1}, replication::shared_bytes{bytes{1}}});
-  EXPECT_FALSE(is_shown(some, 9));
+  replication::append with_change;
+  with_change.entries.push_back({replication::serial{1}, replication::shared_bytes{bytes{1}}});
+  EXPECT_FALSE(is_shown(with_change, 9));
   EXPECT_FALSE(is_shown(replication::snapshot_chunk{}, 9));
 }
 
@@ -44,12 +44,12 @@ TEST(replica_trace, names_the_refusing_replica_and_the_reason) {
   const auto line = trace_of(denial, message_direction::received, replication::peer_id{7}, 2);
   ASSERT_TRUE(line);
   EXPECT_EQ(line->name, "replica_message_received");
-  std::map<std::string_view, std::string> said;
-  for (const auto& field : line->fields) said[field.key] = field.value;
-  EXPECT_EQ(said["what"], "refuses a session");
-  EXPECT_EQ(said["peer"], "7");
-  EXPECT_EQ(said["replica"], "Master");
-  EXPECT_EQ(said["reason"], to_string(replication::refusal::other_database));
+  std::map<std::string_view, std::string> fields;
+  for (const auto& field : line->fields) fields[field.key] = field.value;
+  EXPECT_EQ(fields["what"], "refuses a session");
+  EXPECT_EQ(fields["peer"], "7");
+  EXPECT_EQ(fields["replica"], "Master");
+  EXPECT_EQ(fields["reason"], to_string(replication::refusal::other_database));
 }
 
 }  // namespace

@@ -9,23 +9,23 @@ namespace muster::registry {
 namespace {
 
 // Loads the store: rows go to the state machine, metadata and log to the replication core.
-class start_visitor final : public replication::load_visitor {
+class store_loader final : public replication::load_visitor {
  public:
-  explicit start_visitor(catalog_machine& machine) : machine_{machine} {}
+  explicit store_loader(catalog_machine& machine) : machine_{machine} {}
 
   result<void> meta(byte_view content) override {
-    loaded.meta = bytes{content.begin(), content.end()};
+    stored.meta = bytes{content.begin(), content.end()};
     return {};
   }
   result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
     return machine_.load_row(table, key, value);
   }
   result<void> log(replication::serial number, byte_view change) override {
-    loaded.log.push_back({number, replication::shared_bytes{change}});
+    stored.log.push_back({number, replication::shared_bytes{change}});
     return {};
   }
 
-  replication::stored_state loaded;
+  replication::stored_state stored;
 
  private:
   catalog_machine& machine_;
@@ -64,26 +64,26 @@ severity severity_of(replication::event_kind kind) {
 
 }  // namespace
 
-replication_driver::replication_driver(ports used, int trace_level, std::uint64_t seed)
-    : strand_{used.strand},
-      store_{used.store},
-      peers_{used.peers},
-      tails_{used.tails},
-      log_{used.log},
-      metrics_{used.metrics},
+replication_driver::replication_driver(ports dependencies, int trace_level, std::uint64_t seed)
+    : strand_{dependencies.strand},
+      store_{dependencies.store},
+      peers_{dependencies.peers},
+      tails_{dependencies.tails},
+      log_{dependencies.log},
+      metrics_{dependencies.metrics},
       trace_level_{trace_level},
       random_{seed} {}
 
-result<void> replication_driver::load(const replication::options& options, observers notified) {
+result<void> replication_driver::load(const replication::options& options, observers callbacks) {
   const auto now = strand_.now();
-  start_visitor visitor{machine_};
-  if (auto read = store_.load(visitor); !read) return read;
+  store_loader visitor{machine_};
+  if (auto loaded = store_.load(visitor); !loaded) return loaded;
   if (auto built = machine_.finish_load(); !built) return built;
 
-  auto replica = replication::replica::make(options, std::move(visitor.loaded), machine_, random_, now);
+  auto replica = replication::replica::make(options, std::move(visitor.stored), machine_, random_, now);
   if (!replica) return fail(std::move(replica).error());
   replica_ = std::move(*replica);
-  observers_ = std::move(notified);
+  observers_ = std::move(callbacks);
   machine_.observe(observers_.on_state);
   return {};
 }
@@ -98,9 +98,9 @@ bool replication_driver::is_serving() const {
 
 // --- Inputs ---
 
-replication::ticket replication_driver::enlist(waiting caller) {
+replication::ticket replication_driver::add_waiter(waiter caller) {
   const replication::ticket ticket{++last_ticket_};
-  waiting_.emplace(ticket.value(), std::move(caller));
+  waiters_.emplace(ticket.value(), std::move(caller));
   return ticket;
 }
 
@@ -112,7 +112,7 @@ bool replication_driver::is_no_op(const catalog::change& change) const {
 
 void replication_driver::propose(const catalog::change& change, change_done done) {
   const auto now = strand_.now();
-  const auto ticket = enlist({.done = std::move(done), .since = now});
+  const auto ticket = add_waiter({.done = std::move(done), .start_time = now});
   if (is_no_op(change)) {
     // The change has no effect on this replica's state, but a slave may not have that state yet. The barrier delays the
     // answer until all active slaves have it.
@@ -125,7 +125,7 @@ void replication_driver::propose(const catalog::change& change, change_done done
 void replication_driver::barrier(std::function<void()> done) {
   // A barrier waits for all earlier proposals. A slave refuses it, which is fine: a slave has no proposals to wait for.
   auto ignore_outcome = [done = std::move(done)](const result<replication::serial>&) { done(); };
-  replica_->handle_barrier(enlist({.done = std::move(ignore_outcome), .is_change = false}), strand_.now());
+  replica_->handle_barrier(add_waiter({.done = std::move(ignore_outcome), .is_change = false}), strand_.now());
 }
 
 void replication_driver::handle_message(replication::peer_id from, replication::message message) {
@@ -140,26 +140,26 @@ void replication_driver::tick(instant now) {
 // --- Effects ---
 
 void replication_driver::perform_effects() {
-  bool any = false;
+  bool had_effects = false;
   for (auto effects = replica_->poll_ready(strand_.now()); !effects.empty();
        effects = replica_->poll_ready(strand_.now())) {
     perform(effects);
-    any = true;
+    had_effects = true;
   }
-  if (!any) return;
+  if (!had_effects) return;
   metrics_.measure_catalog(machine_.published());
-  metrics_.measure_replica(*replica_, {.is_serving = is_serving(), .changes_waiting = waiting_.size()}, strand_.now());
+  metrics_.measure_replica(*replica_, {.is_serving = is_serving(), .changes_waiting = waiters_.size()}, strand_.now());
 }
 
 void replication_driver::answer_callers() { answer(replica_->poll_ready(strand_.now()).completions); }
 
-void replication_driver::answer(std::vector<replication::completion> done) {
-  for (auto& completion : done) {
-    const auto found = waiting_.find(completion.id.value());
-    if (found == waiting_.end()) continue;
+void replication_driver::answer(std::vector<replication::completion> completions) {
+  for (auto& completion : completions) {
+    const auto found = waiters_.find(completion.id.value());
+    if (found == waiters_.end()) continue;
     auto entry = std::move(found->second);
-    waiting_.erase(found);
-    if (entry.is_change) metrics_.count_answer(completion.outcome, strand_.now() - entry.since);
+    waiters_.erase(found);
+    if (entry.is_change) metrics_.count_answer(completion.outcome, strand_.now() - entry.start_time);
     entry.done(std::move(completion.outcome));
   }
 }
@@ -181,26 +181,27 @@ void replication_driver::perform(replication::ready& effects) {
   if (effects.persist) persist(std::move(*effects.persist));
 }
 
-void replication_driver::persist(replication::commit step) {
-  const auto changes = step.log_append.size();
-  const auto began = strand_.now();
-  const auto outcome = store_.commit(std::move(step));
-  const auto ended = strand_.now();
-  if (outcome && changes != 0) metrics_.count_commit(changes, ended - began);
-  replica_->handle_committed(outcome, ended);
+void replication_driver::persist(replication::commit commit) {
+  const auto changes = commit.log_append.size();
+  const auto start_time = strand_.now();
+  const auto outcome = store_.commit(std::move(commit));
+  const auto end_time = strand_.now();
+  if (outcome && changes != 0) metrics_.count_commit(changes, end_time - start_time);
+  replica_->handle_committed(outcome, end_time);
 }
 
-void replication_driver::report(const replication::event& reported) {
-  auto line = event{severity_of(reported.kind), replication::to_string(reported.kind)};
-  if (!reported.replica.empty()) line.with("replica", reported.replica);
-  if (reported.serial.value() != 0) line.with("serial", reported.serial);
-  log_.write(line.with("message", reported.message));
-  metrics_.count_event(reported);
-  observers_.on_event(reported);
+void replication_driver::report(const replication::event& core_event) {
+  auto line = event{severity_of(core_event.kind), replication::to_string(core_event.kind)};
+  if (!core_event.replica.empty()) line.with("replica", core_event.replica);
+  if (core_event.serial.value() != 0) line.with("serial", core_event.serial);
+  log_.write(line.with("message", core_event.message));
+  metrics_.count_event(core_event);
+  observers_.on_event(core_event);
 }
 
-void replication_driver::trace(const replication::message& message, message_direction way, replication::peer_id peer) {
-  if (const auto line = trace_of(message, way, peer, trace_level_)) log_.write(*line);
+void replication_driver::trace(const replication::message& message, message_direction direction,
+                               replication::peer_id peer) {
+  if (const auto line = trace_of(message, direction, peer, trace_level_)) log_.write(*line);
 }
 
 }  // namespace muster::registry

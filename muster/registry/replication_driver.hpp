@@ -32,7 +32,7 @@ class replication_driver {
     replica_metrics& metrics;
   };
 
-  /// The observers hear of a change before the caller that proposed it gets its answer.
+  /// The observers learn of a change before the caller that proposed it gets its answer.
   struct observers {
     catalog_machine::observer on_state;
     std::function<void(std::shared_ptr<const replication::replica_set>)> on_replica_set;
@@ -42,10 +42,10 @@ class replication_driver {
   using change_done = std::function<void(result<replication::serial>)>;
 
   /// `trace_level` selects which messages between replicas the log shows (replica_trace.hpp).
-  replication_driver(ports used, int trace_level, std::uint64_t seed);
+  replication_driver(ports dependencies, int trace_level, std::uint64_t seed);
 
   /// Loads the store and builds the core. Call it once, before any other function. It calls no observer.
-  [[nodiscard]] result<void> load(const replication::options& options, observers notified);
+  [[nodiscard]] result<void> load(const replication::options& options, observers callbacks);
 
   [[nodiscard]] replication::replica& replica() noexcept { return *replica_; }
   [[nodiscard]] const replication::replica& replica() const noexcept { return *replica_; }
@@ -70,18 +70,18 @@ class replication_driver {
 
  private:
   /// A caller that waits for the outcome of `propose` or `barrier`.
-  struct waiting {
+  struct waiter {
     change_done done;
-    instant since{};
+    instant start_time{};
     bool is_change{true};
   };
 
-  replication::ticket enlist(waiting caller);
+  replication::ticket add_waiter(waiter caller);
   void perform(replication::ready& effects);
-  void answer(std::vector<replication::completion> done);
-  void persist(replication::commit step);
-  void report(const replication::event& reported);
-  void trace(const replication::message& message, message_direction way, replication::peer_id peer);
+  void answer(std::vector<replication::completion> completions);
+  void persist(replication::commit commit);
+  void report(const replication::event& core_event);
+  void trace(const replication::message& message, message_direction direction, replication::peer_id peer);
 
   executor& strand_;
   replication::store& store_;
@@ -95,7 +95,7 @@ class replication_driver {
   prng random_;
   catalog_machine machine_;
   std::unique_ptr<replication::replica> replica_;
-  boost::unordered_flat_map<std::uint64_t, waiting> waiting_;  ///< by ticket
+  boost::unordered_flat_map<std::uint64_t, waiter> waiters_;  ///< by ticket
   std::uint64_t last_ticket_{0};
 };
 

@@ -13,7 +13,7 @@ namespace muster::registry {
 ///
 /// As in Ice 3.7, a change that needs a restart is refused even for an inactive server, and a server may be removed
 /// only if its node reports it as stopped.
-[[nodiscard]] result<void> check_no_restart(const published_state& at, std::string_view application,
+[[nodiscard]] result<void> check_no_restart(const published_state& state, std::string_view application,
                                             const catalog::change& change);
 
 }  // namespace muster::registry

@@ -27,42 +27,45 @@ bool ends_process(replication::event_kind kind) {
 
 }  // namespace
 
-service::service(const service_options& options, const ports& used, std::uint64_t seed)
+service::service(const service_options& options, const ports& dependencies, std::uint64_t seed)
     : name_{options.replication.name},
-      strand_{used.strand},
-      peers_{used.peers},
-      listener_{used.listener},
-      audit_{used.strand, used.audit},
-      observers_{
-          options.observer_queue_max,
-          {used.strand, used.log, used.metrics, [this](session::session_id id) { return sessions_.is_open(id); }}},
-      metrics_{used.metrics},
-      driver_{{used.strand, used.store, used.peers, used.tails, used.log, metrics_}, options.replica_trace, seed},
-      publisher_{options.instance_name, with_name(options.own, name_), driver_, used.log},
-      nodes_{used.strand, used.log, used.metrics, options.nodes,
-             [this](const deployment::grid_state& present) { publisher_.set_nodes(present); }},
+      strand_{dependencies.strand},
+      peers_{dependencies.peers},
+      listener_{dependencies.listener},
+      audit_{dependencies.strand, dependencies.audit},
+      observers_{options.observer_queue_max,
+                 {dependencies.strand, dependencies.log, dependencies.metrics,
+                  [this](session::session_id id) { return sessions_.is_open(id); }}},
+      metrics_{dependencies.metrics},
+      driver_{
+          {dependencies.strand, dependencies.store, dependencies.peers, dependencies.tails, dependencies.log, metrics_},
+          options.replica_trace,
+          seed},
+      publisher_{options.instance_name, with_name(options.own, name_), driver_, dependencies.log},
+      nodes_{dependencies.strand, dependencies.log, dependencies.metrics, options.nodes,
+             [this](const deployment::grid_state& grid) { publisher_.set_nodes(grid); }},
       registrar_{{name_, options.dynamic_registration},
-                 {used.strand, driver_, publisher_, nodes_, used.peers, used.log, audit_}},
-      sessions_{used.strand, used.metrics, options.sessions},
+                 {dependencies.strand, driver_, publisher_, nodes_, dependencies.peers, dependencies.log, audit_}},
+      sessions_{dependencies.strand, dependencies.metrics, options.sessions},
       allocations_{std::make_unique<allocations>(
-          allocations::ports{used.strand, publisher_, sessions_, nodes_, used.metrics}, seed)} {}
+          allocations::ports{dependencies.strand, publisher_, sessions_, nodes_, dependencies.metrics}, seed)} {}
 
 service::~service() = default;
 
-result<std::unique_ptr<service>> service::make(service_options options, const ports& used, std::uint64_t seed) {
+result<std::unique_ptr<service>> service::make(service_options options, const ports& dependencies, std::uint64_t seed) {
   options.replication.endpoints = encode(options.own);
   options.replication.format_endpoints = format_endpoints;
   options.nodes.replica_name = options.replication.name;
-  std::unique_ptr<service> made{new service{options, used, seed}};
-  if (auto loaded = made->load(options.replication); !loaded) return fail(std::move(loaded).error());
-  return made;
+  std::unique_ptr<service> instance{new service{options, dependencies, seed}};
+  if (auto loaded = instance->load(options.replication); !loaded) return fail(std::move(loaded).error());
+  return instance;
 }
 
 result<void> service::load(const replication::options& options) {
   replication_driver::observers observers{
       .on_state = [this](const catalog::state&) { publish_batch(); },
       .on_replica_set = [this](auto replicas) { publisher_.set_replicas(std::move(replicas)); },
-      .on_event = [this](const replication::event& reported) { handle_event(reported); },
+      .on_event = [this](const replication::event& core_event) { handle_event(core_event); },
   };
   if (auto loaded = driver_.load(options, std::move(observers)); !loaded) return loaded;
   publisher_.start([this](const published_state& state) { observers_.handle_published(state); });
@@ -81,7 +84,7 @@ void service::stop(std::function<void()> done) {
     nodes_.close();
     driver_.replica().handle_stop(strand_.now());
     turn();
-    stopped_ = true;
+    is_stopped_ = true;
     done();
   });
 }
@@ -89,7 +92,7 @@ void service::stop(std::function<void()> done) {
 // --- After each batch of inputs (a turn of the strand), perform the effects that they have caused. ---
 
 void service::turn() {
-  if (stopped_) {
+  if (is_stopped_) {
     // A call that was accepted before the stop can reach the strand after the stop. It needs an answer, because the Ice
     // run time waits for it.
     driver_.answer_callers();
@@ -103,14 +106,14 @@ void service::turn() {
   sessions_.tick(now);
   driver_.perform_effects();
   publisher_.republish_if_trouble_changed();
-  const bool opens = !opened_ && driver_.is_serving();
-  if (opens) publisher_.republish();
+  const bool starts_serving = !has_started_serving_ && driver_.is_serving();
+  if (starts_serving) publisher_.republish();
   // Do this before `on_serving` admits clients. It marks the nodes that are expected to report soon, so that even the
   // first client's request waits for such a node instead of failing.
   nodes_.turn(current(), driver_.replica().history());
   allocations_->turn();
-  if (opens) {
-    opened_ = true;
+  if (starts_serving) {
+    has_started_serving_ = true;
     listener_.on_serving();
   }
   serve_observers();
@@ -133,18 +136,18 @@ void service::publish_batch() {
   publisher_.republish();
 }
 
-void service::handle_event(const replication::event& reported) {
-  if (ends_process(reported.kind)) listener_.on_exit_required(reported.message);
+void service::handle_event(const replication::event& core_event) {
+  if (ends_process(core_event.kind)) listener_.on_exit_required(core_event.message);
   publisher_.republish();
 }
 
 // --- Changes ---
 
 void service::propose(catalog::change change, change_done done) {
-  auto shared = std::make_shared<change_done>(std::move(done));
+  auto shared_done = std::make_shared<change_done>(std::move(done));
   auto posted = strand_.try_post(
-      [this, change = std::move(change), shared]() mutable { driver_.propose(change, std::move(*shared)); });
-  if (!posted) (*shared)(fail(std::move(posted).error()));
+      [this, change = std::move(change), shared_done]() mutable { driver_.propose(change, std::move(*shared_done)); });
+  if (!posted) (*shared_done)(fail(std::move(posted).error()));
 }
 
 void service::barrier(std::function<void()> done) {
@@ -175,10 +178,10 @@ void service::describe(std::function<void(replication::status)> done) {
   strand_.post([this, done = std::move(done)] { done(driver_.replica().status()); });
 }
 
-void service::set_endpoints(replica_endpoints own) {
-  strand_.post([this, own = std::move(own)] {
-    publisher_.set_endpoints(own);
-    driver_.replica().handle_endpoints(encode(own), strand_.now());
+void service::set_endpoints(replica_endpoints endpoints) {
+  strand_.post([this, endpoints = std::move(endpoints)] {
+    publisher_.set_endpoints(endpoints);
+    driver_.replica().handle_endpoints(encode(endpoints), strand_.now());
   });
 }
 

@@ -46,9 +46,9 @@ class listener {
 
   /// `published_state::is_serving` has become true, so the process may open the client endpoints. Called once.
   virtual void on_serving() = 0;
-  /// The process must end. Either this replica cannot serve correctly any more, and `sentence` says why and what to do,
-  /// or the replica was asked to shut down, and `sentence` is empty.
-  virtual void on_exit_required(std::string sentence) = 0;
+  /// The process must end. Either this replica cannot serve correctly any more, and `reason` says why and what to do,
+  /// or the replica was asked to shut down, and `reason` is empty.
+  virtual void on_exit_required(std::string reason) = 0;
 };
 
 /// One replica of the registry. It connects its parts to each other and to the outside world (`ports`), and runs them
@@ -73,7 +73,7 @@ class service {
 
   /// Loads the store and builds the replica. This may take a while, so call it before the strand has work. Returns the
   /// errors of the store and of `replication::replica::make`.
-  [[nodiscard]] static result<std::unique_ptr<service>> make(service_options options, const ports& used,
+  [[nodiscard]] static result<std::unique_ptr<service>> make(service_options options, const ports& dependencies,
                                                              std::uint64_t seed);
 
   service(const service&) = delete;
@@ -112,7 +112,7 @@ class service {
 
   /// Replaces this replica's own endpoints and announces them to the other replicas. The client endpoints, for example,
   /// are known only after the process has opened them.
-  void set_endpoints(replica_endpoints own);
+  void set_endpoints(replica_endpoints endpoints);
 
   /// Shuts down this replica's process, or that of an active slave, by name. `not_found` for any other name.
   void shut_down_replica(const requester& caller, const std::string& name, std::function<void(result<void>)> done);
@@ -128,13 +128,13 @@ class service {
   void handle_shut_down(replication::peer_id from);
 
  private:
-  service(const service_options& options, const ports& used, std::uint64_t seed);
+  service(const service_options& options, const ports& dependencies, std::uint64_t seed);
 
   result<void> load(const replication::options& options);
   void turn();
   void serve_observers();
   void publish_batch();
-  void handle_event(const replication::event& reported);
+  void handle_event(const replication::event& core_event);
 
   std::string name_;
   executor& strand_;
@@ -152,8 +152,8 @@ class service {
   session_registry sessions_;
   std::unique_ptr<allocations> allocations_;
 
-  bool opened_{false};  ///< `listener::on_serving` has been called
-  bool stopped_{false};
+  bool has_started_serving_{false};  ///< `listener::on_serving` has been called
+  bool is_stopped_{false};
 };
 
 }  // namespace muster::registry

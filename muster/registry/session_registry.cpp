@@ -7,61 +7,62 @@
 namespace muster::registry {
 namespace {
 
-metrics::session_kind figure_of(session::session_kind kind) {
+metrics::session_kind metric_label_of(session::session_kind kind) {
   return kind == session::session_kind::admin ? metrics::session_kind::admin : metrics::session_kind::client;
 }
 
 }  // namespace
 
 session_registry::session_registry(executor& strand, metrics::registry_metrics& metrics,
-                                   session::session_options bounds)
-    : strand_{strand}, metrics_{metrics}, table_{bounds} {}
+                                   session::session_options options)
+    : strand_{strand}, metrics_{metrics}, table_{options} {}
 
-void session_registry::create(request requested, create_done answer) {
-  auto shared = std::make_shared<create_done>(std::move(answer));
-  auto posted = strand_.try_post([this, requested = std::move(requested), shared]() mutable {
-    if (closed_) {
-      (*shared)(fail(errc::unavailable, "this replica is shutting down and accepts no more sessions: use another one"));
+void session_registry::create(request new_request, create_done answer) {
+  auto shared_answer = std::make_shared<create_done>(std::move(answer));
+  auto posted = strand_.try_post([this, new_request = std::move(new_request), shared_answer]() mutable {
+    if (is_closed_) {
+      (*shared_answer)(
+          fail(errc::unavailable, "this replica is shutting down and accepts no more sessions: use another one"));
       return;
     }
-    const auto kind = requested.kind;
-    const auto id = table_.create(kind, requested.user, requested.timeout, strand_.now());
+    const auto kind = new_request.kind;
+    const auto id = table_.create(kind, new_request.user, new_request.timeout, strand_.now());
     if (id) {
-      requests_.emplace(id->value(), std::move(requested));
-      metrics_.sessions[figure_of(kind)].set_count(table_.size(kind));
+      requests_.emplace(id->value(), std::move(new_request));
+      metrics_.sessions[metric_label_of(kind)].set_count(table_.size(kind));
     }
-    (*shared)(id);
+    (*shared_answer)(id);
   });
-  if (!posted) (*shared)(fail(std::move(posted).error()));
+  if (!posted) (*shared_answer)(fail(std::move(posted).error()));
 }
 
 void session_registry::keep_alive(session::session_id id, done answer) {
-  auto shared = std::make_shared<done>(std::move(answer));
-  auto posted = strand_.try_post([this, id, shared] {
+  auto shared_answer = std::make_shared<done>(std::move(answer));
+  auto posted = strand_.try_post([this, id, shared_answer] {
     const auto now = strand_.now();
-    // The table refuses a keep-alive for an overdue session. A session with a `on_timeout` callback must survive its
+    // The table refuses a keep-alive for an overdue session. A session with an `on_timeout` callback must survive its
     // timeout, so let `tick` restart that timeout first.
     tick(now);
-    (*shared)(table_.keep_alive(id, now));
+    (*shared_answer)(table_.keep_alive(id, now));
   });
-  if (!posted) (*shared)(std::move(posted));
+  if (!posted) (*shared_answer)(std::move(posted));
 }
 
-void session_registry::renew(std::vector<session::session_id> alive) {
-  strand_.post([this, alive = std::move(alive), now = strand_.now()] {
-    for (const auto id : alive) (void)table_.keep_alive(id, now);
+void session_registry::renew(std::vector<session::session_id> ids) {
+  strand_.post([this, ids = std::move(ids), now = strand_.now()] {
+    for (const auto id : ids) (void)table_.keep_alive(id, now);
   });
 }
 
 void session_registry::destroy(session::session_id id, done answer) {
   // Ending a session frees memory, so it must work even while the strand's queue is full.
-  auto shared = std::make_shared<done>(std::move(answer));
-  const bool posted = strand_.post([this, id, shared] {
-    auto last = table_.destroy(id);
-    if (last) end(*last);
-    (*shared)(last ? result<void>{} : fail(std::move(last).error()));
+  auto shared_answer = std::make_shared<done>(std::move(answer));
+  const bool posted = strand_.post([this, id, shared_answer] {
+    auto info = table_.destroy(id);
+    if (info) end(*info);
+    (*shared_answer)(info ? result<void>{} : fail(std::move(info).error()));
   });
-  if (!posted) (*shared)({});
+  if (!posted) (*shared_answer)({});
 }
 
 void session_registry::acquire_lock(session::session_id id, lock_done answer) {
@@ -76,14 +77,14 @@ void session_registry::release_lock(session::session_id id, lock_done answer) {
   strand_.post([this, id, answer = std::move(answer)] { answer(lock_.release(id)); });
 }
 
-void session_registry::when_not_locked(session::session_id id, task allowed,
-                                       std::function<void(session::access_denied)> denied) {
-  strand_.post([this, id, allowed = std::move(allowed), denied = std::move(denied)]() mutable {
+void session_registry::when_not_locked(session::session_id id, task on_allowed,
+                                       std::function<void(session::access_denied)> on_denied) {
+  strand_.post([this, id, on_allowed = std::move(on_allowed), on_denied = std::move(on_denied)]() mutable {
     if (auto outcome = lock_.check(id); !outcome) {
-      denied(std::move(outcome).error());
+      on_denied(std::move(outcome).error());
       return;
     }
-    allowed();
+    on_allowed();
   });
 }
 
@@ -97,17 +98,17 @@ void session_registry::tick(instant now) {
 }
 
 void session_registry::close() {
-  closed_ = true;
-  std::vector<session::session_id> all;
-  table_.for_each([&](const session::session_info& session) { all.push_back(session.id); });
-  for (const auto id : all) {
-    if (const auto last = table_.destroy(id)) end(*last);
+  is_closed_ = true;
+  std::vector<session::session_id> ids;
+  table_.for_each([&](const session::session_info& session) { ids.push_back(session.id); });
+  for (const auto id : ids) {
+    if (const auto info = table_.destroy(id)) end(*info);
   }
 }
 
 void session_registry::end(const session::session_info& session) {
   lock_.session_ended(session.id);
-  metrics_.sessions[figure_of(session.kind)].set_count(table_.size(session.kind));
+  metrics_.sessions[metric_label_of(session.kind)].set_count(table_.size(session.kind));
   const auto found = requests_.find(session.id.value());
   if (found == requests_.end()) return;
   auto on_ended = std::move(found->second.on_ended);

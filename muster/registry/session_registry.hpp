@@ -25,7 +25,7 @@ class session_registry {
   using done = std::function<void(result<void>)>;
   using lock_done = std::function<void(session::update_lock::outcome)>;
 
-  session_registry(executor& strand, metrics::registry_metrics& metrics, session::session_options bounds);
+  session_registry(executor& strand, metrics::registry_metrics& metrics, session::session_options options);
 
   struct request {
     session::session_kind kind{};
@@ -37,19 +37,19 @@ class session_registry {
   };
 
   /// `limit_exceeded` if this replica has too many sessions. `answer` runs before anything can end the session.
-  void create(request requested, create_done answer);
+  void create(request new_request, create_done answer);
   /// `not_found` if the session has ended.
   void keep_alive(session::session_id id, done answer);
   /// Like `keep_alive`, for several sessions and without an answer.
-  void renew(std::vector<session::session_id> alive);
+  void renew(std::vector<session::session_id> ids);
   /// `not_found` if the session had already ended.
   void destroy(session::session_id id, done answer);
 
   void acquire_lock(session::session_id id, lock_done answer);
   void release_lock(session::session_id id, lock_done answer);
-  /// Runs `allowed` on the strand, or `denied` if another session holds the lock. A change that `allowed` proposes may
-  /// still be in progress when another session acquires the lock; `service::barrier` waits for such a change.
-  void when_not_locked(session::session_id id, task allowed, std::function<void(session::access_denied)> denied);
+  /// Runs `on_allowed` on the strand, or `on_denied` if another session holds the lock. A change that `on_allowed`
+  /// proposes may still be in progress when another session acquires the lock; `service::barrier` waits for it.
+  void when_not_locked(session::session_id id, task on_allowed, std::function<void(session::access_denied)> on_denied);
   /// The check of `when_not_locked`, for a caller on the strand.
   [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }
 
@@ -71,7 +71,7 @@ class session_registry {
   session::session_table table_;
   session::update_lock lock_;
   boost::unordered_flat_map<std::uint64_t, request> requests_;  ///< by session
-  bool closed_{false};
+  bool is_closed_{false};
 };
 
 }  // namespace muster::registry
