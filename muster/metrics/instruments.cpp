@@ -35,8 +35,8 @@ void histogram::observe(std::uint64_t amount) noexcept {
   sum_.fetch_add(amount, std::memory_order_relaxed);
 }
 
-void histogram::observe(duration taken) noexcept {
-  observe(taken.count() > 0 ? static_cast<std::uint64_t>(taken.count()) : std::uint64_t{0});
+void histogram::observe(duration elapsed) noexcept {
+  observe(elapsed.count() > 0 ? static_cast<std::uint64_t>(elapsed.count()) : std::uint64_t{0});
 }
 
 histogram::snapshot histogram::read() const {

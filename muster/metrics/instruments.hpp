@@ -60,7 +60,7 @@ class histogram {
 
   void observe(std::uint64_t amount) noexcept;
   /// Observes a duration in nanoseconds. Negative durations count as zero.
-  void observe(duration taken) noexcept;
+  void observe(duration elapsed) noexcept;
 
   struct snapshot {
     std::vector<std::uint64_t> bounds;

@@ -36,9 +36,9 @@ TEST(gauge, clamps_a_count_that_does_not_fit) {
 TEST(histogram, counts_an_amount_in_the_first_bucket_that_holds_it) {
   histogram sizes{{1, 10, 100}};
   for (const std::uint64_t amount : {1U, 2U, 10U, 11U, 100U, 101U}) sizes.observe(amount);
-  const histogram::snapshot now = sizes.read();
-  EXPECT_EQ(now.cumulative, (std::vector<std::uint64_t>{1, 3, 5, 6}));
-  EXPECT_EQ(now.sum, 225U);
+  const histogram::snapshot snapshot = sizes.read();
+  EXPECT_EQ(snapshot.cumulative, (std::vector<std::uint64_t>{1, 3, 5, 6}));
+  EXPECT_EQ(snapshot.sum, 225U);
 }
 
 TEST(histogram, counts_a_negative_duration_as_zero) {

@@ -26,11 +26,11 @@ std::string_view type_name(prometheus::MetricType type) {
 std::string labels_and_values(const prometheus::MetricFamily& family) {
   std::string out;
   if (family.metric.empty()) return out;
-  for (std::size_t at = 0; at < family.metric.front().label.size(); ++at) {
-    out += fmt::format("{}`{}`", out.empty() ? "" : "; ", family.metric.front().label[at].name);
+  for (std::size_t index = 0; index < family.metric.front().label.size(); ++index) {
+    out += fmt::format("{}`{}`", out.empty() ? "" : "; ", family.metric.front().label[index].name);
     std::vector<std::string> values;
     for (const auto& sample : family.metric) {
-      const std::string& value = sample.label[at].value;
+      const std::string& value = sample.label[index].value;
       if (value.empty() || std::ranges::find(values, value) != values.end()) continue;
       out += fmt::format("{}`{}`", values.empty() ? ": " : ", ", value);
       values.push_back(value);

@@ -46,14 +46,14 @@ enum class drop_reason : std::uint8_t { disconnected, timed_out, other };
 template <typename Instrument, typename Label, std::size_t Count>
 class by_label {
  public:
-  [[nodiscard]] Instrument& operator[](Label label) noexcept { return all_[static_cast<std::size_t>(label)]; }
+  [[nodiscard]] Instrument& operator[](Label label) noexcept { return instruments_[static_cast<std::size_t>(label)]; }
   [[nodiscard]] const Instrument& operator[](Label label) const noexcept {
-    return all_[static_cast<std::size_t>(label)];
+    return instruments_[static_cast<std::size_t>(label)];
   }
   [[nodiscard]] static constexpr std::size_t size() noexcept { return Count; }
 
  private:
-  std::array<Instrument, Count> all_;
+  std::array<Instrument, Count> instruments_;
 };
 
 /// All metrics of a replica. Any thread may use any member; a scrape reads them all. The names that Prometheus sees,
@@ -117,11 +117,11 @@ class registry_metrics {
   counter snapshots_installed;
   counter diverged_tails_saved;
 
-  void set_role(replica_role present) noexcept { role.set(static_cast<std::int64_t>(present)); }
+  void set_role(replica_role new_role) noexcept { role.set(static_cast<std::int64_t>(new_role)); }
 
   /// Sets the metrics of a slave that has a session with this master. `lag_changes` is the number of changes that the
-  /// slave lacks. `active` means that the master waits for the slave's acknowledgements.
-  void set_slave(const std::string& name, std::uint64_t lag_changes, bool active);
+  /// slave lacks. `is_active` means that the master waits for the slave's acknowledgements.
+  void set_slave(const std::string& name, std::uint64_t lag_changes, bool is_active);
   void remove_slave(const std::string& name);
 
   /// Returns all metrics with their current values. `version` is the program's version.
@@ -130,7 +130,7 @@ class registry_metrics {
  private:
   struct slave {
     std::uint64_t lag_changes{};
-    bool active{};
+    bool is_active{};
   };
 
   // The set of slaves changes, so their metrics are in a map with a lock. The strand writes to the map, and no dispatch
