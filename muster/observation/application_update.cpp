@@ -45,15 +45,15 @@ void compare_entries(const Dictionary& before, const Dictionary& after, Updated&
 
 template <typename Server>
 std::map<std::string, Server> by_server_id(const descriptor_scope& node, const std::vector<Server>& servers) {
-  std::map<std::string, Server> named;
-  for (const auto& server : servers) named.emplace(descriptor::server_id(node, server), server);
-  return named;
+  std::map<std::string, Server> by_id;
+  for (const auto& server : servers) by_id.emplace(descriptor::server_id(node, server), server);
+  return by_id;
 }
 
 std::map<std::string, IceGrid::ReplicaGroupDescriptor> groups_of(const IceGrid::ApplicationDescriptor& application) {
-  std::map<std::string, IceGrid::ReplicaGroupDescriptor> named;
-  for (const auto& group : application.replicaGroups) named.emplace(group.id, group);
-  return named;
+  std::map<std::string, IceGrid::ReplicaGroupDescriptor> by_id;
+  for (const auto& group : application.replicaGroups) by_id.emplace(group.id, group);
+  return by_id;
 }
 
 /// Null if the text has not changed.
@@ -63,9 +63,9 @@ std::shared_ptr<IceGrid::BoxedString> text_update(const std::string& before, con
 
 void compare_node(const std::string& name, const descriptor_scope& old_application,
                   const descriptor_scope& new_application, IceGrid::NodeUpdateDescriptorSeq& updates) {
-  const IceGrid::NodeDescriptor none{};
+  const IceGrid::NodeDescriptor empty_node{};
   const auto& old_nodes = old_application.application().nodes;
-  const auto& before = old_nodes.contains(name) ? old_nodes.at(name) : none;
+  const auto& before = old_nodes.contains(name) ? old_nodes.at(name) : empty_node;
   const auto& after = new_application.application().nodes.at(name);
   const descriptor_scope old_node{old_application, name, before};
   const descriptor_scope new_node{new_application, name, after};
@@ -101,10 +101,10 @@ IceGrid::ApplicationUpdateDescriptor update_between(const IceGrid::ApplicationDe
                   update.removeServiceTemplates);
   compare_entries(groups_of(before), groups_of(after), update.replicaGroups, update.removeReplicaGroups);
 
-  descriptor::expansion_state old_findings;
-  descriptor::expansion_state new_findings;
-  const descriptor_scope old_scope{before, old_findings};
-  const descriptor_scope new_scope{after, new_findings};
+  descriptor::expansion_state old_expansion;
+  descriptor::expansion_state new_expansion;
+  const descriptor_scope old_scope{before, old_expansion};
+  const descriptor_scope new_scope{after, new_expansion};
   for (const auto& node : before.nodes) {
     if (!after.nodes.contains(node.first)) update.removeNodes.push_back(node.first);
   }

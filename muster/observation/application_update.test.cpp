@@ -21,19 +21,19 @@ bytes in_fixed_order(IceGrid::ApplicationDescriptor application) {
 
 std::vector<IceGrid::ApplicationDescriptor> versions_of_an_application() {
   std::vector versions{sample::application("app")};
-  const auto another = [&]() -> auto& { return versions.emplace_back(sample::rich_application("app")); };
-  another().description = "";
-  another().distrib.icepatch = "patcher";
-  another().propertySets["set"].properties = {{"a", "b"}};
-  another().replicaGroups.front().loadBalancing->nReplicas = "9";
-  another().serviceTemplates["Service"].descriptor->description = "changed";
-  another().serverTemplates["Template"].descriptor = sample::server("renamed-${index}");
-  another().nodes["empty"] = {};
-  another().nodes["node1"].servers.front()->exe = "/bin/false";
-  another().nodes["node2"] = {{{"a", "b"}}, {}, {sample::server("app-7")}, "2", "plain, not an instance",
-                              {{"set", {}}}};
+  const auto add_version = [&]() -> auto& { return versions.emplace_back(sample::rich_application("app")); };
+  add_version().description = "";
+  add_version().distrib.icepatch = "patcher";
+  add_version().propertySets["set"].properties = {{"a", "b"}};
+  add_version().replicaGroups.front().loadBalancing->nReplicas = "9";
+  add_version().serviceTemplates["Service"].descriptor->description = "changed";
+  add_version().serverTemplates["Template"].descriptor = sample::server("renamed-${index}");
+  add_version().nodes["empty"] = {};
+  add_version().nodes["node1"].servers.front()->exe = "/bin/false";
+  add_version().nodes["node2"] = {{{"a", "b"}}, {}, {sample::server("app-7")}, "2", "plain, not an instance",
+                                  {{"set", {}}}};
   for (const char* port : {"1", "2"}) {
-    another().variables["port"] = port;
+    add_version().variables["port"] = port;
     versions.back().nodes["node1"].servers.front()->id = "at-${port}";
   }
   return versions;

@@ -17,8 +17,8 @@ using node_protocol::active_adapter;
 using node_protocol::server_state;
 using node_protocol::server_status;
 
-void append(notification_list& list, notification added) {
-  list.push_back(std::make_shared<const notification>(std::move(added)));
+void append(notification_list& list, notification item) {
+  list.push_back(std::make_shared<const notification>(std::move(item)));
 }
 
 bool is_equal(const catalog::adapter& left, const catalog::adapter& right) {
@@ -88,15 +88,15 @@ std::set<std::pair<std::string, std::string>> touched_servers(const deployment::
 }  // namespace
 
 notification_list changes_of(const replica_hosts& before, const replica_hosts& after) {
-  const auto has = [](const replica_hosts& replicas, const auto& replica) {
+  const auto contains = [](const replica_hosts& replicas, const auto& replica) {
     return std::find(replicas.begin(), replicas.end(), replica) != replicas.end();
   };
   notification_list list;
   for (const auto& replica : before) {
-    if (!has(after, replica)) append(list, replica_down{replica.first});
+    if (!contains(after, replica)) append(list, replica_down{replica.first});
   }
   for (const auto& replica : after) {
-    if (!has(before, replica)) append(list, replica_up{replica.first, replica.second});
+    if (!contains(before, replica)) append(list, replica_up{replica.first, replica.second});
   }
   return list;
 }
@@ -135,25 +135,25 @@ notification_list changes_of(const catalog::application_map& before, const catal
 }
 
 notification_list changes_of(const deployment::grid_state& before, const deployment::grid_state& after) {
-  const auto stays = [&](std::string_view node) {
+  const auto stays_connected = [&](std::string_view node) {
     const auto* old_node = before.nodes.find(node);
     const auto* new_node = after.nodes.find(node);
     return old_node != nullptr && new_node != nullptr && old_node->address == new_node->address;
   };
   notification_list list;
   for_each_difference(before.nodes, after.nodes, [&](const auto* old_node, const auto* new_node) {
-    if (old_node != nullptr && !stays(old_node->id())) append(list, node_down{old_node->facts.name});
-    if (new_node != nullptr && !stays(new_node->id())) append(list, node_up{new_node->facts.name, after});
+    if (old_node != nullptr && !stays_connected(old_node->id())) append(list, node_down{old_node->facts.name});
+    if (new_node != nullptr && !stays_connected(new_node->id())) append(list, node_up{new_node->facts.name, after});
   });
   for (const auto& [node, id] : touched_servers(before, after)) {
-    if (!stays(node)) continue;
-    const server_status unknown{.id = id};
-    const server_status destroyed{.id = id, .state = server_state::destroyed};
+    if (!stays_connected(node)) continue;
+    const server_status default_status{.id = id};
+    const server_status destroyed_status{.id = id, .state = server_state::destroyed};
     const auto* old_status = find_status(before, node, id);
     const auto* new_status = find_status(after, node, id);
     if (old_status == new_status) continue;
-    append_server_changes(list, node, old_status != nullptr ? *old_status : unknown,
-                          new_status != nullptr ? *new_status : destroyed);
+    append_server_changes(list, node, old_status != nullptr ? *old_status : default_status,
+                          new_status != nullptr ? *new_status : destroyed_status);
   }
   return list;
 }

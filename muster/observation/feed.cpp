@@ -8,8 +8,8 @@ namespace muster::observation {
 
 subscription_id feed::subscribe(topic subject) {
   const subscription_id id{++last_id_};
-  const initial_state first{subject, std::make_shared<const snapshot>(present_)};
-  subscriptions_[id] = {.subject = subject, .waiting = {std::make_shared<const notification>(first)}};
+  const initial_state initial{subject, std::make_shared<const snapshot>(current_)};
+  subscriptions_[id] = {.subject = subject, .waiting = {std::make_shared<const notification>(initial)}};
   ++observer_counts_[static_cast<std::size_t>(subject)];
   ready_to_deliver_.insert(id);
   return id;
@@ -31,34 +31,34 @@ void feed::handle_delivered(subscription_id id) {
 }
 
 void feed::handle_catalog(const catalog::state& contents) {
-  const auto before = std::exchange(present_.contents, contents);
-  enqueue(topic::applications, changes_of(before.applications(), contents.applications(), present_.application_serial));
+  const auto before = std::exchange(current_.contents, contents);
+  enqueue(topic::applications, changes_of(before.applications(), contents.applications(), current_.application_serial));
   if (is_observed(topic::adapters)) enqueue(topic::adapters, changes_of(before.adapters(), contents.adapters()));
   if (is_observed(topic::objects)) enqueue(topic::objects, changes_of(before.objects(), contents.objects()));
 }
 
 void feed::handle_nodes(const deployment::grid_state& nodes) {
-  if (is_observed(topic::nodes)) enqueue(topic::nodes, changes_of(present_.nodes, nodes));
-  present_.nodes = nodes;
+  if (is_observed(topic::nodes)) enqueue(topic::nodes, changes_of(current_.nodes, nodes));
+  current_.nodes = nodes;
 }
 
-void feed::handle_replicas(replica_hosts replicas, const locator::well_known& own) {
+void feed::handle_replicas(replica_hosts replicas, const locator::well_known& own_objects) {
   catalog::object_map objects;
-  for (const auto& object : own.objects()) {
+  for (const auto& object : own_objects.objects()) {
     if (!object.is_listed) continue;
     objects.set(catalog::object::make(catalog::interned::make(object.type), object.proxy.content(), 0));
   }
-  if (is_observed(topic::registries)) enqueue(topic::registries, changes_of(present_.replicas, replicas));
-  if (is_observed(topic::objects)) enqueue(topic::objects, changes_of(present_.own_objects, objects));
-  present_.replicas = std::move(replicas);
-  present_.own_objects = std::move(objects);
+  if (is_observed(topic::registries)) enqueue(topic::registries, changes_of(current_.replicas, replicas));
+  if (is_observed(topic::objects)) enqueue(topic::objects, changes_of(current_.own_objects, objects));
+  current_.replicas = std::move(replicas);
+  current_.own_objects = std::move(objects);
 }
 
 void feed::enqueue(topic subject, const notification_list& changes) {
   if (changes.empty()) return;
   const std::size_t weight = subject == topic::applications ? application_weight : 1;
-  for (auto next = subscriptions_.begin(); next != subscriptions_.end();) {
-    auto& [id, observer] = *next++;
+  for (auto it = subscriptions_.begin(); it != subscriptions_.end();) {
+    auto& [id, observer] = *it++;
     if (observer.subject != subject) continue;
     if (observer.is_delivering && observer.waiting.size() * weight >= queue_max_) {
       overflowed_.push_back(id);

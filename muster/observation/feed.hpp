@@ -50,14 +50,14 @@ class feed {
   // a topic without observers, except for applications, because `application_serial` must count every change.
   void handle_catalog(const catalog::state& contents);
   void handle_nodes(const deployment::grid_state& nodes);
-  void handle_replicas(replica_hosts replicas, const locator::well_known& own);
+  void handle_replicas(replica_hosts replicas, const locator::well_known& own_objects);
 
   [[nodiscard]] ready poll_ready();
 
   [[nodiscard]] bool is_observed(topic subject) const noexcept {
     return observer_counts_[static_cast<std::size_t>(subject)] != 0;
   }
-  [[nodiscard]] std::int32_t application_serial() const noexcept { return present_.application_serial; }
+  [[nodiscard]] std::int32_t application_serial() const noexcept { return current_.application_serial; }
 
  private:
   struct subscription {
@@ -69,7 +69,7 @@ class feed {
   void enqueue(topic subject, const notification_list& changes);
 
   std::size_t queue_max_;
-  snapshot present_;
+  snapshot current_;
   std::map<subscription_id, subscription> subscriptions_;
   std::array<std::size_t, topic_count> observer_counts_{};
   std::set<subscription_id> ready_to_deliver_;  ///< have waiting notifications and no delivery in progress

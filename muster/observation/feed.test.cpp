@@ -48,10 +48,10 @@ TEST_F(observer_feed, shows_a_change_either_in_the_initial_state_or_in_a_later_n
   commit({new_object("early")});
   (void)feed_.subscribe(topic::objects);
   commit({new_object("late")});
-  const auto calls = feed_.poll_ready().deliveries.at(0).notifications;
-  ASSERT_EQ(calls.size(), 2U);
-  EXPECT_EQ(std::get<initial_state>(*calls[0]).state->contents.objects().size(), 1U);
-  EXPECT_EQ(std::get<object_changed>(*calls[1]).after->identity().name, "late");
+  const auto notifications = feed_.poll_ready().deliveries.at(0).notifications;
+  ASSERT_EQ(notifications.size(), 2U);
+  EXPECT_EQ(std::get<initial_state>(*notifications[0]).state->contents.objects().size(), 1U);
+  EXPECT_EQ(std::get<object_changed>(*notifications[1]).after->identity().name, "late");
 }
 
 TEST_F(observer_feed, drops_only_the_observer_whose_queue_is_full) {
@@ -89,11 +89,11 @@ TEST_F(observer_feed, reports_only_real_differences_after_a_snapshot) {
   contents_ = {};
   commit({new_object("kept"), new_application("same"), new_application("replaced", "2")});
   EXPECT_TRUE(next_delivery(objects).empty());
-  const auto calls = next_delivery(applications);
-  ASSERT_EQ(calls.size(), 2U);
-  EXPECT_FALSE(std::get<application_changed>(*calls[0]).after);
-  EXPECT_FALSE(std::get<application_changed>(*calls[1]).before);
-  EXPECT_EQ(std::get<application_changed>(*calls[1]).serial, 4);
+  const auto notifications = next_delivery(applications);
+  ASSERT_EQ(notifications.size(), 2U);
+  EXPECT_FALSE(std::get<application_changed>(*notifications[0]).after);
+  EXPECT_FALSE(std::get<application_changed>(*notifications[1]).before);
+  EXPECT_EQ(std::get<application_changed>(*notifications[1]).serial, 4);
 }
 
 }  // namespace

@@ -27,11 +27,11 @@ void for_each_unshared(const catalog::trie_node<Record>* node, const catalog::tr
     const std::uint32_t bit = bits & (~bits + 1);  // the lowest set bit; zero in a node for hash collisions
     bits &= ~bit;
     const auto slot = node->at(i);
-    const bool has_twin = other != nullptr && (other->bitmap() & bit) != 0;
-    const auto twin = has_twin ? other->at(other->position_of(bit)) : catalog::trie_slot<Record>{};
-    if (slot.is_node() && twin.is_node()) {
-      for_each_unshared<Record>(slot.child(), twin.child(), visit);
-    } else if (slot.is_node() || twin.is_node() || slot.leaf() != twin.leaf()) {
+    const bool has_other_slot = other != nullptr && (other->bitmap() & bit) != 0;
+    const auto other_slot = has_other_slot ? other->at(other->position_of(bit)) : catalog::trie_slot<Record>{};
+    if (slot.is_node() && other_slot.is_node()) {
+      for_each_unshared<Record>(slot.child(), other_slot.child(), visit);
+    } else if (slot.is_node() || other_slot.is_node() || slot.leaf() != other_slot.leaf()) {
       for_each_leaf(slot, visit);
     }
   }
