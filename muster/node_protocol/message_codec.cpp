@@ -97,9 +97,9 @@ class message_reader {
   }
   void get(uuid& id) { id = in_.id(); }
   void get(catalog::encoded_proxy& proxy) {
-    auto read = catalog::encoded_proxy::read(in_.blob());
-    require(read.has_value());
-    if (read) proxy = *std::move(read);
+    auto decoded = catalog::encoded_proxy::read(in_.blob());
+    require(decoded.has_value());
+    if (decoded) proxy = *std::move(decoded);
   }
   void get(load_averages& load) {
     for (float& average : load) {
@@ -115,7 +115,7 @@ class message_reader {
   }
   template <typename T>
   void get(std::vector<T>& items) {
-    for (auto left = in_.count(); left != 0 && !in_.failed(); --left) get(items.emplace_back());
+    for (auto remaining = in_.count(); remaining != 0 && !in_.failed(); --remaining) get(items.emplace_back());
   }
   template <typename... T>
   void get(std::variant<T...>& choice) {
@@ -147,7 +147,7 @@ result<Message> read_message(byte_view input) {
   message_reader in{input};
   Message message;
   in.get(message);
-  if (auto whole = in.finish(); !whole) return fail(std::move(whole).error());
+  if (auto finished = in.finish(); !finished) return fail(std::move(finished).error());
   return message;
 }
 

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 const auto proxy = catalog::encoded_proxy::indirect({"name", "category"}, "adapter");
 const uuid id{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
-const position at{id, 2, 300};
+const position sample_position{id, 2, 300};
 
 std::map<std::string, to_replica> messages_to_replica() {
   return {{"hello", hello{1, 2, id, {"n", "os", "host", "release", "version", "machine", "/data", 8, 2}, {1, 2, 0.5}}},
@@ -27,7 +27,7 @@ std::map<std::string, to_replica> messages_to_replica() {
 }
 
 std::map<std::string, to_node> messages_to_node() {
-  const replica_status status{true, at, {{"Master", proxy}}};
+  const replica_status status{true, sample_position, {{"Master", proxy}}};
   const descriptor::server_plan plan{.id = "s",
                                      .application = "app",
                                      .executable = "exe",
@@ -48,8 +48,8 @@ std::map<std::string, to_node> messages_to_node() {
   return {{"refusal", refusal{{errc::already_exists, "taken"}}},
           {"welcome", welcome{1, "Master", 30s, status}},
           {"replica_status", status},
-          {"ping", ping{at}},
-          {"assignment", assignment{3, at, true, {plan}, {"dropped"}, {{"removed", "service"}}}},
+          {"ping", ping{sample_position}},
+          {"assignment", assignment{3, sample_position, true, {plan}, {"dropped"}, {{"removed", "service"}}}},
           {"activate_adapter", request{1, activate_adapter{"s", "a"}}},
           {"start_server", request{2, start_server{"s"}}},
           {"stop_server", request{3, stop_server{"s"}}},

@@ -110,7 +110,7 @@ struct subscription {
 /// new and changed servers.
 struct applied {
   std::uint64_t number{0};
-  std::vector<std::string> failures{};  ///< a sentence for each server that could not be installed
+  std::vector<std::string> failures{};  ///< a message for each server that could not be installed
 };
 
 /// The answer to a `request`. The node sends it after the report of the changes that the request has caused.
@@ -224,13 +224,13 @@ struct register_process {
   catalog::encoded_proxy proxy{};
 };
 
-/// Answered immediately, after a `pong` with the present load.
+/// Answered immediately, after a `pong` with the current load.
 struct ping_node {};
 
 /// Answered immediately, without waiting for the node's servers to stop.
 struct shut_down_node {};
 
-/// Answered with a `inspection_result`. It starts no server.
+/// Answered with an `inspection_result`. It starts no server.
 struct inspect {
   std::string server{};  ///< empty: the node itself
   inspection content{};
