@@ -16,19 +16,19 @@
 namespace muster::os {
 namespace {
 
-constexpr std::size_t threads_most = 1024;
-constexpr std::chrono::microseconds spin_most{1'000'000};
+constexpr std::size_t threads_max = 1024;
+constexpr std::chrono::microseconds spin_max{1'000'000};
 
 /// If a thread sends again within this time, `execute_here` does not run the receiver on that thread. It leaves the
 /// message to the pool, which then handles many messages in one turn.
-constexpr duration teller_pause{std::chrono::microseconds{15}};
+constexpr duration send_pause_min{std::chrono::microseconds{15}};
 /// When this thread last entered or left `execute_here`.
 thread_local instant last_send_time{};
 
-/// Records a send, and returns whether this thread had paused for `teller_pause` before it.
+/// Records a send, and returns whether this thread had paused for `send_pause_min` before it.
 bool has_paused() noexcept {
   const instant now = os::now();
-  return std::exchange(last_send_time, now) <= now - teller_pause;
+  return std::exchange(last_send_time, now) <= now - send_pause_min;
 }
 
 }  // namespace
@@ -51,20 +51,20 @@ struct actor_pool::parts {
 };
 
 result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
-  if (settings.threads > threads_most) {
-    return fail(errc::invalid_argument, "an actor pool can have at most {} threads, not {}", threads_most,
+  if (settings.threads > threads_max) {
+    return fail(errc::invalid_argument, "an actor pool can have at most {} threads, not {}", threads_max,
                 settings.threads);
   }
-  if (settings.blocking_threads == 0 || settings.blocking_threads > threads_most) {
+  if (settings.blocking_threads == 0 || settings.blocking_threads > threads_max) {
     return fail(errc::invalid_argument, "an actor pool must have 1 to {} threads for blocking work, not {}",
-                threads_most, settings.blocking_threads);
+                threads_max, settings.blocking_threads);
   }
-  if (settings.spin < duration{0} || settings.spin > spin_most) {
-    return fail(errc::invalid_argument, "an actor pool's spin must be 0 to {} microseconds, not {}", spin_most.count(),
+  if (settings.spin < duration{0} || settings.spin > spin_max) {
+    return fail(errc::invalid_argument, "an actor pool's spin must be 0 to {} microseconds, not {}", spin_max.count(),
                 std::chrono::floor<std::chrono::microseconds>(settings.spin).count());
   }
   const std::size_t processors = std::max<std::size_t>(1, std::thread::hardware_concurrency());
-  const scoped_signal_block while_threads_are_made;
+  const scoped_signal_block signal_block;
   return std::shared_ptr<actor_pool>{new actor_pool{settings, settings.threads != 0 ? settings.threads : processors}};
 }
 
@@ -96,9 +96,9 @@ void actor_pool::execute(runnable& turn) {
 void actor_pool::execute_here(runnable& turn) {
   // Never run inline during a turn, so that turns do not nest on the stack.
   if (!tellers_help_ || turn_chain::is_running() || !has_paused()) return execute(turn);
-  int length = 0;
-  runnable* const left = turn_chain::run(this, turn, turn_chain::thread_kind::teller, length);
-  if (left != nullptr) submit(*left);
+  int chain_length = 0;
+  runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::teller, chain_length);
+  if (successor != nullptr) submit(*successor);
   // Touch no member from here on: the pool may have been destroyed after that turn.
   last_send_time = os::now();
 }
@@ -106,13 +106,13 @@ void actor_pool::execute_here(runnable& turn) {
 bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_at_teller(this); }
 
 void actor_pool::hand_over() {
-  if (runnable* const kept = turn_chain::take_successor(this)) submit(*kept);
+  if (runnable* const successor = turn_chain::take_successor(this)) submit(*successor);
 }
 
 instant actor_pool::now() const { return os::now(); }
 
-void actor_pool::wake_at(instant when, std::shared_ptr<runnable> turn) {
-  parts_->monitor.wake_at(when, std::move(turn));
+void actor_pool::wake_at(instant deadline, std::shared_ptr<runnable> turn) {
+  parts_->monitor.wake_at(deadline, std::move(turn));
 }
 
 bool actor_pool::wait(const std::atomic<bool>& flag, instant deadline) {

@@ -50,7 +50,7 @@ class actor_pool final : public actor_executor {
   [[nodiscard]] bool is_at_teller() const noexcept override;
   void hand_over() override;
   [[nodiscard]] instant now() const override;
-  void wake_at(instant when, std::shared_ptr<runnable> turn) override;
+  void wake_at(instant deadline, std::shared_ptr<runnable> turn) override;
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
   void notify() override;
 

@@ -21,9 +21,9 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST(actor_pool, refuses_more_than_1024_threads) {
-  const auto made = actor_pool::make({.threads = 5000});
-  ASSERT_FALSE(made);
-  EXPECT_EQ(made.error().message, "an actor pool can have at most 1024 threads, not 5000");
+  const auto pool = actor_pool::make({.threads = 5000});
+  ASSERT_FALSE(pool);
+  EXPECT_EQ(pool.error().message, "an actor pool can have at most 1024 threads, not 5000");
   EXPECT_GE(actor_pool::make({}).value()->threads(), 1U);
 }
 
@@ -37,7 +37,7 @@ TEST(actor_pool, refuses_a_spin_that_is_negative_or_longer_than_a_second) {
 TEST(actor_pool, answers_an_ask_from_outside) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   const auto doubler =
-      system.spawn<request>("doubler", [](const request& asked) { asked.reply_to.tell(asked.number * 2); });
+      system.spawn<request>("doubler", [](const request& query) { query.reply_to.tell(query.number * 2); });
   auto answer = system.ask<int>(
       doubler,
       [](actor_ref<int> to) {
@@ -50,32 +50,32 @@ TEST(actor_pool, answers_an_ask_from_outside) {
 
 TEST(actor_pool, reuses_the_thread_of_a_brief_turn_for_the_first_turn_that_it_schedules) {
   const auto pool = pool_of(4);
-  std::thread::id brief_on;
-  std::promise<std::thread::id> first_on;
+  std::thread::id brief_thread;
+  std::promise<std::thread::id> first_thread;
   std::promise<void> second_done;
-  function_turn first{false, [&] { first_on.set_value(std::this_thread::get_id()); }};
+  function_turn first{false, [&] { first_thread.set_value(std::this_thread::get_id()); }};
   function_turn second{false, [&] { second_done.set_value(); }};
   function_turn brief{true, [&] {
-                        brief_on = std::this_thread::get_id();
+                        brief_thread = std::this_thread::get_id();
                         pool->execute(first);
                         pool->execute(second);
                         // The second turn starts on another thread while this one is still running.
                         EXPECT_EQ(second_done.get_future().wait_for(test_timeout), std::future_status::ready);
                       }};
   pool->execute(brief);
-  EXPECT_EQ(first_on.get_future().get(), brief_on);
+  EXPECT_EQ(first_thread.get_future().get(), brief_thread);
 }
 
 TEST(actor_pool, runs_a_scheduled_turn_on_another_thread_when_the_brief_turn_calls_hand_over) {
   const auto pool = pool_of(2);
-  std::promise<void> told_done;
-  function_turn told{false, [&] { told_done.set_value(); }};
+  std::promise<void> receiver_done;
+  function_turn receiver{false, [&] { receiver_done.set_value(); }};
   std::promise<bool> was_done_meanwhile;
   function_turn brief{
       true, [&] {
-        pool->execute(told);
+        pool->execute(receiver);
         pool->hand_over();
-        was_done_meanwhile.set_value(told_done.get_future().wait_for(test_timeout) == std::future_status::ready);
+        was_done_meanwhile.set_value(receiver_done.get_future().wait_for(test_timeout) == std::future_status::ready);
       }};
   pool->execute(brief);
   EXPECT_TRUE(was_done_meanwhile.get_future().get());
@@ -83,15 +83,15 @@ TEST(actor_pool, runs_a_scheduled_turn_on_another_thread_when_the_brief_turn_cal
 
 TEST(actor_pool, does_not_delay_a_receiver_while_a_brief_actor_has_more_messages) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  std::promise<void> told_done;
-  const auto told = system.spawn<int>("told", [&](int) { told_done.set_value(); });
+  std::promise<void> receiver_done;
+  const auto receiver = system.spawn<int>("told", [&](int) { receiver_done.set_value(); });
   std::promise<bool> was_done_meanwhile;
   const auto brief = system.spawn<int>(spawn_options{.name = "brief", .is_brief = true}, [&](auto& self, int number) {
     if (number == 1) {
-      told.tell(1);
+      receiver.tell(1);
       self.self().tell(2);
     } else {
-      was_done_meanwhile.set_value(told_done.get_future().wait_for(test_timeout) == std::future_status::ready);
+      was_done_meanwhile.set_value(receiver_done.get_future().wait_for(test_timeout) == std::future_status::ready);
     }
   });
   brief.tell(1);
@@ -100,14 +100,14 @@ TEST(actor_pool, does_not_delay_a_receiver_while_a_brief_actor_has_more_messages
 
 TEST(actor_pool, runs_other_turns_while_brief_turns_schedule_each_other_endlessly) {
   const auto pool = pool_of(1);
-  std::atomic<bool> has_come{false};
+  std::atomic<bool> other_ran{false};
   std::promise<void> ended;
-  function_turn* back = nullptr;
-  function_turn there{true, [&] { has_come.load() ? ended.set_value() : pool->execute(*back); }};
-  function_turn here{true, [&] { pool->execute(there); }};
-  back = &here;
-  function_turn other{false, [&] { has_come = true; }};
-  pool->execute(here);
+  function_turn* ping_pointer = nullptr;
+  function_turn pong{true, [&] { other_ran.load() ? ended.set_value() : pool->execute(*ping_pointer); }};
+  function_turn ping{true, [&] { pool->execute(pong); }};
+  ping_pointer = &ping;
+  function_turn other{false, [&] { other_ran = true; }};
+  pool->execute(ping);
   pool->execute(other);
   EXPECT_EQ(ended.get_future().wait_for(test_timeout), std::future_status::ready);
 }
@@ -115,36 +115,36 @@ TEST(actor_pool, runs_other_turns_while_brief_turns_schedule_each_other_endlessl
 // --- turns on the sender's thread ---
 
 /// A message that may be handled on the sender's thread. It reports the handling thread.
-struct light {
+struct light_message {
   static constexpr bool teller_may_handle = true;
-  std::promise<std::thread::id>* handled_on;
+  std::promise<std::thread::id>* handler_thread;
 };
 /// A message that must go to the pool.
-struct heavy {
-  std::promise<std::thread::id>* handled_on;
+struct heavy_message {
+  std::promise<std::thread::id>* handler_thread;
 };
 /// A message with its sender and sequence number, for checking the order.
-struct numbered {
+struct numbered_message {
   static constexpr bool teller_may_handle = true;
   int sender;
   int number;
 };
-using light_or_heavy = std::variant<light, heavy>;
+using light_or_heavy = std::variant<light_message, heavy_message>;
 
 const spawn_options brief{.name = {}, .is_brief = true};
 
 /// Sends from a fresh thread, and returns whether that thread handled the message.
 template <typename Message>
 bool is_handled_by_sender(const actor_ref<Message>& target) {
-  std::promise<std::thread::id> handled_on;
-  auto seen = handled_on.get_future();
-  std::thread::id told_on;
+  std::promise<std::thread::id> handler_thread;
+  auto future = handler_thread.get_future();
+  std::thread::id sender_thread;
   std::jthread{[&] {
-    told_on = std::this_thread::get_id();
-    target.tell(Message{&handled_on});
+    sender_thread = std::this_thread::get_id();
+    target.tell(Message{&handler_thread});
   }}.join();
-  EXPECT_EQ(seen.wait_for(test_timeout), std::future_status::ready);
-  return seen.get() == told_on;
+  EXPECT_EQ(future.wait_for(test_timeout), std::future_status::ready);
+  return future.get() == sender_thread;
 }
 
 /// Repeats `is_handled_by_sender` until it succeeds, because the actor may not be idle yet.
@@ -157,11 +157,11 @@ bool is_eventually_handled_by_sender(const actor_ref<Message>& target) {
   return true;
 }
 
-auto reports_thread = [](const auto& received) { received.handled_on->set_value(std::this_thread::get_id()); };
+auto report_thread = [](const auto& received) { received.handler_thread->set_value(std::this_thread::get_id()); };
 
 TEST(actor_pool, lets_a_brief_system_actor_handle_a_message_inside_tell) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  EXPECT_TRUE(is_eventually_handled_by_sender(system.spawn_system<light>(brief, reports_thread)));
+  EXPECT_TRUE(is_eventually_handled_by_sender(system.spawn_system<light_message>(brief, report_thread)));
   EXPECT_TRUE(system.shutdown(test_timeout));
 }
 
@@ -169,83 +169,84 @@ TEST(actor_pool, uses_the_senders_thread_only_if_message_type_actor_and_pool_all
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   actor_system other{"other", {.runs_on = actor_pool::make({.threads = 2, .tellers_help = false}).value()}};
-  const auto of_a_user = system.spawn<light>(brief, reports_thread);
-  const auto not_brief = system.spawn_system<light>("long", reports_thread);
-  const auto by_a_heavy_message = system.spawn_system<heavy>(brief, reports_thread);
-  const auto of_another_pool = other.spawn_system<light>(brief, reports_thread);
+  const auto user_actor = system.spawn<light_message>(brief, report_thread);
+  const auto not_brief = system.spawn_system<light_message>("long", report_thread);
+  const auto heavy_receiver = system.spawn_system<heavy_message>(brief, report_thread);
+  const auto in_other_pool = other.spawn_system<light_message>(brief, report_thread);
   for (int i = 0; i < attempts; ++i) {
-    EXPECT_FALSE(is_handled_by_sender(of_a_user));
+    EXPECT_FALSE(is_handled_by_sender(user_actor));
     EXPECT_FALSE(is_handled_by_sender(not_brief));
-    EXPECT_FALSE(is_handled_by_sender(by_a_heavy_message));
-    EXPECT_FALSE(is_handled_by_sender(of_another_pool));
+    EXPECT_FALSE(is_handled_by_sender(heavy_receiver));
+    EXPECT_FALSE(is_handled_by_sender(in_other_pool));
   }
 }
 
 TEST(actor_pool, runs_no_user_actor_on_the_senders_thread) {
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  const auto of_a_user = system.spawn<light>(brief, reports_thread);
-  const auto passes_on =
-      system.spawn_system<light>(brief, [of_a_user](const light& received) { of_a_user.tell(received); });
-  for (int i = 0; i < attempts; ++i) EXPECT_FALSE(is_handled_by_sender(passes_on));
+  const auto user_actor = system.spawn<light_message>(brief, report_thread);
+  const auto forwarder = system.spawn_system<light_message>(
+      brief, [user_actor](const light_message& received) { user_actor.tell(received); });
+  for (int i = 0; i < attempts; ++i) EXPECT_FALSE(is_handled_by_sender(forwarder));
 }
 
 TEST(actor_pool, keeps_message_order_when_an_actor_moves_from_the_senders_thread_to_the_pool) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  std::array<std::promise<std::thread::id>, 3> handled_on;
+  std::array<std::promise<std::thread::id>, 3> reports;
   std::vector<int> order;
   const auto target = system.spawn_system<light_or_heavy>(brief, [&](auto& self, const light_or_heavy& received) {
-    auto* const mine = std::visit([](const auto& item) { return item.handled_on; }, received);
-    if (mine == &handled_on[0]) {
-      self.self().tell(heavy{&handled_on[1]});
-      self.self().tell(light{&handled_on[2]});
+    auto* const report = std::visit([](const auto& item) { return item.handler_thread; }, received);
+    if (report == &reports[0]) {
+      self.self().tell(heavy_message{&reports[1]});
+      self.self().tell(light_message{&reports[2]});
     }
-    if (mine >= handled_on.data() && mine < handled_on.data() + handled_on.size()) {
-      order.push_back(static_cast<int>(mine - handled_on.data()));
+    if (report >= reports.data() && report < reports.data() + reports.size()) {
+      order.push_back(static_cast<int>(report - reports.data()));
     }
-    mine->set_value(std::this_thread::get_id());
+    report->set_value(std::this_thread::get_id());
   });
-  ASSERT_TRUE(is_eventually_handled_by_sender(actor_ref<light>{target}));
-  std::thread::id told_on;
+  ASSERT_TRUE(is_eventually_handled_by_sender(actor_ref<light_message>{target}));
+  std::thread::id sender_thread;
   std::jthread{[&] {
-    told_on = std::this_thread::get_id();
-    target.tell(light{handled_on.data()});
+    sender_thread = std::this_thread::get_id();
+    target.tell(light_message{reports.data()});
   }}.join();
-  std::array<std::thread::id, 3> seen;
-  for (std::size_t i = 0; i < seen.size(); ++i) {
-    auto thread_id = handled_on[i].get_future();
+  std::array<std::thread::id, 3> thread_ids;
+  for (std::size_t i = 0; i < thread_ids.size(); ++i) {
+    auto thread_id = reports[i].get_future();
     ASSERT_EQ(thread_id.wait_for(test_timeout), std::future_status::ready);
-    seen[i] = thread_id.get();
+    thread_ids[i] = thread_id.get();
   }
   EXPECT_EQ(order, (std::vector{0, 1, 2}));
-  EXPECT_EQ(seen[0], told_on);
-  EXPECT_NE(seen[1], told_on);
-  EXPECT_NE(seen[2], told_on);
+  EXPECT_EQ(thread_ids[0], sender_thread);
+  EXPECT_NE(thread_ids[1], sender_thread);
+  EXPECT_NE(thread_ids[2], sender_thread);
 }
 
 TEST(actor_pool, keeps_order_and_one_turn_at_a_time_when_turns_run_on_senders_threads) {
   constexpr int senders = 4;
-  constexpr int each = 20'000;
+  constexpr int per_sender = 20'000;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::promise<bool> done;
   auto in_order = done.get_future();
   std::vector<int> next(senders, 0);
-  std::atomic<bool> inside{false};
-  const auto to = system.spawn_system<numbered>(brief, [&, right = true, seen = 0](const numbered& message) mutable {
-    right = right && !inside.exchange(true);
-    right = right && next[static_cast<std::size_t>(message.sender)]++ == message.number;
-    inside = false;
-    if (++seen == senders * each) done.set_value(right);
-  });
+  std::atomic<bool> is_in_turn{false};
+  const auto target = system.spawn_system<numbered_message>(
+      brief, [&, is_ordered = true, count = 0](const numbered_message& message) mutable {
+        is_ordered = is_ordered && !is_in_turn.exchange(true);
+        is_ordered = is_ordered && next[static_cast<std::size_t>(message.sender)]++ == message.number;
+        is_in_turn = false;
+        if (++count == senders * per_sender) done.set_value(is_ordered);
+      });
   {
     std::vector<std::jthread> threads;
     for (int sender = 0; sender < senders; ++sender) {
-      threads.emplace_back([&to, sender] {
-        for (int i = 0; i < each; ++i) {
-          to.tell({sender, i});
+      threads.emplace_back([&target, sender] {
+        for (int i = 0; i < per_sender; ++i) {
+          target.tell({sender, i});
           // Sometimes pause long enough for the next message to be handled on this thread.
-          const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds{i % 64 == 0 ? 30 : 0};
-          while (std::chrono::steady_clock::now() < until) {
+          const auto pause_end = std::chrono::steady_clock::now() + std::chrono::microseconds{i % 64 == 0 ? 30 : 0};
+          while (std::chrono::steady_clock::now() < pause_end) {
           }
         }
       });
@@ -257,35 +258,35 @@ TEST(actor_pool, keeps_order_and_one_turn_at_a_time_when_turns_run_on_senders_th
 
 TEST(actor_pool, runs_one_turn_of_an_actor_at_a_time_and_keeps_each_senders_order) {
   constexpr int senders = 4;
-  constexpr int each = 20'000;
-  struct from {
+  constexpr int per_sender = 20'000;
+  struct sequenced {
     int sender;
     int number;
   };
-  struct checker : actor<from> {
+  struct checker : actor<sequenced> {
     checker(std::promise<bool>& done) : done_{done}, next_(senders, 0) {}
-    void receive(context&, from message) override {
-      if (inside_.exchange(true)) in_order_ = false;
-      if (next_[static_cast<std::size_t>(message.sender)]++ != message.number) in_order_ = false;
-      if (++seen_ == senders * each) done_.set_value(in_order_);
-      inside_ = false;
+    void receive(context&, sequenced message) override {
+      if (is_in_turn_.exchange(true)) is_ordered_ = false;
+      if (next_[static_cast<std::size_t>(message.sender)]++ != message.number) is_ordered_ = false;
+      if (++count_ == senders * per_sender) done_.set_value(is_ordered_);
+      is_in_turn_ = false;
     }
     std::promise<bool>& done_;
     std::vector<int> next_;
-    std::atomic<bool> inside_{false};
-    bool in_order_{true};
-    int seen_{0};
+    std::atomic<bool> is_in_turn_{false};
+    bool is_ordered_{true};
+    int count_{0};
   };
   actor_system system{"pool", {.runs_on = pool_of(4)}};
   std::promise<bool> done;
   auto in_order = done.get_future();
-  const auto to = system.spawn<checker>({.name = "checker", .batch_max = 7}, std::ref(done));
+  const auto target = system.spawn<checker>({.name = "checker", .batch_max = 7}, std::ref(done));
   {
     std::vector<std::jthread> threads;
     for (int sender = 0; sender < senders; ++sender) {
-      threads.emplace_back([&to, sender] {
-        for (int i = 0; i < each; ++i) {
-          to.tell({sender, i});
+      threads.emplace_back([&target, sender] {
+        for (int i = 0; i < per_sender; ++i) {
+          target.tell({sender, i});
         }
       });
     }
@@ -298,42 +299,42 @@ TEST(actor_pool, sends_one_terminated_to_each_watcher_that_races_with_the_stop) 
   constexpr int watchers = 200;
   using message = std::variant<int, terminated>;
   actor_system system{"pool", {.runs_on = pool_of(4)}};
-  std::atomic<int> heard{0};
-  std::promise<void> all;
+  std::atomic<int> terminated_count{0};
+  std::promise<void> all_notified;
   const auto victim = system.spawn<int>("victim", [](int) {});
   for (int i = 0; i < watchers; ++i) {
     system
         .spawn<message>("",
                         [&, victim](actor_context<message>& self, const message& received) {
                           if (std::holds_alternative<int>(received)) return self.watch(victim);
-                          if (heard.fetch_add(1) + 1 == watchers) all.set_value();
+                          if (terminated_count.fetch_add(1) + 1 == watchers) all_notified.set_value();
                         })
         .tell(1);
     if (i == watchers / 2) system.stop(victim);
   }
-  ASSERT_EQ(all.get_future().wait_for(test_timeout), std::future_status::ready);
+  ASSERT_EQ(all_notified.get_future().wait_for(test_timeout), std::future_status::ready);
   EXPECT_TRUE(system.shutdown(test_timeout));
-  EXPECT_EQ(heard.load(), watchers);
+  EXPECT_EQ(terminated_count.load(), watchers);
 }
 
 TEST(actor_pool, fires_timers_in_real_time) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  std::promise<duration> took;
-  auto seen = took.get_future();
+  std::promise<duration> elapsed;
+  auto future = elapsed.get_future();
   system
       .spawn<int>("timed",
-                  [&took, begin = instant{}, ticks = 0](actor_context<int>& self, int message) mutable {
+                  [&elapsed, start_time = instant{}, ticks = 0](actor_context<int>& self, int message) mutable {
                     if (message == 0) {
-                      begin = self.now();
+                      start_time = self.now();
                       self.every(5ms, 1);
                     } else if (++ticks == 3) {
-                      took.set_value(self.now() - begin);
+                      elapsed.set_value(self.now() - start_time);
                       self.stop();
                     }
                   })
       .tell(0);
-  ASSERT_EQ(seen.wait_for(test_timeout), std::future_status::ready);
-  EXPECT_GE(seen.get(), 15ms);
+  ASSERT_EQ(future.wait_for(test_timeout), std::future_status::ready);
+  EXPECT_GE(future.get(), 15ms);
 }
 
 TEST(actor_pool, times_out_an_ask_in_real_time) {
@@ -352,53 +353,54 @@ TEST(actor_pool, times_out_an_ask_in_real_time) {
 TEST(actor_pool, gives_a_name_to_only_one_of_several_concurrent_spawns) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   for (int round = 0; round < 200; ++round) {
-    std::atomic<int> got_it{0};
+    std::atomic<int> winners{0};
     {
       std::vector<std::jthread> threads;
       for (int i = 0; i < 3; ++i) {
         threads.emplace_back([&] {
-          if (system.try_spawn<int>("wanted-" + std::to_string(round), [](int) {})) got_it.fetch_add(1);
+          if (system.try_spawn<int>("wanted-" + std::to_string(round), [](int) {})) winners.fetch_add(1);
         });
       }
     }
-    ASSERT_EQ(got_it.load(), 1);
+    ASSERT_EQ(winners.load(), 1);
   }
   EXPECT_EQ(system.actor_count(), 200U);
 }
 
 TEST(actor_pool, accounts_for_every_message_sent_to_a_stopping_actor) {
-  constexpr int told = 20'000;
+  constexpr int message_count = 20'000;
   actor_system system{"pool", {.runs_on = pool_of(4)}};
   std::atomic<std::uint64_t> handled{0};
   for (int round = 0; round < 5; ++round) {
     const auto ref = system.spawn<int>("", [&handled](int) { handled.fetch_add(1); });
-    std::jthread teller{[&ref] {
-      for (int i = 0; i < told; ++i) {
+    std::jthread sender{[&ref] {
+      for (int i = 0; i < message_count; ++i) {
         ref.tell(i);
       }
     }};
     system.stop(ref, round % 2 == 0 ? stop_when::drained : stop_when::now);
   }
   ASSERT_TRUE(system.shutdown(test_timeout));
-  EXPECT_EQ(handled.load() + system.dead_letters().count(), 5U * told) << "each was handled or became a dead letter";
+  EXPECT_EQ(handled.load() + system.dead_letters().count(), 5U * message_count)
+      << "each was handled or became a dead letter";
 }
 
 TEST(actor_pool, gives_each_ask_one_outcome_when_the_target_stops_meanwhile) {
-  constexpr int questions = 2'000;
+  constexpr int ask_count = 2'000;
   actor_system system{"pool", {.runs_on = pool_of(4)}};
   for (int round = 0; round < 5; ++round) {
-    const auto doubler = system.spawn<request>("", [](const request& asked) { asked.reply_to.tell(asked.number * 2); });
+    const auto doubler = system.spawn<request>("", [](const request& query) { query.reply_to.tell(query.number * 2); });
     std::vector<std::future<result<int>>> answers;
-    for (int i = 0; i < questions; ++i) {
+    for (int i = 0; i < ask_count; ++i) {
       answers.push_back(system.ask<int>(
           doubler,
           [i](actor_ref<int> to) {
             return request{i, std::move(to)};
           },
           test_timeout));
-      if (i == questions / 2) system.stop(doubler, stop_when::now);
+      if (i == ask_count / 2) system.stop(doubler, stop_when::now);
     }
-    for (int i = 0; i < questions; ++i) {
+    for (int i = 0; i < ask_count; ++i) {
       auto& answer = answers[static_cast<std::size_t>(i)];
       ASSERT_EQ(answer.wait_for(test_timeout), std::future_status::ready);
       const auto outcome = answer.get();
@@ -414,31 +416,31 @@ TEST(actor_pool, gives_each_ask_one_outcome_when_the_target_stops_meanwhile) {
 TEST(actor_pool, never_delivers_a_cancelled_timer_even_if_it_has_expired) {
   constexpr int actors = 50;
   constexpr int rounds = 100;
-  constexpr int go = 0;
+  constexpr int next_round = 0;
   constexpr int cancelled = 1;
   actor_system system{"pool", {.runs_on = pool_of(4)}};
-  std::atomic<int> came{0};
-  std::atomic<int> done{0};
-  std::promise<void> all;
+  std::atomic<int> cancel_failures{0};
+  std::atomic<int> done_count{0};
+  std::promise<void> all_done;
   for (int i = 0; i < actors; ++i) {
     system
         .spawn<int>("",
-                    [&, left = rounds, last = timer_id{}](actor_context<int>& self, int message) mutable {
-                      if (message == cancelled) came.fetch_add(1);
+                    [&, rounds_left = rounds, last_timer = timer_id{}](actor_context<int>& self, int message) mutable {
+                      if (message == cancelled) cancel_failures.fetch_add(1);
                       // The timer's message may already be in the mailbox.
-                      if (left != rounds && !self.cancel(last)) came.fetch_add(1);
-                      if (--left == 0) {
-                        if (done.fetch_add(1) + 1 == actors) all.set_value();
+                      if (rounds_left != rounds && !self.cancel(last_timer)) cancel_failures.fetch_add(1);
+                      if (--rounds_left == 0) {
+                        if (done_count.fetch_add(1) + 1 == actors) all_done.set_value();
                         return self.stop();
                       }
-                      self.self().tell(go);
-                      last = self.after(duration{0}, cancelled);
+                      self.self().tell(next_round);
+                      last_timer = self.after(duration{0}, cancelled);
                     })
-        .tell(go);
+        .tell(next_round);
   }
-  ASSERT_EQ(all.get_future().wait_for(test_timeout), std::future_status::ready);
+  ASSERT_EQ(all_done.get_future().wait_for(test_timeout), std::future_status::ready);
   EXPECT_TRUE(system.shutdown(test_timeout));
-  EXPECT_EQ(came.load(), 0);
+  EXPECT_EQ(cancel_failures.load(), 0);
 }
 
 TEST(actor_pool, conflates_messages_under_contention_and_always_delivers_the_last) {
@@ -446,13 +448,13 @@ TEST(actor_pool, conflates_messages_under_contention_and_always_delivers_the_las
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::promise<void> done;
   std::atomic<int> handled{0};
-  const auto reader = system.spawn<int>("reader", [&](int news) {
+  const auto reader = system.spawn<int>("reader", [&](int value) {
     handled.fetch_add(1);
-    if (news == last) done.set_value();
+    if (value == last) done.set_value();
   });
-  const conflated_ref<int> news{reader};
+  const conflated_ref<int> conflated{reader};
   for (int i = 1; i <= last; ++i) {
-    news.tell(i);
+    conflated.tell(i);
   }
   ASSERT_EQ(done.get_future().wait_for(test_timeout), std::future_status::ready);
   EXPECT_LE(handled.load(), last);
@@ -489,12 +491,12 @@ TEST(actor_pool, times_out_a_shutdown_and_names_the_blocked_actor) {
 TEST(actor_pool, may_run_several_systems_that_come_and_go) {
   const auto pool = pool_of(2);
   for (int round = 0; round < 20; ++round) {
-    actor_system one{"one", {.runs_on = pool}};
-    actor_system two{"two", {.runs_on = pool}};
+    actor_system first_system{"one", {.runs_on = pool}};
+    actor_system second_system{"two", {.runs_on = pool}};
     std::promise<void> done;
-    const auto end = two.spawn<int>("end", [&done](int) { done.set_value(); });
-    const auto start = one.spawn<int>("start", [end](int message) { end.tell(message); });
-    start.tell(1);
+    const auto receiver = second_system.spawn<int>("end", [&done](int) { done.set_value(); });
+    const auto forwarder = first_system.spawn<int>("start", [receiver](int message) { receiver.tell(message); });
+    forwarder.tell(1);
     ASSERT_EQ(done.get_future().wait_for(test_timeout), std::future_status::ready);
   }
 }

@@ -24,11 +24,11 @@ inline std::shared_ptr<actor_pool> pool_of(std::size_t threads) {
 }
 
 struct function_turn final : runnable {
-  function_turn(bool brief, std::function<void()> does)
-      : runnable{brief ? turn_kind::brief : turn_kind::plain}, does_{std::move(does)} {}
-  void run() noexcept override { does_(); }
+  function_turn(bool is_brief, std::function<void()> body)
+      : runnable{is_brief ? turn_kind::brief : turn_kind::plain}, body_{std::move(body)} {}
+  void run() noexcept override { body_(); }
 
-  const std::function<void()> does_;
+  const std::function<void()> body_;
 };
 
 struct request {

@@ -19,8 +19,8 @@ namespace {
 using namespace std::chrono_literals;
 using tests::eventually;
 
-result<int> ask_and_wait(actor_system& in, const actor_ref<request>& target, duration timeout) {
-  return in
+result<int> ask_and_wait(actor_system& system, const actor_ref<request>& target, duration timeout) {
+  return system
       .ask<int>(
           target,
           [](actor_ref<int> to) {
@@ -30,65 +30,68 @@ result<int> ask_and_wait(actor_system& in, const actor_ref<request>& target, dur
       .get();
 }
 
-void echo(const request& asked) { asked.reply_to.tell(asked.number); }
+void echo(const request& query) { query.reply_to.tell(query.number); }
 
-/// Spawns actors that each block a thread until `go_on` is called.
+/// Spawns actors that each block a thread until `release` is called.
 class blocked_actors {
  public:
-  blocked_actors(actor_system& in, int count) {
+  blocked_actors(actor_system& system, int count) {
     for (int i = 0; i < count; ++i) {
-      in.spawn<int>("", [all = all_](int) {
-          ++all->blocked;
-          all->go_on.wait(false);
-        }).tell(1);
+      system
+          .spawn<int>("",
+                      [state = state_](int) {
+                        ++state->blocked;
+                        state->is_released.wait(false);
+                      })
+          .tell(1);
     }
   }
   blocked_actors(const blocked_actors&) = delete;
   blocked_actors& operator=(const blocked_actors&) = delete;
-  ~blocked_actors() { go_on(); }
+  ~blocked_actors() { release(); }
 
-  void go_on() {
-    all_->go_on = true;
-    all_->go_on.notify_all();
+  void release() {
+    state_->is_released = true;
+    state_->is_released.notify_all();
   }
-  [[nodiscard]] int blocked() const { return all_->blocked; }
+  [[nodiscard]] int blocked() const { return state_->blocked; }
 
  private:
-  struct shared {
-    std::atomic<bool> go_on{false};
+  struct shared_state {
+    std::atomic<bool> is_released{false};
     std::atomic<int> blocked{0};
   };
-  const std::shared_ptr<shared> all_{std::make_shared<shared>()};
+  const std::shared_ptr<shared_state> state_{std::make_shared<shared_state>()};
 };
 
 TEST(blocking_actors, never_delay_system_actors_or_timers) {
   constexpr int threads = 8;
-  constexpr int threads_of_users = threads + static_cast<int>(turn_schedule::lent_max);
+  constexpr int user_threads = threads + static_cast<int>(turn_schedule::lent_max);
   actor_system system{"pool", {.runs_on = pool_of(threads)}};
-  const auto of_the_system = system.spawn_system<request>({.name = "echo", .is_brief = true}, echo);
-  const auto of_a_user = system.spawn<request>("echo", echo);
-  blocked_actors others{system, threads_of_users + 20};
+  const auto system_actor = system.spawn_system<request>({.name = "echo", .is_brief = true}, echo);
+  const auto user_actor = system.spawn<request>("echo", echo);
+  blocked_actors blockers{system, user_threads + 20};
   // Wait until the pool has started all the threads that it may, and all are blocked. Then no other user actor can run.
-  ASSERT_TRUE(eventually([&] { return others.blocked() == threads_of_users; }));
+  ASSERT_TRUE(eventually([&] { return blockers.blocked() == user_threads; }));
 
-  EXPECT_EQ(ask_and_wait(system, of_the_system, test_timeout), 7);
-  const auto unanswered = ask_and_wait(system, of_a_user, 10ms);
+  EXPECT_EQ(ask_and_wait(system, system_actor, test_timeout), 7);
+  const auto unanswered = ask_and_wait(system, user_actor, 10ms);
   ASSERT_FALSE(unanswered);
   EXPECT_EQ(unanswered.error().code, errc::timed_out);
-  EXPECT_EQ(others.blocked(), threads_of_users);
+  EXPECT_EQ(blockers.blocked(), user_threads);
 
-  others.go_on();
-  EXPECT_EQ(ask_and_wait(system, of_a_user, test_timeout), 7);
+  blockers.release();
+  EXPECT_EQ(ask_and_wait(system, user_actor, test_timeout), 7);
   EXPECT_TRUE(system.shutdown(test_timeout));
 }
 
 TEST(blocking_actors, do_not_starve_other_actors) {
   for (const int blocked : {1, 2, 20}) {
     actor_system system{"pool", {.runs_on = pool_of(2)}};
-    const blocked_actors some{system, blocked};
+    const blocked_actors blockers{system, blocked};
     const auto other = system.spawn<request>("other", echo);
     for (int i = 0; i < 100; ++i) ASSERT_EQ(ask_and_wait(system, other, test_timeout), 7);
-    EXPECT_TRUE(eventually([&] { return some.blocked() == blocked; }));
+    EXPECT_TRUE(eventually([&] { return blockers.blocked() == blocked; }));
   }
 }
 
@@ -96,13 +99,13 @@ TEST(blocking_actors, get_answers_even_when_all_threads_are_waiting) {
   for (const int threads : {1, 2, 4}) {
     actor_system system{"pool", {.runs_on = pool_of(static_cast<std::size_t>(threads))}};
     const auto other = system.spawn<request>("other", echo);
-    std::latch all_here{threads};
+    std::latch all_arrived{threads};
     std::vector<std::promise<result<int>>> answers(static_cast<std::size_t>(threads));
     for (auto& answer : answers) {
       system
           .spawn<int>("",
                       [&](int) {
-                        all_here.arrive_and_wait();
+                        all_arrived.arrive_and_wait();
                         answer.set_value(ask_and_wait(system, other, test_timeout));
                       })
           .tell(1);
@@ -120,17 +123,17 @@ TEST(blocking_actors, time_out_when_no_answer_comes) {
     system
         .spawn<int>("",
                     [&](int) {
-                      const instant begin = system.now();
+                      const instant start_time = system.now();
                       const auto answer = ask_and_wait(system, silent, timeout);
                       EXPECT_EQ(answer.error().code, errc::timed_out);
-                      wait.set_value(system.now() - begin);
+                      wait.set_value(system.now() - start_time);
                     })
         .tell(1);
   }
   for (auto& wait : waits) {
-    const duration took = wait.get_future().get();
-    EXPECT_GE(took, timeout);
-    EXPECT_LT(took, 5s);
+    const duration elapsed = wait.get_future().get();
+    EXPECT_GE(elapsed, timeout);
+    EXPECT_LT(elapsed, 5s);
   }
 }
 
@@ -139,8 +142,8 @@ TEST(blocking_actors, may_ask_each_other_in_a_chain_with_more_actors_than_thread
   actor_system system{"pool", {.runs_on = pool_of(1)}};
   actor_ref<request> next = system.spawn<request>("end", echo);
   for (int i = 0; i < links; ++i) {
-    next = system.spawn<request>("", [&system, next](const request& asked) {
-      asked.reply_to.tell(ask_and_wait(system, next, test_timeout).value_or(0) + 1);
+    next = system.spawn<request>("", [&system, next](const request& query) {
+      query.reply_to.tell(ask_and_wait(system, next, test_timeout).value_or(0) + 1);
     });
   }
   EXPECT_EQ(ask_and_wait(system, next, test_timeout), 7 + links);
@@ -148,13 +151,13 @@ TEST(blocking_actors, may_ask_each_other_in_a_chain_with_more_actors_than_thread
 
 TEST(blocking_actors, may_busy_wait_for_another_actor) {
   actor_system system{"pool", {.runs_on = pool_of(1)}};
-  std::atomic<bool> other_has_come{false};
+  std::atomic<bool> other_ran{false};
   std::promise<void> done;
   system
       .spawn<int>("waits",
                   [&](int) {
-                    system.spawn<int>("other", [&](int) { other_has_come = true; }).tell(1);
-                    while (!other_has_come) std::this_thread::yield();
+                    system.spawn<int>("other", [&](int) { other_ran = true; }).tell(1);
+                    while (!other_ran) std::this_thread::yield();
                     done.set_value();
                   })
       .tell(1);

@@ -14,9 +14,9 @@ namespace muster::os {
 
 /// Converts an `instant` to a steady clock time point, for the standard library's wait functions. `instant_never` stays
 /// the largest value.
-[[nodiscard]] inline std::chrono::steady_clock::time_point to_steady(instant when) noexcept {
+[[nodiscard]] inline std::chrono::steady_clock::time_point to_steady(instant deadline) noexcept {
   return std::chrono::steady_clock::time_point{
-      std::chrono::duration_cast<std::chrono::steady_clock::duration>(when.time_since_epoch())};
+      std::chrono::duration_cast<std::chrono::steady_clock::duration>(deadline.time_since_epoch())};
 }
 
 /// Wall-clock milliseconds since 1970. Use it for timestamps, never for a timeout.

@@ -27,16 +27,16 @@ class configuration_file : public ::testing::Test {
 
 TEST_F(configuration_file, is_read_into_properties_with_full_names) {
   write("cluster { name = shop }\n");
-  const auto read = read_configuration(path_);
-  ASSERT_TRUE(read) << read.error().message;
-  EXPECT_THAT(*read, ElementsAre(Pair("cluster.name", "shop")));
+  const auto properties = read_configuration(path_);
+  ASSERT_TRUE(properties) << properties.error().message;
+  EXPECT_THAT(*properties, ElementsAre(Pair("cluster.name", "shop")));
 }
 
 TEST_F(configuration_file, is_named_in_the_error_if_it_is_invalid_or_missing) {
   write("cluster {\n  name = ${x}\n}\n");
-  const auto wrong = read_configuration(path_);
-  ASSERT_FALSE(wrong);
-  EXPECT_THAT(wrong.error().message, HasSubstr(path_.string() + ", line 2, column 10: substitutions"));
+  const auto invalid = read_configuration(path_);
+  ASSERT_FALSE(invalid);
+  EXPECT_THAT(invalid.error().message, HasSubstr(path_.string() + ", line 2, column 10: substitutions"));
   const auto missing = read_configuration(path_ / "none");
   ASSERT_FALSE(missing);
   EXPECT_THAT(missing.error().message, HasSubstr(path_.string() + "/none"));
@@ -44,9 +44,9 @@ TEST_F(configuration_file, is_named_in_the_error_if_it_is_invalid_or_missing) {
 
 TEST_F(configuration_file, is_refused_if_it_is_too_large) {
   write(std::string(2'000'000, ' '));
-  const auto read = read_configuration(path_);
-  ASSERT_FALSE(read);
-  EXPECT_EQ(read.error().code, errc::limit_exceeded);
+  const auto properties = read_configuration(path_);
+  ASSERT_FALSE(properties);
+  EXPECT_EQ(properties.error().code, errc::limit_exceeded);
 }
 
 }  // namespace

@@ -13,12 +13,12 @@ namespace {
 
 void fill(std::span<std::uint8_t> out) noexcept {
   while (!out.empty()) {
-    const ssize_t got = ::getrandom(out.data(), out.size(), 0);
-    if (got < 0) {
+    const ssize_t bytes_read = ::getrandom(out.data(), out.size(), 0);
+    if (bytes_read < 0) {
       MUSTER_INVARIANT(errno == EINTR, "getrandom fails only when it is interrupted");
       continue;
     }
-    out = out.subspan(static_cast<std::size_t>(got));
+    out = out.subspan(static_cast<std::size_t>(bytes_read));
   }
 }
 

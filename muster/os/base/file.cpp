@@ -15,9 +15,9 @@ namespace {
 
 /// Syncs the file or directory at `path`. `flags` is passed to open(2).
 result<void> sync_path(const std::filesystem::path& path, int flags) {
-  const file_descriptor opened{::open(path.c_str(), flags | O_RDONLY | O_CLOEXEC)};
-  if (!opened) return storage_failure(errno, fmt::format("cannot open '{}' to sync it", path.string()));
-  if (::fsync(opened.get()) != 0) return storage_failure(errno, fmt::format("cannot sync '{}'", path.string()));
+  const file_descriptor fd{::open(path.c_str(), flags | O_RDONLY | O_CLOEXEC)};
+  if (!fd) return storage_failure(errno, fmt::format("cannot open '{}' to sync it", path.string()));
+  if (::fsync(fd.get()) != 0) return storage_failure(errno, fmt::format("cannot sync '{}'", path.string()));
   return {};
 }
 
@@ -26,8 +26,8 @@ result<void> sync_path(const std::filesystem::path& path, int flags) {
 std::string system_message(int errno_value) { return std::system_category().message(errno_value); }
 
 tl::unexpected<error> storage_failure(int errno_value, std::string description) {
-  const bool full = errno_value == ENOSPC || errno_value == EDQUOT;
-  return fail(full ? errc::storage_full : errc::io_error, "{}: {}", description, system_message(errno_value));
+  const bool is_full = errno_value == ENOSPC || errno_value == EDQUOT;
+  return fail(is_full ? errc::storage_full : errc::io_error, "{}: {}", description, system_message(errno_value));
 }
 
 file_descriptor& file_descriptor::operator=(file_descriptor&& other) noexcept {
@@ -55,13 +55,13 @@ result<void> write_all(int fd, byte_view content, const std::filesystem::path& f
 }
 
 bytes file_identity(int fd) {
-  struct statx found {};
-  if (::statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &found) != 0) return {};
+  struct statx status {};
+  if (::statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &status) != 0) return {};
   byte_writer out;
-  out.u64(found.stx_ino);
-  if ((found.stx_mask & STATX_BTIME) != 0) {
-    out.u64(static_cast<std::uint64_t>(found.stx_btime.tv_sec));
-    out.u64(found.stx_btime.tv_nsec);
+  out.u64(status.stx_ino);
+  if ((status.stx_mask & STATX_BTIME) != 0) {
+    out.u64(static_cast<std::uint64_t>(status.stx_btime.tv_sec));
+    out.u64(status.stx_btime.tv_nsec);
   }
   return std::move(out).take();
 }
@@ -73,7 +73,7 @@ result<void> sync_file(const std::filesystem::path& file) { return sync_path(fil
 result<void> save_file(const std::filesystem::path& file, byte_view content) {
   std::filesystem::path temporary = file;
   temporary += ".new";
-  const auto give_up = [&temporary](error cause) {
+  const auto discard_and_fail = [&temporary](error cause) {
     ::unlink(temporary.c_str());
     return fail(std::move(cause));
   };
@@ -81,13 +81,14 @@ result<void> save_file(const std::filesystem::path& file, byte_view content) {
   {
     const file_descriptor out{::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, file_mode)};
     if (!out) return storage_failure(errno, fmt::format("cannot create '{}'", temporary.string()));
-    if (auto written = write_all(out.get(), content, temporary); !written) return give_up(std::move(written).error());
+    if (auto written = write_all(out.get(), content, temporary); !written)
+      return discard_and_fail(std::move(written).error());
     if (::fsync(out.get()) != 0) {
-      return give_up(storage_failure(errno, fmt::format("cannot sync '{}'", temporary.string())).value());
+      return discard_and_fail(storage_failure(errno, fmt::format("cannot sync '{}'", temporary.string())).value());
     }
   }
   if (::rename(temporary.c_str(), file.c_str()) != 0) {
-    return give_up(storage_failure(errno, fmt::format("cannot rename a file to '{}'", file.string())).value());
+    return discard_and_fail(storage_failure(errno, fmt::format("cannot rename a file to '{}'", file.string())).value());
   }
   return sync_directory(file.has_parent_path() ? file.parent_path() : std::filesystem::path{"."});
 }
@@ -99,18 +100,18 @@ result<bytes> read_file(const std::filesystem::path& file, std::size_t bytes_max
                 system_message(errno));
   }
   bytes out;
-  std::array<std::uint8_t, 65536> part{};
+  std::array<std::uint8_t, 65536> buffer{};
   while (true) {
-    const ssize_t got = ::read(in.get(), part.data(), part.size());
-    if (got < 0) {
+    const ssize_t bytes_read = ::read(in.get(), buffer.data(), buffer.size());
+    if (bytes_read < 0) {
       if (errno == EINTR) continue;
       return fail(errc::io_error, "cannot read '{}': {}", file.string(), system_message(errno));
     }
-    if (got == 0) return out;
-    if (out.size() + static_cast<std::size_t>(got) > bytes_max) {
+    if (bytes_read == 0) return out;
+    if (out.size() + static_cast<std::size_t>(bytes_read) > bytes_max) {
       return fail(errc::limit_exceeded, "'{}' is larger than {} bytes", file.string(), bytes_max);
     }
-    out.insert(out.end(), part.begin(), part.begin() + got);
+    out.insert(out.end(), buffer.begin(), buffer.begin() + bytes_read);
   }
 }
 

@@ -10,20 +10,20 @@
 namespace muster::os {
 namespace {
 
-bytes of(std::string_view text) { return {text.begin(), text.end()}; }
+bytes text_bytes(std::string_view text) { return {text.begin(), text.end()}; }
 
 TEST(save_file, replaces_the_content_and_leaves_no_temporary_file) {
   const tests::scratch_directory scratch;
   const auto file = scratch.path() / "tail";
-  ASSERT_TRUE(save_file(file, of("first")));
-  ASSERT_TRUE(save_file(file, of("second")));
-  EXPECT_EQ(read_file(file, 100).value(), of("second"));
+  ASSERT_TRUE(save_file(file, text_bytes("first")));
+  ASSERT_TRUE(save_file(file, text_bytes("second")));
+  EXPECT_EQ(read_file(file, 100).value(), text_bytes("second"));
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator{scratch.path()}, {}), 1);
 }
 
 TEST(save_file, names_the_file_that_it_could_not_write) {
   const tests::scratch_directory scratch;
-  const auto saved = save_file(scratch.path() / "missing" / "tail", of("x"));
+  const auto saved = save_file(scratch.path() / "missing" / "tail", text_bytes("x"));
   ASSERT_FALSE(saved);
   EXPECT_EQ(saved.error().code, errc::io_error);
   EXPECT_NE(saved.error().message.find("missing/tail.new"), std::string::npos) << saved.error().message;
@@ -33,12 +33,12 @@ TEST(save_file, keeps_the_old_content_when_the_disk_is_full) {
   // The temporary file is a link to /dev/full, so writing to it fails as on a full disk.
   const tests::scratch_directory scratch;
   const auto file = scratch.path() / "tail";
-  ASSERT_TRUE(save_file(file, of("good")));
+  ASSERT_TRUE(save_file(file, text_bytes("good")));
   std::filesystem::create_symlink("/dev/full", scratch.path() / "tail.new");
-  const auto saved = save_file(file, of("better"));
+  const auto saved = save_file(file, text_bytes("better"));
   ASSERT_FALSE(saved);
   EXPECT_EQ(saved.error().code, errc::storage_full);
-  EXPECT_EQ(read_file(file, 100).value(), of("good"));
+  EXPECT_EQ(read_file(file, 100).value(), text_bytes("good"));
 }
 
 TEST(read_file, stops_at_its_bound) {

@@ -39,21 +39,21 @@ class line_reader {
   ~line_reader();
 
  private:
-  line_reader(options settings, file_descriptor stop);
+  line_reader(options settings, file_descriptor stop_fd);
   void run();
-  [[nodiscard]] bool hand_over(std::string text, bool is_too_long);
+  [[nodiscard]] bool deliver(std::string text, bool is_too_long);
 
   /// Counts the lines that the consumer still holds. It is shared, because lines may outlive the reader.
   struct flow_control {
     std::mutex mutex;
     std::condition_variable changed;
-    std::size_t held{0};
-    bool stopping{false};
+    std::size_t lines_held{0};
+    bool is_stopping{false};
   };
 
   const options options_;
-  const file_descriptor stop_;  // an eventfd that stops the thread
-  std::size_t number_{0};       // used only by the reader's thread
+  const file_descriptor stop_fd_;  // an eventfd that stops the thread
+  std::size_t line_number_{0};     // used only by the reader's thread
 
   const std::shared_ptr<flow_control> flow_{std::make_shared<flow_control>()};
 

@@ -36,24 +36,24 @@ class line_writer {
   [[nodiscard]] bool write(std::string line);
   /// True if everything has been written.
   [[nodiscard]] bool is_empty() const;
-  /// Waits at most `bound` until all lines are written. Returns false on a timeout or if the output is broken.
-  bool drain(duration bound);
+  /// Waits at most `timeout` until all lines are written. Returns false on a timeout or if the output is broken.
+  bool drain(duration timeout);
 
  private:
-  line_writer(options settings, file_descriptor stop);
+  line_writer(options settings, file_descriptor stop_fd);
   void run();
   [[nodiscard]] bool write_all(const std::string& text);
 
   const options options_;
-  const file_descriptor stop_;  // an eventfd that stops the thread
+  const file_descriptor stop_fd_;  // an eventfd that stops the thread
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   // Guarded by `mutex_`.
-  std::string waiting_;
+  std::string queued_;
   std::size_t writing_bytes_{0};
-  bool stopping_{false};
-  bool broken_{false};
+  bool is_stopping_{false};
+  bool is_broken_{false};
 
   std::thread thread_;
 };

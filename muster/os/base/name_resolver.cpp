@@ -18,7 +18,7 @@
 namespace muster::os {
 namespace {
 
-constexpr std::size_t waiting_max = 1000;
+constexpr std::size_t queued_lookups_max = 1000;
 
 }  // namespace
 
@@ -37,17 +37,17 @@ bool is_numeric_host(const std::string& host) {
 }
 
 result<std::vector<std::string>> addresses_of(const std::string& host) {
-  addrinfo wanted{};
-  wanted.ai_family = AF_UNSPEC;
-  wanted.ai_socktype = SOCK_STREAM;
-  addrinfo* all = nullptr;
-  if (const int failed = ::getaddrinfo(host.c_str(), nullptr, &wanted, &all); failed != 0) {
+  addrinfo hints{};
+  hints.ai_family = AF_UNSPEC;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* addresses = nullptr;
+  if (const int status = ::getaddrinfo(host.c_str(), nullptr, &hints, &addresses); status != 0) {
     return fail(errc::not_found, "the host name '{}' cannot be resolved: {}", host,
-                std::string_view{::gai_strerror(failed)});
+                std::string_view{::gai_strerror(status)});
   }
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{all, &::freeaddrinfo};
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{addresses, &::freeaddrinfo};
   std::vector<std::string> out;
-  for (const addrinfo* entry = all; entry != nullptr; entry = entry->ai_next) {
+  for (const addrinfo* entry = addresses; entry != nullptr; entry = entry->ai_next) {
     std::array<char, NI_MAXHOST> text{};
     if (::getnameinfo(entry->ai_addr, entry->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) {
       continue;
@@ -59,15 +59,15 @@ result<std::vector<std::string>> addresses_of(const std::string& host) {
 }
 
 struct name_resolver::state {
-  struct question {
+  struct lookup {
     std::string host;
-    callback then;
+    callback on_done;
   };
 
   std::mutex mutex;
   std::condition_variable changed;
   // Guarded by `mutex`.
-  std::deque<question> waiting;
+  std::deque<lookup> queue;
   bool is_busy{false};
   bool is_stopping{false};
 };
@@ -75,22 +75,22 @@ struct name_resolver::state {
 name_resolver::name_resolver() : state_{std::make_shared<state>()} {
   // Block all signals while starting the thread, which inherits the mask. Only the `signal_listener` may receive
   // signals.
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);
+  sigset_t all_signals;
+  sigset_t old_mask;
+  sigfillset(&all_signals);
+  pthread_sigmask(SIG_SETMASK, &all_signals, &old_mask);
   thread_ = std::thread{[shared = state_] { work(shared); }};
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  pthread_sigmask(SIG_SETMASK, &old_mask, nullptr);
   pthread_setname_np(thread_.native_handle(), "names");
 }
 
 name_resolver::~name_resolver() {
   bool is_busy = false;
-  std::deque<state::question> dropped;
+  std::deque<state::lookup> dropped;
   {
     const std::lock_guard lock{state_->mutex};
     state_->is_stopping = true;
-    dropped.swap(state_->waiting);
+    dropped.swap(state_->queue);
     is_busy = state_->is_busy;
   }
   state_->changed.notify_one();
@@ -102,11 +102,11 @@ name_resolver::~name_resolver() {
   }
 }
 
-bool name_resolver::look_up(std::string host, callback then) {
+bool name_resolver::look_up(std::string host, callback on_done) {
   {
     const std::lock_guard lock{state_->mutex};
-    if (state_->waiting.size() >= waiting_max) return false;
-    state_->waiting.push_back({std::move(host), std::move(then)});
+    if (state_->queue.size() >= queued_lookups_max) return false;
+    state_->queue.push_back({std::move(host), std::move(on_done)});
   }
   state_->changed.notify_one();
   return true;
@@ -115,17 +115,17 @@ bool name_resolver::look_up(std::string host, callback then) {
 void name_resolver::work(const std::shared_ptr<state>& shared) {
   std::unique_lock lock{shared->mutex};
   while (true) {
-    shared->changed.wait(lock, [&] { return shared->is_stopping || !shared->waiting.empty(); });
+    shared->changed.wait(lock, [&] { return shared->is_stopping || !shared->queue.empty(); });
     if (shared->is_stopping) return;
-    const auto next = std::move(shared->waiting.front());
-    shared->waiting.pop_front();
+    const auto next = std::move(shared->queue.front());
+    shared->queue.pop_front();
     shared->is_busy = true;
     lock.unlock();
     auto answer = addresses_of(next.host);
     lock.lock();
     if (shared->is_stopping) return;
     lock.unlock();
-    next.then(std::move(answer));
+    next.on_done(std::move(answer));
     lock.lock();
     shared->is_busy = false;
   }

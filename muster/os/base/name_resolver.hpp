@@ -32,9 +32,9 @@ class name_resolver {
   /// Does not wait for a running lookup. Its result and all queued lookups are dropped.
   ~name_resolver();
 
-  /// Queues a lookup; `then` runs on the resolver's thread. Returns false if 1,000 lookups are already queued.
+  /// Queues a lookup; `on_done` runs on the resolver's thread. Returns false if 1,000 lookups are already queued.
   /// Thread-safe.
-  bool look_up(std::string host, callback then);
+  bool look_up(std::string host, callback on_done);
 
  private:
   struct state;

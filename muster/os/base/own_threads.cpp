@@ -8,12 +8,12 @@
 namespace muster::os {
 
 result<void> own_threads::admit(const runnable& owner) {
-  const auto made = std::make_shared<thread_state>();
+  const auto state = std::make_shared<thread_state>();
   {
     const std::lock_guard lock{mutex_};
-    states_.emplace(&owner, made);
+    states_.emplace(&owner, state);
   }
-  if (threads_.start([this, made] { work(*made); })) return {};
+  if (threads_.start([this, state] { work(*state); })) return {};
   const std::lock_guard lock{mutex_};
   states_.erase(&owner);
   return fail(errc::limit_exceeded,
@@ -24,7 +24,7 @@ void own_threads::dismiss(const runnable& owner) {
   const std::lock_guard lock{mutex_};
   const auto found = states_.find(&owner);
   if (found == states_.end()) return;
-  found->second->dismissed = true;
+  found->second->is_dismissed = true;
   found->second->changed.notify_one();
   // Erase it now, because a new runnable may reuse the address.
   states_.erase(found);
@@ -41,14 +41,14 @@ void own_threads::execute(runnable& owner) {
 void own_threads::work(thread_state& state) noexcept {
   std::unique_lock lock{mutex_};
   while (true) {
-    state.changed.wait(lock, [&] { return state.scheduled != nullptr || state.dismissed; });
+    state.changed.wait(lock, [&] { return state.scheduled != nullptr || state.is_dismissed; });
     if (state.scheduled == nullptr) return;
     runnable& turn = *std::exchange(state.scheduled, nullptr);
     lock.unlock();
     // `turn_chain::run` can return a successor to schedule, but only if `turn.is_brief()` is true. A runnable with its
     // own thread is never brief, so the result is always null.
-    int length = 0;
-    static_cast<void>(turn_chain::run(pool_, turn, turn_chain::thread_kind::user_slot, length));
+    int chain_length = 0;
+    static_cast<void>(turn_chain::run(pool_, turn, turn_chain::thread_kind::user_slot, chain_length));
     lock.lock();
   }
 }
@@ -57,7 +57,7 @@ void own_threads::join() {
   {
     const std::lock_guard lock{mutex_};
     for (const auto& [owner, state] : std::exchange(states_, {})) {
-      state->dismissed = true;
+      state->is_dismissed = true;
       state->changed.notify_one();
     }
   }

@@ -33,7 +33,7 @@ class own_threads {
   struct thread_state {
     std::condition_variable changed{};
     runnable* scheduled{nullptr};
-    bool dismissed{false};
+    bool is_dismissed{false};
   };
   void work(thread_state& state) noexcept;
 

@@ -26,47 +26,47 @@ class due_alarm final : public runnable {
 }  // namespace
 
 void pool_monitor::start(turn_threads& threads, const std::string& name) {
-  thread_ = std::thread{[this, &threads] { keep(threads); }};
+  thread_ = std::thread{[this, &threads] { run(threads); }};
   set_name(thread_, name);
 }
 
 void pool_monitor::stop() {
   {
     const std::lock_guard lock{mutex_};
-    stopping_ = true;
+    is_stopping_ = true;
   }
-  called_.notify_one();
+  changed_.notify_one();
   thread_.join();
 }
 
-void pool_monitor::wake_at(instant when, std::shared_ptr<runnable> turn) {
+void pool_monitor::wake_at(instant deadline, std::shared_ptr<runnable> turn) {
   // The replaced alarm may hold the last reference to its runnable, so destroy it outside the lock.
-  std::multimap<instant, std::shared_ptr<runnable>>::node_type before;
-  bool sooner = false;
+  std::multimap<instant, std::shared_ptr<runnable>>::node_type replaced;
+  bool is_earliest = false;
   {
     const std::lock_guard lock{mutex_};
     // A linear search is enough: each actor system that uses this pool has at most one alarm.
-    const auto set =
+    const auto existing =
         std::find_if(alarms_.begin(), alarms_.end(), [&](const auto& alarm) { return alarm.second == turn; });
-    if (set != alarms_.end()) before = alarms_.extract(set);
-    if (when != instant_never) {
-      const auto place = alarms_.emplace(when, std::move(turn));
-      sooner = place == alarms_.begin();
+    if (existing != alarms_.end()) replaced = alarms_.extract(existing);
+    if (deadline != instant_never) {
+      const auto inserted = alarms_.emplace(deadline, std::move(turn));
+      is_earliest = inserted == alarms_.begin();
     }
   }
-  if (sooner) called_.notify_one();
+  if (is_earliest) changed_.notify_one();
 }
 
 void pool_monitor::request_check() {
   const std::lock_guard lock{mutex_};
-  needs_tending_ = true;
-  called_.notify_one();
+  needs_check_ = true;
+  changed_.notify_one();
 }
 
-void pool_monitor::keep(turn_threads& threads) noexcept {
-  instant tend_at = instant_never;
+void pool_monitor::run(turn_threads& threads) noexcept {
+  instant next_check = instant_never;
   std::unique_lock lock{mutex_};
-  while (!stopping_) {
+  while (!is_stopping_) {
     const instant now = os::now();
     if (!alarms_.empty() && alarms_.begin()->first <= now) {
       auto turn = std::move(alarms_.extract(alarms_.begin()).mapped());
@@ -74,16 +74,16 @@ void pool_monitor::keep(turn_threads& threads) noexcept {
       // Run the alarm on a pool thread, so that an actor system with many timers does not delay the other systems.
       threads.execute(*std::make_unique<due_alarm>(std::move(turn)).release());
       lock.lock();
-    } else if (needs_tending_ || tend_at <= now) {
-      needs_tending_ = false;
+    } else if (needs_check_ || next_check <= now) {
+      needs_check_ = false;
       lock.unlock();
-      tend_at = threads.check_threads();
+      next_check = threads.check_threads();
       lock.lock();
-    } else if (const instant due = alarms_.empty() ? tend_at : std::min(tend_at, alarms_.begin()->first);
-               due != instant_never) {
-      called_.wait_until(lock, to_steady(due));
+    } else if (const instant wake_time = alarms_.empty() ? next_check : std::min(next_check, alarms_.begin()->first);
+               wake_time != instant_never) {
+      changed_.wait_until(lock, to_steady(wake_time));
     } else {
-      called_.wait(lock);
+      changed_.wait(lock);
     }
   }
 }

@@ -25,19 +25,19 @@ class pool_monitor {
   void stop();
 
   /// See `actor_executor::wake_at`.
-  void wake_at(instant when, std::shared_ptr<runnable> turn);
+  void wake_at(instant deadline, std::shared_ptr<runnable> turn);
   /// Makes the thread call `turn_threads::check_threads` soon.
   void request_check();
 
  private:
-  void keep(turn_threads& threads) noexcept;
+  void run(turn_threads& threads) noexcept;
 
   std::mutex mutex_;
-  std::condition_variable called_;
+  std::condition_variable changed_;
   // Guarded by `mutex_`.
   std::multimap<instant, std::shared_ptr<runnable>> alarms_;
-  bool needs_tending_{true};  // true at first, in case some threads failed to start
-  bool stopping_{false};
+  bool needs_check_{true};  // true at first, in case some threads failed to start
+  bool is_stopping_{false};
 
   std::thread thread_;
 };

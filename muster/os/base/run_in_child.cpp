@@ -26,8 +26,8 @@ bytes encode(const result<void>& outcome) {
   return std::move(out).take();
 }
 
-result<void> decode(byte_view answer, std::string_view description) {
-  byte_reader in{answer};
+result<void> decode(byte_view encoded, std::string_view description) {
+  byte_reader in{encoded};
   const bool succeeded = in.u8() == 1;
   if (in.failed()) return fail(errc::corrupt, "{} ended without a result", description);
   if (succeeded) return {};
@@ -38,10 +38,10 @@ result<void> decode(byte_view answer, std::string_view description) {
 
 bytes read_all(int fd) {
   bytes out;
-  std::array<std::uint8_t, 4096> part{};
-  ssize_t got = 0;
-  while ((got = ::read(fd, part.data(), part.size())) > 0 || (got < 0 && errno == EINTR)) {
-    if (got > 0) out.insert(out.end(), part.begin(), part.begin() + got);
+  std::array<std::uint8_t, 4096> buffer{};
+  ssize_t bytes_read = 0;
+  while ((bytes_read = ::read(fd, buffer.data(), buffer.size())) > 0 || (bytes_read < 0 && errno == EINTR)) {
+    if (bytes_read > 0) out.insert(out.end(), buffer.begin(), buffer.begin() + bytes_read);
   }
   return out;
 }
@@ -53,17 +53,18 @@ result<void> run_in_child(std::string_view description, const std::function<resu
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
     return fail(errc::io_error, "cannot create a pipe: {}", system_message(errno));
   }
-  const file_descriptor from{ends[0]};
-  file_descriptor to{ends[1]};
+  const file_descriptor read_end{ends[0]};
+  file_descriptor write_end{ends[1]};
   const pid_t child = ::fork();
   if (child < 0) return fail(errc::io_error, "cannot create a process: {}", system_message(errno));
   if (child == 0) {
-    const bytes answer = encode(work());
-    const bool is_written = ::write(to.get(), answer.data(), answer.size()) == static_cast<ssize_t>(answer.size());
+    const bytes encoded = encode(work());
+    const bool is_written =
+        ::write(write_end.get(), encoded.data(), encoded.size()) == static_cast<ssize_t>(encoded.size());
     ::_exit(is_written ? 0 : 1);
   }
-  to = file_descriptor{};
-  const bytes answer = read_all(from.get());
+  write_end = file_descriptor{};
+  const bytes encoded = read_all(read_end.get());
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
@@ -71,7 +72,7 @@ result<void> run_in_child(std::string_view description, const std::function<resu
     return fail(errc::corrupt, "{} ended by signal {} ({})", description, WTERMSIG(status),
                 ::strsignal(WTERMSIG(status)));
   }
-  return decode(answer, description);
+  return decode(encoded, description);
 }
 
 }  // namespace muster::os

@@ -28,17 +28,17 @@ sigset_t set_of(const Signals& signals) noexcept {
   return out;
 }
 
-void listen(int signal_fd, int stop_fd, const std::function<void(int)>& received) {
-  std::array<pollfd, 2> waiting{pollfd{signal_fd, POLLIN, 0}, pollfd{stop_fd, POLLIN, 0}};
+void listen(int signal_fd, int stop_fd, const std::function<void(int)>& on_signal) {
+  std::array<pollfd, 2> poll_fds{pollfd{signal_fd, POLLIN, 0}, pollfd{stop_fd, POLLIN, 0}};
   while (true) {
-    if (::poll(waiting.data(), waiting.size(), -1) < 0) {
+    if (::poll(poll_fds.data(), poll_fds.size(), -1) < 0) {
       MUSTER_INVARIANT(errno == EINTR, "poll fails only when it is interrupted");
       continue;
     }
-    if ((waiting[1].revents & POLLIN) != 0) return;
+    if ((poll_fds[1].revents & POLLIN) != 0) return;
     signalfd_siginfo info{};
     if (::read(signal_fd, &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
-      received(static_cast<int>(info.ssi_signo));
+      on_signal(static_cast<int>(info.ssi_signo));
     }
   }
 }
@@ -55,7 +55,7 @@ void ignore_write_signals() noexcept {
   ::signal(SIGXFSZ, SIG_IGN);
 }
 
-result<signal_listener> signal_listener::start(const std::vector<int>& signals, std::function<void(int)> received) {
+result<signal_listener> signal_listener::start(const std::vector<int>& signals, std::function<void(int)> on_signal) {
   signal_listener out;
   const sigset_t set = set_of(signals);
   out.signal_fd_ = ::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
@@ -63,11 +63,11 @@ result<signal_listener> signal_listener::start(const std::vector<int>& signals, 
   if (out.signal_fd_ < 0 || out.stop_fd_ < 0) {
     return fail(errc::io_error, "cannot wait for signals: {}", system_message(errno));
   }
-  out.thread_ = std::thread{[signal_fd = out.signal_fd_, stop_fd = out.stop_fd_, received = std::move(received)] {
-    sigset_t all;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, nullptr);
-    listen(signal_fd, stop_fd, received);
+  out.thread_ = std::thread{[signal_fd = out.signal_fd_, stop_fd = out.stop_fd_, on_signal = std::move(on_signal)] {
+    sigset_t all_signals;
+    sigfillset(&all_signals);
+    pthread_sigmask(SIG_SETMASK, &all_signals, nullptr);
+    listen(signal_fd, stop_fd, on_signal);
   }};
   pthread_setname_np(out.thread_.native_handle(), "signals");
   return out;
@@ -80,8 +80,8 @@ signal_listener::signal_listener(signal_listener&& other) noexcept
 
 signal_listener::~signal_listener() {
   if (thread_.joinable()) {
-    const std::uint64_t one = 1;
-    MUSTER_INVARIANT(::write(stop_fd_, &one, sizeof one) == static_cast<ssize_t>(sizeof one),
+    const std::uint64_t increment = 1;
+    MUSTER_INVARIANT(::write(stop_fd_, &increment, sizeof increment) == static_cast<ssize_t>(sizeof increment),
                      "the first write to an eventfd succeeds");
     thread_.join();
   }

@@ -21,10 +21,9 @@ void ignore_write_signals() noexcept;
 /// the restrictions on handlers do not apply. The signals must be blocked everywhere (see `block_signals`).
 class signal_listener {
  public:
-  /// `received` is called on the listener's own thread. It must not block, so it should post any work to another
-  /// thread.
+  /// `on_signal` runs on the listener's thread. It must not block, so it should post any work to another thread.
   [[nodiscard]] static result<signal_listener> start(const std::vector<int>& signals,
-                                                     std::function<void(int)> received);
+                                                     std::function<void(int)> on_signal);
 
   signal_listener(signal_listener&& other) noexcept;
   signal_listener& operator=(signal_listener&&) = delete;

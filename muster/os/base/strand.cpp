@@ -9,14 +9,14 @@ namespace muster::os {
 namespace {
 
 /// A batch's memory is reused for the next batch, unless its capacity exceeds this number of tasks.
-constexpr std::size_t batch_kept_max = 4096;
+constexpr std::size_t batch_capacity_max = 4096;
 
 }  // namespace
 
 strand::strand(options settings) : options_{std::move(settings)} {
   MUSTER_INVARIANT(options_.queue_max > 0 && options_.turn_tasks_max > 0, "a strand takes at least one function");
   {
-    const scoped_signal_block while_thread_starts;
+    const scoped_signal_block signal_block;
     thread_ = std::thread{[this] { run(); }};
   }
   set_name(thread_, options_.name);
@@ -24,29 +24,29 @@ strand::strand(options settings) : options_{std::move(settings)} {
 
 strand::~strand() { stop(); }
 
-bool strand::push(task& function, bool bounded, bool& full) {
-  bool wake = false;
+bool strand::push(task& function, bool is_bounded, bool& is_full) {
+  bool must_wake = false;
   {
     const std::lock_guard lock{mutex_};
-    if (stopping_) return false;
-    if (bounded && queue_.size() >= options_.queue_max) {
+    if (is_stopping_) return false;
+    if (is_bounded && queue_.size() >= options_.queue_max) {
       ++counters_.refused;
-      full = true;
+      is_full = true;
       return false;
     }
     queue_.push_back(std::move(function));
     counters_.peak_depth = std::max(counters_.peak_depth, queue_.size());
     // Only the first post to a sleeping strand needs to wake it.
-    wake = std::exchange(sleeping_, false);
+    must_wake = std::exchange(is_sleeping_, false);
   }
-  if (wake) wake_.notify_one();
+  if (must_wake) wake_.notify_one();
   return true;
 }
 
 result<void> strand::try_post(task function) {
-  bool full = false;
-  if (push(function, true, full)) return {};
-  if (full) {
+  bool is_full = false;
+  if (push(function, true, is_full)) return {};
+  if (is_full) {
     return fail(errc::limit_exceeded, "{} requests are already waiting for '{}', which is the limit",
                 options_.queue_max, options_.name);
   }
@@ -54,78 +54,77 @@ result<void> strand::try_post(task function) {
 }
 
 bool strand::post(task function) {
-  bool full = false;
-  return push(function, false, full);
+  bool is_full = false;
+  return push(function, false, is_full);
 }
 
-strand::timer strand::at(instant when, task function) {
-  timer made;
-  bool wake = false;
+strand::timer strand::at(instant deadline, task function) {
+  timer id;
+  bool must_wake = false;
   {
     const std::lock_guard lock{mutex_};
-    made = timer{when, ++last_timer_};
-    if (stopping_) return made;
-    const auto place = timers_.emplace(made, std::move(function)).first;
+    id = timer{deadline, ++last_timer_number_};
+    if (is_stopping_) return id;
+    const auto inserted = timers_.emplace(id, std::move(function)).first;
     // Wake the strand only if the new timer is the earliest one.
-    if (place == timers_.begin()) wake = std::exchange(sleeping_, false);
+    if (inserted == timers_.begin()) must_wake = std::exchange(is_sleeping_, false);
   }
-  if (wake) wake_.notify_one();
-  return made;
+  if (must_wake) wake_.notify_one();
+  return id;
 }
 
 bool strand::cancel(const timer& id) {
   // Destroy the function outside the lock, because its destructor may post.
   task cancelled;
   const std::lock_guard lock{mutex_};
-  const auto place = timers_.find(id);
-  if (place == timers_.end()) return false;
-  cancelled = std::move(place->second);
-  timers_.erase(place);
+  const auto found = timers_.find(id);
+  if (found == timers_.end()) return false;
+  cancelled = std::move(found->second);
+  timers_.erase(found);
   return true;
 }
 
-void strand::at_turn_end(task hook) { turn_end_ = std::move(hook); }
+void strand::at_turn_end(task hook) { turn_end_hook_ = std::move(hook); }
 
-void strand::wake_at(instant when) {
+void strand::wake_at(instant deadline) {
   // No wake-up is needed: this runs on the strand, which reads the value before it sleeps.
   const std::lock_guard lock{mutex_};
-  wake_at_ = when;
+  wake_at_ = deadline;
 }
 
-void strand::run_due_timers(instant until) {
-  // Take timers one by one, so that a timer can cancel the next. New timers that are due by `until` run too. But
-  // `until` is already in the past, so a timer that reschedules itself for the current time waits for the next call of
-  // this function.
+void strand::run_due_timers(instant cutoff) {
+  // Take timers one by one, so that a timer can cancel the next. New timers that are due by `cutoff` run too. But
+  // `cutoff` is already in the past, so a timer that reschedules itself for the current time waits for the next turn.
   while (true) {
-    task due;
+    task function;
     {
       const std::lock_guard lock{mutex_};
-      if (timers_.empty() || timers_.begin()->first.deadline > until) return;
-      due = std::move(timers_.begin()->second);
+      if (timers_.empty() || timers_.begin()->first.deadline > cutoff) return;
+      function = std::move(timers_.begin()->second);
       timers_.erase(timers_.begin());
       ++counters_.tasks;
     }
-    due();
+    function();
   }
 }
 
 void strand::run() noexcept {
   thread_id_ = std::this_thread::get_id();
-  bool last = false;
-  while (!last) {
+  bool is_last_turn = false;
+  while (!is_last_turn) {
     {
       std::unique_lock lock{mutex_};
-      while (queue_.empty() && !stopping_) {
+      while (queue_.empty() && !is_stopping_) {
         const instant deadline = timers_.empty() ? wake_at_ : std::min(wake_at_, timers_.begin()->first.deadline);
         if (deadline <= os::now()) break;
-        sleeping_ = true;
+        is_sleeping_ = true;
         if (deadline == instant_never) {
           wake_.wait(lock);
         } else {
           wake_.wait_until(lock, to_steady(deadline));
         }
       }
-      sleeping_ = false;
+      is_sleeping_ = false;
       if (wake_at_ <= os::now()) wake_at_ = instant_never;
       if (queue_.size() <= options_.turn_tasks_max) {
         batch_.swap(queue_);
@@ -136,22 +135,22 @@ void strand::run() noexcept {
       }
       counters_.tasks += batch_.size();
       ++counters_.turns;
-      last = stopping_ && queue_.empty();
+      is_last_turn = is_stopping_ && queue_.empty();
     }
 
-    const instant begin = os::now();
-    if (!last) run_due_timers(begin);
+    const instant start_time = os::now();
+    if (!is_last_turn) run_due_timers(start_time);
     for (task& function : batch_) {
       function();
       // Release its captures now, not at the end of the turn.
       function.reset();
     }
     batch_.clear();
-    if (batch_.capacity() > batch_kept_max) batch_ = std::vector<task>{};
-    if (turn_end_) turn_end_();
-    const duration took = os::now() - begin;
+    if (batch_.capacity() > batch_capacity_max) batch_ = std::vector<task>{};
+    if (turn_end_hook_) turn_end_hook_();
+    const duration elapsed = os::now() - start_time;
     const std::lock_guard lock{mutex_};
-    counters_.longest_turn = std::max(counters_.longest_turn, took);
+    counters_.longest_turn = std::max(counters_.longest_turn, elapsed);
   }
   // Clear the id, because a later thread may get the same one and would then pass `is_current_thread`.
   thread_id_ = std::thread::id{};
@@ -163,8 +162,8 @@ void strand::stop() {
   if (!thread_.joinable()) return;
   {
     const std::lock_guard lock{mutex_};
-    stopping_ = true;
-    sleeping_ = false;
+    is_stopping_ = true;
+    is_sleeping_ = false;
   }
   wake_.notify_one();
   thread_.join();

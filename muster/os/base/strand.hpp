@@ -69,9 +69,9 @@ class strand final : public executor {
   /// false and destroys the function. Thread-safe.
   bool post(task function) override;
 
-  /// Runs the function in the first turn at or after `when`. The timers of one turn run in the order of their
+  /// Runs the function in the first turn at or after `deadline`. The timers of one turn run in the order of their
   /// deadlines. Timers that are still pending when the strand stops never run. Thread-safe.
-  timer at(instant when, task function);
+  timer at(instant deadline, task function);
 
   /// Returns true if the timer was still pending. On another thread, false can also mean that it is running right now.
   bool cancel(const timer& id);
@@ -79,8 +79,8 @@ class strand final : public executor {
   /// Replaces the hook that runs at the end of each turn. Call it on the strand or before the first `post`.
   void at_turn_end(task hook) override;
 
-  /// Schedules a turn no later than `when`. It replaces the previous call of `wake_at`. Call it on the strand.
-  void wake_at(instant when) override;
+  /// Schedules a turn no later than `deadline`. It replaces the previous call of `wake_at`. Call it on the strand.
+  void wake_at(instant deadline) override;
 
   /// Refuses new functions, runs the queued ones and the hook, drops the timers and joins the thread. It may be called
   /// repeatedly, but not on the strand.
@@ -93,8 +93,8 @@ class strand final : public executor {
 
  private:
   void run() noexcept;
-  void run_due_timers(instant until);
-  bool push(task& function, bool bounded, bool& full);
+  void run_due_timers(instant cutoff);
+  bool push(task& function, bool is_bounded, bool& is_full);
 
   const options options_;
 
@@ -103,15 +103,15 @@ class strand final : public executor {
   // Guarded by `mutex_`.
   std::vector<task> queue_;
   std::map<timer, task> timers_;
-  std::uint64_t last_timer_ = 0;
+  std::uint64_t last_timer_number_ = 0;
   usage counters_;
-  bool sleeping_ = false;
-  bool stopping_ = false;
+  bool is_sleeping_ = false;
+  bool is_stopping_ = false;
   instant wake_at_ = instant_never;
 
   // Used only by the strand's thread.
   std::vector<task> batch_;
-  task turn_end_;
+  task turn_end_hook_;
 
   std::mutex stop_mutex_;
   std::atomic<std::thread::id> thread_id_;

@@ -8,53 +8,53 @@
 namespace muster::os {
 
 struct thread_group::start_args {
-  thread_group& of;
+  thread_group& group;
   std::function<void()> body;
 };
 
 bool thread_group::start(std::function<void()> body) {
-  auto with = std::make_unique<start_args>(start_args{*this, std::move(body)});
+  auto args = std::make_unique<start_args>(start_args{*this, std::move(body)});
   {
     const std::lock_guard lock{mutex_};
-    ++alive_;
+    ++alive_count_;
   }
-  const scoped_signal_block while_thread_starts;
-  pthread_t made{};
-  if (pthread_create(&made, nullptr, &thread_group::enter, with.get()) == 0) {
-    static_cast<void>(with.release());
+  const scoped_signal_block signal_block;
+  pthread_t thread{};
+  if (pthread_create(&thread, nullptr, &thread_group::thread_main, args.get()) == 0) {
+    static_cast<void>(args.release());
     return true;
   }
   const std::lock_guard lock{mutex_};
-  if (--alive_ == 0) ended_.notify_all();
+  if (--alive_count_ == 0) all_ended_.notify_all();
   return false;
 }
 
-void* thread_group::enter(void* raw_args) noexcept {
+void* thread_group::thread_main(void* raw_args) noexcept {
   std::unique_ptr<start_args> args{static_cast<start_args*>(raw_args)};
-  thread_group& group = args->of;
+  thread_group& group = args->group;
   set_name(pthread_self(), group.name_);
   args->body();
   args.reset();
-  group.leave();
+  group.on_thread_exit();
   return nullptr;
 }
 
-void thread_group::leave() noexcept {
-  std::optional<pthread_t> before;
+void thread_group::on_thread_exit() noexcept {
+  std::optional<pthread_t> previous;
   {
     const std::lock_guard lock{mutex_};
-    before = std::exchange(last_ended_, pthread_self());
+    previous = std::exchange(last_ended_, pthread_self());
     // Notify under the lock: of several waiters only one joins this thread, and another may destroy the group at once.
-    if (--alive_ == 0) ended_.notify_all();
+    if (--alive_count_ == 0) all_ended_.notify_all();
   }
-  if (before) pthread_join(*before, nullptr);
+  if (previous) pthread_join(*previous, nullptr);
 }
 
 void thread_group::join() {
   std::optional<pthread_t> last;
   {
     std::unique_lock lock{mutex_};
-    ended_.wait(lock, [&] { return alive_ == 0; });
+    all_ended_.wait(lock, [&] { return alive_count_ == 0; });
     last = std::exchange(last_ended_, std::nullopt);
   }
   if (last) pthread_join(*last, nullptr);

@@ -30,14 +30,14 @@ class thread_group {
 
  private:
   struct start_args;
-  static void* enter(void* raw_args) noexcept;
-  void leave() noexcept;
+  static void* thread_main(void* raw_args) noexcept;
+  void on_thread_exit() noexcept;
 
   const std::string name_;
   std::mutex mutex_;
-  std::condition_variable ended_;
+  std::condition_variable all_ended_;
   // Guarded by `mutex_`.
-  std::size_t alive_{0};
+  std::size_t alive_count_{0};
   std::optional<pthread_t> last_ended_;
 };
 

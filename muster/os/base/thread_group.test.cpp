@@ -22,19 +22,19 @@ TEST(thread_group, joins_all_threads_including_those_started_by_its_threads) {
 }
 
 /// Delays the exit of its thread until the future is ready.
-struct late {
-  std::future<void> until;
-  ~late() {
-    if (until.valid()) until.wait();
+struct slow_exit {
+  std::future<void> released;
+  ~slow_exit() {
+    if (released.valid()) released.wait();
   }
 };
-thread_local late at_the_end;
+thread_local slow_exit exit_delay;
 
 TEST(thread_group, starts_threads_while_another_is_slow_to_exit) {
   std::promise<void> release;
   std::promise<void> next_ran;
   thread_group group{"test"};
-  ASSERT_TRUE(group.start([&] { at_the_end.until = release.get_future(); }));
+  ASSERT_TRUE(group.start([&] { exit_delay.released = release.get_future(); }));
   ASSERT_TRUE(group.start([&] { next_ran.set_value(); }));
   next_ran.get_future().wait();
   release.set_value();

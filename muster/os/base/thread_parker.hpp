@@ -30,22 +30,23 @@ class thread_parker {
   static void wake(const thread_parker* sleeper) noexcept {
     syscall(SYS_futex, &sleeper->is_released_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
   }
-  /// Waits for `release` without sleeping, for at most `bound`. Call it without the lock.
-  void spin(duration bound) const noexcept {
-    if (bound == duration{0}) return;
+  /// Waits for `release` without sleeping, for at most `timeout`. Call it without the lock.
+  void spin(duration timeout) const noexcept {
+    if (timeout == duration{0}) return;
     // Yield, because the thread that brings the work may be waiting for this processor.
-    for (const instant end = now() + bound; !is_released() && now() < end;) sched_yield();
+    for (const instant deadline = now() + timeout; !is_released() && now() < deadline;) sched_yield();
   }
   /// Sleeps until `release` or the timeout. Call it without the lock.
-  void sleep(std::optional<duration> bound) noexcept {
-    timespec rest{};
-    if (bound) {
-      const auto whole = std::chrono::duration_cast<std::chrono::seconds>(*bound);
-      rest = {.tv_sec = whole.count(), .tv_nsec = (*bound - whole).count()};
+  void sleep(std::optional<duration> timeout) noexcept {
+    timespec futex_timeout{};
+    if (timeout) {
+      const auto whole_seconds = std::chrono::duration_cast<std::chrono::seconds>(*timeout);
+      futex_timeout = {.tv_sec = whole_seconds.count(), .tv_nsec = (*timeout - whole_seconds).count()};
     }
     while (!is_released()) {
-      const long woken = syscall(SYS_futex, &is_released_, FUTEX_WAIT_PRIVATE, 0, bound ? &rest : nullptr, nullptr, 0);
-      if (woken != 0 && errno == ETIMEDOUT) return;
+      const long status =
+          syscall(SYS_futex, &is_released_, FUTEX_WAIT_PRIVATE, 0, timeout ? &futex_timeout : nullptr, nullptr, 0);
+      if (status != 0 && errno == ETIMEDOUT) return;
     }
   }
 

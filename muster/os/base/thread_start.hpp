@@ -14,16 +14,16 @@ namespace muster::os {
 class scoped_signal_block {
  public:
   scoped_signal_block() {
-    sigset_t all;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before_);
+    sigset_t all_signals;
+    sigfillset(&all_signals);
+    pthread_sigmask(SIG_SETMASK, &all_signals, &old_mask_);
   }
   scoped_signal_block(const scoped_signal_block&) = delete;
   scoped_signal_block& operator=(const scoped_signal_block&) = delete;
-  ~scoped_signal_block() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+  ~scoped_signal_block() { pthread_sigmask(SIG_SETMASK, &old_mask_, nullptr); }
 
  private:
-  sigset_t before_{};
+  sigset_t old_mask_{};
 };
 
 /// Sets the thread name that ps and debuggers show. Linux keeps only the first 15 bytes (pthread_setname_np(3)).

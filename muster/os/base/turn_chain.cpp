@@ -5,14 +5,14 @@
 namespace muster::os {
 namespace {
 
-struct present_turn {
-  const void* of{nullptr};
+struct chain_state {
+  const void* pool{nullptr};
   const runnable* running{nullptr};
   bool is_brief{false};
-  bool at_teller{false};
-  runnable* next{nullptr};
+  bool is_on_sender{false};
+  runnable* successor{nullptr};
 };
-thread_local present_turn present;
+thread_local chain_state current_chain;
 
 bool has_own_threads(const runnable& turn) noexcept {
   return turn.turns() == turn_kind::blocking || turn.turns() == turn_kind::own_thread;
@@ -20,32 +20,37 @@ bool has_own_threads(const runnable& turn) noexcept {
 
 }  // namespace
 
-runnable* turn_chain::run(const void* pool, runnable& first, thread_kind where, int& length) noexcept {
+runnable* turn_chain::run(const void* pool, runnable& first, thread_kind kind, int& length) noexcept {
   runnable* next = &first;
   do {
-    present = {.of = pool, .running = next, .is_brief = next->is_brief(), .at_teller = where == thread_kind::teller};
+    current_chain = {
+        .pool = pool, .running = next, .is_brief = next->is_brief(), .is_on_sender = kind == thread_kind::teller};
     // The runnable may be destroyed during this call.
     next->run();
-    next = present.next;
+    next = current_chain.successor;
     ++length;
-  } while (next != nullptr && length < length_max && (where == thread_kind::user_slot || next->suits_tellers()));
-  present = {};
+  } while (next != nullptr && length < length_max && (kind == thread_kind::user_slot || next->suits_tellers()));
+  current_chain = {};
   return next;
 }
 
-bool turn_chain::is_running() noexcept { return present.of != nullptr; }
+bool turn_chain::is_running() noexcept { return current_chain.pool != nullptr; }
 
-bool turn_chain::is_at_teller(const void* pool) noexcept { return present.of == pool && present.at_teller; }
+bool turn_chain::is_at_teller(const void* pool) noexcept {
+  return current_chain.pool == pool && current_chain.is_on_sender;
+}
 
 bool turn_chain::try_set_successor(const void* pool, runnable& turn) noexcept {
-  if (present.of != pool || !present.is_brief || present.next != nullptr || present.running == &turn) return false;
-  if (present.at_teller ? !turn.suits_tellers() : has_own_threads(turn)) return false;
-  present.next = &turn;
+  if (current_chain.pool != pool || !current_chain.is_brief || current_chain.successor != nullptr ||
+      current_chain.running == &turn)
+    return false;
+  if (current_chain.is_on_sender ? !turn.suits_tellers() : has_own_threads(turn)) return false;
+  current_chain.successor = &turn;
   return true;
 }
 
 runnable* turn_chain::take_successor(const void* pool) noexcept {
-  return present.of == pool ? std::exchange(present.next, nullptr) : nullptr;
+  return current_chain.pool == pool ? std::exchange(current_chain.successor, nullptr) : nullptr;
 }
 
 }  // namespace muster::os

@@ -24,7 +24,7 @@ class turn_chain {
 
   /// Runs `first` and its successors, and increments `length` for each turn. Returns a successor that the caller must
   /// schedule, or null.
-  [[nodiscard]] static runnable* run(const void* pool, runnable& first, thread_kind where, int& length) noexcept;
+  [[nodiscard]] static runnable* run(const void* pool, runnable& first, thread_kind kind, int& length) noexcept;
 
   /// True if this thread is running a turn of any pool.
   [[nodiscard]] static bool is_running() noexcept;

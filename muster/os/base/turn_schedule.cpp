@@ -26,30 +26,30 @@ void turn_schedule::push_next(runnable& turn) noexcept {
   has_slot ? queue.push_front(turn) : queue.push_back(turn);
 }
 
-runnable* turn_schedule::begin(slot& at) noexcept {
-  const bool users_may = with_a_slot() != 0 && free_threads() >= 2;
-  if (!system_.empty() && (!users_may || system_in_a_row_ < system_in_a_row_max)) {
+runnable* turn_schedule::begin(slot& turn_slot) noexcept {
+  const bool can_start_user_turn = waiting_with_slot() != 0 && free_threads() >= 2;
+  if (!system_.empty() && (!can_start_user_turn || system_in_a_row_ < system_in_a_row_max)) {
     ++system_in_a_row_;
     ++running_;
-    at = slot::system;
+    turn_slot = slot::system;
     return &system_.pop();
   }
   system_in_a_row_ = 0;
-  if (!users_may) return nullptr;
+  if (!can_start_user_turn) return nullptr;
   // Turns of blocking actors go first. They have a limit of their own, so they take no slot from other user turns.
-  const bool is_blocking = blocking_.with_a_slot() != 0;
-  lane& from = is_blocking ? blocking_ : shared_;
-  ++from.running;
+  const bool is_blocking = blocking_.waiting_with_slot() != 0;
+  lane& chosen = is_blocking ? blocking_ : shared_;
+  ++chosen.running;
   ++running_;
-  at = is_blocking ? slot::blocking : slot::shared;
-  return &from.waiting.pop();
+  turn_slot = is_blocking ? slot::blocking : slot::shared;
+  return &chosen.waiting.pop();
 }
 
-void turn_schedule::end(slot at) noexcept {
+void turn_schedule::end(slot turn_slot) noexcept {
   --running_;
-  switch (at) {
+  switch (turn_slot) {
     case slot::shared: --shared_.running; break;
-    case slot::lent: --lent_; break;
+    case slot::lent: --lent_slots_; break;
     case slot::blocking: --blocking_.running; break;
     case slot::none:
     case slot::system: break;
@@ -58,7 +58,7 @@ void turn_schedule::end(slot at) noexcept {
 
 void turn_schedule::lend() noexcept {
   --shared_.running;
-  ++lent_;
+  ++lent_slots_;
 }
 
 }  // namespace muster::os

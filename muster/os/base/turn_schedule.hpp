@@ -60,9 +60,9 @@ class turn_schedule {
   /// Queues the turn at the front if it can start now, and at the back otherwise.
   void push_next(runnable& turn) noexcept;
 
-  /// Returns the next turn for the calling thread and sets `at` to its slot. Returns null if no turn can start.
-  [[nodiscard]] runnable* begin(slot& at) noexcept;
-  void end(slot at) noexcept;
+  /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
+  [[nodiscard]] runnable* begin(slot& turn_slot) noexcept;
+  void end(slot turn_slot) noexcept;
   /// Frees the slot of a running `shared` turn. When that turn ends, pass `slot::lent` to `end`.
   void lend() noexcept;
 
@@ -72,18 +72,18 @@ class turn_schedule {
   /// The number of turns that the existing threads can start now.
   [[nodiscard]] std::size_t startable() const noexcept {
     const std::size_t free = free_threads();
-    return system_.size() + std::min(with_a_slot(), free == 0 ? 0 : free - 1);
+    return system_.size() + std::min(waiting_with_slot(), free == 0 ? 0 : free - 1);
   }
   [[nodiscard]] bool lacks_threads() const noexcept {
-    return threads_ < threads_least() || (with_a_slot() != 0 && free_threads() < 2);
+    return threads_ < threads_min() || (waiting_with_slot() != 0 && free_threads() < 2);
   }
   /// True if an idle thread can exit and still leave one thread for each slot and one for system turns.
   [[nodiscard]] bool has_spare_threads() const noexcept {
-    return threads_ > threads_least() + lent_ + blocking_.running;
+    return threads_ > threads_min() + lent_slots_ + blocking_.running;
   }
   /// True if turns wait for a shared slot and lending could free one.
   [[nodiscard]] bool lacks_slots() const noexcept {
-    return shared_.waiting.size() > shared_.with_a_slot() && lent_ < lent_max;
+    return shared_.waiting.size() > shared_.waiting_with_slot() && lent_slots_ < lent_max;
   }
   [[nodiscard]] bool is_idle() const noexcept {
     return system_.empty() && shared_.waiting.empty() && blocking_.waiting.empty() && running_ == 0;
@@ -95,22 +95,24 @@ class turn_schedule {
     std::size_t running{0};
     turn_queue waiting{};
     /// The number of queued turns for which a slot is free.
-    [[nodiscard]] std::size_t with_a_slot() const noexcept { return std::min(waiting.size(), slots - running); }
+    [[nodiscard]] std::size_t waiting_with_slot() const noexcept { return std::min(waiting.size(), slots - running); }
   };
 
   [[nodiscard]] turn_queue& queue_of(const runnable& turn) noexcept;
-  [[nodiscard]] std::size_t with_a_slot() const noexcept { return shared_.with_a_slot() + blocking_.with_a_slot(); }
-  [[nodiscard]] std::size_t threads_least() const noexcept { return shared_.slots + 1; }
+  [[nodiscard]] std::size_t waiting_with_slot() const noexcept {
+    return shared_.waiting_with_slot() + blocking_.waiting_with_slot();
+  }
+  [[nodiscard]] std::size_t threads_min() const noexcept { return shared_.slots + 1; }
   /// Threads that are idle or run a system turn, which is short.
   [[nodiscard]] std::size_t free_threads() const noexcept {
-    return threads_ - shared_.running - lent_ - blocking_.running;
+    return threads_ - shared_.running - lent_slots_ - blocking_.running;
   }
 
   turn_queue system_;
   lane shared_;
   lane blocking_;
   std::size_t threads_{0};
-  std::size_t lent_{0};
+  std::size_t lent_slots_{0};
   std::size_t running_{0};
   int system_in_a_row_{0};
 };

@@ -51,45 +51,46 @@ turn_threads::turn_threads(options settings, const void* pool, std::function<voi
       schedule_{settings.shared, settings.blocking},
       threads_{std::move(settings.name)} {
   std::unique_lock lock{mutex_};
-  while (schedule_.lacks_threads() && make_thread(lock)) {
+  while (schedule_.lacks_threads() && start_thread(lock)) {
   }
 }
 
 turn_threads::~turn_threads() {
   {
     const std::lock_guard lock{mutex_};
-    stopping_ = true;
-    while (idle_ != nullptr) thread_parker::wake(call_idle());
+    is_stopping_ = true;
+    while (idle_workers_ != nullptr) thread_parker::wake(release_idle_thread());
   }
   threads_.join();
 }
 
 void turn_threads::drain() {
   std::unique_lock lock{mutex_};
-  idle_now_.wait(lock, [&] { return schedule_.is_idle(); });
+  became_idle_.wait(lock, [&] { return schedule_.is_idle(); });
 }
 
 void turn_threads::execute(runnable& turn) {
-  const thread_parker* called = nullptr;
+  const thread_parker* to_wake = nullptr;
   {
     const std::lock_guard lock{mutex_};
     schedule_.push(turn);
-    called = keep_up();
+    to_wake = on_schedule_changed();
   }
   // Touch no member from here on: the turn may have run, and the pool may be destroyed.
-  if (called != nullptr) thread_parker::wake(called);
+  if (to_wake != nullptr) thread_parker::wake(to_wake);
 }
 
-const thread_parker* turn_threads::call_idle() {
-  worker& idle = *std::exchange(idle_, idle_->next_idle);
-  idle.asleep.release();
+const thread_parker* turn_threads::release_idle_thread() {
+  worker& idle = *std::exchange(idle_workers_, idle_workers_->next_idle);
+  idle.parker.release();
   ++waking_;
-  return &idle.asleep;
+  return &idle.parker;
 }
 
-const thread_parker* turn_threads::keep_up() {
+const thread_parker* turn_threads::on_schedule_changed() {
   // Waking one thread is enough, because that thread calls this function again when it takes its turn.
-  const thread_parker* const called = idle_ != nullptr && waking_ < schedule_.startable() ? call_idle() : nullptr;
+  const thread_parker* const to_wake =
+      idle_workers_ != nullptr && waking_ < schedule_.startable() ? release_idle_thread() : nullptr;
   const monitor_state needed = schedule_.lacks_threads() ? monitor_state::wake_requested
                                : schedule_.lacks_slots() ? monitor_state::check_scheduled
                                                          : monitor_state::idle;
@@ -97,40 +98,40 @@ const thread_parker* turn_threads::keep_up() {
     monitor_state_ = monitor_state::wake_requested;
     wake_monitor_();
   }
-  return called;
+  return to_wake;
 }
 
 void turn_threads::work() noexcept {
   worker self;
   self.thread = gettid();
-  runnable* left = nullptr;
-  int length = 0;
+  runnable* successor = nullptr;
+  int chain_length = 0;
   std::unique_lock lock{mutex_};
   workers_.push_back(&self);
   while (true) {
-    runnable* const turn = schedule_.begin(self.at);
+    runnable* const turn = schedule_.begin(self.current_slot);
     if (turn == nullptr) {
       if (sleep(self, lock)) continue;
       break;
     }
-    if (turn != left) length = 0;
-    ++self.turn;
-    if (self.at == slot::shared) ++users_turns_;
-    const thread_parker* const called = keep_up();
-    const auto where =
-        self.at == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
+    if (turn != successor) chain_length = 0;
+    ++self.turn_count;
+    if (self.current_slot == slot::shared) ++user_turns_;
+    const thread_parker* const to_wake = on_schedule_changed();
+    const auto kind =
+        self.current_slot == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
     lock.unlock();
-    if (called != nullptr) thread_parker::wake(called);
-    left = turn_chain::run(pool_, *turn, where, length);
+    if (to_wake != nullptr) thread_parker::wake(to_wake);
+    successor = turn_chain::run(pool_, *turn, kind, chain_length);
     lock.lock();
-    schedule_.end(std::exchange(self.at, slot::none));
+    schedule_.end(std::exchange(self.current_slot, slot::none));
     if (std::exchange(self.lent_while_computing, false)) --computing_lenders_;
-    if (left != nullptr && length < turn_chain::length_max) {
-      schedule_.push_next(*left);
-    } else if (left != nullptr) {
-      schedule_.push(*std::exchange(left, nullptr));
+    if (successor != nullptr && chain_length < turn_chain::length_max) {
+      schedule_.push_next(*successor);
+    } else if (successor != nullptr) {
+      schedule_.push(*std::exchange(successor, nullptr));
     } else if (schedule_.is_idle()) {
-      idle_now_.notify_all();
+      became_idle_.notify_all();
     }
   }
   std::erase(workers_, &self);
@@ -138,19 +139,19 @@ void turn_threads::work() noexcept {
 }
 
 bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
-  if (stopping_) return false;
-  self.asleep.prepare();
-  self.next_idle = std::exchange(idle_, &self);
+  if (is_stopping_) return false;
+  self.parker.prepare();
+  self.next_idle = std::exchange(idle_workers_, &self);
   const bool is_spare = schedule_.has_spare_threads();
   lock.unlock();
-  self.asleep.spin(spin_);
-  self.asleep.sleep(is_spare ? std::optional{idle_timeout_} : std::nullopt);
+  self.parker.spin(spin_);
+  self.parker.sleep(is_spare ? std::optional{idle_timeout_} : std::nullopt);
   lock.lock();
-  if (self.asleep.is_released()) {
+  if (self.parker.is_released()) {
     --waking_;
     return true;
   }
-  worker** link = &idle_;
+  worker** link = &idle_workers_;
   while (*link != &self) link = &(*link)->next_idle;
   *link = self.next_idle;
   return !schedule_.has_spare_threads();
@@ -158,14 +159,14 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
 
 // --- the monitor ---
 
-bool turn_threads::make_thread(std::unique_lock<std::mutex>& lock) {
+bool turn_threads::start_thread(std::unique_lock<std::mutex>& lock) {
   // Count the thread before unlocking, so that one shortage starts only one thread.
   schedule_.add_thread();
   lock.unlock();
-  const bool made = threads_.start([this] { work(); });
+  const bool has_started = threads_.start([this] { work(); });
   lock.lock();
-  if (!made) schedule_.remove_thread();
-  return made;
+  if (!has_started) schedule_.remove_thread();
+  return has_started;
 }
 
 instant turn_threads::check_threads() {
@@ -173,58 +174,58 @@ instant turn_threads::check_threads() {
   const instant now = os::now();
   if (!schedule_.lacks_slots()) {
     checks_without_turn_ = 0;
-  } else if (now >= check_at_) {
+  } else if (now >= next_check_) {
     if (lend_slots(lock)) quick_checks_left_ = quick_checks;
-    check_at_ = now + (quick_checks_left_ > 0 ? quick_check_interval : check_interval);
+    next_check_ = now + (quick_checks_left_ > 0 ? quick_check_interval : check_interval);
     quick_checks_left_ = std::max(0, quick_checks_left_ - 1);
   }
   if (schedule_.lacks_threads()) {
-    const bool made = make_thread(lock);
+    const bool has_started = start_thread(lock);
     monitor_state_ = monitor_state::wake_requested;
-    return made ? now : now + check_interval;
+    return has_started ? now : now + check_interval;
   }
   monitor_state_ = schedule_.lacks_slots() ? monitor_state::check_scheduled : monitor_state::idle;
-  return monitor_state_ == monitor_state::idle ? instant_never : check_at_;
+  return monitor_state_ == monitor_state::idle ? instant_never : next_check_;
 }
 
 bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
   struct long_turn {
     pid_t thread;
     std::uint64_t number;
-    bool sleeps;
+    bool is_blocked;
   };
-  std::vector<long_turn> found;
+  std::vector<long_turn> long_turns;
   for (worker* const candidate : workers_) {
-    if (candidate->at != slot::shared || found.size() == checked_threads_max) continue;
-    if (std::exchange(candidate->turn_seen, candidate->turn) == candidate->turn) {
-      found.push_back({candidate->thread, candidate->turn, false});
+    if (candidate->current_slot != slot::shared || long_turns.size() == checked_threads_max) continue;
+    if (std::exchange(candidate->turns_at_last_check, candidate->turn_count) == candidate->turn_count) {
+      long_turns.push_back({candidate->thread, candidate->turn_count, false});
     }
   }
-  const bool none_began = std::exchange(users_turns_seen_, users_turns_) == users_turns_;
-  checks_without_turn_ = none_began ? checks_without_turn_ + 1 : 0;
-  if (found.empty()) return false;
+  const bool no_turn_started = std::exchange(user_turns_at_last_check_, user_turns_) == user_turns_;
+  checks_without_turn_ = no_turn_started ? checks_without_turn_ + 1 : 0;
+  if (long_turns.empty()) return false;
 
   lock.unlock();
-  for (auto& entry : found) entry.sleeps = is_asleep(entry.thread);
+  for (auto& entry : long_turns) entry.is_blocked = is_asleep(entry.thread);
   lock.lock();
 
   bool has_lent = false;
   for (worker* const candidate : workers_) {
-    const auto same = std::find_if(found.begin(), found.end(), [&](const long_turn& turn) {
-      return turn.thread == candidate->thread && turn.number == candidate->turn;
+    const auto match = std::find_if(long_turns.begin(), long_turns.end(), [&](const long_turn& turn) {
+      return turn.thread == candidate->thread && turn.number == candidate->turn_count;
     });
-    if (same == found.end() || candidate->at != slot::shared || !schedule_.lacks_slots()) continue;
-    if (!same->sleeps) {
+    if (match == long_turns.end() || candidate->current_slot != slot::shared || !schedule_.lacks_slots()) continue;
+    if (!match->is_blocked) {
       // The number of checks to wait for grows with each computing turn that has already lent its slot.
       if (checks_without_turn_ < checks_without_turn_max * (1 + computing_lenders_)) continue;
       checks_without_turn_ = 0;
       candidate->lent_while_computing = true;
       ++computing_lenders_;
     }
-    candidate->at = slot::lent;
+    candidate->current_slot = slot::lent;
     schedule_.lend();
     has_lent = true;
-    if (const auto* const called = keep_up()) thread_parker::wake(called);
+    if (const auto* const to_wake = on_schedule_changed()) thread_parker::wake(to_wake);
   }
   return has_lent;
 }

@@ -52,12 +52,12 @@ class turn_threads {
   /// The state of one thread. It lives on that thread's stack.
   struct worker {
     pid_t thread{0};
-    turn_schedule::slot at{turn_schedule::slot::none};
-    std::uint64_t turn{0};             // counts this thread's turns
-    std::uint64_t turn_seen{0};        // `turn` at the monitor's last check
+    turn_schedule::slot current_slot{turn_schedule::slot::none};
+    std::uint64_t turn_count{0};
+    std::uint64_t turns_at_last_check{0};
     bool lent_while_computing{false};  // `lend_slots` took the current turn's slot while it was not blocked
     worker* next_idle{nullptr};
-    thread_parker asleep{};
+    thread_parker parker{};
   };
   enum class monitor_state : std::uint8_t { idle, check_scheduled, wake_requested };
 
@@ -65,11 +65,11 @@ class turn_threads {
   /// Sleeps until there is work. Returns false if the thread should exit.
   [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
   /// Takes a thread from the stack of idle threads. The caller wakes that thread after unlocking.
-  [[nodiscard]] const thread_parker* call_idle();
-  /// Call this after each change of the schedule. Calls the monitor if needed, and returns a thread to wake, or null.
-  [[nodiscard]] const thread_parker* keep_up();
+  [[nodiscard]] const thread_parker* release_idle_thread();
+  /// Call this after each change of the schedule. Wakes the monitor if needed, and returns a thread to wake, or null.
+  [[nodiscard]] const thread_parker* on_schedule_changed();
   /// Returns false if the operating system refuses another thread.
-  [[nodiscard]] bool make_thread(std::unique_lock<std::mutex>& lock);
+  [[nodiscard]] bool start_thread(std::unique_lock<std::mutex>& lock);
   /// A user turn needs one of a fixed number of *slots* to run (see `turn_schedule`). This function *lends* the slots
   /// of long turns to waiting turns, while the long turns keep running. Returns whether it lent any.
   bool lend_slots(std::unique_lock<std::mutex>& lock);
@@ -83,17 +83,17 @@ class turn_threads {
   // Guarded by `mutex_`.
   turn_schedule schedule_;
   std::vector<worker*> workers_;
-  worker* idle_{nullptr};  // a stack: the top thread has warm caches, and spare threads stay asleep
-  std::size_t waking_{0};  // threads that were woken and have not taken the lock yet
+  worker* idle_workers_{nullptr};  // a stack: the top thread has warm caches, and spare threads stay asleep
+  std::size_t waking_{0};          // threads that were woken and have not taken the lock yet
   monitor_state monitor_state_{monitor_state::idle};
-  instant check_at_{};
+  instant next_check_{};
   int quick_checks_left_{0};
-  std::uint64_t users_turns_{0};
-  std::uint64_t users_turns_seen_{0};  // `users_turns_` at the monitor's last check
+  std::uint64_t user_turns_{0};
+  std::uint64_t user_turns_at_last_check_{0};
   std::size_t checks_without_turn_{0};
   std::size_t computing_lenders_{0};
-  bool stopping_{false};
-  std::condition_variable idle_now_;
+  bool is_stopping_{false};
+  std::condition_variable became_idle_;
 
   thread_group threads_;
 };

@@ -20,31 +20,31 @@ using tests::eventually;
 
 /// Counts the threads that have called `count_me` and are still alive.
 std::atomic<int> threads_alive{0};
-struct counted {
-  counted() { ++threads_alive; }
-  ~counted() { --threads_alive; }
+struct thread_counter {
+  thread_counter() { ++threads_alive; }
+  ~thread_counter() { --threads_alive; }
   void count_me() {}
 };
-thread_local counted counted_thread;
+thread_local thread_counter counted_thread;
 
 TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   constexpr int blocked_turns = 5;
   turn_threads threads{{.name = "test", .shared = 1, .idle_timeout = std::chrono::milliseconds{1}}, nullptr, [] {}};
-  std::atomic<bool> go_on{false};
+  std::atomic<bool> is_released{false};
   std::deque<function_turn> turns;
   for (int i = 0; i < blocked_turns; ++i) {
     threads.execute(turns.emplace_back(false, [&] {
       counted_thread.count_me();
-      go_on.wait(false);
+      is_released.wait(false);
     }));
   }
-  const auto counts_after_care = [&](int count) {
+  const auto has_threads_after_check = [&](int count) {
     static_cast<void>(threads.check_threads());
     return threads_alive == count;
   };
-  EXPECT_TRUE(eventually([&] { return counts_after_care(blocked_turns); }));
-  go_on = true;
-  go_on.notify_all();
+  EXPECT_TRUE(eventually([&] { return has_threads_after_check(blocked_turns); }));
+  is_released = true;
+  is_released.notify_all();
   // Two threads stay: one for the turns of user actors and one for those of system actors. They may be threads that
   // never ran a turn.
   EXPECT_TRUE(eventually([&] { return threads_alive <= 2; }));
@@ -84,7 +84,7 @@ TEST(turn_threads, spin_after_a_turn_and_still_run_the_next_turn_and_exit) {
 
 TEST(turn_threads, spin_if_the_pool_has_that_option) {
   actor_system system{"pool", {.runs_on = pool_of({.threads = 1, .spin = std::chrono::seconds{1}})}};
-  const auto worker = system.spawn<request>("worker", [](const request& asked) { asked.reply_to.tell(gettid()); });
+  const auto worker = system.spawn<request>("worker", [](const request& query) { query.reply_to.tell(gettid()); });
   pid_t thread = 0;
   int running_in_a_row = 0;
   EXPECT_TRUE(eventually([&] {
