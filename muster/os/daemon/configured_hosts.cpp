@@ -17,12 +17,12 @@ namespace muster::os {
 namespace {
 
 /// Whether the address belongs to this machine. To find out, binds a socket to it on any port.
-bool is_of_this_machine(const std::string& numeric_host) {
-  addrinfo wanted{};
-  wanted.ai_flags = AI_NUMERICHOST;
-  wanted.ai_socktype = SOCK_STREAM;
+bool is_local_address(const std::string& numeric_host) {
+  addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST;
+  hints.ai_socktype = SOCK_STREAM;
   addrinfo* addresses = nullptr;
-  if (::getaddrinfo(numeric_host.c_str(), nullptr, &wanted, &addresses) != 0) return false;
+  if (::getaddrinfo(numeric_host.c_str(), nullptr, &hints, &addresses) != 0) return false;
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{addresses, &::freeaddrinfo};
   const file_descriptor probe{::socket(addresses->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   return !probe || ::bind(probe.get(), addresses->ai_addr, addresses->ai_addrlen) == 0 || errno != EADDRNOTAVAIL;
@@ -30,15 +30,15 @@ bool is_of_this_machine(const std::string& numeric_host) {
 
 result<void> check_host(std::string_view property, std::string_view value, const std::string& host) {
   if (is_numeric_host(host)) {
-    if (is_of_this_machine(host)) return {};
+    if (is_local_address(host)) return {};
     return fail(errc::invalid_argument,
                 "{}={}: {} is not an address of this machine; use an address or a name of this machine", property,
                 value, host);
   }
-  const auto found = addresses_of(host);
-  if (found) return {};
+  const auto addresses = addresses_of(host);
+  if (addresses) return {};
   return fail(errc::invalid_argument, "{}={}: {}; use an address or a name of this machine", property, value,
-              found.error().message);
+              addresses.error().message);
 }
 
 result<void> check_endpoints(std::string_view property, const std::string& endpoints) {
@@ -48,7 +48,7 @@ result<void> check_endpoints(std::string_view property, const std::string& endpo
   for (const auto& endpoint : *parsed) {
     // Without a host, or with "*", the endpoint is opened at all addresses.
     if (!endpoint.host || endpoint.host->empty() || *endpoint.host == "*") continue;
-    if (auto known = check_host(property, endpoints, *endpoint.host); !known) return known;
+    if (auto checked = check_host(property, endpoints, *endpoint.host); !checked) return checked;
   }
   return {};
 }
@@ -66,8 +66,9 @@ result<void> check_discovery_hosts(const config::discovery_settings& discovery) 
   for (const auto& endpoint : *parsed) {
     // A numeric host is the address of a multicast group, which belongs to no machine.
     if (!endpoint.host || is_numeric_host(*endpoint.host)) continue;
-    if (auto known = check_host("IceGrid.Registry.Discovery.Endpoints", discovery.endpoints, *endpoint.host); !known) {
-      return known;
+    if (auto checked = check_host("IceGrid.Registry.Discovery.Endpoints", discovery.endpoints, *endpoint.host);
+        !checked) {
+      return checked;
     }
   }
   return {};
@@ -84,9 +85,9 @@ result<void> check_hosts(const config::registry_settings& settings) {
            {"IceGrid.Registry.SessionManager.Endpoints", configured.session_manager},
            {"IceGrid.Registry.AdminSessionManager.Endpoints", configured.admin_session_manager},
        }) {
-    if (auto known = check_endpoints(property, endpoints); !known) return known;
+    if (auto checked = check_endpoints(property, endpoints); !checked) return checked;
   }
-  if (auto known = check_discovery_hosts(settings.discovery); !known) return known;
+  if (auto checked = check_discovery_hosts(settings.discovery); !checked) return checked;
   if (!settings.http) return {};
   return check_host("Muster.Registry.Http.Endpoint", fmt::format("{}:{}", settings.http->host, settings.http->port),
                     settings.http->host);

@@ -23,45 +23,45 @@ config::registry_settings settings() {
 }
 
 std::string refusal_of(const config::registry_settings& settings) {
-  const auto known = check_hosts(settings);
-  return known ? "not refused" : known.error().message;
+  const auto checked = check_hosts(settings);
+  return checked ? "not refused" : checked.error().message;
 }
 
 TEST(configured_hosts, are_addresses_and_names_of_this_machine) { EXPECT_EQ(refusal_of(settings()), "not refused"); }
 
 TEST(configured_hosts, that_are_unknown_are_refused_with_their_property) {
-  auto wrong = settings();
-  wrong.endpoints.server = "tcp -h 127.0.0.1:tcp -h nowhere..invalid";
-  EXPECT_THAT(refusal_of(wrong),
+  auto invalid = settings();
+  invalid.endpoints.server = "tcp -h 127.0.0.1:tcp -h nowhere..invalid";
+  EXPECT_THAT(refusal_of(invalid),
               StartsWith("IceGrid.Registry.Server.Endpoints=tcp -h 127.0.0.1:tcp -h nowhere..invalid: "
                          "the host name 'nowhere..invalid' cannot be resolved: "));
-  EXPECT_THAT(refusal_of(wrong), HasSubstr("; use an address or a name of this machine"));
-  wrong = settings();
-  wrong.http->host = "nowhere..invalid";
-  EXPECT_THAT(refusal_of(wrong), StartsWith("Muster.Registry.Http.Endpoint=nowhere..invalid:9061: the host name "));
+  EXPECT_THAT(refusal_of(invalid), HasSubstr("; use an address or a name of this machine"));
+  invalid = settings();
+  invalid.http->host = "nowhere..invalid";
+  EXPECT_THAT(refusal_of(invalid), StartsWith("Muster.Registry.Http.Endpoint=nowhere..invalid:9061: the host name "));
 }
 
 TEST(configured_hosts, that_are_addresses_of_other_machines_are_refused_before_anything_listens) {
-  auto wrong = settings();
-  wrong.endpoints.client = "tcp -h 192.0.2.1 -p 4061";  // reserved for documentation by RFC 5737
-  EXPECT_EQ(refusal_of(wrong),
+  auto invalid = settings();
+  invalid.endpoints.client = "tcp -h 192.0.2.1 -p 4061";  // reserved for documentation by RFC 5737
+  EXPECT_EQ(refusal_of(invalid),
             "IceGrid.Registry.Client.Endpoints=tcp -h 192.0.2.1 -p 4061: 192.0.2.1 is not an address of this machine; "
             "use an address or a name of this machine");
 }
 
 TEST(configured_hosts, in_the_discovery_address_and_endpoints_are_checked) {
-  auto wrong = settings();
+  auto invalid = settings();
   for (const char* address : {"not an address", "localhost", "239.255.0.1:4061", "239.255.0"}) {
-    wrong.discovery.address = address;
-    EXPECT_THAT(refusal_of(wrong), StartsWith(std::string{"IceGrid.Registry.Discovery.Address="} + address +
-                                              ": expected the IPv4 or IPv6 address"));
+    invalid.discovery.address = address;
+    EXPECT_THAT(refusal_of(invalid), StartsWith(std::string{"IceGrid.Registry.Discovery.Address="} + address +
+                                                ": expected the IPv4 or IPv6 address"));
   }
-  wrong.discovery.address = "ff15::1";
-  EXPECT_EQ(refusal_of(wrong), "not refused");
-  wrong.discovery.endpoints = "udp -h nowhere..invalid -p 1";
-  EXPECT_THAT(refusal_of(wrong), StartsWith("IceGrid.Registry.Discovery.Endpoints=udp -h nowhere..invalid -p 1: "));
-  wrong.discovery.enabled = false;
-  EXPECT_EQ(refusal_of(wrong), "not refused");
+  invalid.discovery.address = "ff15::1";
+  EXPECT_EQ(refusal_of(invalid), "not refused");
+  invalid.discovery.endpoints = "udp -h nowhere..invalid -p 1";
+  EXPECT_THAT(refusal_of(invalid), StartsWith("IceGrid.Registry.Discovery.Endpoints=udp -h nowhere..invalid -p 1: "));
+  invalid.discovery.enabled = false;
+  EXPECT_EQ(refusal_of(invalid), "not refused");
 }
 
 }  // namespace

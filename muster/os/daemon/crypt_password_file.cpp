@@ -19,11 +19,11 @@ constexpr const char* placeholder_hash = "$6$muster$";
 std::vector<std::string_view> split_at_blanks(std::string_view line) {
   constexpr std::string_view blanks = " \t\r";
   std::vector<std::string_view> words;
-  for (std::size_t at = line.find_first_not_of(blanks); at != std::string_view::npos;
-       at = line.find_first_not_of(blanks, at)) {
-    const std::size_t end = std::min(line.find_first_of(blanks, at), line.size());
-    words.push_back(line.substr(at, end - at));
-    at = end;
+  for (std::size_t position = line.find_first_not_of(blanks); position != std::string_view::npos;
+       position = line.find_first_not_of(blanks, position)) {
+    const std::size_t end = std::min(line.find_first_of(blanks, position), line.size());
+    words.push_back(line.substr(position, end - position));
+    position = end;
   }
   return words;
 }
@@ -57,29 +57,29 @@ result<crypt_password_file> crypt_password_file::load(const std::filesystem::pat
   return parse(*content, file.string());
 }
 
-result<crypt_password_file> crypt_password_file::parse(std::string_view text, std::string_view name_in_messages) {
+result<crypt_password_file> crypt_password_file::parse(std::string_view text, std::string_view file_name) {
   crypt_password_file out;
-  std::size_t number = 0;
+  std::size_t line_number = 0;
   while (!text.empty()) {
-    ++number;
+    ++line_number;
     const std::size_t end = std::min(text.find('\n'), text.size());
     const std::string_view line = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
     const auto words = split_at_blanks(line);
     if (words.empty() || words.front().front() == '#') continue;
     if (words.size() != 2) {
-      return fail(errc::invalid_argument, "{} line {}: expected one user and one hash, separated by a space",
-                  name_in_messages, number);
+      return fail(errc::invalid_argument, "{} line {}: expected one user and one hash, separated by a space", file_name,
+                  line_number);
     }
     if (!out.hashes_.emplace(words[0], words[1]).second) {
       return fail(errc::invalid_argument, "{} line {}: user {} appears twice; keep only one line for each user",
-                  name_in_messages, number, words[0]);
+                  file_name, line_number, words[0]);
     }
     if (!is_hash_or_lock(std::string{words[1]})) {
       out.warnings_.push_back(fmt::format(
           "{} line {}: user {} cannot log in, because the line has a plain-text password or an unknown kind of "
           "hash; make a hash with 'openssl passwd -6'",
-          name_in_messages, number, words[0]));
+          file_name, line_number, words[0]));
     }
   }
   return out;

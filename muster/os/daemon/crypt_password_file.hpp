@@ -21,7 +21,7 @@ class crypt_password_file {
   /// `not_found` or `io_error` if the file cannot be read. `invalid_argument`, with the number of the line, if it does
   /// not have this format or names a user twice.
   [[nodiscard]] static result<crypt_password_file> load(const std::filesystem::path& file);
-  [[nodiscard]] static result<crypt_password_file> parse(std::string_view text, std::string_view name_in_messages);
+  [[nodiscard]] static result<crypt_password_file> parse(std::string_view text, std::string_view file_name);
 
   /// Takes as long as computing the hash, which is slow on purpose (milliseconds to a second), even for an unknown
   /// user. Never call it on a thread that serves requests; see `crypt_password_worker`.

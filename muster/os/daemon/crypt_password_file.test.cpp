@@ -73,39 +73,39 @@ RC_GTEST_PROP(crypt_password_file, is_read_or_refused_with_any_content, (const s
 }
 
 TEST(crypt_password_worker, answers_on_its_own_thread) {
-  std::promise<bool> right;
-  std::promise<bool> wrong;
+  std::promise<bool> right_accepted;
+  std::promise<bool> wrong_accepted;
   crypt_password_worker worker{file_of("anna " + hash_of("secret", "$6$saltsalt$"))};
-  worker.check("anna", "secret", [&](result<bool> accepted) { right.set_value(accepted.value_or(false)); });
-  worker.check("anna", "guess", [&](result<bool> accepted) { wrong.set_value(accepted.value_or(true)); });
-  EXPECT_TRUE(right.get_future().get());
-  EXPECT_FALSE(wrong.get_future().get());
+  worker.check("anna", "secret", [&](result<bool> accepted) { right_accepted.set_value(accepted.value_or(false)); });
+  worker.check("anna", "guess", [&](result<bool> accepted) { wrong_accepted.set_value(accepted.value_or(true)); });
+  EXPECT_TRUE(right_accepted.get_future().get());
+  EXPECT_FALSE(wrong_accepted.get_future().get());
 }
 
 TEST(crypt_password_worker, refuses_checks_beyond_its_limit_and_answers_each_once) {
   std::size_t answered = 0;
   std::size_t refused = 0;
-  constexpr std::size_t asked = crypt_password_worker::waiting_max + 50;
+  constexpr std::size_t check_count = crypt_password_worker::waiting_max + 50;
   {
     // These are declared before the worker, because its thread uses them until it ends.
-    std::promise<void> begun;
-    std::promise<void> go_on;
+    std::promise<void> started;
+    std::promise<void> release;
     crypt_password_worker worker{file_of("anna " + hash_of("secret", "$6$saltsalt$"))};
     worker.check("", "", [&](result<bool>) {
-      begun.set_value();
-      go_on.get_future().wait();
+      started.set_value();
+      release.get_future().wait();
     });
-    begun.get_future().wait();
-    for (std::size_t i = 0; i < asked; ++i) {
+    started.get_future().wait();
+    for (std::size_t i = 0; i < check_count; ++i) {
       worker.check("anna", "guess", [&](result<bool> accepted) {
         ++answered;
         if (!accepted && accepted.error().code == errc::limit_exceeded) ++refused;
       });
     }
     EXPECT_EQ(refused, 50U);
-    go_on.set_value();
+    release.set_value();
   }
-  EXPECT_EQ(answered, asked);
+  EXPECT_EQ(answered, check_count);
 }
 
 }  // namespace

@@ -10,18 +10,18 @@ crypt_password_worker::crypt_password_worker(crypt_password_file passwords)
 crypt_password_worker::~crypt_password_worker() {
   {
     const std::lock_guard guard{mutex_};
-    stopping_ = true;
+    is_stopping_ = true;
   }
   changed_.notify_one();
   thread_.join();
-  for (request& unanswered : waiting_) unanswered.done(fail(errc::unavailable, "the replica is stopping"));
+  for (request& unanswered : queue_) unanswered.done(fail(errc::unavailable, "the replica is stopping"));
 }
 
 void crypt_password_worker::check(std::string user, std::string password, answer done) {
   {
     const std::lock_guard guard{mutex_};
-    if (waiting_.size() < waiting_max && !stopping_) {
-      waiting_.push_back({std::move(user), std::move(password), std::move(done)});
+    if (queue_.size() < waiting_max && !is_stopping_) {
+      queue_.push_back({std::move(user), std::move(password), std::move(done)});
       changed_.notify_one();
       return;
     }
@@ -32,10 +32,10 @@ void crypt_password_worker::check(std::string user, std::string password, answer
 void crypt_password_worker::run() {
   std::unique_lock lock{mutex_};
   for (;;) {
-    changed_.wait(lock, [this] { return stopping_ || !waiting_.empty(); });
-    if (stopping_) return;
-    request next = std::move(waiting_.front());
-    waiting_.pop_front();
+    changed_.wait(lock, [this] { return is_stopping_ || !queue_.empty(); });
+    if (is_stopping_) return;
+    request next = std::move(queue_.front());
+    queue_.pop_front();
     lock.unlock();
     next.done(passwords_.accepts(next.user, next.password));
     lock.lock();

@@ -43,8 +43,8 @@ class crypt_password_worker {
   const crypt_password_file passwords_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<request> waiting_;
-  bool stopping_{false};
+  std::deque<request> queue_;
+  bool is_stopping_{false};
   std::thread thread_;
 };
 

@@ -17,16 +17,16 @@
 namespace muster::os {
 namespace {
 
-constexpr char ready_word = 'R';
-constexpr char failed_word = 'T';
+constexpr char ready_byte = 'R';
+constexpr char failed_byte = 'T';
 
-void print_error(const std::string& program, const std::string& sentence) {
-  std::fprintf(stderr, "%s: error: %s\n", program.c_str(), sentence.c_str());
+void print_error(const std::string& program, const std::string& message) {
+  std::fprintf(stderr, "%s: error: %s\n", program.c_str(), message.c_str());
   std::fflush(stderr);
 }
 
-void send_word(const file_descriptor& to_command, char word, const std::string& note = {}) {
-  const std::string message = word + note;
+void send_status(const file_descriptor& to_command, char status, const std::string& note = {}) {
+  const std::string message = status + note;
   // The command that started the daemon may have ended already. The daemon does not depend on it.
   (void)!::write(to_command.get(), message.data(), message.size());
 }
@@ -37,26 +37,26 @@ struct startup {
   file_descriptor to_command;
 
   /// Ends the daemon. The message appears on the command's standard error, which the daemon still shares.
-  [[noreturn]] void abort(const std::string& sentence) const {
-    print_error(options.program, sentence);
-    send_word(to_command, failed_word);
+  [[noreturn]] void abort(const std::string& message) const {
+    print_error(options.program, message);
+    send_status(to_command, failed_byte);
     ::_exit(1);
   }
 };
 
-[[noreturn]] void wait_for_word(const std::string& program, const file_descriptor& from_daemon) {
-  char word = 0;
-  ssize_t got = -1;
+[[noreturn]] void exit_with_daemon_status(const std::string& program, const file_descriptor& from_daemon) {
+  char status = 0;
+  ssize_t bytes_read = -1;
   do {
-    got = ::read(from_daemon.get(), &word, 1);
-  } while (got < 0 && errno == EINTR);
+    bytes_read = ::read(from_daemon.get(), &status, 1);
+  } while (bytes_read < 0 && errno == EINTR);
   // If nothing was read, the daemon was killed or has crashed.
-  if (got != 1) print_error(program, "the daemon ended before it was ready");
-  if (word == failed_word) {
+  if (bytes_read != 1) print_error(program, "the daemon ended before it was ready");
+  if (status == failed_byte) {
     std::array<char, 1024> note{};
     if (::read(from_daemon.get(), note.data(), note.size() - 1) > 0) print_error(program, note.data());
   }
-  ::_exit(got == 1 && word == ready_word ? 0 : 1);
+  ::_exit(bytes_read == 1 && status == ready_byte ? 0 : 1);
 }
 
 void redirect_to_null(std::initializer_list<int> descriptors) {
@@ -68,19 +68,19 @@ void redirect_to_null(std::initializer_list<int> descriptors) {
 // Opens /dev/null for each closed standard stream. Otherwise the next opened file would get that stream's descriptor,
 // and be mistaken for it.
 void open_standard_streams() {
-  int last = -1;
+  int fd = -1;
   do {
-    last = ::open("/dev/null", O_RDWR);  // NOLINT(android-cloexec-open): it replaces an inherited stream
-  } while (last >= 0 && last <= STDERR_FILENO);
-  if (last >= 0) (void)::close(last);
+    fd = ::open("/dev/null", O_RDWR);  // NOLINT(android-cloexec-open): it replaces an inherited stream
+  } while (fd >= 0 && fd <= STDERR_FILENO);
+  if (fd >= 0) (void)::close(fd);
 }
 
-// Closes all inherited descriptors except the three standard streams and `kept`.
-void close_inherited(int kept) {
+// Closes all inherited descriptors except the three standard streams and `kept_fd`.
+void close_inherited(int kept_fd) {
   constexpr unsigned first = STDERR_FILENO + 1;
-  const auto keep = static_cast<unsigned>(kept);
-  if (keep > first) (void)::close_range(first, keep - 1, 0);
-  (void)::close_range(keep + 1, ~0U, 0);
+  const auto kept = static_cast<unsigned>(kept_fd);
+  if (kept > first) (void)::close_range(first, kept - 1, 0);
+  (void)::close_range(kept + 1, ~0U, 0);
 }
 
 file_descriptor open_pid_file(const std::filesystem::path& file) {
@@ -111,10 +111,11 @@ result<void> redirect_stream(int stream, std::string_view property, const std::s
 }  // namespace
 
 result<daemon_link> daemonise(const daemon_options& options) {
-  std::error_code failed;
+  std::error_code path_error;
   const auto pid_file =
-      options.pid_file.empty() ? std::filesystem::path{} : std::filesystem::absolute(options.pid_file, failed);
-  if (failed) return fail(errc::invalid_argument, "--pidfile {}: {}", options.pid_file.string(), failed.message());
+      options.pid_file.empty() ? std::filesystem::path{} : std::filesystem::absolute(options.pid_file, path_error);
+  if (path_error)
+    return fail(errc::invalid_argument, "--pidfile {}: {}", options.pid_file.string(), path_error.message());
 
   open_standard_streams();
   int ends[2] = {-1, -1};
@@ -125,21 +126,21 @@ result<daemon_link> daemonise(const daemon_options& options) {
   startup start{options, file_descriptor{ends[1]}};
 
   std::fflush(nullptr);  // Otherwise each process would print the buffered text.
-  const pid_t first = ::fork();
-  if (first < 0) return fail(errc::unavailable, "--daemon: cannot create a process: {}", system_message(errno));
-  if (first > 0) {
+  const pid_t child = ::fork();
+  if (child < 0) return fail(errc::unavailable, "--daemon: cannot create a process: {}", system_message(errno));
+  if (child > 0) {
     start.to_command = {};
-    (void)::waitpid(first, nullptr, 0);
-    wait_for_word(options.program, from_daemon);
+    (void)::waitpid(child, nullptr, 0);
+    exit_with_daemon_status(options.program, from_daemon);
   }
 
   from_daemon = {};
   // `setsid` makes this process a session leader, which could get a controlling terminal by opening one. Its child
   // cannot, so fork again.
   if (::setsid() < 0) start.abort(fmt::format("--daemon: cannot create a session: {}", system_message(errno)));
-  const pid_t second = ::fork();
-  if (second < 0) start.abort(fmt::format("--daemon: cannot create a process: {}", system_message(errno)));
-  if (second > 0) ::_exit(0);
+  const pid_t grandchild = ::fork();
+  if (grandchild < 0) start.abort(fmt::format("--daemon: cannot create a process: {}", system_message(errno)));
+  if (grandchild > 0) ::_exit(0);
 
   if (!options.keeps_directory && ::chdir("/") != 0) {
     start.abort(fmt::format("--daemon: cannot change to the directory /: {}", system_message(errno)));
@@ -163,20 +164,20 @@ result<daemon_link> daemonise(const daemon_options& options) {
 
 result<void> redirect_standard_streams(const std::string& output_file, const std::string& error_file) {
   open_standard_streams();
-  if (auto done = redirect_stream(STDOUT_FILENO, "Ice.StdOut", output_file); !done) return done;
+  if (auto redirected = redirect_stream(STDOUT_FILENO, "Ice.StdOut", output_file); !redirected) return redirected;
   return redirect_stream(STDERR_FILENO, "Ice.StdErr", error_file);
 }
 
 result<void> daemon_link::write_pid() {
   if (!open_pid_file_) return {};
-  const pid_t named = pid_in(pid_file_);
-  const bool is_running = named != 0 && (::kill(named, 0) == 0 || errno == EPERM);
+  const pid_t recorded_pid = pid_in(pid_file_);
+  const bool is_running = recorded_pid != 0 && (::kill(recorded_pid, 0) == 0 || errno == EPERM);
   return is_running ? result<void>{} : replace_pid();
 }
 
 result<void> daemon_link::replace_pid() {
   // Open the file again, because another daemon may have exited meanwhile and removed the file.
-  if (auto again = open_pid_file(pid_file_)) open_pid_file_ = std::move(again);
+  if (auto reopened = open_pid_file(pid_file_)) open_pid_file_ = std::move(reopened);
   const std::string text = fmt::format("{}\n", ::getpid());
   const int fd = open_pid_file_.get();
   if (::ftruncate(fd, 0) == 0 && ::pwrite(fd, text.data(), text.size(), 0) == std::ssize(text)) return {};
@@ -189,14 +190,14 @@ void daemon_link::ready() {
   std::fflush(nullptr);
   if (!keeps_output_) redirect_to_null({STDOUT_FILENO});
   if (!keeps_error_) redirect_to_null({STDERR_FILENO});
-  send_word(to_command_, ready_word);
+  send_status(to_command_, ready_byte);
   to_command_ = {};
 }
 
 void daemon_link::report_failed_start(const std::string& note) {
   if (!to_command_) return;
   std::fflush(nullptr);
-  send_word(to_command_, failed_word, note);
+  send_status(to_command_, failed_byte, note);
   to_command_ = {};
 }
 

@@ -37,19 +37,19 @@ class daemon_start : public ::testing::Test {
 
   struct outcome {
     int status{};
-    std::string shown;
+    std::string error_output;
   };
 
   /// If the daemon keeps its descriptors, this function returns only when the daemon has ended, because the daemon then
-  /// holds the write end of the pipe `shown`.
-  outcome run(const daemon_options& options, const std::function<void(daemon_link&)>& as_daemon) {
-    int shown[2];
-    EXPECT_EQ(::pipe(shown), 0);
+  /// holds the write end of the `error_pipe`.
+  outcome run(const daemon_options& options, const std::function<void(daemon_link&)>& daemon_body) {
+    int error_pipe[2];
+    EXPECT_EQ(::pipe(error_pipe), 0);
     const pid_t command = ::fork();
     if (command == 0) {
-      ::dup2(shown[1], STDERR_FILENO);
-      ::close(shown[0]);
-      ::close(shown[1]);
+      ::dup2(error_pipe[1], STDERR_FILENO);
+      ::close(error_pipe[0]);
+      ::close(error_pipe[1]);
       if (::chdir(directory_.c_str()) != 0) ::_exit(99);
       {
         auto link = daemonise(options);
@@ -57,20 +57,20 @@ class daemon_start : public ::testing::Test {
           std::fprintf(stderr, "%s\n", link.error().message.c_str());
           ::_exit(98);
         }
-        as_daemon(*link);
+        daemon_body(*link);
       }
       ::_exit(0);
     }
-    ::close(shown[1]);
+    ::close(error_pipe[1]);
     outcome out;
     int status = 0;
     EXPECT_EQ(::waitpid(command, &status, 0), command);
     out.status = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
     char buffer[256];
-    for (ssize_t got = 0; (got = ::read(shown[0], buffer, sizeof buffer)) > 0;) {
-      out.shown.append(buffer, static_cast<std::size_t>(got));
+    for (ssize_t bytes_read = 0; (bytes_read = ::read(error_pipe[0], buffer, sizeof buffer)) > 0;) {
+      out.error_output.append(buffer, static_cast<std::size_t>(bytes_read));
     }
-    ::close(shown[0]);
+    ::close(error_pipe[0]);
     return out;
   }
 
@@ -86,16 +86,16 @@ class daemon_start : public ::testing::Test {
 };
 
 TEST_F(daemon_start, ends_the_command_with_success_once_the_daemon_is_ready) {
-  const outcome end = run({}, [](daemon_link& link) { link.ready(); });
-  EXPECT_EQ(end.status, 0);
-  EXPECT_EQ(end.shown, "");
+  const outcome finished = run({}, [](daemon_link& link) { link.ready(); });
+  EXPECT_EQ(finished.status, 0);
+  EXPECT_EQ(finished.error_output, "");
 }
 
 TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_file) {
-  int done[2];
-  ASSERT_EQ(::pipe(done), 0);
+  int exit_pipe[2];
+  ASSERT_EQ(::pipe(exit_pipe), 0);
   // With `keeps_descriptors` the daemon keeps the pipe open, so the test can wait for the daemon's end.
-  const outcome end =
+  const outcome finished =
       run({.pid_file = "x.pid", .keeps_descriptors = true, .keeps_directory = false}, [&](daemon_link& link) {
         write("in_file_before", content("x.pid"));
         write("is_named", link.write_pid() ? "yes" : "no");
@@ -105,11 +105,11 @@ TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_fi
         write("session", ::getsid(0) == ::getpid() ? "leader" : "member");
         link.ready();
       });
-  ::close(done[1]);
-  char nothing = 0;
-  EXPECT_EQ(::read(done[0], &nothing, 1), 0);
-  ::close(done[0]);
-  EXPECT_EQ(end.status, 0);
+  ::close(exit_pipe[1]);
+  char unused = 0;
+  EXPECT_EQ(::read(exit_pipe[0], &unused, 1), 0);
+  ::close(exit_pipe[0]);
+  EXPECT_EQ(finished.status, 0);
   EXPECT_NE(content("pid"), "");
   EXPECT_EQ(content("in_file_before"), "");
   EXPECT_EQ(content("is_named"), "yes");
@@ -120,67 +120,69 @@ TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_fi
 }
 
 TEST_F(daemon_start, stays_in_its_directory_when_asked_to) {
-  const outcome end = run({.pid_file = {}, .keeps_descriptors = true, .keeps_directory = true}, [&](daemon_link& link) {
-    std::fprintf(stderr, "%s", std::filesystem::current_path().c_str());
-    link.ready();
-  });
-  EXPECT_EQ(end.status, 0);
-  EXPECT_EQ(end.shown, directory_.string());
+  const outcome finished =
+      run({.pid_file = {}, .keeps_descriptors = true, .keeps_directory = true}, [&](daemon_link& link) {
+        std::fprintf(stderr, "%s", std::filesystem::current_path().c_str());
+        link.ready();
+      });
+  EXPECT_EQ(finished.status, 0);
+  EXPECT_EQ(finished.error_output, directory_.string());
 }
 
 TEST_F(daemon_start, shows_the_daemons_output_until_it_is_ready) {
-  const outcome end = run({}, [&](daemon_link& link) {
+  const outcome finished = run({}, [&](daemon_link& link) {
     std::fprintf(stderr, "before");
     link.ready();
     std::fprintf(stderr, "after");
     std::fflush(stderr);
   });
-  EXPECT_EQ(end.status, 0);
-  EXPECT_EQ(end.shown, "before");
+  EXPECT_EQ(finished.status, 0);
+  EXPECT_EQ(finished.error_output, "before");
 }
 
 TEST_F(daemon_start, ends_the_command_with_failure_when_the_daemon_ends_before_it_is_ready) {
-  const outcome end = run({}, [](daemon_link&) { std::fprintf(stderr, "no disk\n"); });
-  EXPECT_EQ(end.status, 1);
-  EXPECT_THAT(end.shown, HasSubstr("no disk\n"));
-  EXPECT_THAT(end.shown, HasSubstr("muster: error: the daemon ended before it was ready"));
+  const outcome finished = run({}, [](daemon_link&) { std::fprintf(stderr, "no disk\n"); });
+  EXPECT_EQ(finished.status, 1);
+  EXPECT_THAT(finished.error_output, HasSubstr("no disk\n"));
+  EXPECT_THAT(finished.error_output, HasSubstr("muster: error: the daemon ended before it was ready"));
 }
 
 TEST_F(daemon_start, prints_nothing_more_when_the_daemon_has_reported_a_failure) {
-  const outcome end = run({}, [](daemon_link& link) {
+  const outcome finished = run({}, [](daemon_link& link) {
     std::fprintf(stderr, "no disk\n");
     link.report_failed_start();
   });
-  EXPECT_EQ(end.status, 1);
-  EXPECT_EQ(end.shown, "no disk\n");
+  EXPECT_EQ(finished.status, 1);
+  EXPECT_EQ(finished.error_output, "no disk\n");
 }
 
 TEST_F(daemon_start, keeps_the_pid_file_of_another_daemon_when_it_fails) {
   write("x.pid", "4711\n");
-  const outcome end = run({.pid_file = "x.pid", .keeps_descriptors = false, .keeps_directory = false},
-                          [](daemon_link& link) { link.report_failed_start(); });
-  EXPECT_EQ(end.status, 1);
+  const outcome finished = run({.pid_file = "x.pid", .keeps_descriptors = false, .keeps_directory = false},
+                               [](daemon_link& link) { link.report_failed_start(); });
+  EXPECT_EQ(finished.status, 1);
   EXPECT_EQ(content("x.pid"), "4711");
 }
 
 TEST_F(daemon_start, fails_when_the_pid_file_cannot_be_written) {
-  const outcome end = run({.pid_file = "nowhere/x.pid", .keeps_descriptors = false, .keeps_directory = false},
-                          [](daemon_link& link) { link.ready(); });
-  EXPECT_EQ(end.status, 1);
-  EXPECT_THAT(end.shown, StartsWith("muster: error: --pidfile " + (directory_ / "nowhere/x.pid").string() +
-                                    ": cannot be written"));
-  EXPECT_EQ(end.shown.find('\n'), end.shown.size() - 1) << "one line: " << end.shown;
+  const outcome finished = run({.pid_file = "nowhere/x.pid", .keeps_descriptors = false, .keeps_directory = false},
+                               [](daemon_link& link) { link.ready(); });
+  EXPECT_EQ(finished.status, 1);
+  EXPECT_THAT(finished.error_output, StartsWith("muster: error: --pidfile " + (directory_ / "nowhere/x.pid").string() +
+                                                ": cannot be written"));
+  EXPECT_EQ(finished.error_output.find('\n'), finished.error_output.size() - 1)
+      << "one line: " << finished.error_output;
 }
 
 TEST_F(daemon_start, closes_descriptors_that_it_inherits) {
   const int inherited = ::open("/dev/null", O_RDONLY);
   ASSERT_GT(inherited, STDERR_FILENO);
-  const outcome end = run({}, [&](daemon_link& link) {
+  const outcome finished = run({}, [&](daemon_link& link) {
     std::fprintf(stderr, "%s", ::fcntl(inherited, F_GETFD) < 0 ? "closed" : "open");
     link.ready();
   });
   ::close(inherited);
-  EXPECT_EQ(end.shown, "closed");
+  EXPECT_EQ(finished.error_output, "closed");
 }
 
 #ifdef MUSTER_HAVE_SYSTEMD
@@ -193,17 +195,17 @@ TEST_F(daemon_start, notifies_the_service_manager) {
   std::memcpy(address.sun_path, path.c_str(), path.size());
   ASSERT_EQ(::bind(manager.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
   ::setenv("NOTIFY_SOCKET", path.c_str(), 1);
-  const auto received = [&] {
+  const auto receive = [&] {
     char buffer[256];
-    const ssize_t got = ::recv(manager.get(), buffer, sizeof buffer, 0);
-    return std::string(buffer, got > 0 ? static_cast<std::size_t>(got) : 0);
+    const ssize_t bytes_read = ::recv(manager.get(), buffer, sizeof buffer, 0);
+    return std::string(buffer, bytes_read > 0 ? static_cast<std::size_t>(bytes_read) : 0);
   };
   notify_ready("master of\nIceGrid");
-  EXPECT_EQ(received(), "READY=1\nSTATUS=master of IceGrid");
+  EXPECT_EQ(receive(), "READY=1\nSTATUS=master of IceGrid");
   notify_status("slave without a master");
-  EXPECT_EQ(received(), "STATUS=slave without a master");
+  EXPECT_EQ(receive(), "STATUS=slave without a master");
   notify_stopping();
-  EXPECT_EQ(received(), "STOPPING=1");
+  EXPECT_EQ(receive(), "STOPPING=1");
   ::unsetenv("NOTIFY_SOCKET");
 }
 #endif

@@ -33,8 +33,8 @@ bool is_encrypted(std::string_view pem) {
 
 result<void> check_encrypted_key(const config::property_map& properties) {
   if (!value_of(properties, "IceSSL.Password").empty()) return {};
-  const bool has_own_file = !value_of(properties, "IceSSL.KeyFile").empty();
-  const std::string_view name = has_own_file ? "IceSSL.KeyFile" : "IceSSL.CertFile";
+  const bool has_key_file = !value_of(properties, "IceSSL.KeyFile").empty();
+  const std::string_view name = has_key_file ? "IceSSL.KeyFile" : "IceSSL.CertFile";
   const auto file = value_of(properties, name);
   if (file.empty()) return {};
   constexpr std::size_t file_bytes_max = std::size_t{1} << 20U;

@@ -38,9 +38,9 @@ spdlog::level::level_enum to_spdlog(severity level) {
 
 spdlog::sink_ptr standard_error_sink() {
   const char* no_color = std::getenv("NO_COLOR");
-  const bool wants_none = no_color != nullptr && *no_color != '\0';
-  return std::make_shared<spdlog::sinks::stderr_color_sink_mt>(wants_none ? spdlog::color_mode::never
-                                                                          : spdlog::color_mode::automatic);
+  const bool is_color_off = no_color != nullptr && *no_color != '\0';
+  return std::make_shared<spdlog::sinks::stderr_color_sink_mt>(is_color_off ? spdlog::color_mode::never
+                                                                            : spdlog::color_mode::automatic);
 }
 
 class log_file_sink final : public spdlog::sinks::base_sink<std::mutex> {
@@ -72,8 +72,8 @@ class log_file_sink final : public spdlog::sinks::base_sink<std::mutex> {
 
 result<spdlog::sink_ptr> file_sink(const std::string& file, log_file::limits bounds) {
   const auto parent = std::filesystem::path{file}.parent_path();
-  std::error_code unknown;
-  if (!parent.empty() && !std::filesystem::is_directory(parent, unknown)) {
+  std::error_code ignored;
+  if (!parent.empty() && !std::filesystem::is_directory(parent, ignored)) {
     return fail(errc::unavailable,
                 "Ice.LogFile={}: the directory '{}' does not exist; expected a file in an existing directory", file,
                 parent.string());

@@ -25,14 +25,13 @@ class log final : public event_log {
   [[nodiscard]] static result<std::unique_ptr<log>> open(const config::log_settings& settings);
   ~log() override;
 
-  [[nodiscard]] bool wants(severity level) const noexcept override { return level >= least_level_; }
+  [[nodiscard]] bool wants(severity level) const noexcept override { return level >= min_level_; }
   void write(const event& entry) override;
 
  private:
-  log(severity least_level, std::shared_ptr<spdlog::logger> logger)
-      : least_level_{least_level}, logger_{std::move(logger)} {}
+  log(severity min_level, std::shared_ptr<spdlog::logger> logger) : min_level_{min_level}, logger_{std::move(logger)} {}
 
-  severity least_level_;
+  severity min_level_;
   std::shared_ptr<spdlog::logger> logger_;
 };
 

@@ -26,9 +26,9 @@ result<user_accounts> load_user_accounts(const std::filesystem::path& file) {
   return parse_user_accounts(*content, file.string());
 }
 
-result<user_accounts> parse_user_accounts(std::string_view text, std::string_view name_in_messages) {
+result<user_accounts> parse_user_accounts(std::string_view text, std::string_view file_name) {
   user_accounts out;
-  for (std::size_t number = 1; !text.empty(); ++number) {
+  for (std::size_t line_number = 1; !text.empty(); ++line_number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     const std::string_view line = trimmed(text.substr(0, std::min(end, text.find('#'))));
     text.remove_prefix(std::min(end + 1, text.size()));
@@ -36,7 +36,7 @@ result<user_accounts> parse_user_accounts(std::string_view text, std::string_vie
     const std::size_t gap = line.find_first_of(blanks);
     if (gap == std::string_view::npos) {
       return fail(errc::invalid_argument, "{} line {}: '{}' has no user; expected an account, a space and a user",
-                  name_in_messages, number, line);
+                  file_name, line_number, line);
     }
     out.insert_or_assign(std::string{trimmed(line.substr(gap))}, std::string{line.substr(0, gap)});
   }

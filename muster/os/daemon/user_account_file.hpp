@@ -23,6 +23,6 @@ inline constexpr std::size_t user_account_file_bytes_max = 16U << 20U;
 /// Fails with `not_found` or `io_error` if the file cannot be read. Fails with `invalid_argument` and the line's number
 /// if a line does not have this format.
 [[nodiscard]] result<user_accounts> load_user_accounts(const std::filesystem::path& file);
-[[nodiscard]] result<user_accounts> parse_user_accounts(std::string_view text, std::string_view name_in_messages);
+[[nodiscard]] result<user_accounts> parse_user_accounts(std::string_view text, std::string_view file_name);
 
 }  // namespace muster::os

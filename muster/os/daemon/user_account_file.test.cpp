@@ -13,7 +13,7 @@ namespace {
 using ::testing::HasSubstr;
 
 TEST(user_account_file, has_an_account_and_a_user_in_each_line) {
-  const auto read = parse_user_accounts(
+  const auto accounts = parse_user_accounts(
       "# who runs what\n"
       "web alice\n"
       "\n"
@@ -23,30 +23,31 @@ TEST(user_account_file, has_an_account_and_a_user_in_each_line) {
       "old dave\n"
       "new dave",
       "accounts");
-  ASSERT_TRUE(read) << read.error().message;
-  EXPECT_EQ(*read, (user_accounts{{"alice", "web"},
-                                  {"bob", "jobs"},
-                                  {"CN=Carol Doe, O=Shop", "web"},
-                                  {"\"quoted user\"", "jobs"},
-                                  {"dave", "new"}}));
+  ASSERT_TRUE(accounts) << accounts.error().message;
+  EXPECT_EQ(*accounts, (user_accounts{{"alice", "web"},
+                                      {"bob", "jobs"},
+                                      {"CN=Carol Doe, O=Shop", "web"},
+                                      {"\"quoted user\"", "jobs"},
+                                      {"dave", "new"}}));
 }
 
 TEST(user_account_file, names_the_invalid_line) {
-  const auto read = parse_user_accounts("web alice\n\njobs # bob\n", "/etc/accounts");
-  ASSERT_FALSE(read);
-  EXPECT_EQ(read.error().code, errc::invalid_argument);
-  EXPECT_EQ(read.error().message, "/etc/accounts line 3: 'jobs' has no user; expected an account, a space and a user");
+  const auto accounts = parse_user_accounts("web alice\n\njobs # bob\n", "/etc/accounts");
+  ASSERT_FALSE(accounts);
+  EXPECT_EQ(accounts.error().code, errc::invalid_argument);
+  EXPECT_EQ(accounts.error().message,
+            "/etc/accounts line 3: 'jobs' has no user; expected an account, a space and a user");
 }
 
 TEST(user_account_file, is_named_when_it_is_missing) {
-  const auto read = load_user_accounts("/nowhere/accounts");
-  ASSERT_FALSE(read);
-  EXPECT_THAT(read.error().message, HasSubstr("/nowhere/accounts"));
+  const auto accounts = load_user_accounts("/nowhere/accounts");
+  ASSERT_FALSE(accounts);
+  EXPECT_THAT(accounts.error().message, HasSubstr("/nowhere/accounts"));
 }
 
 RC_GTEST_PROP(user_account_file, is_read_or_refused_with_any_content, (const std::string& text)) {
-  const auto read = parse_user_accounts(text, "accounts");
-  RC_ASSERT((!read || std::ranges::none_of(*read, [](const auto& entry) { return entry.second.empty(); })));
+  const auto accounts = parse_user_accounts(text, "accounts");
+  RC_ASSERT((!accounts || std::ranges::none_of(*accounts, [](const auto& entry) { return entry.second.empty(); })));
 }
 
 }  // namespace
