@@ -27,22 +27,22 @@ namespace asio = boost::asio;
 namespace beast = boost::beast;
 namespace http = boost::beast::http;
 using asio::ip::tcp;
-using failure = boost::system::error_code;
+using error_code = boost::system::error_code;
 
 constexpr std::string_view plain_text = "text/plain; charset=utf-8";
 
-http_response plain(http::status status, std::string_view sentence) {
-  return {static_cast<unsigned>(status), std::string{plain_text}, std::string{sentence} + "\n"};
+http_response text_response(http::status status, std::string_view text) {
+  return {static_cast<unsigned>(status), std::string{plain_text}, std::string{text} + "\n"};
 }
 
 /// The path of a request target, without the query.
 std::string_view path_of(std::string_view target) { return target.substr(0, target.find('?')); }
 
-http_response answer_of(const http_handler& handler) {
+http_response call_handler(const http_handler& handler) {
   try {
     return handler();
-  } catch (const std::exception& cause) {
-    return plain(http::status::internal_server_error, cause.what());
+  } catch (const std::exception& exception) {
+    return text_response(http::status::internal_server_error, exception.what());
   }
 }
 
@@ -50,19 +50,19 @@ http_response answer_of(const http_handler& handler) {
 /// Each pending operation holds a reference to this object, so the object lives until the last operation ends.
 class connection : public std::enable_shared_from_this<connection> {
  public:
-  connection(tcp::socket socket, const http_options& options, const http_routes& routes, std::size_t& open)
-      : stream_{std::move(socket)}, options_{options}, routes_{routes}, open_{open} {
-    ++open_;
+  connection(tcp::socket socket, const http_options& options, const http_routes& routes, std::size_t& connection_count)
+      : stream_{std::move(socket)}, options_{options}, routes_{routes}, connection_count_{connection_count} {
+    ++connection_count_;
   }
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
-  ~connection() { --open_; }
+  ~connection() { --connection_count_; }
 
-  void begin() { read(options_.request_timeout); }
+  void start() { read(options_.request_timeout); }
 
   /// Cancels all pending operations.
   void close() {
-    failure ignored;
+    error_code ignored;
     stream_.socket().close(ignored);
   }
 
@@ -75,22 +75,22 @@ class connection : public std::enable_shared_from_this<connection> {
     // The deadline is for the whole header, so a client cannot extend it by sending a byte now and then.
     stream_.expires_after(timeout);
     http::async_read_header(stream_, buffer_, *parser_,
-                            [self = shared_from_this()](failure failed, std::size_t) { self->on_read(failed); });
+                            [self = shared_from_this()](error_code ec, std::size_t) { self->on_read(ec); });
   }
 
-  void on_read(failure failed) {
-    if (failed == http::error::header_limit || failed == http::error::buffer_overflow) {
-      write(plain(http::status::request_header_fields_too_large, "the request's header is too large"), false);
-    } else if (failed && failed.category() == make_error_code(http::error::bad_method).category() &&
-               failed != http::error::end_of_stream && failed != http::error::partial_message) {
-      write(plain(http::status::bad_request, "this is not an HTTP request"), false);
-    } else if (!failed) {
-      answer();
+  void on_read(error_code ec) {
+    if (ec == http::error::header_limit || ec == http::error::buffer_overflow) {
+      write(text_response(http::status::request_header_fields_too_large, "the request's header is too large"), false);
+    } else if (ec && ec.category() == make_error_code(http::error::bad_method).category() &&
+               ec != http::error::end_of_stream && ec != http::error::partial_message) {
+      write(text_response(http::status::bad_request, "this is not an HTTP request"), false);
+    } else if (!ec) {
+      respond();
     }
     // Otherwise the client has closed the connection or was too slow, so there is no response.
   }
 
-  void answer() {
+  void respond() {
     const auto& request = parser_->get();
     const std::string_view target{request.target().data(), request.target().size()};
     const auto route = routes_.find(path_of(target));
@@ -100,11 +100,11 @@ class connection : public std::enable_shared_from_this<connection> {
     const bool keeps_open = request.keep_alive() && !has_body;
     is_head_ = request.method() == http::verb::head;
     if (route == routes_.end()) {
-      write(plain(http::status::not_found, "not found"), keeps_open);
+      write(text_response(http::status::not_found, "not found"), keeps_open);
     } else if (request.method() != http::verb::get && !is_head_) {
-      write(plain(http::status::method_not_allowed, "only GET and HEAD are allowed"), keeps_open);
+      write(text_response(http::status::method_not_allowed, "only GET and HEAD are allowed"), keeps_open);
     } else {
-      write(answer_of(route->second), keeps_open);
+      write(call_handler(route->second), keeps_open);
     }
   }
 
@@ -120,8 +120,8 @@ class connection : public std::enable_shared_from_this<connection> {
     response_->content_length(content.body.size());
     if (!is_head_) response_->body() = std::move(content.body);
     stream_.expires_after(options_.request_timeout);
-    const auto done = [self = shared_from_this(), keeps_open](failure failed, std::size_t) {
-      self->on_written(failed, keeps_open);
+    const auto done = [self = shared_from_this(), keeps_open](error_code ec, std::size_t) {
+      self->on_written(ec, keeps_open);
     };
     if (is_head_) {
       serializer_.emplace(*response_);
@@ -131,21 +131,21 @@ class connection : public std::enable_shared_from_this<connection> {
     }
   }
 
-  void on_written(failure failed, bool keeps_open) {
-    if (failed) return;
+  void on_written(error_code ec, bool keeps_open) {
+    if (ec) return;
     if (keeps_open) return read(options_.idle_timeout);
-    failure ignored;
+    error_code ignored;
     stream_.socket().shutdown(tcp::socket::shutdown_send, ignored);
     stream_.expires_after(options_.request_timeout);
     drain(drained_bytes_max);
   }
 
-  /// Reads and discards up to `left` bytes until the client closes the connection. Closing with unread bytes would
-  /// reset it, and the client might lose the response.
-  void drain(std::size_t left) {
+  /// Reads and discards up to `bytes_left` bytes until the client closes the connection. Closing with unread bytes
+  /// would reset it, and the client might lose the response.
+  void drain(std::size_t bytes_left) {
     stream_.async_read_some(asio::buffer(discarded_),
-                            [self = shared_from_this(), left](failure failed, std::size_t got) {
-                              if (!failed && got < left) self->drain(left - got);
+                            [self = shared_from_this(), bytes_left](error_code ec, std::size_t bytes_read) {
+                              if (!ec && bytes_read < bytes_left) self->drain(bytes_left - bytes_read);
                             });
   }
 
@@ -154,7 +154,7 @@ class connection : public std::enable_shared_from_this<connection> {
   beast::tcp_stream stream_;
   const http_options& options_;
   const http_routes& routes_;
-  std::size_t& open_;
+  std::size_t& connection_count_;
   beast::flat_buffer buffer_{std::size_t{64} * 1024};
   std::optional<http::request_parser<http::string_body>> parser_;
   std::optional<http::response<http::string_body>> response_;
@@ -164,15 +164,15 @@ class connection : public std::enable_shared_from_this<connection> {
 };
 
 result<tcp::endpoint> resolve(asio::io_context& context, const http_options& options) {
-  failure failed;
+  error_code ec;
   tcp::resolver resolver{context};
-  const auto found = resolver.resolve(options.host, std::to_string(options.port),
-                                      tcp::resolver::passive | tcp::resolver::numeric_service, failed);
-  if (failed || found.empty()) {
+  const auto endpoints = resolver.resolve(options.host, std::to_string(options.port),
+                                          tcp::resolver::passive | tcp::resolver::numeric_service, ec);
+  if (ec || endpoints.empty()) {
     return fail(errc::unavailable, "http {}:{}: the host name cannot be resolved ({})", options.host, options.port,
-                failed.message());
+                ec.message());
   }
-  return found.begin()->endpoint();
+  return endpoints.begin()->endpoint();
 }
 
 }  // namespace
@@ -191,16 +191,15 @@ class http_server::loop {
   result<void> open() {
     const auto endpoint = resolve(context_, options_);
     if (!endpoint) return fail(endpoint.error());
-    failure failed;
-    acceptor_.open(endpoint->protocol(), failed);
-    if (!failed) acceptor_.set_option(tcp::acceptor::reuse_address{true}, failed);
-    if (!failed) acceptor_.bind(*endpoint, failed);
-    if (!failed) acceptor_.listen(asio::socket_base::max_listen_connections, failed);
-    if (failed) {
-      return fail(errc::unavailable, "http {}:{}: cannot be opened ({})", options_.host, options_.port,
-                  failed.message());
+    error_code ec;
+    acceptor_.open(endpoint->protocol(), ec);
+    if (!ec) acceptor_.set_option(tcp::acceptor::reuse_address{true}, ec);
+    if (!ec) acceptor_.bind(*endpoint, ec);
+    if (!ec) acceptor_.listen(asio::socket_base::max_listen_connections, ec);
+    if (ec) {
+      return fail(errc::unavailable, "http {}:{}: cannot be opened ({})", options_.host, options_.port, ec.message());
     }
-    port_ = acceptor_.local_endpoint(failed).port();
+    port_ = acceptor_.local_endpoint(ec).port();
     return {};
   }
 
@@ -213,75 +212,75 @@ class http_server::loop {
 
  private:
   void accept() {
-    acceptor_.async_accept([this](failure failed, tcp::socket socket) { on_accepted(failed, std::move(socket)); });
+    acceptor_.async_accept([this](error_code ec, tcp::socket socket) { on_accepted(ec, std::move(socket)); });
   }
 
-  void on_accepted(failure failed, tcp::socket socket) {
-    // `stop` cannot cancel an accept or a retry that has already completed, so `failed` may not show the stop.
+  void on_accepted(error_code ec, tcp::socket socket) {
+    // `stop` cannot cancel an accept or a retry that has already completed, so `ec` may not show the stop.
     if (!acceptor_.is_open()) return;
-    if (failed) {
+    if (ec) {
       // Most likely the process has no free descriptors. An immediate retry would only waste processor time.
       constexpr std::chrono::milliseconds pause{100};
-      retry_.expires_after(pause);
-      retry_.async_wait([this](failure stopped) {
-        if (!stopped) accept();
+      retry_timer_.expires_after(pause);
+      retry_timer_.async_wait([this](error_code wait_error) {
+        if (!wait_error) accept();
       });
       return;
     }
-    if (open_ < options_.connections_max) {
-      begin(std::move(socket));
+    if (connection_count_ < options_.connections_max) {
+      start_connection(std::move(socket));
     } else {
       refuse_connection(socket);
     }
     accept();
   }
 
-  void begin(tcp::socket socket) {
-    auto made = std::make_shared<connection>(std::move(socket), options_, routes_, open_);
-    std::erase_if(connections_, [](const std::weak_ptr<connection>& known) { return known.expired(); });
-    connections_.push_back(made);
-    made->begin();
+  void start_connection(tcp::socket socket) {
+    auto client = std::make_shared<connection>(std::move(socket), options_, routes_, connection_count_);
+    std::erase_if(connections_, [](const std::weak_ptr<connection>& entry) { return entry.expired(); });
+    connections_.push_back(client);
+    client->start();
   }
 
   /// Answers and closes the connection. The response fits into a new socket's buffer, so sending it does not block.
   static void refuse_connection(tcp::socket& socket) {
-    constexpr std::string_view answer =
+    constexpr std::string_view response =
         "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 21\r\n\r\ntoo many connections\n";
-    failure ignored;
+    error_code ignored;
     socket.non_blocking(true, ignored);
-    (void)socket.send(asio::buffer(answer.data(), answer.size()), 0, ignored);
+    (void)socket.send(asio::buffer(response.data(), response.size()), 0, ignored);
     socket.shutdown(tcp::socket::shutdown_send, ignored);
   }
 
   void stop() {
-    failure ignored;
+    error_code ignored;
     acceptor_.close(ignored);
-    retry_.cancel();
-    for (const auto& known : connections_) {
-      if (const auto open = known.lock()) open->close();
+    retry_timer_.cancel();
+    for (const auto& entry : connections_) {
+      if (const auto live = entry.lock()) live->close();
     }
   }
 
   const http_options options_;
   const http_routes routes_;
-  std::size_t open_{0};
+  std::size_t connection_count_{0};
   std::uint16_t port_{0};
   asio::io_context context_{1};
   tcp::acceptor acceptor_{context_};
-  asio::steady_timer retry_{context_};
+  asio::steady_timer retry_timer_{context_};
   std::vector<std::weak_ptr<connection>> connections_;
   std::thread thread_;
 };
 
-http_server::http_server(std::unique_ptr<loop> running) : loop_{std::move(running)} {}
+http_server::http_server(std::unique_ptr<loop> server_loop) : loop_{std::move(server_loop)} {}
 
 http_server::~http_server() = default;
 
 result<std::unique_ptr<http_server>> http_server::start(const http_options& options, http_routes routes) {
-  auto made = std::make_unique<loop>(options, std::move(routes));
-  if (auto opened = made->open(); !opened) return fail(opened.error());
-  made->run();
-  return std::unique_ptr<http_server>{new http_server{std::move(made)}};
+  auto server_loop = std::make_unique<loop>(options, std::move(routes));
+  if (auto opened = server_loop->open(); !opened) return fail(opened.error());
+  server_loop->run();
+  return std::unique_ptr<http_server>{new http_server{std::move(server_loop)}};
 }
 
 std::uint16_t http_server::port() const noexcept { return loop_->port(); }

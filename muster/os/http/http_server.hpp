@@ -52,7 +52,7 @@ class http_server {
  private:
   class loop;
 
-  explicit http_server(std::unique_ptr<loop> running);
+  explicit http_server(std::unique_ptr<loop> server_loop);
 
   std::unique_ptr<loop> loop_;
 };

@@ -36,19 +36,19 @@ class raw_client {
 
   std::string read_to_end() {
     std::string out;
-    boost::system::error_code end;
-    boost::asio::read(socket_, boost::asio::dynamic_buffer(out), end);
+    boost::system::error_code ignored;
+    boost::asio::read(socket_, boost::asio::dynamic_buffer(out), ignored);
     return out;
   }
 
-  /// Reads until the received text ends with `mark`.
-  std::string read_until_it_ends_with(const std::string& mark) {
+  /// Reads until the received text ends with `suffix`.
+  std::string read_until_it_ends_with(const std::string& suffix) {
     std::string out;
     char next = 0;
-    boost::system::error_code failed;
-    while (!out.ends_with(mark)) {
-      socket_.read_some(boost::asio::buffer(&next, 1), failed);
-      if (failed) return out + "(closed)";
+    boost::system::error_code ec;
+    while (!out.ends_with(suffix)) {
+      socket_.read_some(boost::asio::buffer(&next, 1), ec);
+      if (ec) return out + "(closed)";
       out += next;
     }
     return out;
@@ -72,14 +72,14 @@ class http : public ::testing::Test {
     server_ = std::move(*started);
   }
 
-  std::string ask(const std::string& request) {
+  std::string round_trip(const std::string& request) {
     raw_client client{server_->port()};
     client.send(request);
     return client.read_to_end();
   }
 
   std::string get(const std::string& target) {
-    return ask("GET " + target + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+    return round_trip("GET " + target + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
   }
 
   health health_;
@@ -109,23 +109,23 @@ TEST_F(http, answers_health_with_a_status_for_load_balancers) {
 TEST_F(http, answers_503_while_the_replica_does_not_serve) {
   health_ = {false, "Replica1", "slave", "searching", "", 0, 0, "no master answers"};
   start();
-  const std::string answer = get("/health");
-  EXPECT_THAT(answer, StartsWith("HTTP/1.1 503 Service Unavailable\r\n"));
-  EXPECT_THAT(answer, HasSubstr("\"trouble\":\"no master answers\""));
+  const std::string response = get("/health");
+  EXPECT_THAT(response, StartsWith("HTTP/1.1 503 Service Unavailable\r\n"));
+  EXPECT_THAT(response, HasSubstr("\"trouble\":\"no master answers\""));
 }
 
 TEST_F(http, answers_a_head_request_without_a_body) {
   start();
-  const std::string answer = ask("HEAD /metrics HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
-  EXPECT_THAT(answer, HasSubstr("Content-Length: 12\r\n"));
-  EXPECT_THAT(answer, EndsWith("\r\n\r\n"));
+  const std::string response = round_trip("HEAD /metrics HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+  EXPECT_THAT(response, HasSubstr("Content-Length: 12\r\n"));
+  EXPECT_THAT(response, EndsWith("\r\n\r\n"));
 }
 
 TEST_F(http, refuses_other_paths_and_methods) {
   start();
   EXPECT_THAT(get("/"), StartsWith("HTTP/1.1 404 "));
   EXPECT_THAT(get("/metrics/x"), StartsWith("HTTP/1.1 404 "));
-  const std::string post = ask("POST /metrics HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc");
+  const std::string post = round_trip("POST /metrics HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc");
   EXPECT_THAT(post, StartsWith("HTTP/1.1 405 "));
   EXPECT_THAT(post, HasSubstr("Allow: GET, HEAD\r\n"));
   EXPECT_THAT(get("/broken"), StartsWith("HTTP/1.1 500 "));
@@ -133,13 +133,14 @@ TEST_F(http, refuses_other_paths_and_methods) {
 
 TEST_F(http, refuses_malformed_and_oversized_requests) {
   start();
-  EXPECT_THAT(ask("\x16\x03\x01 hello\r\n\r\n"), StartsWith("HTTP/1.1 400 "));
-  EXPECT_THAT(ask("GET /metrics HTTP/1.1\r\nX: " + std::string(20'000, 'x') + "\r\n\r\n"), StartsWith("HTTP/1.1 431 "));
+  EXPECT_THAT(round_trip("\x16\x03\x01 hello\r\n\r\n"), StartsWith("HTTP/1.1 400 "));
+  EXPECT_THAT(round_trip("GET /metrics HTTP/1.1\r\nX: " + std::string(20'000, 'x') + "\r\n\r\n"),
+              StartsWith("HTTP/1.1 431 "));
 }
 
 TEST_F(http, does_not_omit_the_body_of_an_error_that_follows_a_head_request) {
   start();
-  EXPECT_THAT(ask("HEAD /metrics HTTP/1.1\r\nHost: x\r\n\r\n\x16\x03\x01 hello\r\n\r\n"),
+  EXPECT_THAT(round_trip("HEAD /metrics HTTP/1.1\r\nHost: x\r\n\r\n\x16\x03\x01 hello\r\n\r\n"),
               HasSubstr("this is not an HTTP request"));
 }
 
@@ -154,8 +155,9 @@ TEST_F(http, answers_several_requests_on_one_connection) {
 
 TEST_F(http, answers_pipelined_requests_in_order) {
   start();
-  EXPECT_THAT(ask("GET /metrics HTTP/1.1\r\nHost: x\r\n\r\nGET /x HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"),
-              ::testing::AllOf(StartsWith("HTTP/1.1 200 OK\r\n"), HasSubstr("HTTP/1.1 404 ")));
+  EXPECT_THAT(
+      round_trip("GET /metrics HTTP/1.1\r\nHost: x\r\n\r\nGET /x HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"),
+      ::testing::AllOf(StartsWith("HTTP/1.1 200 OK\r\n"), HasSubstr("HTTP/1.1 404 ")));
 }
 
 TEST_F(http, closes_a_connection_without_a_complete_request) {
@@ -180,12 +182,12 @@ TEST_F(http, refuses_connections_beyond_its_limit_until_one_ends) {
   EXPECT_THAT(raw_client{server_->port()}.read_to_end(), StartsWith("HTTP/1.1 503 "));
   second.reset();
   // The server notices the closed connection a moment later.
-  std::string answer;
+  std::string response;
   const auto deadline = std::chrono::steady_clock::now() + 30s;
   do {
-    answer = get("/metrics");
-  } while (!answer.starts_with("HTTP/1.1 200") && std::chrono::steady_clock::now() < deadline);
-  EXPECT_THAT(answer, StartsWith("HTTP/1.1 200 OK\r\n"));
+    response = get("/metrics");
+  } while (!response.starts_with("HTTP/1.1 200") && std::chrono::steady_clock::now() < deadline);
+  EXPECT_THAT(response, StartsWith("HTTP/1.1 200 OK\r\n"));
 }
 
 TEST_F(http, stops_while_connections_are_open) {
