@@ -19,13 +19,14 @@ class certificate_authority {
 
   explicit certificate_authority(const std::string& name) {
     new_key("ca");
-    openssl(fmt::format("req -x509 -new -key {0}/ca.key -subj '/O=Test/CN={1}' -days 2 -out {0}/ca.pem", at(), name));
+    openssl(fmt::format("req -x509 -new -key {0}/ca.key -subj '/O=Test/CN={1}' -days 2 -out {0}/ca.pem",
+                        directory_path(), name));
   }
 
   /// The IceSSL properties for a new certificate with this subject and these alternative names, which may be empty.
   [[nodiscard]] properties issue(const std::string& subject, const std::string& alternative_names = {}) {
-    const std::string file = fmt::format("{}/{}", at(), ++issued_);
-    new_key(std::to_string(issued_));
+    const std::string file = fmt::format("{}/{}", directory_path(), ++issued_count_);
+    new_key(std::to_string(issued_count_));
     openssl(fmt::format("req -new -key {0}.key -subj '{1}' -out {0}.csr", file, subject));
     std::string extension;
     if (!alternative_names.empty()) {
@@ -34,25 +35,25 @@ class certificate_authority {
     }
     openssl(
         fmt::format("x509 -req -in {0}.csr -CA {1}/ca.pem -CAkey {1}/ca.key -CAcreateserial -days 2 {2} -out {0}.pem",
-                    file, at(), extension));
+                    file, directory_path(), extension));
     auto out = trust();
     out["IceSSL.CertFile"] = file + ".pem";
     out["IceSSL.KeyFile"] = file + ".key";
     return out;
   }
   /// The IceSSL properties of a program that trusts this authority and has no certificate.
-  [[nodiscard]] properties trust() const { return {{"IceSSL.CAs", at() + "/ca.pem"}}; }
+  [[nodiscard]] properties trust() const { return {{"IceSSL.CAs", directory_path() + "/ca.pem"}}; }
 
  private:
-  [[nodiscard]] std::string at() const { return directory_.path().string(); }
+  [[nodiscard]] std::string directory_path() const { return directory_.path().string(); }
   void new_key(const std::string& name) {
-    openssl(fmt::format("ecparam -name prime256v1 -genkey -noout -out {}/{}.key", at(), name));
+    openssl(fmt::format("ecparam -name prime256v1 -genkey -noout -out {}/{}.key", directory_path(), name));
   }
   static void openssl(const std::string& arguments) { run(fmt::format("openssl {} > /dev/null 2>&1", arguments)); }
   static void run(const std::string& command) { ASSERT_EQ(std::system(command.c_str()), 0) << command; }
 
   scratch_directory directory_;
-  int issued_{0};
+  int issued_count_{0};
 };
 
 }  // namespace muster::tests

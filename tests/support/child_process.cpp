@@ -28,13 +28,13 @@ pipe_ends make_pipe() {
   return {ends[0], ends[1]};
 }
 
-std::vector<std::string> environment_with(const std::map<std::string, std::string>& more) {
+std::vector<std::string> environment_with(const std::map<std::string, std::string>& extra) {
   std::vector<std::string> out;
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string text = *entry;
-    if (!more.contains(text.substr(0, text.find('=')))) out.push_back(text);
+    if (!extra.contains(text.substr(0, text.find('=')))) out.push_back(text);
   }
-  for (const auto& [name, value] : more) {
+  for (const auto& [name, value] : extra) {
     out.push_back(std::string{name}.append("=").append(value));
   }
   return out;
@@ -62,14 +62,14 @@ child_process::child_process(std::vector<std::string> command, const std::map<st
   std::vector<std::string> variables = environment_with(environment);
   const std::vector<char*> arguments = pointers_to(command);
   const std::vector<char*> variable_pointers = pointers_to(variables);
-  const int problem =
+  const int spawn_error =
       ::posix_spawn(&id_, arguments.front(), &actions, nullptr, arguments.data(), variable_pointers.data());
   posix_spawn_file_actions_destroy(&actions);
   ::close(input.read);
   ::close(output.write);
   input_ = input.write;
   output_ = output.read;
-  if (problem != 0) {
+  if (spawn_error != 0) {
     ::close(input_);
     ::close(output_);
     throw std::runtime_error{"cannot run " + command.front()};
@@ -106,16 +106,16 @@ std::optional<std::string> child_process::read_line(std::chrono::milliseconds ti
       unread_.erase(0, end + 1);
       return line;
     }
-    const auto left =
+    const auto time_left =
         std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-    pollfd waiting{output_, POLLIN, 0};
-    if (left.count() <= 0 || ::poll(&waiting, 1, static_cast<int>(left.count())) == 0) {
+    pollfd poll_fd{output_, POLLIN, 0};
+    if (time_left.count() <= 0 || ::poll(&poll_fd, 1, static_cast<int>(time_left.count())) == 0) {
       throw std::runtime_error{"the program has written no line within the timeout"};
     }
-    std::array<char, 4096> part{};
-    const ssize_t got = ::read(output_, part.data(), part.size());
-    if (got == 0) return std::nullopt;
-    if (got > 0) unread_.append(part.data(), static_cast<std::size_t>(got));
+    std::array<char, 4096> buffer{};
+    const ssize_t bytes_read = ::read(output_, buffer.data(), buffer.size());
+    if (bytes_read == 0) return std::nullopt;
+    if (bytes_read > 0) unread_.append(buffer.data(), static_cast<std::size_t>(bytes_read));
   }
 }
 

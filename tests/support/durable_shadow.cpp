@@ -38,10 +38,10 @@ std::vector<std::uint8_t> read_file(const std::string& path) {
   std::vector<std::uint8_t> out;
   const auto fd = static_cast<int>(::syscall(SYS_openat, AT_FDCWD, path.c_str(), O_RDONLY | O_CLOEXEC, 0));
   if (fd < 0) return out;
-  std::vector<std::uint8_t> part(1U << 16U);
-  long got = 0;
-  while ((got = ::syscall(SYS_read, fd, part.data(), part.size())) > 0) {
-    out.insert(out.end(), part.begin(), part.begin() + got);
+  std::vector<std::uint8_t> buffer(1U << 16U);
+  long bytes_read = 0;
+  while ((bytes_read = ::syscall(SYS_read, fd, buffer.data(), buffer.size())) > 0) {
+    out.insert(out.end(), buffer.begin(), buffer.begin() + bytes_read);
   }
   ::syscall(SYS_close, fd);
   return out;
@@ -61,12 +61,12 @@ void write_file(const std::string& path, std::span<const std::uint8_t> content) 
 }  // namespace
 
 shadow_file::shadow_file(std::vector<std::uint8_t> durable) : durable_{std::move(durable)} {
-  take_blocks(0, durable_.size());
+  mark_blocks_used(0, durable_.size());
 }
 
-void shadow_file::apply(const pending& operation, std::vector<std::uint8_t>& to) {
+void shadow_file::apply(const pending_change& operation, std::vector<std::uint8_t>& to) {
   if (operation.new_length) {
-    if (!operation.only_longer || *operation.new_length > to.size()) to.resize(*operation.new_length);
+    if (!operation.only_grows || *operation.new_length > to.size()) to.resize(*operation.new_length);
     return;
   }
   const std::uint64_t end = operation.offset + operation.content.size();
@@ -76,7 +76,7 @@ void shadow_file::apply(const pending& operation, std::vector<std::uint8_t>& to)
 }
 
 void shadow_file::write(std::uint64_t offset, std::span<const std::uint8_t> content) {
-  take_blocks(offset, content.size());
+  mark_blocks_used(offset, content.size());
   pending_.push_back({.offset = offset, .content = {content.begin(), content.end()}, .new_length = {}});
 }
 
@@ -89,20 +89,20 @@ void shadow_file::write_durably(std::uint64_t offset, std::span<const std::uint8
 
 void shadow_file::truncate(std::uint64_t length) {
   pending_.push_back({.content = {}, .new_length = length});
-  const std::uint64_t kept = (length + block_bytes - 1) / block_bytes;
-  for (std::uint64_t block = kept; block < has_block_.size(); ++block) {
-    blocks_taken_ -= has_block_[block] ? 1U : 0U;
+  const std::uint64_t kept_blocks = (length + block_bytes - 1) / block_bytes;
+  for (std::uint64_t block = kept_blocks; block < has_block_.size(); ++block) {
+    used_blocks_ -= has_block_[block] ? 1U : 0U;
   }
-  has_block_.resize(std::min<std::uint64_t>(has_block_.size(), kept));
+  has_block_.resize(std::min<std::uint64_t>(has_block_.size(), kept_blocks));
 }
 
 void shadow_file::allocate(std::uint64_t length, bool takes_blocks) {
-  if (takes_blocks) take_blocks(0, length);
-  pending_.push_back({.content = {}, .new_length = length, .only_longer = true});
+  if (takes_blocks) mark_blocks_used(0, length);
+  pending_.push_back({.content = {}, .new_length = length, .only_grows = true});
 }
 
 void shadow_file::sync() {
-  for (const pending& operation : pending_) {
+  for (const pending_change& operation : pending_) {
     apply(operation, durable_);
   }
   pending_.clear();
@@ -112,19 +112,21 @@ std::vector<std::uint8_t> shadow_file::after_power_cut(std::uint64_t seed) const
   std::vector<std::uint8_t> out = durable_;
   if (seed == 0) return out;
   random_bits random{seed};
-  for (const pending& operation : pending_) {
+  for (const pending_change& operation : pending_) {
     if (operation.new_length) {
       if (random.next_bool()) apply(operation, out);
       continue;
     }
-    for (std::uint64_t done = 0; done < operation.content.size();) {
-      const std::uint64_t at = operation.offset + done;
-      const std::uint64_t step = std::min(sector_bytes - at % sector_bytes, operation.content.size() - done);
+    for (std::uint64_t position = 0; position < operation.content.size();) {
+      const std::uint64_t file_offset = operation.offset + position;
+      const std::uint64_t size =
+          std::min(sector_bytes - file_offset % sector_bytes, operation.content.size() - position);
       if (random.next_bool()) {
-        const auto first = operation.content.begin() + static_cast<std::ptrdiff_t>(done);
-        apply({.offset = at, .content = {first, first + static_cast<std::ptrdiff_t>(step)}, .new_length = {}}, out);
+        const auto first = operation.content.begin() + static_cast<std::ptrdiff_t>(position);
+        apply({.offset = file_offset, .content = {first, first + static_cast<std::ptrdiff_t>(size)}, .new_length = {}},
+              out);
       }
-      done += step;
+      position += size;
     }
   }
   return out;
@@ -138,8 +140,8 @@ std::uint64_t shadow_file::new_blocks(std::uint64_t offset, std::uint64_t length
   return count;
 }
 
-void shadow_file::take_blocks(std::uint64_t offset, std::uint64_t length) {
-  blocks_taken_ += new_blocks(offset, length);
+void shadow_file::mark_blocks_used(std::uint64_t offset, std::uint64_t length) {
+  used_blocks_ += new_blocks(offset, length);
   const std::uint64_t end = (offset + length + block_bytes - 1) / block_bytes;
   if (has_block_.size() < end) has_block_.resize(end);
   for (std::uint64_t block = offset / block_bytes; block < end; ++block) {
@@ -164,11 +166,11 @@ shadow_directory::shadow_directory(std::string path) : path_{std::move(path)} {
 }
 
 std::shared_ptr<shadow_file> shadow_directory::find(const std::string& name) const {
-  const auto place = current_.find(name);
-  return place == current_.end() ? nullptr : place->second;
+  const auto found = current_.find(name);
+  return found == current_.end() ? nullptr : found->second;
 }
 
-void shadow_directory::change(name_change entry) {
+void shadow_directory::record_change(name_change entry) {
   if (entry.file) {
     current_[entry.name] = entry.file;
   } else {
@@ -179,18 +181,18 @@ void shadow_directory::change(name_change entry) {
 
 std::shared_ptr<shadow_file> shadow_directory::create(const std::string& name) {
   auto file = std::make_shared<shadow_file>(std::vector<std::uint8_t>{});
-  change({name, file});
+  record_change({name, file});
   return file;
 }
 
 void shadow_directory::rename(const std::string& from, const std::string& to) {
   // A real file system renames in one atomic step, but this simulation records two changes. The new name comes first,
   // so a power cut between the two leaves the file with both names instead of none.
-  change({to, find(from)});
-  change({from, nullptr});
+  record_change({to, find(from)});
+  record_change({from, nullptr});
 }
 
-void shadow_directory::remove(const std::string& name) { change({name, nullptr}); }
+void shadow_directory::remove(const std::string& name) { record_change({name, nullptr}); }
 
 void shadow_directory::sync() {
   durable_ = current_;
@@ -206,20 +208,20 @@ std::uint64_t shadow_directory::blocks() const noexcept {
 }
 
 void shadow_directory::write_after_power_cut(const std::string& to, std::uint64_t seed) const {
-  names left = durable_;
+  name_map surviving = durable_;
   if (seed != 0) {
-    const std::uint64_t arrived = random_bits{seed}.next() % (pending_.size() + 1);
-    for (std::uint64_t i = 0; i < arrived; ++i) {
+    const std::uint64_t surviving_changes = random_bits{seed}.next() % (pending_.size() + 1);
+    for (std::uint64_t i = 0; i < surviving_changes; ++i) {
       if (pending_[i].file) {
-        left[pending_[i].name] = pending_[i].file;
+        surviving[pending_[i].name] = pending_[i].file;
       } else {
-        left.erase(pending_[i].name);
+        surviving.erase(pending_[i].name);
       }
     }
   }
   ::mkdir(to.c_str(), 0700);
   std::uint64_t number = 0;
-  for (const auto& [name, file] : left) {
+  for (const auto& [name, file] : surviving) {
     std::string path = to;
     path.append("/").append(name);
     write_file(path, file->after_power_cut(seed == 0 ? 0 : seed + ++number));

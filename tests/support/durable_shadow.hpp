@@ -30,25 +30,25 @@ class shadow_file {
 
   /// `blocks` counts the blocks that were written or allocated. `new_blocks` counts the extra blocks that a write
   /// needs.
-  [[nodiscard]] std::uint64_t blocks() const noexcept { return blocks_taken_; }
+  [[nodiscard]] std::uint64_t blocks() const noexcept { return used_blocks_; }
   [[nodiscard]] std::uint64_t new_blocks(std::uint64_t offset, std::uint64_t length) const noexcept;
 
   static constexpr std::uint64_t block_bytes = 4096;
 
  private:
-  struct pending {
+  struct pending_change {
     std::uint64_t offset = 0;
     std::vector<std::uint8_t> content;
     std::optional<std::uint64_t> new_length;  ///< set if this changes the length instead of writing
-    bool only_longer = false;
+    bool only_grows = false;
   };
-  static void apply(const pending& operation, std::vector<std::uint8_t>& to);
-  void take_blocks(std::uint64_t offset, std::uint64_t length);
+  static void apply(const pending_change& operation, std::vector<std::uint8_t>& to);
+  void mark_blocks_used(std::uint64_t offset, std::uint64_t length);
 
   std::vector<std::uint8_t> durable_;
-  std::vector<pending> pending_;
+  std::vector<pending_change> pending_;
   std::vector<bool> has_block_;
-  std::uint64_t blocks_taken_ = 0;
+  std::uint64_t used_blocks_ = 0;
 };
 
 /// Tracks which entries of a directory survive a power cut. The creation, change or removal of an entry becomes durable
@@ -70,17 +70,17 @@ class shadow_directory {
   void write_after_power_cut(const std::string& to, std::uint64_t seed) const;
 
  private:
-  using names = std::map<std::string, std::shared_ptr<shadow_file>>;
+  using name_map = std::map<std::string, std::shared_ptr<shadow_file>>;
   /// If `file` is null, the name was removed.
   struct name_change {
     std::string name;
     std::shared_ptr<shadow_file> file;
   };
-  void change(name_change entry);
+  void record_change(name_change entry);
 
   std::string path_;
-  names current_;
-  names durable_;
+  name_map current_;
+  name_map durable_;
   std::vector<name_change> pending_;
 };
 

@@ -19,33 +19,33 @@ namespace muster::tests {
 /// No other test gets the port while this process lives, because the process holds an abstract socket (unix(7)) that is
 /// named after the port. tests/integration/support/ports.py uses the same socket names.
 inline int free_port() {
-  const auto binds = [](int socket, const auto& at, std::size_t size) {
-    return ::bind(socket, reinterpret_cast<const sockaddr*>(&at), static_cast<socklen_t>(size)) == 0;
+  const auto try_bind = [](int socket, const auto& address, std::size_t size) {
+    return ::bind(socket, reinterpret_cast<const sockaddr*>(&address), static_cast<socklen_t>(size)) == 0;
   };
   const auto is_free = [&](int port, int kind) {
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    at.sin_port = htons(static_cast<std::uint16_t>(port));
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    address.sin_port = htons(static_cast<std::uint16_t>(port));
     const int probe = ::socket(AF_INET, kind | SOCK_CLOEXEC, 0);
-    const bool free = binds(probe, at, sizeof at);
+    const bool is_bound = try_bind(probe, address, sizeof address);
     ::close(probe);
-    return free;
+    return is_bound;
   };
   std::random_device random;
-  std::uniform_int_distribution<int> any{15'000, 31'999};
+  std::uniform_int_distribution<int> port_range{15'000, 31'999};
   for (;;) {
-    const int port = any(random);
+    const int port = port_range(random);
     const std::string name = "muster-test-port-" + std::to_string(port);
-    sockaddr_un at{};
-    at.sun_family = AF_UNIX;
-    std::copy(name.begin(), name.end(), at.sun_path + 1);
-    const int held = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (binds(held, at, offsetof(sockaddr_un, sun_path) + 1 + name.size()) && is_free(port, SOCK_STREAM) &&
-        is_free(port, SOCK_DGRAM)) {
-      return port;  // `held` stays open until the process ends.
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    std::copy(name.begin(), name.end(), address.sun_path + 1);
+    const int reservation = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (try_bind(reservation, address, offsetof(sockaddr_un, sun_path) + 1 + name.size()) &&
+        is_free(port, SOCK_STREAM) && is_free(port, SOCK_DGRAM)) {
+      return port;  // `reservation` stays open until the process ends.
     }
-    ::close(held);
+    ::close(reservation);
   }
 }
 

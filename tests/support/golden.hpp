@@ -29,14 +29,14 @@ namespace muster::tests {
     std::istringstream words{line.substr(0, line.find('#'))};
     for (std::string word; words >> word;) {
       if (word.front() == '[') {
-        const auto [place, is_new] = out.try_emplace(word.substr(1, word.size() - 2));
+        const auto [entry, is_new] = out.try_emplace(word.substr(1, word.size() - 2));
         EXPECT_TRUE(is_new) << word << " appears twice in " << name;
-        current = &place->second;
+        current = &entry->second;
         continue;
       }
       std::uint8_t octet = 0;
-      const auto [end, failed] = std::from_chars(word.data(), word.data() + word.size(), octet, 16);
-      const bool is_pair = word.size() == 2 && failed == std::errc{} && end == word.data() + word.size();
+      const auto [end, status] = std::from_chars(word.data(), word.data() + word.size(), octet, 16);
+      const bool is_pair = word.size() == 2 && status == std::errc{} && end == word.data() + word.size();
       EXPECT_TRUE(is_pair && current != nullptr) << name << ": " << word;
       if (is_pair && current != nullptr) current->push_back(octet);
     }
@@ -47,22 +47,23 @@ namespace muster::tests {
 /// Expects that the file has exactly these messages. Each message must encode to the file's bytes, and those bytes must
 /// decode to the message.
 template <typename Message, typename Encode, typename Decode>
-void expect_golden(const std::string& name, const std::map<std::string, Message>& all, Encode&& encode,
+void expect_golden(const std::string& name, const std::map<std::string, Message>& messages, Encode&& encode,
                    Decode&& decode) {
   const auto file = golden(name);
-  EXPECT_EQ(file.size(), all.size()) << "a message of " << name << ".hex is not in the test, or the other way round";
-  for (const auto& [kind, message] : all) {
+  EXPECT_EQ(file.size(), messages.size())
+      << "a message of " << name << ".hex is not in the test, or the other way round";
+  for (const auto& [kind, message] : messages) {
     const auto found = file.find(kind);
     if (found == file.end()) {
       ADD_FAILURE() << name << ".hex has no " << kind << ": " << as_hex(encode(message));
       continue;
     }
     EXPECT_EQ(as_hex(encode(message)), as_hex(found->second)) << kind;
-    const auto read = decode(found->second);
-    if (read) {
-      EXPECT_EQ(*read, message) << kind;
+    const auto decoded = decode(found->second);
+    if (decoded) {
+      EXPECT_EQ(*decoded, message) << kind;
     } else {
-      ADD_FAILURE() << kind << ": " << read.error().message;
+      ADD_FAILURE() << kind << ": " << decoded.error().message;
     }
   }
 }

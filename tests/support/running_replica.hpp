@@ -47,13 +47,13 @@ class memory_store final : public replication::store {
 
   result<void> load(replication::load_visitor& visitor) override {
     if (!content_->meta.empty()) {
-      if (auto read = visitor.meta(content_->meta); !read) return read;
+      if (auto visited = visitor.meta(content_->meta); !visited) return visited;
     }
-    for (const auto& [place, value] : content_->rows) {
-      if (auto read = visitor.row(place.first, place.second, value); !read) return read;
+    for (const auto& [key, value] : content_->rows) {
+      if (auto visited = visitor.row(key.first, key.second, value); !visited) return visited;
     }
     for (const auto& [number, change] : content_->log) {
-      if (auto read = visitor.log(replication::serial{number}, change); !read) return read;
+      if (auto visited = visitor.log(replication::serial{number}, change); !visited) return visited;
     }
     return {};
   }
@@ -102,18 +102,19 @@ class running_replica {
  public:
   using servants = std::vector<std::function<result<void>(const ice::open_adapters&)>>;
 
-  explicit running_replica(const config::property_map& extra = {}, servants add = {},
+  explicit running_replica(const config::property_map& extra = {}, servants extra_servants = {},
                            std::shared_ptr<store_content> content = std::make_shared<store_content>())
       : content_{std::move(content)}, settings_{settings_with(extra)}, store_{content_} {
-    communicator_ = value(ice::make_communicator(settings_, properties_with(extra), log));
+    communicator_ = value_or_throw(ice::make_communicator(settings_, properties_with(extra), log));
     ice::registry_host_options host_options;
     host_options.settings = settings_;
     host_options.host_name = "test-host";
     host_options.seed = 42;
-    host_ = value(ice::registry_host::make(communicator_, host_options, {background_, log, metrics},
-                                           {.add_servants = std::move(add),
-                                            .on_ready = [this] { ready_.set_value(); },
-                                            .on_end = [this](const std::string& why) { log_end(why); }}));
+    host_ =
+        value_or_throw(ice::registry_host::make(communicator_, host_options, {background_, log, metrics},
+                                                {.add_servants = std::move(extra_servants),
+                                                 .on_ready = [this] { ready_.set_value(); },
+                                                 .on_end = [this](const std::string& reason) { log_end(reason); }}));
     registry::service_options options;
     options.instance_name = settings_.instance_name;
     options.own = host_->endpoints();
@@ -121,15 +122,15 @@ class running_replica {
     options.replication.name = settings_.replica_name;
     options.replication.role = settings_.is_master() ? replication::role::master : replication::role::slave;
     options.sessions.sessions_max_per_kind = settings_.sessions.sessions_max;
-    service_ = value(registry::service::make(std::move(options),
-                                             {.strand = strand_,
-                                              .store = store_,
-                                              .peers = peers_,
-                                              .tails = tails_,
-                                              .log = log,
-                                              .metrics = metrics,
-                                              .listener = *host_},
-                                             7));
+    service_ = value_or_throw(registry::service::make(std::move(options),
+                                                      {.strand = strand_,
+                                                       .store = store_,
+                                                       .peers = peers_,
+                                                       .tails = tails_,
+                                                       .log = log,
+                                                       .metrics = metrics,
+                                                       .listener = *host_},
+                                                      7));
     peers_.attach(*service_);
     host_->attach(*service_);
     host_->start();
@@ -142,7 +143,7 @@ class running_replica {
 
   /// Waits until the adapters for clients are open and the well-known objects have their endpoints.
   void wait_until_ready() {
-    if (ready_seen_.wait_for(wait_timeout) != std::future_status::ready) {
+    if (ready_future_.wait_for(wait_timeout) != std::future_status::ready) {
       throw std::runtime_error{"the replica was not ready in time"};
     }
     const auto deadline = os::now() + wait_timeout;
@@ -173,21 +174,21 @@ class running_replica {
 
   /// Proposes a change and waits for the answer.
   result<replication::serial> propose(catalog::change change) {
-    std::promise<result<replication::serial>> answered;
-    service_->propose(std::move(change), [&](auto outcome) { answered.set_value(std::move(outcome)); });
-    return answered.get_future().get();
+    std::promise<result<replication::serial>> answer;
+    service_->propose(std::move(change), [&](auto outcome) { answer.set_value(std::move(outcome)); });
+    return answer.get_future().get();
   }
 
   /// Returns the text of a proxy to an object at the replica's client endpoints, for use with any communicator. The
   /// next two functions do the same for the server endpoints and the internal endpoints.
   [[nodiscard]] std::string client_proxy(const std::string& identity) const {
-    return text(identity, host_->endpoints().objects.client);
+    return proxy_text(identity, host_->endpoints().objects.client);
   }
   [[nodiscard]] std::string server_proxy(const std::string& identity) const {
-    return text(identity, host_->endpoints().objects.server);
+    return proxy_text(identity, host_->endpoints().objects.server);
   }
   [[nodiscard]] std::string internal_proxy(const std::string& identity) const {
-    return text(identity, host_->endpoints().objects.internal);
+    return proxy_text(identity, host_->endpoints().objects.internal);
   }
 
   event_recorder log;
@@ -197,25 +198,25 @@ class running_replica {
   static constexpr std::chrono::seconds wait_timeout{20};
 
   template <typename T>
-  static T value(result<T> made) {
-    if (!made) throw std::runtime_error{made.error().message};
-    return *std::move(made);
+  static T value_or_throw(result<T> outcome) {
+    if (!outcome) throw std::runtime_error{outcome.error().message};
+    return *std::move(outcome);
   }
 
   static config::property_map properties_with(const config::property_map& extra) {
-    config::property_map all{{"IceGrid.InstanceName", "T"},
-                             {"IceGrid.Registry.Client.Endpoints", "tcp -h 127.0.0.1"},
-                             {"IceGrid.Registry.Server.Endpoints", "tcp -h 127.0.0.1"},
-                             {"IceGrid.Registry.Internal.Endpoints", "tcp -h 127.0.0.1"},
-                             {"IceGrid.Registry.LMDB.Path", "unused"},
-                             {"IceGrid.Registry.Discovery.Enabled", "0"},
-                             {"IceGrid.Registry.DynamicRegistration", "1"}};
-    for (const auto& [name, given] : extra) all[name] = given;
-    return all;
+    config::property_map properties{{"IceGrid.InstanceName", "T"},
+                                    {"IceGrid.Registry.Client.Endpoints", "tcp -h 127.0.0.1"},
+                                    {"IceGrid.Registry.Server.Endpoints", "tcp -h 127.0.0.1"},
+                                    {"IceGrid.Registry.Internal.Endpoints", "tcp -h 127.0.0.1"},
+                                    {"IceGrid.Registry.LMDB.Path", "unused"},
+                                    {"IceGrid.Registry.Discovery.Enabled", "0"},
+                                    {"IceGrid.Registry.DynamicRegistration", "1"}};
+    for (const auto& [name, value] : extra) properties[name] = value;
+    return properties;
   }
 
   static config::registry_settings settings_with(const config::property_map& extra) {
-    return value(config::read_registry_settings(properties_with(extra))).settings;
+    return value_or_throw(config::read_registry_settings(properties_with(extra))).settings;
   }
 
   void run_turn() {
@@ -224,10 +225,10 @@ class running_replica {
     ran.get_future().get();
   }
 
-  void log_end(const std::string& why) { log.write(event{severity::error, "must_end"}.with("message", why)); }
+  void log_end(const std::string& reason) { log.write(event{severity::error, "must_end"}.with("message", reason)); }
 
-  [[nodiscard]] std::string text(const std::string& identity, const catalog::encoded_proxy& endpoints) const {
-    auto proxy = value(ice::to_proxy(communicator_, endpoints.content()));
+  [[nodiscard]] std::string proxy_text(const std::string& identity, const catalog::encoded_proxy& endpoints) const {
+    auto proxy = value_or_throw(ice::to_proxy(communicator_, endpoints.content()));
     if (!proxy) throw std::runtime_error{"the adapter is not open"};
     return communicator_->proxyToString(proxy->ice_identity(Ice::stringToIdentity(identity)));
   }
@@ -240,7 +241,7 @@ class running_replica {
   os::strand strand_{os::strand::options{.name = "replica"}};
   os::strand background_{os::strand::options{.name = "background"}};
   std::promise<void> ready_;
-  std::future<void> ready_seen_{ready_.get_future()};
+  std::future<void> ready_future_{ready_.get_future()};
   Ice::CommunicatorPtr communicator_;
   std::unique_ptr<ice::registry_host> host_;
   std::unique_ptr<registry::service> service_;

@@ -59,11 +59,11 @@ class content_reader final : public replication::load_visitor {
   }
 
   result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
-    const std::pair place{table, key};
-    if (!content_.log.empty() || (!content_.rows.empty() && content_.rows.rbegin()->first >= place)) {
+    const std::pair row_key{table, key};
+    if (!content_.log.empty() || (!content_.rows.empty() && content_.rows.rbegin()->first >= row_key)) {
       return fail(errc::corrupt, "rows must come in the order of table and key, before the log");
     }
-    content_.rows.emplace_hint(content_.rows.end(), place, bytes{value.begin(), value.end()});
+    content_.rows.emplace_hint(content_.rows.end(), row_key, bytes{value.begin(), value.end()});
     return {};
   }
 

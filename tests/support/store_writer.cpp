@@ -36,35 +36,35 @@ using namespace muster;  // NOLINT(google-build-using-namespace): this file is a
 /// The table for the rows of `fill` and `add`. The numbered steps do not use it.
 constexpr std::uint8_t fill_table = 9;
 
-void say(const std::string& line) {
+void print_line(const std::string& line) {
   std::fputs((line + "\n").c_str(), stdout);
   std::fflush(stdout);
 }
 
-std::string refusal(const error& cause) { return fmt::format("{} {}", to_string(cause.code), cause.message); }
+std::string error_text(const error& cause) { return fmt::format("{} {}", to_string(cause.code), cause.message); }
 
 class writer {
  public:
   writer(os::lmdb_store& store, const tests::store_content& content)
-      : store_{store}, meta_{content.meta}, last_{tests::last_step_in(content)} {
-    for (const auto& [place, value] : content.rows) {
-      if (place.first == fill_table) filled_.push_back(place.second);
+      : store_{store}, meta_{content.meta}, last_step_{tests::last_step_in(content)} {
+    for (const auto& [row_key, value] : content.rows) {
+      if (row_key.first == fill_table) added_keys_.push_back(row_key.second);
     }
   }
 
   result<std::string> perform(const std::string& command, std::uint64_t first, std::uint64_t second) {
-    if (command == "steps") return steps(first);
+    if (command == "steps") return apply_steps(first);
     if (command == "fill") {
-      auto done = add(first);
-      while (done) {
-        done = add(first);
+      auto outcome = add(first);
+      while (outcome) {
+        outcome = add(first);
       }
-      return fmt::format("full {} {}", filled_.size(), refusal(done.error()));
+      return fmt::format("full {} {}", added_keys_.size(), error_text(outcome.error()));
     }
     if (command == "erase") return erase(first);
     if (command == "add") {
       for (std::uint64_t i = 0; i < first; ++i) {
-        if (auto done = add(second); !done) return fail(std::move(done).error());
+        if (auto outcome = add(second); !outcome) return fail(std::move(outcome).error());
       }
       return fmt::format("added {}", first);
     }
@@ -72,62 +72,61 @@ class writer {
   }
 
  private:
-  result<std::string> steps(std::uint64_t count) {
+  result<std::string> apply_steps(std::uint64_t count) {
     for (std::uint64_t i = 0; i < count; ++i) {
-      for (auto& step : tests::numbered_step(last_ + 1)) {
+      for (auto& step : tests::numbered_step(last_step_ + 1)) {
         meta_ = step.meta;
-        if (auto done = store_.commit(std::move(step)); !done) return fail(std::move(done).error());
+        if (auto outcome = store_.commit(std::move(step)); !outcome) return fail(std::move(outcome).error());
       }
-      say(fmt::format("ack {}", ++last_));
+      print_line(fmt::format("ack {}", ++last_step_));
     }
     return fmt::format("done {}", count);
   }
 
   result<void> add(std::uint64_t size) {
-    const std::uint64_t key = filled_.empty() ? 1 : filled_.back() + 1;
+    const std::uint64_t key = added_keys_.empty() ? 1 : added_keys_.back() + 1;
     replication::commit step;
     step.rows = {{fill_table, key, bytes(size, static_cast<std::uint8_t>(key))}};
     step.meta = meta_;
-    auto done = store_.commit(std::move(step));
-    if (done) filled_.push_back(key);
-    return done;
+    auto outcome = store_.commit(std::move(step));
+    if (outcome) added_keys_.push_back(key);
+    return outcome;
   }
 
   result<std::string> erase(std::uint64_t count) {
-    for (std::uint64_t i = 0; i < count && !filled_.empty(); ++i) {
+    for (std::uint64_t i = 0; i < count && !added_keys_.empty(); ++i) {
       replication::commit step;
-      step.rows = {{fill_table, filled_.back(), std::nullopt}};
+      step.rows = {{fill_table, added_keys_.back(), std::nullopt}};
       step.meta = meta_;
-      if (auto done = store_.commit(std::move(step)); !done) return fail(std::move(done).error());
-      filled_.pop_back();
+      if (auto outcome = store_.commit(std::move(step)); !outcome) return fail(std::move(outcome).error());
+      added_keys_.pop_back();
     }
     return fmt::format("erased {}", count);
   }
 
   os::lmdb_store& store_;
   bytes meta_;
-  std::uint64_t last_;
-  std::vector<std::uint64_t> filled_;
+  std::uint64_t last_step_;
+  std::vector<std::uint64_t> added_keys_;
 };
 
 int run(const std::string& directory, std::uint64_t limit_mib) {
-  auto taken = os::data_directory::acquire(directory);
-  if (!taken) {
-    say("refused " + refusal(taken.error()));
+  auto data = os::data_directory::acquire(directory);
+  if (!data) {
+    print_line("refused " + error_text(data.error()));
     return 1;
   }
-  auto store =
-      os::lmdb_store::open(*taken, {.map_bytes = std::uint64_t{1} << 20U, .map_limit_bytes = limit_mib << 20U});
+  auto store = os::lmdb_store::open(*data, {.map_bytes = std::uint64_t{1} << 20U, .map_limit_bytes = limit_mib << 20U});
   if (!store) {
-    say("refused " + refusal(store.error()));
+    print_line("refused " + error_text(store.error()));
     return 1;
   }
   tests::content_reader reader;
   if (const auto loaded = (*store)->load(reader); !loaded) {
-    say("refused " + refusal(loaded.error()));
+    print_line("refused " + error_text(loaded.error()));
     return 1;
   }
-  say("ready");
+  print_line("ready");
   writer commands{**store, reader.content()};
   std::string line;
   while (std::getline(std::cin, line)) {
@@ -137,7 +136,7 @@ int run(const std::string& directory, std::uint64_t limit_mib) {
     std::uint64_t second = 0;
     words >> command >> first >> second;
     const auto answer = commands.perform(command, first, second);
-    say(answer ? *answer : "refused " + refusal(answer.error()));
+    print_line(answer ? *answer : "refused " + error_text(answer.error()));
   }
   return 0;
 }
