@@ -14,20 +14,19 @@ namespace muster::apps {
 
 /// Reads an application from an XML file and from the files that it includes. The result is not validated.
 [[nodiscard]] result<descriptor::xml::loaded_application> read_application_file(
-    const std::string& path, const descriptor::xml::options& chosen = {});
+    const std::string& path, const descriptor::xml::options& options = {});
 
 /// Reads the file of `IceGrid.Registry.DefaultTemplates`. The result has only its templates and property sets.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> read_default_templates(const std::string& path);
 
-/// Adds the application of a file to the registry, or replaces the application that has the same name. `words` are
-/// targets and variables (`name=value`). Logs in to the master as `ice::admin_client` does, and blocks. Returns the
-/// warnings about the file. `unavailable` means that the master was not reached, so a later try may succeed.
+/// Adds the application of a file to the registry, or replaces the application that has the same name. A variable is
+/// written `name=value`. Logs in to the master as `ice::admin_client` does, and blocks. Returns the warnings about the
+/// file. `unavailable` means that the master was not reached, so a later try may succeed.
 ///
-/// The file `record` stores the descriptor that was deployed last. If the descriptor has not changed, an existing
+/// `record_file` stores the descriptor that was deployed last. If the descriptor has not changed, an existing
 /// application is not replaced. Replacing it would remove the servers that were added in the meantime, and their data.
-[[nodiscard]] result<std::vector<std::string>> deploy_application_file(const Ice::CommunicatorPtr& communicator,
-                                                                       const std::string& path,
-                                                                       std::span<const std::string> words,
-                                                                       const std::filesystem::path& record);
+[[nodiscard]] result<std::vector<std::string>> deploy_application_file(
+    const Ice::CommunicatorPtr& communicator, const std::string& path,
+    std::span<const std::string> targets_and_variables, const std::filesystem::path& record_file);
 
 }  // namespace muster::apps

@@ -20,18 +20,18 @@ constexpr std::size_t configuration_bytes_max = std::size_t{16} << 20U;
 /// content is first copied into a file in memory.
 struct copied_pipes {
   std::vector<os::file_descriptor> copies;
-  std::map<std::string, std::string> name_of_copy;
+  std::map<std::string, std::string> pipe_by_copy;
 
   /// Replaces each pipe in `list`, the value of Ice.Config, with the path of its copy.
   result<void> replace_in(std::string& list) {
     for (const std::string& file : ice::configuration_files({{"Ice.Config", list}})) {
-      const auto at = list.find(file);
-      if (std::error_code ignored; at == std::string::npos || !std::filesystem::is_fifo(file, ignored)) continue;
+      const auto offset = list.find(file);
+      if (std::error_code ignored; offset == std::string::npos || !std::filesystem::is_fifo(file, ignored)) continue;
       auto copy = os::read_text_file(file, configuration_bytes_max).and_then(os::file_in_memory);
       if (!copy) return fail(copy.error().code, "Ice.Config: {}", copy.error().message);
       const std::string path = fmt::format("/proc/self/fd/{}", copy->get());
-      list.replace(at, file.size(), path);
-      name_of_copy[path] = file;
+      list.replace(offset, file.size(), path);
+      pipe_by_copy[path] = file;
       copies.push_back(*std::move(copy));
     }
     return {};
@@ -56,7 +56,7 @@ result<configuration> load_configuration(property_arguments arguments) {
     if (!std::filesystem::is_regular_file(file, ignored)) continue;
     const auto text = os::read_text_file(file, configuration_bytes_max);
     if (!text) return fail(text.error().code, "Ice.Config: {}", text.error().message);
-    out.sources.add_file(pipes.name_of_copy.contains(file) ? pipes.name_of_copy[file] : file, *text);
+    out.sources.add_file(pipes.pipe_by_copy.contains(file) ? pipes.pipe_by_copy[file] : file, *text);
   }
   for (const auto& [name, value] : arguments) out.sources.add_argument(name);
   out.warnings = out.sources.warnings();
@@ -78,16 +78,17 @@ result<bool> takes_name_of_locator(const config::property_map& properties, const
   return database->instance_name != config::default_instance_name;
 }
 
-result<void> name_master(configuration& loaded, const config::start_options& start) {
-  const auto suggested = config::name_suggested_by_locator(loaded.properties);
-  if (!suggested) return {};
-  const auto takes = takes_name_of_locator(loaded.properties, start);
-  if (!takes) return fail(takes.error());
-  config::set_instance_name(loaded.properties, *takes ? *suggested : std::string{config::default_instance_name});
-  if (*takes) return {};
+result<void> choose_instance_name(configuration& loaded, const config::start_options& start) {
+  const auto suggested_name = config::name_suggested_by_locator(loaded.properties);
+  if (!suggested_name) return {};
+  const auto takes_name = takes_name_of_locator(loaded.properties, start);
+  if (!takes_name) return fail(takes_name.error());
+  config::set_instance_name(loaded.properties,
+                            *takes_name ? *suggested_name : std::string{config::default_instance_name});
+  if (*takes_name) return {};
   loaded.warnings.push_back(fmt::format(
       "Ice.Default.Locator names the instance {}, but this master serves {}, because IceGrid.InstanceName is not set",
-      *suggested, config::default_instance_name));
+      *suggested_name, config::default_instance_name));
   return {};
 }
 
@@ -110,7 +111,7 @@ result<configuration> load_daemon_configuration(const property_arguments& argume
   auto checked = config::check_process_properties(loaded->properties, start, loaded->warnings);
   const bool has_registry = kind == config::daemon_kind::registry ||
                             config::value_reader{loaded->properties}.boolean("IceGrid.Node.CollocateRegistry");
-  if (checked && has_registry) checked = name_master(*loaded, start);
+  if (checked && has_registry) checked = choose_instance_name(*loaded, start);
   if (!checked) return fail(checked.error().code, "{}", loaded->explain(checked.error().message));
   return loaded;
 }

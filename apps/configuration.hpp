@@ -19,8 +19,8 @@ struct configuration {
   config::property_sources sources{};
   std::vector<std::string> warnings{};
 
-  /// Appends the file and line of the property that the sentence begins with; see `property_sources::explain`.
-  [[nodiscard]] std::string explain(const std::string& sentence) const { return sources.explain(sentence, properties); }
+  /// Appends the file and line of the property that the message begins with; see `property_sources::explain`.
+  [[nodiscard]] std::string explain(const std::string& message) const { return sources.explain(message, properties); }
 };
 
 /// Loads and checks the properties of a daemon. If a master has no instance name, this function chooses one, and may

@@ -26,13 +26,13 @@ class meta_reader final : public replication::load_visitor {
 
 result<void> begin_new_term(os::lmdb_store& store) {
   meta_reader reader;
-  if (auto read = store.load(reader); !read) return read;
+  if (auto loaded = store.load(reader); !loaded) return loaded;
   if (reader.content().empty()) return {};
-  auto marked = replication::mark_restored(reader.content());
-  if (!marked) return fail(std::move(marked).error());
-  replication::commit step;
-  step.meta = *std::move(marked);
-  return store.commit_and_adopt(std::move(step));
+  auto meta = replication::mark_restored(reader.content());
+  if (!meta) return fail(std::move(meta).error());
+  replication::commit commit;
+  commit.meta = *std::move(meta);
+  return store.commit_and_adopt(std::move(commit));
 }
 
 }  // namespace muster::apps

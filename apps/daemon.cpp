@@ -15,44 +15,44 @@ namespace {
 
 // Runs the daemon once the log is open. Returns the exit status, and writes the reason for a failure to the log or to
 // standard error.
-int serve(const daemon_description& described, event_log& log, os::daemon_link* link) {
-  lifetime life;
-  const configuration& configured = described.configured;
-  const bool ignores_hangup = config::value_reader{configured.properties}.boolean("Ice.Nohup");
+int serve(const daemon_description& description, event_log& log, os::daemon_link* link) {
+  lifetime process_lifetime;
+  const configuration& loaded = description.configured;
+  const bool ignores_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
   const auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP}, [&](int signal) {
-    if (signal != SIGHUP || !ignores_hangup) life.end({});
+    if (signal != SIGHUP || !ignores_hangup) process_lifetime.end({});
   });
-  if (!listener) return fail_start(described.program, listener.error());
+  if (!listener) return fail_start(description.program, listener.error());
 
-  auto process = described.make(log, life);
-  auto& shown_log = process->log();
+  auto process = description.make(log, process_lifetime);
+  auto& process_log = process->log();
   auto opened = process->open([&] {
-    shown_log.write(event{severity::info, "serving"}.with(described.kind, described.name));
-    os::notify_ready(fmt::format("{} {} serves", described.kind, described.name));
+    process_log.write(event{severity::info, "serving"}.with(description.kind, description.name));
+    os::notify_ready(fmt::format("{} {} serves", description.kind, description.name));
     if (link != nullptr) link->ready();
   });
   if (opened && link != nullptr) opened = link->write_pid();
   if (opened) {
     // A failed start must print only one line, so the warnings are logged only after everything is open.
-    for (const auto* warnings : {&configured.warnings, &described.warnings}) {
+    for (const auto* warnings : {&loaded.warnings, &description.warnings}) {
       for (const auto& warning : *warnings) {
-        shown_log.write(event{severity::warning, "configuration_warning"}.with("message", configured.explain(warning)));
+        process_log.write(event{severity::warning, "configuration_warning"}.with("message", loaded.explain(warning)));
       }
     }
     process->start();
   }
-  const auto reason = configured.explain(opened ? life.wait() : opened.error().message);
+  const auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
   os::notify_stopping();
   if (!reason.empty()) {
     // The reason must appear exactly once on standard error, even if the log goes there too. In that case a failed
     // start prints a plain error message, and a later failure prints a log line.
-    const bool logs_to_standard_error = described.log.target == config::log_target::standard_error;
+    const bool logs_to_standard_error = description.log.target == config::log_target::standard_error;
     const bool writes_to_log = opened || !logs_to_standard_error;
     if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", reason));
-    if (!writes_to_log || !logs_to_standard_error) print_error(described.program, reason);
+    if (!writes_to_log || !logs_to_standard_error) print_error(description.program, reason);
   }
   process.reset();
-  if (reason.empty()) log.write(event{severity::info, "stopped"}.with(described.kind, described.name));
+  if (reason.empty()) log.write(event{severity::info, "stopped"}.with(description.kind, description.name));
   return reason.empty() ? 0 : 1;
 }
 
@@ -75,43 +75,43 @@ std::string lifetime::wait() {
   return *end_reason_;
 }
 
-bool lifetime::wait(const milestone& awaited, std::optional<std::chrono::milliseconds> limit) {
+bool lifetime::wait(const milestone& awaited, std::optional<std::chrono::milliseconds> timeout) {
   std::unique_lock lock{mutex_};
-  const auto is_over = [&] { return awaited.is_reached || end_reason_; };
-  if (limit) {
-    changed_.wait_for(lock, *limit, is_over);
+  const auto should_wake = [&] { return awaited.is_reached || end_reason_; };
+  if (timeout) {
+    changed_.wait_for(lock, *timeout, should_wake);
   } else {
-    changed_.wait(lock, is_over);
+    changed_.wait(lock, should_wake);
   }
   return awaited.is_reached && !end_reason_;
 }
 
-bool lifetime::ends_within(std::chrono::milliseconds limit) {
+bool lifetime::ends_within(std::chrono::milliseconds timeout) {
   std::unique_lock lock{mutex_};
-  return changed_.wait_for(lock, limit, [this] { return end_reason_.has_value(); });
+  return changed_.wait_for(lock, timeout, [this] { return end_reason_.has_value(); });
 }
 
-int run_daemon(const daemon_description& described) {
+int run_daemon(const daemon_description& description) {
   // This must happen before any thread exists: threads inherit the blocked signals, and a fork copies only the calling
   // thread.
   os::ignore_write_signals();
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
   std::optional<os::daemon_link> link;
-  if (const auto& background = described.background; background.is_enabled) {
-    auto forked = os::daemonise({.program = std::string{described.program},
+  if (const auto& background = description.background; background.is_enabled) {
+    auto forked = os::daemonise({.program = std::string{description.program},
                                  .pid_file = background.pid_file,
                                  .keeps_descriptors = background.keeps_descriptors,
                                  .keeps_directory = background.keeps_directory,
-                                 .redirects_output = !described.log.output_file.empty(),
-                                 .redirects_error = !described.log.error_file.empty()});
-    if (!forked) return fail_start(described.program, forked.error());
+                                 .redirects_output = !description.log.output_file.empty(),
+                                 .redirects_error = !description.log.error_file.empty()});
+    if (!forked) return fail_start(description.program, forked.error());
     link.emplace(std::move(*forked));
   }
-  const std::string& error_file = described.log.error_file;
-  const auto redirected = os::redirect_standard_streams(described.log.output_file, error_file);
-  const auto log = redirected.and_then([&] { return os::log::open(described.log); });
-  if (!log) print_error(described.program, described.configured.explain(log.error().message));
-  const int status = log ? serve(described, **log, link ? &*link : nullptr) : 1;
+  const std::string& error_file = description.log.error_file;
+  const auto redirected = os::redirect_standard_streams(description.log.output_file, error_file);
+  const auto log = redirected.and_then([&] { return os::log::open(description.log); });
+  if (!log) print_error(description.program, description.configured.explain(log.error().message));
+  const int status = log ? serve(description, **log, link ? &*link : nullptr) : 1;
   // At this point the reason for a failure has been written to standard error.
   if (status != 0 && link) {
     const bool is_in_file = redirected && !error_file.empty();

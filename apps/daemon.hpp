@@ -31,10 +31,10 @@ class lifetime {
 
   /// Blocks until `end` is called, and returns the reason.
   [[nodiscard]] std::string wait();
-  /// Blocks until the milestone is reached, `limit` has passed, or `end` is called. Returns true if the milestone is
+  /// Blocks until the milestone is reached, `timeout` has passed, or `end` is called. Returns true if the milestone is
   /// reached and `end` has not been called.
-  [[nodiscard]] bool wait(const milestone& awaited, std::optional<std::chrono::milliseconds> limit = {});
-  [[nodiscard]] bool ends_within(std::chrono::milliseconds limit);
+  [[nodiscard]] bool wait(const milestone& awaited, std::optional<std::chrono::milliseconds> timeout = {});
+  [[nodiscard]] bool ends_within(std::chrono::milliseconds timeout);
 
  private:
   std::mutex mutex_;
@@ -73,7 +73,7 @@ struct daemon_description {
 
 /// Runs a daemon until a signal or the daemon itself ends it, and returns the exit code. Call it before any other
 /// thread is started.
-[[nodiscard]] int run_daemon(const daemon_description& described);
+[[nodiscard]] int run_daemon(const daemon_description& description);
 
 /// Prints why a daemon does not start, and returns the exit code.
 [[nodiscard]] int fail_start(std::string_view program, const error& cause);

@@ -11,17 +11,17 @@ namespace muster::apps {
 class database_content final : public replication::load_visitor {
  public:
   result<void> meta(byte_view content) override {
-    const auto read = replication::decode_meta(content);
-    if (!read) return fail(read.error());
-    position_ = *read;
+    const auto decoded = replication::decode_meta(content);
+    if (!decoded) return fail(decoded.error());
+    position_ = *decoded;
     return {};
   }
   result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
     return loader_.add(table, key, value);
   }
   result<void> log(replication::serial, byte_view change) override {
-    const auto read = catalog::decode(change);
-    return read ? result<void>{} : fail(read.error());
+    const auto decoded = catalog::decode(change);
+    return decoded ? result<void>{} : fail(decoded.error());
   }
 
   [[nodiscard]] const replication::durable_meta& position() const noexcept { return position_; }

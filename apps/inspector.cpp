@@ -39,8 +39,8 @@ void inspector::inspect_own(const node_protocol::inspection& request, const node
 void inspector::perform(const grid_node::inspection_job& job, bool allows_root,
                         const node_protocol::inspection_done& done) {
   if (!job.server) return inspect_own(job.content, done);
-  if (const auto* read = std::get_if<node_protocol::file_read>(&job.content)) {
-    return files_.read_server_file(*job.server, allows_root, *read, done);
+  if (const auto* request = std::get_if<node_protocol::file_read>(&job.content)) {
+    return files_.read_server_file(*job.server, allows_root, *request, done);
   }
   const auto process = ice::to_proxy(communicator_, job.process.content());
   if (!process) return done(fail(process.error()));

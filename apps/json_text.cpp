@@ -7,9 +7,9 @@ namespace muster::apps {
 boost::json::string to_json_text(std::string_view text) {
   boost::json::string out;
   while (!text.empty()) {
-    const std::size_t good = utf8_prefix(text);
-    out.append(boost::json::string_view{text.data(), good});
-    text.remove_prefix(good);
+    const std::size_t valid_bytes = utf8_prefix(text);
+    out.append(boost::json::string_view{text.data(), valid_bytes});
+    text.remove_prefix(valid_bytes);
     if (text.empty()) break;
     out.append(boost::json::string_view{"\xef\xbf\xbd"});
     text.remove_prefix(1);

@@ -25,10 +25,10 @@ static int run(const config::run_registry& command) { return run_registry("muste
 
 static int run(const config::run_node& command) { return run_node("muster node", command.arguments); }
 
-static int run_program(const std::string& called_as, const std::vector<std::string>& arguments) {
+static int run_program(const std::string& program, const std::vector<std::string>& arguments) {
   // When started through a link with one of these names, the program behaves like the stock IceGrid program.
-  if (called_as == "icegridregistry") return run_registry(called_as, arguments);
-  if (called_as == "icegridnode") return run_node(called_as, arguments);
+  if (program == "icegridregistry") return run_registry(program, arguments);
+  if (program == "icegridnode") return run_node(program, arguments);
   const auto command = config::parse_command_line(arguments);
   if (!command) {
     print_error("muster", command.error().message);
@@ -40,14 +40,14 @@ static int run_program(const std::string& called_as, const std::vector<std::stri
 }  // namespace muster::apps
 
 int main(int argc, char** argv) {
-  const auto called_as = std::filesystem::path{argc > 0 ? argv[0] : "muster"}.filename().string();
+  const auto program = std::filesystem::path{argc > 0 ? argv[0] : "muster"}.filename().string();
   try {
-    const int status = muster::apps::run_program(called_as, {argv + (argc > 0 ? 1 : 0), argv + argc});
+    const int status = muster::apps::run_program(program, {argv + (argc > 0 ? 1 : 0), argv + argc});
     if (std::fflush(stdout) == 0) return status;
-    muster::apps::print_error(called_as, "cannot write to standard output");
-  } catch (const std::system_error& failed) {
+    muster::apps::print_error(program, "cannot write to standard output");
+  } catch (const std::system_error& exception) {
     // fmt::print throws this if it cannot write.
-    muster::apps::print_error(called_as, failed.what());
+    muster::apps::print_error(program, exception.what());
   }
   return 1;
 }

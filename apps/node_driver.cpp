@@ -10,31 +10,31 @@
 
 namespace muster::apps {
 
-node_driver::node_driver(const config::node_settings& settings, inspector& inspections, lifetime& life)
-    : settings_{settings}, inspector_{inspections}, life_{life}, random_{os::seeded_prng()} {}
+node_driver::node_driver(const config::node_settings& settings, inspector& inspections, lifetime& process_lifetime)
+    : settings_{settings}, inspector_{inspections}, lifetime_{process_lifetime}, random_{os::seeded_prng()} {}
 
 template <typename Handle>
-auto node_driver::input(Handle handle) {
+auto node_driver::input_callback(Handle handle) {
   return [this, handle](auto... arguments) {
-    auto pass = [this, handle, values = std::tuple{std::move(arguments)...}]() mutable {
+    auto deliver = [this, handle, values = std::tuple{std::move(arguments)...}]() mutable {
       core_->handle_load(os::machine_load());
       std::apply(handle, std::tuple_cat(std::tie(*core_), std::move(values), std::tuple{strand_.now()}));
     };
-    strand_.post([this, pass = std::move(pass)]() mutable {
-      if (core_) return pass();
-      early_inputs_.emplace_back(std::move(pass));
+    strand_.post([this, deliver = std::move(deliver)]() mutable {
+      if (core_) return deliver();
+      early_inputs_.emplace_back(std::move(deliver));
     });
   };
 }
 
 result<void> node_driver::open() {
-  const auto log_remains = [this](const error& cause) {
+  const auto on_trash_failed = [this](const error& cause) {
     log_.write(event{severity::warning, "trash_not_emptied"}.with("message", cause.message));
   };
   auto host = os::server_host::open({settings_.data_directory, settings_.output_directory, settings_.allows_root},
-                                    {.done = input(&grid_node::node::handle_action_done),
-                                     .ended = input(&grid_node::node::handle_process_ended),
-                                     .trash_failed = log_remains});
+                                    {.done = input_callback(&grid_node::node::handle_action_done),
+                                     .ended = input_callback(&grid_node::node::handle_process_ended),
+                                     .trash_failed = on_trash_failed});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
   return {};
@@ -57,28 +57,31 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .traces_replicas = settings_.trace.replica > 0};
 }
 
-void node_driver::start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated,
-                        ice::server_calls::accounts users) {
+void node_driver::start(const Ice::CommunicatorPtr& communicator,
+                        const std::shared_ptr<Ice::LocatorPrx>& collocated_locator, ice::server_calls::accounts users) {
   using grid_node::node;
-  const auto own = config::parse_endpoints(settings_.endpoints);
-  const bool requires_tls = own && !own->empty() && std::ranges::all_of(*own, &config::endpoint_text::is_encrypted);
-  links_.emplace(communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
-                 ice::replica_connector::handlers{input(&node::handle_connected), input(&node::handle_message),
-                                                  input(&node::handle_closed)});
-  search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_, input(&node::handle_replica_found));
-  if (collocated) search_->add(collocated);
-  calls_.emplace(communicator, std::move(users), input(&node::handle_call_done));
+  const auto endpoints = config::parse_endpoints(settings_.endpoints);
+  const bool requires_tls =
+      endpoints && !endpoints->empty() && std::ranges::all_of(*endpoints, &config::endpoint_text::is_encrypted);
+  links_.emplace(
+      communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
+      ice::replica_connector::handlers{input_callback(&node::handle_connected), input_callback(&node::handle_message),
+                                       input_callback(&node::handle_closed)});
+  search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_,
+                  input_callback(&node::handle_replica_found));
+  if (collocated_locator) search_->add(collocated_locator);
+  calls_.emplace(communicator, std::move(users), input_callback(&node::handle_call_done));
   strand_.post([this, options = core_options(communicator)] {
     core_.emplace(options, host_->found_servers(), random_, strand_.now());
-    for (auto& early : std::exchange(early_inputs_, {})) early();
-    strand_.at_turn_end([this] { turn(); });
+    for (auto& input : std::exchange(early_inputs_, {})) input();
+    strand_.at_turn_end([this] { apply_effects(); });
   });
 }
 
-void node_driver::turn() {
+void node_driver::apply_effects() {
   if (core_->has_stopped()) return;
   auto effects = core_->poll_ready(strand_.now());
-  for (const auto& happened : effects.events) log_.write(happened);
+  for (const auto& entry : effects.events) log_.write(entry);
   for (auto& action : effects.actions) host_->perform(std::move(action));
   for (const auto& message : effects.messages) links_->send(message);
   for (const auto& call : effects.calls) calls_->perform(call);
@@ -88,16 +91,16 @@ void node_driver::turn() {
   if (effects.wants_search) search_->ask();
   strand_.wake_at(core_->next_deadline());
 
-  if (core_->has_servers()) life_.reach(has_servers_);
+  if (core_->has_servers()) lifetime_.reach(servers_installed_);
   if (!core_->has_stopped()) return;
-  life_.end(core_->failure());
+  lifetime_.end(core_->failure());
   stopped_.set_value();
 }
 
 void node_driver::inspect(const grid_node::inspection_job& job) {
-  const auto done = [pass = input(&grid_node::node::handle_inspected), link = job.link,
+  const auto done = [deliver = input_callback(&grid_node::node::handle_inspected), link = job.link,
                      request = job.request](const result<node_protocol::inspection_result>& outcome) {
-    pass(grid_node::outgoing{link, node_protocol::make_reply(request, outcome)});
+    deliver(grid_node::outgoing{link, node_protocol::make_reply(request, outcome)});
   };
   inspector_.perform(job, settings_.allows_root, done);
 }

@@ -21,34 +21,34 @@ namespace muster::apps {
 /// the main thread calls the driver. The driver must outlive the communicator.
 class node_driver {
  public:
-  node_driver(const config::node_settings& settings, inspector& inspections, lifetime& life);
+  node_driver(const config::node_settings& settings, inspector& inspections, lifetime& process_lifetime);
 
   /// Locks the data directory.
   [[nodiscard]] result<void> open();
   /// The communicator must have a default locator. The node gives the same locator to the servers that it starts.
-  /// `collocated` is the locator of the collocated registry, or null.
-  void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated,
+  /// `collocated_locator` is null if there is no collocated registry.
+  void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
              ice::server_calls::accounts users);
   /// Blocks until all servers have stopped.
   void stop();
 
   /// Reached when the node has installed the servers that a replica has assigned to it.
-  [[nodiscard]] const lifetime::milestone& servers_installed() const noexcept { return has_servers_; }
+  [[nodiscard]] const lifetime::milestone& servers_installed() const noexcept { return servers_installed_; }
 
  private:
   /// Returns a callback that any thread may call. The callback posts to the strand, and there calls the core's member
   /// function `handle` with the callback's arguments and the current time.
   template <typename Handle>
-  auto input(Handle handle);
+  auto input_callback(Handle handle);
   [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;
-  void turn();
+  void apply_effects();
   void inspect(const grid_node::inspection_job& job);
 
   const config::node_settings& settings_;
   inspector& inspector_;
   event_log& log_{inspector_.log()};
-  lifetime& life_;
-  lifetime::milestone has_servers_;
+  lifetime& lifetime_;
+  lifetime::milestone servers_installed_;
   std::promise<void> stopped_;
 
   prng random_;

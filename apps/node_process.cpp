@@ -19,19 +19,19 @@ namespace {
 
 /// A node reports that it is ready once it has installed the servers that a replica assigns to it, or else after this
 /// time. So a node that reaches no replica does not delay the boot of its machine.
-constexpr std::chrono::seconds wait_for_servers{3};
+constexpr std::chrono::seconds servers_timeout{3};
 constexpr std::chrono::seconds deploy_retry_delay{1};
 
 }  // namespace
 
 node_process::node_process(config::node_settings settings, config::property_map properties,
-                           std::optional<config::deploy_request> deploy, event_log& log, lifetime& life)
+                           std::optional<config::deploy_request> deploy, event_log& log, lifetime& process_lifetime)
     : settings_{std::move(settings)},
       properties_{std::move(properties)},
       deploy_{std::move(deploy)},
       inspector_{log},
-      life_{life},
-      driver_{settings_, inspector_, life} {}
+      lifetime_{process_lifetime},
+      driver_{settings_, inspector_, process_lifetime} {}
 
 node_process::~node_process() {
   driver_.stop();
@@ -44,12 +44,12 @@ result<void> node_process::open(std::function<void()> on_ready) {
   auto communicator = ice::make_communicator(settings_, properties_, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = *std::move(communicator);
-  inspector_.open(communicator_, [this] { life_.end({}); });
-  if (auto read = read_accounts(); !read) return read;
+  inspector_.open(communicator_, [this] { lifetime_.end({}); });
+  if (auto loaded = read_accounts(); !loaded) return loaded;
   if (auto opened = driver_.open(); !opened) return opened;
-  if (!settings_.registry) return ice::open_process_administration(communicator_, [this] { life_.end({}); });
-  registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, life_);
-  return registry_->open([this] { life_.reach(registry_serves_); });
+  if (!settings_.registry) return ice::open_process_administration(communicator_, [this] { lifetime_.end({}); });
+  registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, lifetime_);
+  return registry_->open([this] { lifetime_.reach(registry_ready_); });
 }
 
 result<void> node_process::read_accounts() {
@@ -68,27 +68,27 @@ result<void> node_process::read_accounts() {
 }
 
 void node_process::start() {
-  std::shared_ptr<Ice::LocatorPrx> collocated;
+  std::shared_ptr<Ice::LocatorPrx> collocated_locator;
   if (registry_) {
     registry_->start();
-    if (!life_.wait(registry_serves_)) return;
-    collocated = use_collocated_locator();
+    if (!lifetime_.wait(registry_ready_)) return;
+    collocated_locator = use_collocated_locator();
   } else if (const auto message = ice::own_certificate{properties_}.warning()) {
     log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
   }
-  driver_.start(communicator_, collocated, std::move(users_));
-  if (!life_.wait(driver_.servers_installed(), wait_for_servers) && !life_.ends_within({})) say_ready();
-  if (!life_.wait(driver_.servers_installed())) return;
-  if (const auto deployed = deploy(); !deployed) return life_.end("--deploy: " + deployed.error().message);
+  driver_.start(communicator_, collocated_locator, std::move(users_));
+  if (!lifetime_.wait(driver_.servers_installed(), servers_timeout) && !lifetime_.ends_within({})) notify_ready();
+  if (!lifetime_.wait(driver_.servers_installed())) return;
+  if (const auto deployed = deploy(); !deployed) return lifetime_.end("--deploy: " + deployed.error().message);
 
   // Scripts wait for these lines. A failure to write them is no reason to stop servers.
   if (communicator_->getProperties()->getPropertyAsInt("Ice.PrintAdapterReady") > 0) std::puts("IceGrid.Node ready");
   if (!settings_.servers_ready_token.empty()) std::puts((settings_.servers_ready_token + " ready").c_str());
   std::fflush(stdout);
-  say_ready();
+  notify_ready();
 }
 
-void node_process::say_ready() {
+void node_process::notify_ready() {
   if (on_ready_) std::exchange(on_ready_, nullptr)();
 }
 
@@ -104,15 +104,18 @@ std::shared_ptr<Ice::LocatorPrx> node_process::use_collocated_locator() {
 
 result<void> node_process::deploy() {
   if (!deploy_) return {};
-  auto words = deploy_->targets;
-  for (const auto& [name, value] : deploy_->variables) words.push_back(fmt::format("{}={}", name, value));
-  const auto record = std::filesystem::path{settings_.data_directory} / "muster" / "deployed";
-  const auto attempt = [&] { return deploy_application_file(communicator_, deploy_->file, words, record); };
+  auto targets_and_variables = deploy_->targets;
+  for (const auto& [name, value] : deploy_->variables)
+    targets_and_variables.push_back(fmt::format("{}={}", name, value));
+  const auto record_file = std::filesystem::path{settings_.data_directory} / "muster" / "deployed";
+  const auto attempt = [&] {
+    return deploy_application_file(communicator_, deploy_->file, targets_and_variables, record_file);
+  };
   auto warnings = attempt();
   for (bool is_first = true; !warnings && warnings.error().code == errc::unavailable; is_first = false) {
     if (is_first) log_.write(event{severity::warning, "deploy_waits"}.with("message", warnings.error().message));
-    say_ready();
-    if (life_.ends_within(deploy_retry_delay)) break;
+    notify_ready();
+    if (lifetime_.ends_within(deploy_retry_delay)) break;
     warnings = attempt();
   }
   if (!warnings) return fail(warnings.error());

@@ -17,7 +17,7 @@ namespace muster::apps {
 class node_process final : public daemon_process {
  public:
   node_process(config::node_settings settings, config::property_map properties,
-               std::optional<config::deploy_request> deploy, event_log& log, lifetime& life);
+               std::optional<config::deploy_request> deploy, event_log& log, lifetime& process_lifetime);
   ~node_process() override;
 
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
@@ -30,17 +30,17 @@ class node_process final : public daemon_process {
   [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> use_collocated_locator();
   /// Deploys the file of `--deploy`. Retries until a master is reachable.
   [[nodiscard]] result<void> deploy();
-  void say_ready();
+  void notify_ready();
 
   const config::node_settings settings_;
   const config::property_map properties_;
   const std::optional<config::deploy_request> deploy_;
   inspector inspector_;
   event_log& log_{inspector_.log()};
-  lifetime& life_;
+  lifetime& lifetime_;
   std::function<void()> on_ready_;
 
-  lifetime::milestone registry_serves_;
+  lifetime::milestone registry_ready_;
   std::unique_ptr<registry_process> registry_;
   node_driver driver_;
   Ice::CommunicatorPtr communicator_;

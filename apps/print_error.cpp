@@ -9,8 +9,8 @@
 namespace muster::apps {
 namespace {
 
-void print_diagnostic(std::string_view program, std::string_view severity, std::string_view sentence) {
-  std::string line{sentence};
+void print_diagnostic(std::string_view program, std::string_view severity, std::string_view message) {
+  std::string line{message};
   // Quoted parts of the message may contain line feeds.
   std::ranges::replace(line, '\n', ' ');
   // If standard error is closed, only the exit status reports the failure.
@@ -19,10 +19,10 @@ void print_diagnostic(std::string_view program, std::string_view severity, std::
 
 }  // namespace
 
-void print_error(std::string_view program, std::string_view sentence) { print_diagnostic(program, "error", sentence); }
+void print_error(std::string_view program, std::string_view message) { print_diagnostic(program, "error", message); }
 
-void print_warning(std::string_view program, std::string_view sentence) {
-  print_diagnostic(program, "warning", sentence);
+void print_warning(std::string_view program, std::string_view message) {
+  print_diagnostic(program, "warning", message);
 }
 
 }  // namespace muster::apps

@@ -37,18 +37,18 @@ std::string host_name() {
   return gethostname(name.data(), name.size() - 1) == 0 ? std::string{name.data()} : std::string{"localhost"};
 }
 
-os::health to_health(const registry::published_state& now, bool is_open, const std::string& replica) {
-  return {.is_serving = now.is_serving && is_open,
+os::health to_health(const registry::published_state& state, bool is_open, const std::string& replica) {
+  return {.is_serving = state.is_serving && is_open,
           .replica = replica,
-          .role = std::string{replication::to_string(now.role)},
-          .phase = std::string{replication::to_string(now.phase)},
-          .master = now.master_name,
-          .term = now.term.number,
-          .serial = now.serial.value(),
-          .trouble = now.trouble};
+          .role = std::string{replication::to_string(state.role)},
+          .phase = std::string{replication::to_string(state.phase)},
+          .master = state.master_name,
+          .term = state.term.number,
+          .serial = state.serial.value(),
+          .trouble = state.trouble};
 }
 
-ice::password_check check_with(os::crypt_password_worker& worker) {
+ice::password_check make_password_check(os::crypt_password_worker& worker) {
   return [&worker](std::string user, std::string password, std::function<void(result<bool>)> done) {
     worker.check(std::move(user), std::move(password), std::move(done));
   };
@@ -72,10 +72,13 @@ class registry_process::tail_directory final : public registry::tail_files {
 };
 
 registry_process::registry_process(config::registry_settings settings, config::property_map properties, event_log& log,
-                                   lifetime& life)
-    : settings_{std::move(settings)}, properties_{std::move(properties)}, inspector_{log}, life_{life} {}
+                                   lifetime& process_lifetime)
+    : settings_{std::move(settings)},
+      properties_{std::move(properties)},
+      inspector_{log},
+      lifetime_{process_lifetime} {}
 
-result<void> registry_process::open_data() {
+result<void> registry_process::open_database() {
   auto directory = os::data_directory::acquire(settings_.database.path);
   if (!directory) {
     const auto& cause = directory.error();
@@ -111,27 +114,27 @@ registry::audit_sink registry_process::make_audit_sink() {
 }
 
 result<void> registry_process::open_passwords(ice::verifier_sources& passwords) {
-  const auto open = [this](std::string_view property, const std::string& file,
-                           std::unique_ptr<os::crypt_password_worker>& worker,
-                           ice::password_check& check) -> result<void> {
+  const auto open_file = [this](std::string_view property, const std::string& file,
+                                std::unique_ptr<os::crypt_password_worker>& worker,
+                                ice::password_check& check) -> result<void> {
     if (file.empty()) return {};
-    auto read = os::crypt_password_file::load(file);
-    if (!read) return fail(read.error().code, "{}: {}", property, read.error().message);
-    warnings_.insert(warnings_.end(), read->warnings().begin(), read->warnings().end());
-    worker = std::make_unique<os::crypt_password_worker>(std::move(*read));
-    check = check_with(*worker);
+    auto loaded = os::crypt_password_file::load(file);
+    if (!loaded) return fail(loaded.error().code, "{}: {}", property, loaded.error().message);
+    warnings_.insert(warnings_.end(), loaded->warnings().begin(), loaded->warnings().end());
+    worker = std::make_unique<os::crypt_password_worker>(std::move(*loaded));
+    check = make_password_check(*worker);
     return {};
   };
-  if (auto done = open("IceGrid.Registry.CryptPasswords", settings_.client_permissions.crypt_passwords,
-                       client_passwords_, passwords.client_passwords);
-      !done) {
-    return done;
+  if (auto opened = open_file("IceGrid.Registry.CryptPasswords", settings_.client_permissions.crypt_passwords,
+                              client_passwords_, passwords.client_passwords);
+      !opened) {
+    return opened;
   }
-  return open("IceGrid.Registry.AdminCryptPasswords", settings_.admin_permissions.crypt_passwords, admin_passwords_,
-              passwords.admin_passwords);
+  return open_file("IceGrid.Registry.AdminCryptPasswords", settings_.admin_permissions.crypt_passwords,
+                   admin_passwords_, passwords.admin_passwords);
 }
 
-result<void> registry_process::read_values(ice::registry_host_options& host, ice::verifier_sources& passwords) {
+result<void> registry_process::apply_settings(ice::registry_host_options& host, ice::verifier_sources& passwords) {
   host.settings = settings_;
   host.host_name = host_name();
   host.seed = os::entropy_seed();
@@ -141,18 +144,18 @@ result<void> registry_process::read_values(ice::registry_host_options& host, ice
     if (!accounts) return fail(accounts.error().code, "IceGrid.Registry.UserAccounts: {}", accounts.error().message);
     host.user_accounts = *std::move(accounts);
   }
-  if (auto known = os::check_hosts(settings_); !known) return known;
+  if (auto resolved = os::check_hosts(settings_); !resolved) return resolved;
   if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
   // This reads certificates and keys.
   auto communicator = ice::make_communicator(settings_, properties_, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = std::move(*communicator);
-  inspector_.open(communicator_, [this] { life_.end({}); });
+  inspector_.open(communicator_, [this] { lifetime_.end({}); });
   certificate_ = ice::own_certificate{properties_};
-  const auto tls = config::check_tls_endpoints(properties_);
-  if (!tls) return fail(tls.error());
-  tls_trouble_ = *tls;
-  if (!tls->empty()) warnings_.push_back(*tls);
+  const auto tls_warning = config::check_tls_endpoints(properties_);
+  if (!tls_warning) return fail(tls_warning.error());
+  tls_warning_ = *tls_warning;
+  if (!tls_warning->empty()) warnings_.push_back(*tls_warning);
   // Create the verifiers now as a check, so that an invalid proxy fails the start and not the first session.
   const auto verifiers = ice::make_verifiers(communicator_, settings_, passwords);
   return verifiers ? result<void>{} : fail(verifiers.error());
@@ -161,8 +164,8 @@ result<void> registry_process::read_values(ice::registry_host_options& host, ice
 result<void> registry_process::open(std::function<void()> on_ready) {
   ice::registry_host_options options;
   ice::verifier_sources passwords;
-  if (auto read = read_values(options, passwords); !read) return read;
-  if (auto opened = open_data(); !opened) return opened;
+  if (auto applied = apply_settings(options, passwords); !applied) return applied;
+  if (auto opened = open_database(); !opened) return opened;
 
   strand_ = std::make_unique<os::strand>(os::strand::options{.name = "replica"});
   background_ = std::make_unique<os::strand>(os::strand::options{.name = "background"});
@@ -178,11 +181,11 @@ result<void> registry_process::open(std::function<void()> on_ready) {
 
   auto host =
       ice::registry_host::make(communicator_, options, {.background = *background_, .log = log_, .metrics = metrics_},
-                               {.add_servants = {[passwords](const ice::open_adapters& open) {
-                                  return ice::add_administration(open, passwords, read_default_templates);
+                               {.add_servants = {[passwords](const ice::open_adapters& adapters) {
+                                  return ice::add_administration(adapters, passwords, read_default_templates);
                                 }},
                                 .on_ready = std::move(on_ready),
-                                .on_end = [this](std::string reason) { life_.end(std::move(reason)); }});
+                                .on_end = [this](std::string reason) { lifetime_.end(std::move(reason)); }});
   if (!host) return fail(std::move(host).error());
   host_ = std::move(*host);
   host_->internal_adapter()->add(peers_->servant(), peers_->identity());
@@ -215,7 +218,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   service_->inspections().attach(std::bind_front(&inspector::inspect_own, &inspector_));
   nodes_.emplace(host_->internal_adapter(), settings_, service_->nodes(), log_);
   if (auto opened = start_http(); !opened) return opened;
-  return ice::open_process_administration(communicator_, [this] { life_.end({}); });
+  return ice::open_process_administration(communicator_, [this] { lifetime_.end({}); });
 }
 
 void registry_process::start() {
@@ -227,7 +230,7 @@ void registry_process::start() {
   }
   host_->start();
   service_->start();
-  begun_ = true;
+  has_started_ = true;
 }
 
 result<void> registry_process::start_http() {
@@ -246,9 +249,9 @@ result<void> registry_process::start_http() {
 
 os::health registry_process::health() const {
   auto out = to_health(*service_->current(), host_->is_open(), settings_.replica_name);
-  const auto lapsed = certificate_.warning();
-  if (lapsed && config::has_only_tls(properties_, settings_.endpoints.client)) out.is_serving = false;
-  if (out.trouble.empty()) out.trouble = lapsed.value_or(tls_trouble_);
+  const auto certificate_warning = certificate_.warning();
+  if (certificate_warning && config::has_only_tls(properties_, settings_.endpoints.client)) out.is_serving = false;
+  if (out.trouble.empty()) out.trouble = certificate_warning.value_or(tls_warning_);
   return out;
 }
 
@@ -261,20 +264,20 @@ std::string registry_process::metrics_text() {
 }
 
 std::string registry_process::locator() const {
-  const auto own = host_->endpoints().objects.client.with_identity({"Locator", settings_.instance_name});
-  return ice::to_proxy(communicator_, own.content()).value()->ice_toString();
+  const auto proxy = host_->endpoints().objects.client.with_identity({"Locator", settings_.instance_name});
+  return ice::to_proxy(communicator_, proxy.content()).value()->ice_toString();
 }
 
 registry_process::~registry_process() {
   http_.reset();
   // Stop allocating first. Otherwise, closing a client's connection would pass its allocated objects to a waiting
   // client, whose connection is about to close too.
-  if (service_ && begun_) service_->allocator().stop();
+  if (service_ && has_started_) service_->allocator().stop();
   if (host_) host_->close();
-  if (service_ && begun_) {
-    auto done = std::make_shared<std::promise<void>>();
-    auto stopped = done->get_future();
-    service_->stop([done] { done->set_value(); });
+  if (service_ && has_started_) {
+    auto promise = std::make_shared<std::promise<void>>();
+    auto stopped = promise->get_future();
+    service_->stop([promise] { promise->set_value(); });
     if (stopped.wait_for(stop_timeout) != std::future_status::ready) {
       log_.write(event{severity::warning, "stop_overdue"}.with("seconds", stop_timeout.count()));
     }

@@ -30,7 +30,8 @@ namespace muster::apps {
 /// One replica as a process. It creates, connects and destroys the parts of the replica.
 class registry_process final : public daemon_process {
  public:
-  registry_process(config::registry_settings settings, config::property_map properties, event_log& log, lifetime& life);
+  registry_process(config::registry_settings settings, config::property_map properties, event_log& log,
+                   lifetime& process_lifetime);
   /// First refuses clients, so that they switch to other replicas. Then closes sessions and answers the calls that
   /// still wait.
   ~registry_process() override;
@@ -46,8 +47,8 @@ class registry_process final : public daemon_process {
  private:
   class tail_directory;
 
-  [[nodiscard]] result<void> read_values(ice::registry_host_options& host, ice::verifier_sources& passwords);
-  [[nodiscard]] result<void> open_data();
+  [[nodiscard]] result<void> apply_settings(ice::registry_host_options& host, ice::verifier_sources& passwords);
+  [[nodiscard]] result<void> open_database();
   [[nodiscard]] registry::audit_sink make_audit_sink();
   [[nodiscard]] result<void> open_passwords(ice::verifier_sources& passwords);
   [[nodiscard]] result<void> start_http();
@@ -58,10 +59,10 @@ class registry_process final : public daemon_process {
   const config::property_map properties_;
   inspector inspector_;
   event_log& log_{inspector_.log()};
-  lifetime& life_;
+  lifetime& lifetime_;
   metrics::registry_metrics metrics_;
   ice::own_certificate certificate_;
-  std::string tls_trouble_;
+  std::string tls_warning_;
   std::vector<std::string> warnings_;  ///< found by `open`, and logged by `start`
 
   std::optional<os::data_directory> directory_;
@@ -77,7 +78,7 @@ class registry_process final : public daemon_process {
   std::unique_ptr<registry::service> service_;
   std::optional<ice::node_listener> nodes_;
   std::unique_ptr<os::http_server> http_;
-  bool begun_{false};
+  bool has_started_{false};
 };
 
 }  // namespace muster::apps

@@ -23,21 +23,21 @@ TEST(replication_options, follow_the_settings) {
                           .in_flight_bytes_max = 10,
                           .batch_changes_max = 11};
   settings.requests.changes_waiting_max = 12;
-  const auto made = to_replication_options(settings);
-  EXPECT_EQ(made.name, "S");
-  EXPECT_EQ(made.role, replication::role::slave);
-  EXPECT_EQ(made.acknowledge_timeout, milliseconds{1});
-  EXPECT_EQ(made.heartbeat_interval, milliseconds{2});
-  EXPECT_EQ(made.master_silence_timeout, milliseconds{3});
-  EXPECT_EQ(made.startup_check_timeout, milliseconds{4});
-  EXPECT_EQ(made.discovery_timeout, milliseconds{4});
-  EXPECT_EQ(made.active_slaves_min, 5U);
-  EXPECT_EQ(made.sessions_max, 6U);
-  EXPECT_EQ(made.log_entries_max, 7U);
-  EXPECT_EQ(made.log_bytes_max, 8U);
-  EXPECT_EQ(made.message_bytes_max, 9U);
-  EXPECT_EQ(made.batch_changes_max, 11U);
-  EXPECT_EQ(made.proposals_max, 12U);
+  const auto options = to_replication_options(settings);
+  EXPECT_EQ(options.name, "S");
+  EXPECT_EQ(options.role, replication::role::slave);
+  EXPECT_EQ(options.acknowledge_timeout, milliseconds{1});
+  EXPECT_EQ(options.heartbeat_interval, milliseconds{2});
+  EXPECT_EQ(options.master_silence_timeout, milliseconds{3});
+  EXPECT_EQ(options.startup_check_timeout, milliseconds{4});
+  EXPECT_EQ(options.discovery_timeout, milliseconds{4});
+  EXPECT_EQ(options.active_slaves_min, 5U);
+  EXPECT_EQ(options.sessions_max, 6U);
+  EXPECT_EQ(options.log_entries_max, 7U);
+  EXPECT_EQ(options.log_bytes_max, 8U);
+  EXPECT_EQ(options.message_bytes_max, 9U);
+  EXPECT_EQ(options.batch_changes_max, 11U);
+  EXPECT_EQ(options.proposals_max, 12U);
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ namespace {
 // of its log, so it is at most as large as that log.
 constexpr std::size_t tail_bytes_max = std::size_t{1} << 30U;
 
-int refuse(std::string_view verb, const error& cause) {
+int fail_db_command(std::string_view verb, const error& cause) {
   print_error(fmt::format("muster db {}", verb), cause.message);
   return 1;
 }
@@ -57,9 +57,9 @@ void print(const os::database_report& report) {
 }  // namespace
 
 int run(const config::backup_database& command) {
-  if (const auto ready = os::become_reader(command.database); !ready) return refuse("backup", ready.error());
+  if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("backup", ready.error());
   const auto size = os::backup_database(command.database, command.folder);
-  if (!size) return refuse("backup", size.error());
+  if (!size) return fail_db_command("backup", size.error());
   fmt::print("{} bytes in {}\n", *size, command.folder);
   return 0;
 }
@@ -67,26 +67,27 @@ int run(const config::backup_database& command) {
 int run(const config::restore_database& command) {
   const auto owner = os::owner_for(command.database);
   const auto size = os::restore_database(command.folder, command.database);
-  if (!size) return refuse("restore", size.error());
-  if (const auto marked = begin_new_term_in(command.database); !marked) return refuse("restore", marked.error());
+  if (!size) return fail_db_command("restore", size.error());
+  if (const auto marked = begin_new_term_in(command.database); !marked)
+    return fail_db_command("restore", marked.error());
   os::set_owner(owner, command.database);
   fmt::print("{} bytes in {}; its next start as master begins a new term\n", *size, command.database);
   return 0;
 }
 
 int run(const config::show_database& command) {
-  if (const auto ready = os::become_reader(command.database); !ready) return refuse("stat", ready.error());
+  if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("stat", ready.error());
   const auto report = os::measure_database(command.database);
-  if (!report) return refuse("stat", report.error());
+  if (!report) return fail_db_command("stat", report.error());
   print(*report);
   return 0;
 }
 
 int run(const config::check_database& command) {
-  if (const auto ready = os::become_reader(command.database); !ready) return refuse("check", ready.error());
+  if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("check", ready.error());
   database_content visitor;
   const auto report = os::check_database(command.database, visitor);
-  if (!report) return refuse("check", report.error());
+  if (!report) return fail_db_command("check", report.error());
   std::uint64_t records = 0;
   for (const auto& table : report->tables) records += table.records;
   fmt::print("no damage found in {} records\n", records);
@@ -95,36 +96,38 @@ int run(const config::check_database& command) {
 
 int run(const config::show_diverged_tail& command) {
   const auto content = os::read_file(command.file, tail_bytes_max);
-  if (!content) return refuse("diverged", content.error());
+  if (!content) return fail_db_command("diverged", content.error());
   const auto tail = replication::decode_tail(*content);
-  if (!tail) return refuse("diverged", tail.error());
+  if (!tail) return fail_db_command("diverged", tail.error());
 
   std::vector<catalog::change> changes;
-  std::vector<replication::serial> numbers;
+  std::vector<replication::serial> serials;
   for (const auto& entry : tail->entries) {
     if (!command.only.empty() && std::ranges::find(command.only, entry.number.value()) == command.only.end()) continue;
     auto change = catalog::decode(entry.change.view());
-    if (!change) return refuse("diverged", change.error());
+    if (!change) return fail_db_command("diverged", change.error());
     fmt::print("{:>8}  {}\n", entry.number, catalog::describe(*change));
     changes.push_back(*std::move(change));
-    numbers.push_back(entry.number);
+    serials.push_back(entry.number);
   }
   if (changes.empty() && !command.only.empty() && !tail->entries.empty()) {
-    return refuse("diverged", {errc::not_found, fmt::format("--only {}: no such change; the file has changes {} to {}",
-                                                            fmt::join(command.only, ","), tail->entries.front().number,
-                                                            tail->entries.back().number)});
+    return fail_db_command("diverged",
+                           {errc::not_found, fmt::format("--only {}: no such change; the file has changes {} to {}",
+                                                         fmt::join(command.only, ","), tail->entries.front().number,
+                                                         tail->entries.back().number)});
   }
   fmt::print("{} of {} changes that replica '{}' dropped in favour of term {}\n", changes.size(), tail->entries.size(),
              tail->replica, tail->master_term);
   if (!command.applies) return 0;
 
   const auto properties = load_tool_properties("muster db diverged", command.properties);
-  if (!properties) return refuse("diverged", properties.error());
+  if (!properties) return fail_db_command("diverged", properties.error());
   const auto applied = ice::reapply(changes, *properties, [&](std::size_t index, const result<std::string>& replaced) {
-    const std::string done = replaced && !replaced->empty() ? fmt::format("done, in place of {}", *replaced) : "done";
-    fmt::print("{:>8}  {}\n", numbers[index], replaced ? done : replaced.error().message);
+    const std::string success_text =
+        replaced && !replaced->empty() ? fmt::format("done, in place of {}", *replaced) : "done";
+    fmt::print("{:>8}  {}\n", serials[index], replaced ? success_text : replaced.error().message);
   });
-  if (!applied) return refuse("diverged", applied.error());
+  if (!applied) return fail_db_command("diverged", applied.error());
   fmt::print("{} of {} changes applied\n", *applied, changes.size());
   return *applied == changes.size() ? 0 : 1;
 }

@@ -25,12 +25,12 @@ constexpr std::string_view import_program = "muster db import";
 /// Creates a communicator that converts proxies to and from text. It gets none of the user's properties, because
 /// defaults such as Ice.Default.Host would change proxies.
 result<Ice::CommunicatorHolder> communicator_for_proxies() {
-  auto made = ice::make_client_communicator({{"Ice.Plugin.IceSSL", "1"}}, "");
-  if (!made) return fail(made.error());
-  return Ice::CommunicatorHolder{*std::move(made)};
+  auto communicator = ice::make_client_communicator({{"Ice.Plugin.IceSSL", "1"}}, "");
+  if (!communicator) return fail(communicator.error());
+  return Ice::CommunicatorHolder{*std::move(communicator)};
 }
 
-std::string counts_of(const catalog::state& state) {
+std::string state_counts_text(const catalog::state& state) {
   std::size_t objects = 0;
   for (const auto& object : state.objects()) objects += object.is_deployed() ? 0U : 1U;
   return fmt::format("applications: {}, objects: {}, adapters: {}", state.applications().size(), objects,
@@ -46,7 +46,7 @@ bytes exported_text(const Ice::CommunicatorPtr& communicator, const catalog::sta
 result<void> export_data(const config::export_database& command) {
   if (auto ready = os::become_reader(command.database); !ready) return ready;
   database_content stored;
-  if (auto read = os::visit_database(command.database, stored); !read) return read;
+  if (auto loaded = os::visit_database(command.database, stored); !loaded) return loaded;
   const auto state = stored.take_state();
   if (!state) return fail(state.error());
   const auto holder = communicator_for_proxies();
@@ -59,14 +59,14 @@ result<void> export_data(const config::export_database& command) {
   }
   std::error_code ignored;
   const std::filesystem::path file = command.file;
-  const auto present = std::filesystem::symlink_status(file, ignored);
-  if (std::filesystem::exists(present) && (!std::filesystem::is_regular_file(present) || file.extension() == ".mdb")) {
+  const auto status = std::filesystem::symlink_status(file, ignored);
+  if (std::filesystem::exists(status) && (!std::filesystem::is_regular_file(status) || file.extension() == ".mdb")) {
     return fail(errc::invalid_argument,
                 "'{}' will not be overwritten; give a regular file that is not a database, or - for standard output",
                 command.file);
   }
   if (auto saved = os::save_file(file, content); !saved) return saved;
-  fmt::print("exported to {} ({})\n", command.file, counts_of(*state));
+  fmt::print("exported to {} ({})\n", command.file, state_counts_text(*state));
   return {};
 }
 
@@ -101,7 +101,8 @@ result<transfer::registry_data> read_source(const config::import_database& comma
 /// Builds the commit that replaces the content of the database. The import begins a new term of the replication
 /// history, as a new master does, but its changes are not in the log. So the slaves cannot catch up from the log, and
 /// fetch a snapshot instead.
-replication::commit replacement_of(replication::durable_meta position, const transfer::validated_data& imported) {
+replication::commit make_replacement_commit(replication::durable_meta position,
+                                            const transfer::validated_data& imported) {
   auto& history = position.history;
   if (!history.has_copy()) history.database = os::random_uuid();
   const auto first = replication::next(history.last);
@@ -112,13 +113,13 @@ replication::commit replacement_of(replication::durable_meta position, const tra
   position.last_role = replication::role::master;
   position.terms_before.reset();
 
-  replication::commit step;
-  step.operation = replication::commit::kind::replacement_swap;
-  step.replacement_begins = true;
-  step.meta = replication::encode(position);
+  replication::commit commit;
+  commit.operation = replication::commit::kind::replacement_swap;
+  commit.replacement_begins = true;
+  commit.meta = replication::encode(position);
   catalog::row_cursor rows{imported.state};
-  while (auto row = rows.next()) step.rows.push_back({row->table, row->key, std::move(row->value)});
-  return step;
+  while (auto row = rows.next()) commit.rows.push_back({row->table, row->key, std::move(row->value)});
+  return commit;
 }
 
 /// Returns false if the database already has the same data, so that nothing is written.
@@ -129,22 +130,23 @@ result<bool> store_import(const config::import_database& command, const os::data
   const auto store = os::lmdb_store::open(directory, std::move(options));
   if (!store) return fail(store.error());
   database_content stored;
-  if (auto read = (*store)->load(stored); !read) return fail(read.error());
+  if (auto loaded = (*store)->load(stored); !loaded) return fail(loaded.error());
   if (stored.position().last_role == replication::role::slave) {
     return fail(errc::conflict,
                 "'{}' is the database of a slave; import into the master's database, and the slaves will copy it",
                 command.database);
   }
-  const auto present = stored.take_state();
-  if (!present) return fail(present.error());
-  if (*present != catalog::state{}) {
-    if (exported_text(communicator, *present) == exported_text(communicator, imported.state)) return false;
+  const auto existing = stored.take_state();
+  if (!existing) return fail(existing.error());
+  if (*existing != catalog::state{}) {
+    if (exported_text(communicator, *existing) == exported_text(communicator, imported.state)) return false;
     if (!command.replaces) {
       return fail(errc::already_exists, "'{}' already has different data ({}); use --replace to overwrite it",
-                  command.database, counts_of(*present));
+                  command.database, state_counts_text(*existing));
     }
   }
-  if (auto done = (*store)->commit(replacement_of(stored.position(), imported)); !done) return fail(done.error());
+  if (auto committed = (*store)->commit(make_replacement_commit(stored.position(), imported)); !committed)
+    return fail(committed.error());
   return true;
 }
 
@@ -156,7 +158,7 @@ result<void> import_data(const config::import_database& command) {
   const auto imported = transfer::validate(*std::move(data), ice::make_proxy_text_codec(holder->communicator()));
   if (!imported) return fail(imported.error());
   if (!imported->skipped.empty() && !command.skips_invalid) {
-    for (const auto& sentence : imported->skipped) print_error(import_program, sentence);
+    for (const auto& message : imported->skipped) print_error(import_program, message);
     return fail(errc::invalid_argument, "nothing was imported; correct these entries, or give --skip-invalid");
   }
 
@@ -178,8 +180,8 @@ result<void> import_data(const config::import_database& command) {
     for (const auto& warning : application.contents->warnings) print_warning(import_program, warning);
   }
   fmt::print("{} {} ({})\n", *has_changed ? "imported into" : "the same data is already in", command.database,
-             counts_of(imported->state));
-  for (const auto& sentence : imported->skipped) fmt::print("left out: {}\n", sentence);
+             state_counts_text(imported->state));
+  for (const auto& message : imported->skipped) fmt::print("left out: {}\n", message);
   fmt::print(
       "left out of every import: the registry's own objects, sessions, allocations, and which servers are disabled\n");
   return {};
@@ -188,15 +190,15 @@ result<void> import_data(const config::import_database& command) {
 }  // namespace
 
 int run(const config::export_database& command) {
-  const auto done = export_data(command);
-  if (!done) print_error("muster db export", done.error().message);
-  return done ? 0 : 1;
+  const auto outcome = export_data(command);
+  if (!outcome) print_error("muster db export", outcome.error().message);
+  return outcome ? 0 : 1;
 }
 
 int run(const config::import_database& command) {
-  const auto done = import_data(command);
-  if (!done) print_error(import_program, done.error().message);
-  return done ? 0 : 1;
+  const auto outcome = import_data(command);
+  if (!outcome) print_error(import_program, outcome.error().message);
+  return outcome ? 0 : 1;
 }
 
 }  // namespace muster::apps

@@ -20,8 +20,8 @@ namespace {
 constexpr std::string_view events_program = "muster events";
 constexpr int follow_interval_ms = 100;
 
-int refuse_events(std::string_view sentence, int exit_code) {
-  print_error(events_program, sentence);
+int fail_events_command(std::string_view message, int exit_code) {
+  print_error(events_program, message);
   return exit_code;
 }
 
@@ -33,27 +33,27 @@ std::string_view text_member(const boost::json::value& record, std::string_view 
 
 /// Formats a record like a line of a daemon's log.
 std::string to_event_line(const boost::json::value& record) {
-  event shown{severity::info, text_member(record, "event")};
+  event log_event{severity::info, text_member(record, "event")};
   for (const auto& member : record.get_object()) {
     if (member.key() == "time" || member.key() == "event") continue;
     const auto* text = member.value().if_string();
-    shown.with(member.key(), text != nullptr ? std::string{*text} : boost::json::serialize(member.value()));
+    log_event.with(member.key(), text != nullptr ? std::string{*text} : boost::json::serialize(member.value()));
   }
-  return fmt::format("time={} {}", text_member(record, "time"), to_log_line(shown));
+  return fmt::format("time={} {}", text_member(record, "time"), to_log_line(log_event));
 }
 
-void print_stored_event(const std::string& stored, const config::events_command_line& line) {
+void print_stored_event(const std::string& json_line, const config::events_command_line& line) {
   boost::json::error_code ignored;
-  const auto record = boost::json::parse(stored, ignored);
+  const auto record = boost::json::parse(json_line, ignored);
   const auto time = text_member(record, "time");
   if (time.empty()) {
     return print_warning(events_program, "skipped a damaged line; a crash or a full disk can leave such a line");
   }
-  if (time >= line.since_time) fmt::print("{}\n", line.writes_json ? stored : to_event_line(record));
+  if (time >= line.since_time) fmt::print("{}\n", line.writes_json ? json_line : to_event_line(record));
 }
 
 /// Waits for `follow_interval_ms`. Returns false if the reader of standard output has closed it.
-bool pause_following() {
+bool wait_for_next_poll() {
   pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
   return std::fflush(stdout) == 0 && ::poll(&output, 1, follow_interval_ms) <= 0;
 }
@@ -61,14 +61,14 @@ bool pause_following() {
 int print_events(const config::events_command_line& line) {
   os::event_file_reader files{line.database};
   while (true) {
-    const auto stored = files.next_line();
-    if (!stored) return refuse_events(stored.error().message, 1);
+    const auto json_line = files.next_line();
+    if (!json_line) return fail_events_command(json_line.error().message, 1);
     if (files.take_missed_files() != 0) {
       print_warning(events_program, "events are missing here: their files were deleted before they could be read");
     }
-    if (const auto& text = *stored) {
+    if (const auto& text = *json_line) {
       print_stored_event(*text, line);
-    } else if (!line.follows || !pause_following()) {
+    } else if (!line.follows || !wait_for_next_poll()) {
       return 0;
     }
   }
@@ -78,21 +78,21 @@ int print_events(const config::events_command_line& line) {
 
 int run(const config::run_events& command) {
   auto line = config::parse_events_command_line(command.arguments);
-  if (!line) return refuse_events(line.error().message, 2);
+  if (!line) return fail_events_command(line.error().message, 2);
   if (!line->help.empty()) {
     fmt::print("{}", line->help);
     return 0;
   }
   if (line->database.empty()) {
     const auto properties = load_tool_properties("muster events", line->properties);
-    if (!properties) return refuse_events(properties.error().message, 1);
+    if (!properties) return fail_events_command(properties.error().message, 1);
     line->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
   }
   if (line->database.empty()) {
-    return refuse_events("no database is specified; give its directory, or the replica's --Ice.Config=FILE", 2);
+    return fail_events_command("no database is specified; give its directory, or the replica's --Ice.Config=FILE", 2);
   }
-  if (const auto found = os::check_event_directory(line->database); !found) {
-    return refuse_events(found.error().message, 1);
+  if (const auto checked = os::check_event_directory(line->database); !checked) {
+    return fail_events_command(checked.error().message, 1);
   }
   if (const auto age = line->since_age) {
     line->since_time = to_event_time(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});

@@ -22,15 +22,15 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
 
   const auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::node, line->start);
   if (!loaded) return fail_start(program, loaded.error());
-  const auto read = config::read_node_settings(loaded->properties, line->start);
-  if (!read) return fail_start(program, {read.error().code, loaded->explain(read.error().message)});
+  const auto parsed = config::read_node_settings(loaded->properties, line->start);
+  if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
   // Make the path absolute, because a daemon changes its working directory.
   if (line->deploy) line->deploy->file = std::filesystem::absolute(line->deploy->file).string();
-  const auto make = [&](event_log& log, lifetime& life) {
-    return std::make_unique<node_process>(read->settings, loaded->properties, line->deploy, log, life);
+  const auto make_process = [&](event_log& log, lifetime& process_lifetime) {
+    return std::make_unique<node_process>(parsed->settings, loaded->properties, line->deploy, log, process_lifetime);
   };
-  return run_daemon(
-      {program, "node", read->settings.name, line->daemon, read->settings.log, *loaded, read->warnings, make});
+  return run_daemon({program, "node", parsed->settings.name, line->daemon, parsed->settings.log, *loaded,
+                     parsed->warnings, make_process});
 }
 
 }  // namespace muster::apps

@@ -24,13 +24,13 @@ void print(const ice::ping_answer& answer) {
 }  // namespace
 
 int run(const config::ping_replica& command) {
-  const auto refuse = [](const error& cause) {
+  const auto fail_command = [](const error& cause) {
     print_error("muster ping", cause.message);
     return 1;
   };
   const auto properties = load_tool_properties("muster ping", command.properties);
-  if (!properties) return refuse(properties.error());
-  if (const auto usable = os::check_encrypted_key(*properties); !usable) return refuse(usable.error());
+  if (!properties) return fail_command(properties.error());
+  if (const auto usable = os::check_encrypted_key(*properties); !usable) return fail_command(usable.error());
   const auto locator = command.locator.empty() ? config::value_of(*properties, "Ice.Default.Locator") : command.locator;
   if (locator.empty()) {
     print_error("muster ping",
@@ -38,7 +38,7 @@ int run(const config::ping_replica& command) {
     return 2;
   }
   const auto answers = ice::ping_locator(locator, command.timeout, os::now, *properties);
-  if (!answers) return refuse(answers.error());
+  if (!answers) return fail_command(answers.error());
   for (const auto& answer : *answers) print(answer);
   return std::ranges::all_of(*answers, &ice::ping_answer::is_up) ? 0 : 1;
 }

@@ -36,16 +36,16 @@ constexpr std::chrono::seconds drain_timeout{2};
 /// Merges the properties of all sources. The files of `Ice.Config` override the file of --config, and the command line
 /// overrides both.
 result<config::property_map> all_properties(const config::receptionist_command_line& line) {
-  config::property_map all;
+  config::property_map properties;
   if (line.file) {
-    auto read = os::read_configuration(*line.file);
-    if (!read) return fail(std::move(read).error());
-    all = std::move(*read);
+    auto file_properties = os::read_configuration(*line.file);
+    if (!file_properties) return fail(std::move(file_properties).error());
+    properties = std::move(*file_properties);
   }
-  auto overriding = load_tool_properties("muster receptionist", line.properties);
-  if (!overriding) return fail(std::move(overriding).error());
-  for (auto& [name, value] : *overriding) all.insert_or_assign(name, std::move(value));
-  return config::merge_receptionist_properties(std::move(all), line);
+  auto overrides = load_tool_properties("muster receptionist", line.properties);
+  if (!overrides) return fail(std::move(overrides).error());
+  for (auto& [name, value] : *overrides) properties.insert_or_assign(name, std::move(value));
+  return config::merge_receptionist_properties(std::move(properties), line);
 }
 
 bool shows_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }
@@ -59,36 +59,36 @@ result<console_result> run_node(const config::property_map& properties, bool wri
       {.writes_json = writes_json, .style = {.start_time = os::now(), .has_colours = !writes_json && shows_colours()}});
   if (!out) return fail(std::move(out).error());
 
-  // `ending` is declared before the actor system, because the actors use it until they have stopped.
-  std::promise<console_result> ending;
+  // `end_promise` is declared before the actor system, because the actors use it until they have stopped.
+  std::promise<console_result> end_promise;
   actor_system system{system_name, {.runs_on = *pool, .log = &log, .shutdown_timeout = shutdown_timeout}};
-  auto joined = cluster::try_join(system, {.properties = properties});
-  if (!joined) return fail(std::move(joined).error());
-  auto started = receptionist::try_start(system, *joined, receptionist::options{}.configuration(properties));
-  if (!started) return fail(std::move(started).error());
+  auto node = cluster::try_join(system, {.properties = properties});
+  if (!node) return fail(std::move(node).error());
+  auto services = receptionist::try_start(system, *node, receptionist::options{}.configuration(properties));
+  if (!services) return fail(std::move(services).error());
 
   const std::shared_ptr<const console_options> options{new console_options{
-      .system = system, .services = *started, .node = *joined, .out = *out, .on_end = [&](console_result end) {
-        ending.set_value(std::move(end));
+      .system = system, .services = *services, .node = *node, .out = *out, .on_end = [&](console_result outcome) {
+        end_promise.set_value(std::move(outcome));
       }}};
-  auto user = system.try_spawn_system<console>(spawn_options{.name = "console"}, options);
-  if (!user) return fail(std::move(user).error());
-  (*out)->attach(*user);
+  auto spawned = system.try_spawn_system<console>(spawn_options{.name = "console"}, options);
+  if (!spawned) return fail(std::move(spawned).error());
+  (*out)->attach(*spawned);
 
-  const actor_ref<console_message> to = *user;
-  auto signals =
-      os::signal_listener::start({SIGINT, SIGTERM, SIGHUP}, [to](int) { to.tell(console_message{end_console{}}); });
+  const actor_ref<console_message> console_ref = *spawned;
+  auto signals = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP},
+                                            [console_ref](int) { console_ref.tell(console_message{end_console{}}); });
   if (!signals) return fail(std::move(signals).error());
-  auto input = os::line_reader::start(
-      {.fd = STDIN_FILENO,
-       .on_line =
-           [to](os::line_reader::line line) {
-             to.tell(console_line{line.number, std::move(line.text), line.is_too_long, std::move(line.permit)});
-           },
-       .on_end = [to] { to.tell(console_message{end_console{}}); }});
+  auto input = os::line_reader::start({.fd = STDIN_FILENO,
+                                       .on_line =
+                                           [console_ref](os::line_reader::line line) {
+                                             console_ref.tell(console_line{line.number, std::move(line.text),
+                                                                           line.is_too_long, std::move(line.permit)});
+                                           },
+                                       .on_end = [console_ref] { console_ref.tell(console_message{end_console{}}); }});
   if (!input) return fail(std::move(input).error());
 
-  auto end = ending.get_future().get();
+  auto outcome = end_promise.get_future().get();
   input->reset();
   // The node has left the cluster. Do not report the dead letters that its actors cause while they stop.
   system.dead_letters().close();
@@ -96,18 +96,18 @@ result<console_result> run_node(const config::property_map& properties, bool wri
     log.write(event{severity::warning, "stop_overdue"}.with("message", stopped.error().message));
   }
   (void)(*out)->drain(drain_timeout);
-  return end;
+  return outcome;
 }
 
 }  // namespace
 
 int run(const config::run_receptionist& command) {
-  const auto refuse = [](const error& cause) {
+  const auto fail_command = [](const error& cause) {
     print_error(receptionist_program, cause.message);
     return 1;
   };
   const auto line = config::parse_receptionist_command_line(receptionist_program, command.arguments);
-  if (!line) return refuse(line.error());
+  if (!line) return fail_command(line.error());
   using action = config::receptionist_command_line::action;
   switch (line->requested) {
     case action::show_help: fmt::print("{}", config::receptionist_help(receptionist_program)); return 0;
@@ -115,19 +115,19 @@ int run(const config::run_receptionist& command) {
     case action::run: break;
   }
   auto properties = all_properties(*line);
-  if (!properties) return refuse(properties.error());
-  auto logs = config::read_log_settings(*properties);
-  if (!logs) return refuse(logs.error());
+  if (!properties) return fail_command(properties.error());
+  auto log_settings = config::read_log_settings(*properties);
+  if (!log_settings) return fail_command(log_settings.error());
 
   // This comes before any thread exists, because threads inherit the blocked signals.
   os::ignore_write_signals();
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
-  const auto log = os::log::open(*logs);
-  if (!log) return refuse(log.error());
-  const auto ended = run_node(*properties, line->writes_json, **log);
-  if (!ended) return refuse(ended.error());
-  if (!ended->is_failure) return 0;
-  print_error(receptionist_program, ended->reason);
+  const auto log = os::log::open(*log_settings);
+  if (!log) return fail_command(log.error());
+  const auto outcome = run_node(*properties, line->writes_json, **log);
+  if (!outcome) return fail_command(outcome.error());
+  if (!outcome->is_failure) return 0;
+  print_error(receptionist_program, outcome->reason);
   return 1;
 }
 

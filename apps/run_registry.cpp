@@ -20,13 +20,13 @@ int run_registry(std::string_view program, const std::vector<std::string>& argum
 
   const auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::registry, line->start);
   if (!loaded) return fail_start(program, loaded.error());
-  const auto read = config::read_registry_settings(loaded->properties, line->start);
-  if (!read) return fail_start(program, {read.error().code, loaded->explain(read.error().message)});
-  const auto make = [&](event_log& log, lifetime& life) {
-    return std::make_unique<registry_process>(read->settings, loaded->properties, log, life);
+  const auto parsed = config::read_registry_settings(loaded->properties, line->start);
+  if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
+  const auto make_process = [&](event_log& log, lifetime& process_lifetime) {
+    return std::make_unique<registry_process>(parsed->settings, loaded->properties, log, process_lifetime);
   };
-  return run_daemon({program, "replica", read->settings.replica_name, line->daemon, read->settings.log, *loaded,
-                     read->warnings, make});
+  return run_daemon({program, "replica", parsed->settings.replica_name, line->daemon, parsed->settings.log, *loaded,
+                     parsed->warnings, make_process});
 }
 
 }  // namespace muster::apps

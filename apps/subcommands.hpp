@@ -26,9 +26,9 @@ namespace muster::apps {
 [[nodiscard]] int run(const config::check_database& command);
 [[nodiscard]] int run(const config::show_diverged_tail& command);
 
-/// Prints one line on standard error: `program: error: sentence`.
-void print_error(std::string_view program, std::string_view sentence);
-/// Prints one line on standard error: `program: warning: sentence`.
-void print_warning(std::string_view program, std::string_view sentence);
+/// Prints one line on standard error: `program: error: message`.
+void print_error(std::string_view program, std::string_view message);
+/// Prints one line on standard error: `program: warning: message`.
+void print_warning(std::string_view program, std::string_view message);
 
 }  // namespace muster::apps

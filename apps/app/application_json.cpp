@@ -138,13 +138,13 @@ json::object server_json(const descriptor::server_entry& entry) {
   return out;
 }
 
-json::object template_json(const IceGrid::TemplateDescriptor& written) {
-  json::object out{{"parameters", texts_json(written.parameters)},
-                   {"defaults", map_json(written.parameterDefaults, to_json_text)}};
-  if (const auto* server = dynamic_cast<const IceGrid::ServerDescriptor*>(written.descriptor.get())) {
+json::object template_json(const IceGrid::TemplateDescriptor& definition) {
+  json::object out{{"parameters", texts_json(definition.parameters)},
+                   {"defaults", map_json(definition.parameterDefaults, to_json_text)}};
+  if (const auto* server = dynamic_cast<const IceGrid::ServerDescriptor*>(definition.descriptor.get())) {
     out["id"] = to_json_text(server->id);
     add_server(out, *server);
-  } else if (const auto* service = dynamic_cast<const IceGrid::ServiceDescriptor*>(written.descriptor.get())) {
+  } else if (const auto* service = dynamic_cast<const IceGrid::ServiceDescriptor*>(definition.descriptor.get())) {
     out["name"] = to_json_text(service->name);
     add_service(out, *service);
   }

@@ -62,15 +62,15 @@ std::string problems_text(const descriptor::contents& expanded) {
   return text;
 }
 
-void report_whole(json::object tree, const IceGrid::ApplicationDescriptor& application,
-                  const descriptor::contents& expanded, report& out) {
+void report_application(json::object tree, const IceGrid::ApplicationDescriptor& application,
+                        const descriptor::contents& expanded, report& out) {
   for (auto& member : application_json(application, expanded)) tree[member.key()] = std::move(member.value());
   // The text output lists only the names of the templates, because the expanded servers already show their content.
   json::object shortened;
   for (const auto& member : tree) {
     if (member.key().ends_with("_templates")) {
       auto& ids = shortened[member.key()].emplace_array();
-      for (const auto& written : member.value().as_object()) ids.emplace_back(written.key());
+      for (const auto& definition : member.value().as_object()) ids.emplace_back(definition.key());
     } else if (member.key() != "name" && member.key() != "problems") {
       shortened.insert(member);
     }
@@ -79,12 +79,12 @@ void report_whole(json::object tree, const IceGrid::ApplicationDescriptor& appli
           fmt::format("application '{}'\n{}{}", application.name, problems_text(expanded), outline(shortened)));
 }
 
-std::vector<valid_file> read_files_alone(const config::app_command_line& line, report& out) {
-  registry_access grid{line, ice::admin_client::purpose::for_reading};
-  auto files = read_valid_files(line.files, grid.reader_options(), out);
+std::vector<valid_file> check_files(const config::app_command_line& line, report& out) {
+  registry_access access{line, ice::admin_client::purpose::for_reading};
+  auto files = read_valid_files(line.files, access.reader_options(), out);
   for (const valid_file& file : files) {
-    if (const auto found = catalog::check_groups_exist({}, file.expanded, file.application->name); !found) {
-      out.warn(fmt::format("{}: {}; another application must define it", file.path, found.error().message));
+    if (const auto checked = catalog::check_groups_exist({}, file.expanded, file.application->name); !checked) {
+      out.warn(fmt::format("{}: {}; another application must define it", file.path, checked.error().message));
     }
   }
   return files;
@@ -93,7 +93,7 @@ std::vector<valid_file> read_files_alone(const config::app_command_line& line, r
 }  // namespace
 
 void validate_files(const config::app_command_line& line, report& out) {
-  for (const valid_file& file : read_files_alone(line, out)) {
+  for (const valid_file& file : check_files(line, out)) {
     json::object summary = file_json(file);
     summary["counts"] = counts_json(file.expanded);
     out.add(std::move(summary), fmt::format("{}: application '{}' is valid: {}\n", file.path, file.application->name,
@@ -102,16 +102,16 @@ void validate_files(const config::app_command_line& line, report& out) {
 }
 
 void show_files(const config::app_command_line& line, report& out) {
-  for (const valid_file& file : read_files_alone(line, out))
-    report_whole(file_json(file), *file.application, file.expanded, out);
+  for (const valid_file& file : check_files(line, out))
+    report_application(file_json(file), *file.application, file.expanded, out);
 }
 
 void list_applications(const config::app_command_line& line, report& out) {
-  const auto copy = registry_access{line, ice::admin_client::purpose::for_reading}.copy_applications();
-  if (!copy) return out.add_error(copy.error());
+  const auto state = registry_access{line, ice::admin_client::purpose::for_reading}.copy_applications();
+  if (!state) return out.add_error(state.error());
   std::map<std::string_view, const catalog::application*> by_name;
   std::size_t width = 0;
-  for (const catalog::application& stored : copy->applications()) {
+  for (const catalog::application& stored : state->applications()) {
     by_name[stored.id()] = &stored;
     width = std::max(width, stored.id().size());
   }
@@ -126,12 +126,12 @@ void list_applications(const config::app_command_line& line, report& out) {
 }
 
 void describe_applications(const config::app_command_line& line, report& out) {
-  const auto copy = registry_access{line, ice::admin_client::purpose::for_reading}.copy_applications();
-  if (!copy) return out.add_error(copy.error());
+  const auto state = registry_access{line, ice::admin_client::purpose::for_reading}.copy_applications();
+  if (!state) return out.add_error(state.error());
   for (const std::string& name : line.names) {
-    if (const auto* stored = copy->find_application(name)) {
+    if (const auto* stored = state->find_application(name)) {
       for (const std::string& warning : stored->contents->warnings) out.warn(warning);
-      report_whole(stored_json(*stored), stored->info->descriptor, *stored->contents, out);
+      report_application(stored_json(*stored), stored->info->descriptor, *stored->contents, out);
     } else {
       out.add_error(
           {errc::not_found, fmt::format("application '{}' does not exist; muster app list shows the names", name)});

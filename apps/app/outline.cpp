@@ -13,7 +13,7 @@ namespace {
 namespace json = boost::json;
 
 /// Quotes a string only if it is empty, begins or ends with a space, or contains a control character.
-std::string one_line(const json::value& value) {
+std::string value_text(const json::value& value) {
   if (!value.is_string()) return json::serialize(value);
   const std::string_view text = value.get_string();
   const bool is_plain = !text.empty() && !text.starts_with(' ') && !text.ends_with(' ') &&
@@ -33,12 +33,12 @@ void append_outline(std::string& out, const json::object& tree, std::size_t dept
   const bool lists_attributes = depth % 2 == 1;
   for (const auto& member : tree) {
     if (lists_attributes && is_empty(member.value())) continue;
-    out += fmt::format("{:{}}{}:", "", 2 * depth, one_line(member.key()));
+    out += fmt::format("{:{}}{}:", "", 2 * depth, value_text(member.key()));
     if (const auto* branch = member.value().if_object()) {
       out += '\n';
       append_outline(out, *branch, depth + 1);
     } else {
-      out += fmt::format(" {}\n", one_line(member.value()));
+      out += fmt::format(" {}\n", value_text(member.value()));
     }
   }
 }
@@ -63,15 +63,15 @@ void append_changes(json::array& out, json::array& path, const json::object& bef
 
 std::string change_line(const json::value& change) {
   std::string path;
-  for (const auto& name : change.at("path").as_array()) path += (path.empty() ? "" : " / ") + one_line(name);
+  for (const auto& name : change.at("path").as_array()) path += (path.empty() ? "" : " / ") + value_text(name);
   const json::value& before = change.at("before");
   const json::value& after = change.at("after");
   if (!before.is_null() && !after.is_null()) {
-    return fmt::format("  ~ {}: {} -> {}\n", path, one_line(before), one_line(after));
+    return fmt::format("  ~ {}: {} -> {}\n", path, value_text(before), value_text(after));
   }
-  const json::value& present = before.is_null() ? after : before;
+  const json::value& value = before.is_null() ? after : before;
   return fmt::format("  {} {}{}\n", before.is_null() ? '+' : '-', path,
-                     present.is_object() ? "" : ": " + one_line(present));
+                     value.is_object() ? "" : ": " + value_text(value));
 }
 
 }  // namespace

@@ -16,9 +16,9 @@ result<ice::admin_client> registry_access::log_in() {
   properties->try_emplace("Ice.MessageSizeMax", "262144");
   // If a replica hangs, give up early enough to try the next endpoint of the locator.
   properties->try_emplace("Ice.Override.ConnectTimeout", "4000");
-  auto made = ice::make_client_communicator(*properties, config::value_of(*properties, "Ice.Default.Locator"));
-  if (!made) return fail(made.error());
-  communicator_ = *std::move(made);
+  auto communicator = ice::make_client_communicator(*properties, config::value_of(*properties, "Ice.Default.Locator"));
+  if (!communicator) return fail(communicator.error());
+  communicator_ = *std::move(communicator);
   if (!communicator_->getDefaultLocator()) {
     return fail(errc::invalid_argument, "no registry is specified; give --locator or the property Ice.Default.Locator");
   }
@@ -36,14 +36,14 @@ result<catalog::state> registry_access::copy_applications() {
 }
 
 descriptor::xml::options registry_access::reader_options() {
-  auto chosen = descriptor::xml::options_from(line_.targets_and_variables);
-  chosen.default_templates = [this]() -> result<IceGrid::ApplicationDescriptor> {
+  auto options = descriptor::xml::options_from(line_.targets_and_variables);
+  options.default_templates = [this]() -> result<IceGrid::ApplicationDescriptor> {
     if (!line_.default_templates.empty()) return read_default_templates(line_.default_templates);
     auto defaults = client() ? client()->default_templates() : fail(client().error());
     if (!defaults) defaults.error().message += " (--default-templates FILE reads them from a file)";
     return defaults;
   };
-  return chosen;
+  return options;
 }
 
 }  // namespace muster::apps::app

@@ -15,9 +15,9 @@ void report::add(boost::json::object result, std::string_view text) {
   }
 }
 
-void report::warn(std::string_view sentence) {
-  print_warning(program_, sentence);
-  warnings_.emplace_back(to_json_text(sentence));
+void report::warn(std::string_view message) {
+  print_warning(program_, message);
+  warnings_.emplace_back(to_json_text(message));
 }
 
 void report::add_error(const error& cause) {
@@ -27,9 +27,9 @@ void report::add_error(const error& cause) {
 
 int report::finish() {
   if (writes_json_) {
-    const boost::json::object whole{
+    const boost::json::object document{
         {"applications", std::move(applications_)}, {"warnings", warnings_}, {"errors", errors_}};
-    fmt::print("{}\n", boost::json::serialize(whole));
+    fmt::print("{}\n", boost::json::serialize(document));
   }
   return has_errors() ? 1 : 0;
 }

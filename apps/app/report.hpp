@@ -20,7 +20,7 @@ class report {
 
   /// Adds the result for one application, as JSON and as text.
   void add(boost::json::object result, std::string_view text);
-  void warn(std::string_view sentence);
+  void warn(std::string_view message);
   void add_error(const error& cause);
 
   [[nodiscard]] bool has_errors() const { return !errors_.empty(); }

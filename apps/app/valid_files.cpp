@@ -4,11 +4,11 @@
 
 namespace muster::apps::app {
 
-std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, const descriptor::xml::options& chosen,
+std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, const descriptor::xml::options& options,
                                          report& out) {
   std::vector<valid_file> files;
   for (const std::string& path : paths) {
-    auto loaded = read_application_file(path, chosen);
+    auto loaded = read_application_file(path, options);
     if (!loaded) {
       out.add_error(loaded.error());
       continue;

@@ -18,6 +18,6 @@ struct valid_file {
 
 /// Reads and validates each file separately. Reports all warnings and errors, and returns the files without errors.
 [[nodiscard]] std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths,
-                                                       const descriptor::xml::options& chosen, report& out);
+                                                       const descriptor::xml::options& options, report& out);
 
 }  // namespace muster::apps::app

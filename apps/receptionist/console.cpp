@@ -19,7 +19,7 @@ constexpr std::chrono::seconds find_timeout{5};
 constexpr std::chrono::seconds end_timeout{10};
 /// The longest wait for pending answers at exit.
 constexpr std::chrono::seconds answers_timeout{2};
-constexpr std::chrono::milliseconds lost_retry{100};
+constexpr std::chrono::milliseconds lost_retry_delay{100};
 /// Keeps a `keys` event small enough for the output buffer.
 constexpr std::size_t keys_shown_max = 1000;
 
@@ -38,7 +38,7 @@ json::object key_and_ref(const any_key& key, const any_ref& ref) {
   return out;
 }
 
-json::string_view literal(std::string_view text) { return {text.data(), text.size()}; }
+json::string_view json_view(std::string_view text) { return {text.data(), text.size()}; }
 
 }  // namespace
 
@@ -60,42 +60,42 @@ void console::receive(context&, console_message message) {
 
 void console::show(const console_event& entry) {
   if (has_ended_) return;
-  if (lost_ > 0) show_lost_count();
+  if (lost_count_ > 0) show_lost_count();
   // If events were lost, their count must be shown before the next event.
-  if (lost_ == 0 && options_->out->write(entry, self_->now())) return;
-  if (lost_++ == 0) self_->after(lost_retry, lost_events_timer{});
+  if (lost_count_ == 0 && options_->out->write(entry, self_->now())) return;
+  if (lost_count_++ == 0) self_->after(lost_retry_delay, lost_events_timer{});
 }
 
 void console::show_lost_count() {
   if (!options_->out->is_drained()) return;
   json::object fields;
-  fields["count"] = lost_;
-  if (options_->out->write({"lost", std::move(fields)}, self_->now())) lost_ = 0;
+  fields["count"] = lost_count_;
+  if (options_->out->write({"lost", std::move(fields)}, self_->now())) lost_count_ = 0;
 }
 
 void console::handle(const lost_events_timer&) {
-  if (lost_ > 0) show_lost_count();
-  if (lost_ > 0) self_->after(lost_retry, lost_events_timer{});
+  if (lost_count_ > 0) show_lost_count();
+  if (lost_count_ > 0) self_->after(lost_retry_delay, lost_events_timer{});
 }
 
-void console::show_error(std::size_t line, std::string_view sentence) {
+void console::show_error(std::size_t line, std::string_view message) {
   json::object fields;
   if (line > 0) fields["line"] = line;
-  fields["sentence"] = to_json_text(sentence);
+  fields["sentence"] = to_json_text(message);
   show({"error", std::move(fields)});
 }
 
-void console::show_listing(const any_listing& found, const json::object& head) {
+void console::show_listing(const any_listing& listing, const json::object& head) {
   json::array refs;
   json::array all_refs;
-  for (const auto& listed : found.entries()) {
-    json::object entry = to_json(listed.ref.address());
-    entry["type"] = to_json_text(listed.type);
-    if (listed.is_reachable) refs.push_back(entry);
+  for (const auto& registration : listing.entries()) {
+    json::object entry = to_json(registration.ref.address());
+    entry["type"] = to_json_text(registration.type);
+    if (registration.is_reachable) refs.push_back(entry);
     all_refs.push_back(std::move(entry));
   }
   json::object fields;
-  fields["key"] = to_json_text(found.key.id());
+  fields["key"] = to_json_text(listing.key.id());
   for (const auto& [key, value] : head) fields[key] = value;
   fields["refs"] = std::move(refs);
   fields["all_refs"] = std::move(all_refs);
@@ -106,7 +106,7 @@ void console::show_rejection(const any_subscribe_rejected& answer, const any_ref
   json::object fields;
   fields["key"] = to_json_text(answer.key.id());
   if (subscriber != nullptr) fields["subscriber"] = to_json(subscriber->address());
-  fields["reason"] = literal(to_string(answer.reason));
+  fields["reason"] = json_view(to_string(answer.reason));
   fields["limit"] = answer.limit;
   show({"rejected", std::move(fields)});
 }
@@ -154,14 +154,14 @@ void console::handle(const stats_snapshot& stats) {
   cluster["dropped"] = stats.cluster.oversized + stats.cluster.malformed + stats.cluster.other_cluster +
                        stats.cluster.impersonated + stats.cluster.from_non_members;
   cluster["come_backs"] = stats.cluster.rejoins;
-  const auto counted = options_->services.counters();
+  const auto counters = options_->services.counters();
   json::object counts;
-  counts["registered"] = counted.registered;
-  counts["deregistered"] = counted.deregistered;
-  counts["refused"] = counted.refused;
-  counts["subscriptions_rejected"] = counted.subscriptions_rejected;
-  counts["listings_told"] = counted.listings_told;
-  counts["mismatched_types"] = counted.mismatched_types;
+  counts["registered"] = counters.registered;
+  counts["deregistered"] = counters.deregistered;
+  counts["refused"] = counters.refused;
+  counts["subscriptions_rejected"] = counters.subscriptions_rejected;
+  counts["listings_told"] = counters.listings_told;
+  counts["mismatched_types"] = counters.mismatched_types;
   json::object fields;
   fields["cluster"] = std::move(cluster);
   fields["receptionist"] = std::move(counts);
@@ -170,21 +170,21 @@ void console::handle(const stats_snapshot& stats) {
   show({"stats", std::move(fields)});
 }
 
-void console::handle(keys_snapshot taken) {
-  const std::size_t count = std::min(taken.keys.size(), keys_shown_max);
-  const auto end = taken.keys.begin() + static_cast<std::ptrdiff_t>(count);
-  std::ranges::partial_sort(taken.keys, end, {}, &keys_snapshot::key::id);
+void console::handle(keys_snapshot snapshot) {
+  const std::size_t count = std::min(snapshot.keys.size(), keys_shown_max);
+  const auto end = snapshot.keys.begin() + static_cast<std::ptrdiff_t>(count);
+  std::ranges::partial_sort(snapshot.keys, end, {}, &keys_snapshot::key::id);
   json::array keys;
   for (std::size_t i = 0; i < count; ++i) {
     json::object entry;
-    entry["key"] = to_json_text(taken.keys[i].id.view());
-    entry["registrations"] = taken.keys[i].registrations;
+    entry["key"] = to_json_text(snapshot.keys[i].id.view());
+    entry["registrations"] = snapshot.keys[i].registrations;
     keys.push_back(std::move(entry));
   }
   json::object fields;
-  fields["count"] = taken.keys.size();
+  fields["count"] = snapshot.keys.size();
   fields["keys"] = std::move(keys);
-  fields["line"] = taken.line;
+  fields["line"] = snapshot.line;
   show({"keys", std::move(fields)});
 }
 
@@ -205,7 +205,7 @@ void console::handle(const echo_answer& answer) {
   show({"echoed", std::move(fields)});
 }
 
-void console::handle(const any_listing& found) { show_listing(found, {{"answers", "subscribe"}}); }
+void console::handle(const any_listing& listing) { show_listing(listing, {{"answers", "subscribe"}}); }
 
 void console::handle(const listing_received& report) {
   show_listing(report.message, {{"answers", "subscribe"}, {"subscriber", to_json(report.receiver.address())}});
@@ -225,13 +225,13 @@ void console::handle(const receptionist::registered& answer) {
 
 void console::handle(const receptionist::register_refused& answer) {
   json::object fields = key_and_ref(answer.key, answer.ref);
-  fields["reason"] = literal(to_string(answer.reason));
+  fields["reason"] = json_view(to_string(answer.reason));
   fields["sentence"] = to_json_text(answer.sentence);
   show({"refused", std::move(fields)});
   echo_state* const echo = echo_of(answer.ref);
   if (echo == nullptr || --echo->pending_registrations > 0 || echo->has_been_registered) return;
   // The actor was created only for this registration, so stop it.
-  if (echo->now == echo_state::life::running) stop(*echo);
+  if (echo->status == echo_state::run_status::running) stop(*echo);
 }
 
 void console::handle(const receptionist::deregistered& answer) {
@@ -243,41 +243,42 @@ void console::handle(const terminated& notice) {
   fields["ref"] = to_json(notice.ref.address());
   show({"terminated", std::move(fields)});
   if (echo_state* const echo = echo_of(notice.ref)) {
-    echo->now = echo_state::life::stopped;
-    for (const auto& [line, command] : std::exchange(echo->waiting, {})) run(line, command);
+    echo->status = echo_state::run_status::stopped;
+    for (const auto& [line, command] : std::exchange(echo->deferred_commands, {})) run(line, command);
   }
 }
 
 void console::handle(const cluster::member_news& news) {
-  const auto& now = *news.now;
-  if (now.self != self_node_ && now.phase != cluster::phase::ended) {
-    self_node_ = now.self;
-    show({"renamed", to_json(now.self)});
+  const auto& snapshot = *news.now;
+  if (snapshot.self != self_node_ && snapshot.phase != cluster::phase::ended) {
+    self_node_ = snapshot.self;
+    show({"renamed", to_json(snapshot.self)});
   }
   if (!std::exchange(has_members_, true)) {
-    for (const auto& member : now.members) {
-      if (member.node != now.self) show_member(member.is_reachable ? "up" : "unreachable", member.node, member.address);
+    for (const auto& member : snapshot.members) {
+      if (member.node != snapshot.self)
+        show_member(member.is_reachable ? "up" : "unreachable", member.node, member.address);
     }
   }
   for (const auto& change : news.events) show_member(to_string(change.kind), change.node, change.address);
-  if (std::exchange(phase_, now.phase) == now.phase) return;
-  if (now.phase == cluster::phase::joined) {
-    json::object fields = to_json(now.self);
-    fields["members"] = now.members.size();
+  if (std::exchange(phase_, snapshot.phase) == snapshot.phase) return;
+  if (snapshot.phase == cluster::phase::joined) {
+    json::object fields = to_json(snapshot.self);
+    fields["members"] = snapshot.members.size();
     show({"joined", std::move(fields)});
   }
-  if (now.phase == cluster::phase::ended) {
-    show_left(now.why_ended);
+  if (snapshot.phase == cluster::phase::ended) {
+    show_left(snapshot.why_ended);
     // A node that was forced to leave its cluster exits with a failure, so that its supervisor notices.
-    if (!is_leaving_) begin_end({true, fmt::format("this node had to leave its cluster: {}", now.why_ended)});
+    if (!is_leaving_) begin_end({true, fmt::format("this node had to leave its cluster: {}", snapshot.why_ended)});
   }
 }
 
-void console::handle(const dead_letter& letter) {
+void console::handle(const dead_letter& undelivered) {
   json::object fields;
-  fields["to"] = to_json(letter.to.address());
-  fields["type"] = to_json_text(letter.type);
-  fields["reason"] = literal(to_string(letter.reason));
+  fields["to"] = to_json(undelivered.to.address());
+  fields["type"] = to_json_text(undelivered.type);
+  fields["reason"] = json_view(to_string(undelivered.reason));
   show({"dead_letter", std::move(fields)});
 }
 
@@ -294,7 +295,7 @@ console::echo_state* console::echo_of(const any_ref& ref) {
 
 console::echo_state* console::find_running(std::size_t line, std::string_view command, const std::string& name) {
   const auto found = echoes_.find(name);
-  if (found != echoes_.end() && found->second.now == echo_state::life::running) return &found->second;
+  if (found != echoes_.end() && found->second.status == echo_state::run_status::running) return &found->second;
   show_error(line, fmt::format("{}: no actor '{}' runs here; create it with register", command, name));
   return nullptr;
 }
@@ -302,38 +303,38 @@ console::echo_state* console::find_running(std::size_t line, std::string_view co
 actor_ref<any_listing> console::find_subscriber(std::size_t line, std::string_view command,
                                                 const std::optional<std::string>& name) {
   if (!name) return self_->self();
-  const echo_state* const found = find_running(line, command, *name);
-  return found != nullptr ? actor_ref<any_listing>{found->ref} : actor_ref<any_listing>{};
+  const echo_state* const echo = find_running(line, command, *name);
+  return echo != nullptr ? actor_ref<any_listing>{echo->ref} : actor_ref<any_listing>{};
 }
 
 void console::stop(echo_state& echo) {
-  echo.now = echo_state::life::stopping;
+  echo.status = echo_state::run_status::stopping;
   self_->stop(echo.ref);
 }
 
-bool console::spawn(const std::string& name, echo_state& into, std::size_t line) {
-  auto made =
+bool console::spawn(const std::string& name, echo_state& echo, std::size_t line) {
+  auto spawned =
       options_->system.try_spawn<echo_actor>(spawn_options{.name = name}, actor_ref<echo_report>{self_->self()});
-  if (!made) {
-    show_error(line, made.error().message);
+  if (!spawned) {
+    show_error(line, spawned.error().message);
     return false;
   }
-  into.ref = *made;
-  into.now = echo_state::life::running;
-  self_->watch(into.ref);
+  echo.ref = *spawned;
+  echo.status = echo_state::run_status::running;
+  self_->watch(echo.ref);
   return true;
 }
 
 void console::run(std::size_t line, const register_actor& command) {
   auto found = echoes_.find(command.name);
-  if (found != echoes_.end() && found->second.now == echo_state::life::stopping) {
-    found->second.waiting.emplace_back(line, command);
+  if (found != echoes_.end() && found->second.status == echo_state::run_status::stopping) {
+    found->second.deferred_commands.emplace_back(line, command);
     return;
   }
-  if (found == echoes_.end() || found->second.now == echo_state::life::stopped) {
-    echo_state made;
-    if (!spawn(command.name, made, line)) return;
-    found = echoes_.insert_or_assign(command.name, std::move(made)).first;
+  if (found == echoes_.end() || found->second.status == echo_state::run_status::stopped) {
+    echo_state echo;
+    if (!spawn(command.name, echo, line)) return;
+    found = echoes_.insert_or_assign(command.name, std::move(echo)).first;
   }
   ++found->second.pending_registrations;
   receptionist::register_ request{echo_key{command.key}, found->second.ref, self_->self()};
@@ -350,67 +351,67 @@ void console::run(std::size_t line, const deregister_actor& command) {
 }
 
 void console::run(std::size_t line, const stop_actor& command) {
-  if (echo_state* const found = find_running(line, "stop", command.name)) stop(*found);
+  if (echo_state* const echo = find_running(line, "stop", command.name)) stop(*echo);
 }
 
-void console::find(std::size_t line, const std::string& key, found_listing then) {
+void console::find(std::size_t line, const std::string& key, listing_callback on_listing) {
   self_->ask<any_listing>(
       options_->services.ref(),
       [&](auto reply_to) {
         return receptionist::find{any_key{key}, reply_to};
       },
       find_timeout,
-      [this, line, then = std::move(then)](const result<any_listing>& got) {
-        if (got) {
-          then(*got);
+      [this, line, on_listing = std::move(on_listing)](const result<any_listing>& reply) {
+        if (reply) {
+          on_listing(*reply);
         } else {
-          show_error(line, got.error().message);
+          show_error(line, reply.error().message);
         }
       });
 }
 
 void console::run(std::size_t line, const find_key& command) {
-  find(line, command.key, [this, line](const any_listing& found) {
-    show_listing(found, {{"answers", "find"}, {"line", line}});
+  find(line, command.key, [this, line](const any_listing& listing) {
+    show_listing(listing, {{"answers", "find"}, {"line", line}});
   });
 }
 
 void console::run(std::size_t line, const subscribe_key& command) {
-  const auto listener = find_subscriber(line, "subscribe", command.name);
-  if (listener) options_->services.tell(receptionist::subscribe{any_key{command.key}, listener});
+  const auto subscriber = find_subscriber(line, "subscribe", command.name);
+  if (subscriber) options_->services.tell(receptionist::subscribe{any_key{command.key}, subscriber});
 }
 
 void console::run(std::size_t line, const unsubscribe_key& command) {
-  const auto listener = find_subscriber(line, "unsubscribe", command.name);
-  if (!listener) return;
-  options_->services.tell(receptionist::unsubscribe{any_key{command.key}, listener});
+  const auto subscriber = find_subscriber(line, "unsubscribe", command.name);
+  if (!subscriber) return;
+  options_->services.tell(receptionist::unsubscribe{any_key{command.key}, subscriber});
   json::object fields;
   fields["key"] = to_json_text(command.key);
-  if (command.name) fields["subscriber"] = to_json(listener.address());
+  if (command.name) fields["subscriber"] = to_json(subscriber.address());
   fields["line"] = line;
   show({"unsubscribed", std::move(fields)});
 }
 
 void console::run(std::size_t line, const send_text& command) {
-  find(line, command.key, [this, line, command](const any_listing& found) {
+  find(line, command.key, [this, line, command](const any_listing& listing) {
     // Send only to echo actors, because actors of other message types cannot decode the message.
-    const auto receivers = found.as<echo_message>();
+    const auto receivers = listing.as<echo_message>();
     for (const auto& ref : receivers.refs) ref.tell(echo_message{command.text, self_node_.name, self_->self()});
     json::object fields;
     fields["key"] = to_json_text(command.key);
     fields["count"] = receivers.refs.size();
-    if (const auto others = found.size() - receivers.all_refs.size(); others > 0) fields["left_out"] = others;
+    if (const auto skipped = listing.size() - receivers.all_refs.size(); skipped > 0) fields["left_out"] = skipped;
     fields["line"] = line;
     show({"sent", std::move(fields)});
   });
 }
 
 void console::run(std::size_t line, const watch_key& command) {
-  find(line, command.key, [this, line, command](const any_listing& found) {
-    for (const auto& listed : found.entries()) self_->watch(listed.ref);
+  find(line, command.key, [this, line, command](const any_listing& listing) {
+    for (const auto& registration : listing.entries()) self_->watch(registration.ref);
     json::object fields;
     fields["key"] = to_json_text(command.key);
-    fields["count"] = found.size();
+    fields["count"] = listing.size();
     fields["line"] = line;
     show({"watching", std::move(fields)});
   });
@@ -427,15 +428,15 @@ void console::run(std::size_t line, const show_keys& command) {
 }
 
 void console::run(std::size_t line, const show_members&) {
-  const auto now = options_->node->members();
+  const auto snapshot = options_->node->members();
   json::array members;
-  for (const auto& member : now->members) {
+  for (const auto& member : snapshot->members) {
     members.push_back(member_fields(member.is_reachable ? "up" : "unreachable", member.node, member.address));
   }
   json::object fields;
   fields["line"] = line;
-  fields["self"] = to_json(now->self);
-  fields["phase"] = literal(to_string(now->phase));
+  fields["self"] = to_json(snapshot->self);
+  fields["phase"] = json_view(to_string(snapshot->phase));
   fields["members"] = std::move(members);
   show({"members", std::move(fields)});
 }
@@ -467,7 +468,7 @@ void console::run(std::size_t line, const show_commands&) {
 
 void console::begin_end(console_result outcome) {
   if (std::exchange(is_ending_, true)) return;
-  end_ = std::move(outcome);
+  result_ = std::move(outcome);
   if (has_left_) return finish();
   is_leaving_ = true;
   self_->after(end_timeout, node_left{});
@@ -483,9 +484,9 @@ void console::begin_end(console_result outcome) {
 
 void console::finish() {
   if (has_ended_) return;
-  if (lost_ > 0) show_lost_count();
+  if (lost_count_ > 0) show_lost_count();
   has_ended_ = true;
-  options_->on_end(end_);
+  options_->on_end(result_);
 }
 
 }  // namespace muster::apps

@@ -90,13 +90,13 @@ class console final : public actor<console_message> {
  private:
   struct echo_state {
     actor_ref<echo_actor::message_type> ref;
-    enum class life : std::uint8_t { running, stopping, stopped } now{life::running};
+    enum class run_status : std::uint8_t { running, stopping, stopped } status{run_status::running};
     /// The number of unanswered registrations. The console stops the actor if all of its registrations are refused.
     std::size_t pending_registrations{0};
     bool has_been_registered{false};
     /// The `register` commands for this name that arrived while the actor was stopping, with their line numbers. They
     /// run when it has stopped.
-    std::vector<std::pair<std::size_t, register_actor>> waiting;
+    std::vector<std::pair<std::size_t, register_actor>> deferred_commands;
   };
 
   // Incoming messages.
@@ -106,19 +106,19 @@ class console final : public actor<console_message> {
   void handle(const node_left&);
   void handle(const lost_events_timer&);
   void handle(const stats_snapshot& stats);
-  void handle(keys_snapshot taken);
+  void handle(keys_snapshot snapshot);
   void handle(const echo_received& report);
   void handle(const echo_answer& answer);
   void handle(const listing_received& report);
   void handle(const rejection_received& report);
-  void handle(const any_listing& found);
+  void handle(const any_listing& listing);
   void handle(const any_subscribe_rejected& answer);
   void handle(const receptionist::registered& answer);
   void handle(const receptionist::register_refused& answer);
   void handle(const receptionist::deregistered& answer);
   void handle(const terminated& notice);
   void handle(const cluster::member_news& news);
-  void handle(const dead_letter& letter);
+  void handle(const dead_letter& undelivered);
 
   // Commands. `line` is the command's line number.
   void run(std::size_t line, const register_actor& command);
@@ -137,8 +137,8 @@ class console final : public actor<console_message> {
   void run(std::size_t line, const show_commands&);
 
   /// The callback of `find`. The listing that it gets shows the effects of all earlier commands.
-  using found_listing = std::function<void(const any_listing&)>;
-  void find(std::size_t line, const std::string& key, found_listing then);
+  using listing_callback = std::function<void(const any_listing&)>;
+  void find(std::size_t line, const std::string& key, listing_callback on_listing);
   /// Returns the running actor of that name, or shows an error and returns null.
   echo_state* find_running(std::size_t line, std::string_view command, const std::string& name);
   /// Like `find_running`, but returns the console itself if no name is given.
@@ -148,14 +148,14 @@ class console final : public actor<console_message> {
   [[nodiscard]] echo_state* echo_of(const any_ref& ref);
 
   void show(const console_event& entry);
-  void show_error(std::size_t line, std::string_view sentence);
+  void show_error(std::size_t line, std::string_view message);
   /// Prints a listing. The output has the key, then the fields of `head`, then the actor refs.
-  void show_listing(const any_listing& found, const boost::json::object& head);
+  void show_listing(const any_listing& listing, const boost::json::object& head);
   void show_rejection(const any_subscribe_rejected& answer, const any_ref* subscriber);
   void show_member(std::string_view status, const actor_node& node, std::string_view address);
   void show_left(std::string_view reason);
   void show_lost_count();
-  [[nodiscard]] bool spawn(const std::string& name, echo_state& into, std::size_t line);
+  [[nodiscard]] bool spawn(const std::string& name, echo_state& echo, std::size_t line);
   void stop(echo_state& echo);
   void begin_end(console_result outcome);
   void finish();
@@ -170,8 +170,8 @@ class console final : public actor<console_message> {
   bool has_left_{false};  ///< the `left` event was shown
   bool is_ending_{false};
   bool has_ended_{false};
-  console_result end_;
-  std::uint64_t lost_{0};  ///< events dropped because the output was full
+  console_result result_;
+  std::uint64_t lost_count_{0};  ///< events dropped because the output was full
 };
 
 }  // namespace muster::apps

@@ -30,17 +30,17 @@ using ::testing::HasSubstr;
 namespace json = boost::json;
 
 /// Records events, unless the test makes it refuse them.
-class kept_sink final : public event_sink {
+class recording_sink final : public event_sink {
  public:
-  bool write(const console_event& written, instant now) override {
+  bool write(const console_event& entry, instant now) override {
     if (!has_room) return false;
-    events.push_back(json::parse(to_json_line(written, now)).as_object());
+    events.push_back(json::parse(to_json_line(entry, now)).as_object());
     return true;
   }
-  [[nodiscard]] bool is_drained() const override { return drained; }
+  [[nodiscard]] bool is_drained() const override { return is_empty; }
 
   bool has_room{true};
-  bool drained{true};
+  bool is_empty{true};
   std::vector<json::object> events;
 };
 
@@ -53,7 +53,7 @@ struct events_page {
   std::map<std::string, std::set<std::string>> fields;  ///< by event name; includes nested fields and enum values
   std::set<std::string> ref_fields;
 
-  static std::set<std::string> code_in(std::string_view text) {
+  static std::set<std::string> backticked_words(std::string_view text) {
     std::set<std::string> out;
     for (std::size_t begin; (begin = text.find('`')) != std::string_view::npos;) {
       text.remove_prefix(begin + 1);
@@ -70,13 +70,14 @@ struct events_page {
       bool is_in_events_section = false;
       for (std::string line; std::getline(file, line);) {
         if (line.starts_with("## ")) is_in_events_section = line == "## Events";
-        if (line.starts_with("A **ref** is ")) out.ref_fields = code_in(line);
+        if (line.starts_with("A **ref** is ")) out.ref_fields = backticked_words(line);
         if (!is_in_events_section || !line.starts_with("| `")) continue;
         const std::size_t names_end = line.find('|', 1);
         const std::size_t fields_end = line.find('|', names_end + 1);
-        for (const auto& name : code_in(std::string_view{line}.substr(0, names_end))) {
+        for (const auto& name : backticked_words(std::string_view{line}.substr(0, names_end))) {
           const bool is_new =
-              out.fields.emplace(name, code_in(std::string_view{line}.substr(names_end, fields_end - names_end)))
+              out.fields
+                  .emplace(name, backticked_words(std::string_view{line}.substr(names_end, fields_end - names_end)))
                   .second;
           EXPECT_TRUE(is_new) << name << " has two rows";
         }
@@ -89,21 +90,21 @@ struct events_page {
 
 /// Collects field names, including nested ones. The fields of a ref are checked separately, because the page describes
 /// them only once.
-void collect_fields(const json::value& json_value, std::set<std::string>& into) {
+void collect_fields(const json::value& json_value, std::set<std::string>& out) {
   if (const auto* array = json_value.if_array()) {
-    for (const auto& element : *array) collect_fields(element, into);
+    for (const auto& element : *array) collect_fields(element, out);
   }
   const auto* object = json_value.if_object();
   if (object == nullptr) return;
   std::set<std::string> names;
   for (const auto& field : *object) names.emplace(field.key_c_str());
   if (names.contains("path")) {
-    if (names.erase("type") == 1) into.insert("type");
+    if (names.erase("type") == 1) out.insert("type");
     EXPECT_EQ(names, events_page::get().ref_fields);
     return;
   }
-  into.merge(names);
-  for (const auto& field : *object) collect_fields(field.value(), into);
+  out.merge(names);
+  for (const auto& field : *object) collect_fields(field.value(), out);
 }
 std::set<std::string> fields_of(json::object event) {
   EXPECT_TRUE(event.erase("event") == 1 && event.erase("t_us") == 1) << "every event has the fields event and t_us";
@@ -132,19 +133,19 @@ class at_a_console : public ::testing::Test {
   at_a_console() { open(); }
 
   void open(const receptionist::options& settings = {}) {
-    c_.start("A");
-    services_.emplace(receptionist::start(c_.system("A"), c_.at("A").handle, settings));
+    cluster_.start("A");
+    services_.emplace(receptionist::start(cluster_.system("A"), cluster_.at("A").handle, settings));
     const std::shared_ptr<const console_options> options{
-        new console_options{.system = c_.system("A"),
+        new console_options{.system = cluster_.system("A"),
                             .services = *services_,
-                            .node = c_.at("A").handle,
+                            .node = cluster_.at("A").handle,
                             .out = out_,
-                            .on_end = [this](console_result end) { end_ = std::move(end); }}};
-    console_ = c_.system("A").spawn_system<console>("console", options);
-    c_.run(seconds{1});
+                            .on_end = [this](console_result outcome) { result_ = std::move(outcome); }}};
+    console_ = cluster_.system("A").spawn_system<console>("console", options);
+    cluster_.run(seconds{1});
   }
   void reopen(const receptionist::options& settings) {
-    c_.kill("A");
+    cluster_.kill("A");
     out_->events.clear();
     open(settings);
   }
@@ -161,26 +162,26 @@ class at_a_console : public ::testing::Test {
 
   void type(const std::string& line) { type_at_once({line}); }
   void type_at_once(const std::vector<std::string>& lines) {
-    for (const auto& line : lines) console_.tell(console_message{console_line{++lines_, line, false, nullptr}});
-    c_.run(milliseconds{20});
+    for (const auto& line : lines) console_.tell(console_message{console_line{++line_count_, line, false, nullptr}});
+    cluster_.run(milliseconds{20});
   }
   /// Starts and registers an actor with a different message type, as a user's program would.
   actor_ref<order> start_shop() {
-    auto made = c_.system("A").spawn<order>("shop", [this](const order&) { ++orders_; });
-    services_->tell(receptionist::register_{order_key, made}.while_alive());
-    c_.run(milliseconds{20});
-    return made;
+    auto shop = cluster_.system("A").spawn<order>("shop", [this](const order&) { ++order_count_; });
+    services_->tell(receptionist::register_{order_key, shop}.while_alive());
+    cluster_.run(milliseconds{20});
+    return shop;
   }
-  [[nodiscard]] std::vector<json::object> all(std::string_view event) const {
+  [[nodiscard]] std::vector<json::object> events_named(std::string_view event) const {
     std::vector<json::object> out;
     std::ranges::copy_if(out_->events, std::back_inserter(out),
                          [&](const json::object& candidate) { return text_of(candidate, "event") == event; });
     return out;
   }
-  [[nodiscard]] json::object last(std::string_view event) const {
-    const auto found = all(event);
-    EXPECT_FALSE(found.empty()) << event << " was not shown";
-    return found.empty() ? json::object{} : found.back();
+  [[nodiscard]] json::object last_event(std::string_view event) const {
+    const auto events = events_named(event);
+    EXPECT_FALSE(events.empty()) << event << " was not shown";
+    return events.empty() ? json::object{} : events.back();
   }
   [[nodiscard]] std::vector<std::string> refs_of(const json::object& event, std::string_view field = "refs") const {
     std::vector<std::string> out;
@@ -191,13 +192,13 @@ class at_a_console : public ::testing::Test {
   }
 
   // These two members are declared before the cluster, because actors write to them until the cluster is destroyed.
-  std::optional<console_result> end_;
-  std::size_t orders_{0};
-  test_cluster c_;
-  const std::shared_ptr<kept_sink> out_{std::make_shared<kept_sink>()};
+  std::optional<console_result> result_;
+  std::size_t order_count_{0};
+  test_cluster cluster_;
+  const std::shared_ptr<recording_sink> out_{std::make_shared<recording_sink>()};
   actor_ref<console_message> console_;
   std::optional<receptionist::handle> services_;
-  std::size_t lines_{0};
+  std::size_t line_count_{0};
 };
 
 /// Returns each ref of the event as `path:type`.
@@ -213,45 +214,45 @@ TEST_F(at_a_console, the_events_started_and_joined_are_shown) {
   ASSERT_GE(out_->events.size(), 2U);
   EXPECT_EQ(text_of(out_->events[0], "event"), "started");
   EXPECT_EQ(text_of(out_->events[0], "address"), "at-A");
-  EXPECT_EQ(text_of(last("joined"), "node"), "A");
+  EXPECT_EQ(text_of(last_event("joined"), "node"), "A");
 }
 
 TEST_F(at_a_console, an_actor_is_registered_found_and_deregistered) {
   type("register printer laser");
-  EXPECT_EQ(text_of(last("registered"), "key"), "printer");
+  EXPECT_EQ(text_of(last_event("registered"), "key"), "printer");
   type("find printer");
-  const auto found = last("listing");
-  EXPECT_EQ(text_of(found, "answers"), "find");
-  EXPECT_EQ(found.at("line").as_int64(), 2);
-  EXPECT_THAT(refs_of(found), ElementsAre("A/user/laser"));
+  const auto listing = last_event("listing");
+  EXPECT_EQ(text_of(listing, "answers"), "find");
+  EXPECT_EQ(listing.at("line").as_int64(), 2);
+  EXPECT_THAT(refs_of(listing), ElementsAre("A/user/laser"));
   type("deregister printer laser");
-  EXPECT_EQ(text_of(last("deregistered").at("ref").as_object(), "path"), "/user/laser");
+  EXPECT_EQ(text_of(last_event("deregistered").at("ref").as_object(), "path"), "/user/laser");
   type("find printer");
-  EXPECT_THAT(refs_of(last("listing")), ElementsAre());
+  EXPECT_THAT(refs_of(last_event("listing")), ElementsAre());
 }
 
 TEST_F(at_a_console, a_subscription_shows_each_change_until_it_ends) {
   type("subscribe k");
-  EXPECT_EQ(text_of(last("listing"), "answers"), "subscribe");
+  EXPECT_EQ(text_of(last_event("listing"), "answers"), "subscribe");
   type("register k one");
   type("register k two");
-  EXPECT_THAT(refs_of(last("listing")), ElementsAre("A/user/one", "A/user/two"));
-  EXPECT_EQ(all("listing").size(), 3U);
+  EXPECT_THAT(refs_of(last_event("listing")), ElementsAre("A/user/one", "A/user/two"));
+  EXPECT_EQ(events_named("listing").size(), 3U);
   type("unsubscribe k");
-  (void)last("unsubscribed");
+  (void)last_event("unsubscribed");
   type("register k three");
-  EXPECT_EQ(all("listing").size(), 3U);
+  EXPECT_EQ(events_named("listing").size(), 3U);
 }
 
 TEST_F(at_a_console, a_sent_text_is_received_and_echoed) {
   type("register k one");
   type("send k hello, you");
-  EXPECT_EQ(last("sent").at("count").as_int64(), 1);
-  EXPECT_EQ(text_of(last("received"), "text"), "hello, you");
-  EXPECT_EQ(text_of(last("received"), "from"), "A");
-  EXPECT_EQ(text_of(last("echoed"), "text"), "hello, you");
+  EXPECT_EQ(last_event("sent").at("count").as_int64(), 1);
+  EXPECT_EQ(text_of(last_event("received"), "text"), "hello, you");
+  EXPECT_EQ(text_of(last_event("received"), "from"), "A");
+  EXPECT_EQ(text_of(last_event("echoed"), "text"), "hello, you");
   type("send nobody x");
-  EXPECT_EQ(last("sent").at("count").as_int64(), 0);
+  EXPECT_EQ(last_event("sent").at("count").as_int64(), 0);
 }
 
 TEST_F(at_a_console, a_stopped_actor_is_deregistered_unless_keep_was_given) {
@@ -260,36 +261,36 @@ TEST_F(at_a_console, a_stopped_actor_is_deregistered_unless_keep_was_given) {
   type("register k stays --keep");
   type("stop goes");
   type("stop stays");
-  EXPECT_EQ(all("terminated").size(), 2U);
-  EXPECT_THAT(refs_of(last("listing")), ElementsAre("A/user/stays"));
+  EXPECT_EQ(events_named("terminated").size(), 2U);
+  EXPECT_THAT(refs_of(last_event("listing")), ElementsAre("A/user/stays"));
   type("send k x");
-  EXPECT_EQ(text_of(last("dead_letter"), "reason"), "stopped");
+  EXPECT_EQ(text_of(last_event("dead_letter"), "reason"), "stopped");
   type("deregister k stays");
-  EXPECT_THAT(refs_of(last("listing")), ElementsAre());
+  EXPECT_THAT(refs_of(last_event("listing")), ElementsAre());
 }
 
 TEST_F(at_a_console, registering_the_name_of_a_stopped_actor_spawns_a_new_actor) {
   type("register k one");
-  const auto before = text_of(last("registered").at("ref").as_object(), "incarnation");
+  const auto before = text_of(last_event("registered").at("ref").as_object(), "incarnation");
   type_at_once({"stop one", "register k one"});
-  const auto after = text_of(last("registered").at("ref").as_object(), "incarnation");
+  const auto after = text_of(last_event("registered").at("ref").as_object(), "incarnation");
   EXPECT_NE(before, after) << "a new actor is expected, although register came before the old one had stopped";
-  EXPECT_TRUE(all("error").empty());
+  EXPECT_TRUE(events_named("error").empty());
 }
 
 TEST_F(at_a_console, a_watched_actor_that_stops_is_reported) {
   type("register k one --keep");
   type("watch k");
-  EXPECT_EQ(last("watching").at("count").as_int64(), 1);
+  EXPECT_EQ(last_event("watching").at("count").as_int64(), 1);
   type("stop one");
-  EXPECT_EQ(all("terminated").size(), 1U) << "the end is reported once, although the actor is watched twice";
+  EXPECT_EQ(events_named("terminated").size(), 1U) << "the end is reported once, although the actor is watched twice";
 }
 
 TEST_F(at_a_console, a_subscription_above_the_limit_is_rejected) {
   reopen(receptionist::options{}.max_subscribers_total(1));
   type("subscribe one");
   type("subscribe two");
-  const auto rejected = last("rejected");
+  const auto rejected = last_event("rejected");
   EXPECT_EQ(text_of(rejected, "key"), "two");
   EXPECT_EQ(text_of(rejected, "reason"), "max_subscribers_total");
   EXPECT_EQ(rejected.at("limit").as_int64(), 1);
@@ -299,57 +300,58 @@ TEST_F(at_a_console, an_actor_named_in_subscribe_stays_subscribed_until_it_stops
   reopen(receptionist::options{}.max_subscribers_per_key(1));
   type("register k one");
   type("subscribe k one");
-  EXPECT_EQ(text_of(last("listing").at("subscriber").as_object(), "path"), "/user/one");
-  EXPECT_THAT(refs_of(last("listing")), ElementsAre("A/user/one"));
+  EXPECT_EQ(text_of(last_event("listing").at("subscriber").as_object(), "path"), "/user/one");
+  EXPECT_THAT(refs_of(last_event("listing")), ElementsAre("A/user/one"));
   type("subscribe k");
-  EXPECT_EQ(text_of(last("rejected"), "reason"), "max_subscribers_per_key");
-  EXPECT_FALSE(last("rejected").contains("subscriber")) << "the subscriber is the console itself";
+  EXPECT_EQ(text_of(last_event("rejected"), "reason"), "max_subscribers_per_key");
+  EXPECT_FALSE(last_event("rejected").contains("subscriber")) << "the subscriber is the console itself";
   type("stop one");
-  const auto listings = all("listing").size();
+  const auto listings = events_named("listing").size();
   type("subscribe k");
-  EXPECT_EQ(all("listing").size(), listings + 1) << "the stopped actor no longer counts against the limit";
-  EXPECT_FALSE(last("listing").contains("subscriber"));
+  EXPECT_EQ(events_named("listing").size(), listings + 1) << "the stopped actor no longer counts against the limit";
+  EXPECT_FALSE(last_event("listing").contains("subscriber"));
   type("register k two");
   type("subscribe k two");
-  EXPECT_EQ(text_of(last("rejected").at("subscriber").as_object(), "path"), "/user/two");
+  EXPECT_EQ(text_of(last_event("rejected").at("subscriber").as_object(), "path"), "/user/two");
 }
 
 TEST_F(at_a_console, unsubscribe_with_a_name_ends_the_subscription_of_that_actor) {
   type("register k one");
   type("subscribe k one");
   type("register k two");
-  EXPECT_EQ(all("listing").size(), 2U);
+  EXPECT_EQ(events_named("listing").size(), 2U);
   type("unsubscribe k one");
-  EXPECT_EQ(text_of(last("unsubscribed").at("subscriber").as_object(), "path"), "/user/one");
+  EXPECT_EQ(text_of(last_event("unsubscribed").at("subscriber").as_object(), "path"), "/user/one");
   type("register k three");
-  EXPECT_EQ(all("listing").size(), 2U);
+  EXPECT_EQ(events_named("listing").size(), 2U);
   type("subscribe k nobody");
-  EXPECT_EQ(text_of(last("error"), "sentence"), "subscribe: no actor 'nobody' runs here; create it with register");
+  EXPECT_EQ(text_of(last_event("error"), "sentence"),
+            "subscribe: no actor 'nobody' runs here; create it with register");
 }
 
 TEST_F(at_a_console, listings_show_the_message_type_of_each_actor) {
   type("subscribe k");
   type("register k one");
   const auto shop = start_shop();
-  EXPECT_THAT(typed_refs_of(last("listing")), ElementsAre("/user/one:muster.echo", "/user/shop:shop.order"));
+  EXPECT_THAT(typed_refs_of(last_event("listing")), ElementsAre("/user/one:muster.echo", "/user/shop:shop.order"));
   type("find k");
-  EXPECT_EQ(text_of(last("listing"), "answers"), "find");
-  EXPECT_THAT(typed_refs_of(last("listing")), ElementsAre("/user/one:muster.echo", "/user/shop:shop.order"));
-  c_.system("A").stop(shop);
-  c_.run(milliseconds{20});
-  EXPECT_THAT(typed_refs_of(last("listing")), ElementsAre("/user/one:muster.echo"));
+  EXPECT_EQ(text_of(last_event("listing"), "answers"), "find");
+  EXPECT_THAT(typed_refs_of(last_event("listing")), ElementsAre("/user/one:muster.echo", "/user/shop:shop.order"));
+  cluster_.system("A").stop(shop);
+  cluster_.run(milliseconds{20});
+  EXPECT_THAT(typed_refs_of(last_event("listing")), ElementsAre("/user/one:muster.echo"));
 }
 
 TEST_F(at_a_console, send_reaches_only_echo_actors_and_counts_the_others) {
   type("register k one");
   type("send k x");
-  EXPECT_FALSE(last("sent").contains("left_out"));
+  EXPECT_FALSE(last_event("sent").contains("left_out"));
   (void)start_shop();
   type("send k y");
-  EXPECT_EQ(last("sent").at("count").as_int64(), 1);
-  EXPECT_EQ(last("sent").at("left_out").as_int64(), 1);
-  EXPECT_EQ(all("received").size(), 2U);
-  EXPECT_EQ(orders_, 0U);
+  EXPECT_EQ(last_event("sent").at("count").as_int64(), 1);
+  EXPECT_EQ(last_event("sent").at("left_out").as_int64(), 1);
+  EXPECT_EQ(events_named("received").size(), 2U);
+  EXPECT_EQ(order_count_, 0U);
 }
 
 TEST_F(at_a_console, keys_are_sorted_and_filtered_by_prefix) {
@@ -357,15 +359,15 @@ TEST_F(at_a_console, keys_are_sorted_and_filtered_by_prefix) {
   type("register printer ink");
   type("register scanner flat");
   type("keys");
-  const auto shown = last("keys");
-  EXPECT_EQ(shown.at("count").as_int64(), 2);
-  ASSERT_EQ(shown.at("keys").as_array().size(), 2U);
-  EXPECT_EQ(text_of(shown.at("keys").as_array()[0].as_object(), "key"), "printer");
-  EXPECT_EQ(shown.at("keys").as_array()[0].as_object().at("registrations").as_int64(), 2);
+  const auto keys_event = last_event("keys");
+  EXPECT_EQ(keys_event.at("count").as_int64(), 2);
+  ASSERT_EQ(keys_event.at("keys").as_array().size(), 2U);
+  EXPECT_EQ(text_of(keys_event.at("keys").as_array()[0].as_object(), "key"), "printer");
+  EXPECT_EQ(keys_event.at("keys").as_array()[0].as_object().at("registrations").as_int64(), 2);
   type("keys sc");
-  EXPECT_EQ(last("keys").at("count").as_int64(), 1);
-  EXPECT_EQ(text_of(last("keys").at("keys").as_array()[0].as_object(), "key"), "scanner");
-  EXPECT_EQ(last("keys").at("line").as_int64(), 5);
+  EXPECT_EQ(last_event("keys").at("count").as_int64(), 1);
+  EXPECT_EQ(text_of(last_event("keys").at("keys").as_array()[0].as_object(), "key"), "scanner");
+  EXPECT_EQ(last_event("keys").at("line").as_int64(), 5);
 }
 
 TEST_F(at_a_console, keys_shows_a_thousand_keys_and_counts_all) {
@@ -373,141 +375,141 @@ TEST_F(at_a_console, keys_shows_a_thousand_keys_and_counts_all) {
   for (int i = 0; i < 1001; ++i) lines.push_back(fmt::format("register key-{:04} one", i));
   type_at_once(lines);
   type("keys key-");
-  EXPECT_EQ(last("keys").at("count").as_int64(), 1001);
-  ASSERT_EQ(last("keys").at("keys").as_array().size(), 1000U);
-  EXPECT_EQ(text_of(last("keys").at("keys").as_array().back().as_object(), "key"), "key-0999");
+  EXPECT_EQ(last_event("keys").at("count").as_int64(), 1001);
+  ASSERT_EQ(last_event("keys").at("keys").as_array().size(), 1000U);
+  EXPECT_EQ(text_of(last_event("keys").at("keys").as_array().back().as_object(), "key"), "key-0999");
 }
 
 TEST_F(at_a_console, actors_of_every_message_type_are_watched) {
   const auto shop = start_shop();
   type("watch k");
-  EXPECT_EQ(last("watching").at("count").as_int64(), 1);
-  c_.system("A").stop(shop);
-  c_.run(milliseconds{20});
-  EXPECT_EQ(text_of(last("terminated").at("ref").as_object(), "path"), "/user/shop");
+  EXPECT_EQ(last_event("watching").at("count").as_int64(), 1);
+  cluster_.system("A").stop(shop);
+  cluster_.run(milliseconds{20});
+  EXPECT_EQ(text_of(last_event("terminated").at("ref").as_object(), "path"), "/user/shop");
 }
 
 TEST_F(at_a_console, a_refused_registration_gives_a_reason_and_stops_its_new_actor) {
   type("register \"\" one");
-  EXPECT_EQ(text_of(last("refused"), "reason"), "invalid_key");
-  EXPECT_EQ(text_of(last("terminated").at("ref").as_object(), "path"), "/user/one");
+  EXPECT_EQ(text_of(last_event("refused"), "reason"), "invalid_key");
+  EXPECT_EQ(text_of(last_event("terminated").at("ref").as_object(), "path"), "/user/one");
   type("stop one");
-  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("no actor 'one' runs here"));
+  EXPECT_THAT(text_of(last_event("error"), "sentence"), HasSubstr("no actor 'one' runs here"));
   type("register " + std::string(2000, 'k') + " two");
-  EXPECT_EQ(text_of(last("refused"), "reason"), "over_bound");
-  EXPECT_EQ(text_of(last("terminated").at("ref").as_object(), "path"), "/user/two");
+  EXPECT_EQ(text_of(last_event("refused"), "reason"), "over_bound");
+  EXPECT_EQ(text_of(last_event("terminated").at("ref").as_object(), "path"), "/user/two");
   type("register k one");
-  EXPECT_EQ(text_of(last("registered").at("ref").as_object(), "path"), "/user/one");
+  EXPECT_EQ(text_of(last_event("registered").at("ref").as_object(), "path"), "/user/one");
 }
 
 TEST_F(at_a_console, a_refusal_does_not_stop_an_actor_with_another_registration) {
   type("register k one");
   type("register \"\" one");
-  EXPECT_EQ(all("refused").size(), 1U);
+  EXPECT_EQ(events_named("refused").size(), 1U);
   type_at_once({"register \"\" two", "register k two"});
-  EXPECT_EQ(all("refused").size(), 2U);
+  EXPECT_EQ(events_named("refused").size(), 2U);
   type_at_once({"register \"\" three", "register \"\" three"});
-  EXPECT_EQ(all("refused").size(), 4U);
+  EXPECT_EQ(events_named("refused").size(), 4U);
   type("find k");
-  EXPECT_THAT(refs_of(last("listing")), ElementsAre("A/user/one", "A/user/two"));
-  ASSERT_EQ(all("terminated").size(), 1U);
-  EXPECT_EQ(text_of(last("terminated").at("ref").as_object(), "path"), "/user/three");
+  EXPECT_THAT(refs_of(last_event("listing")), ElementsAre("A/user/one", "A/user/two"));
+  ASSERT_EQ(events_named("terminated").size(), 1U);
+  EXPECT_EQ(text_of(last_event("terminated").at("ref").as_object(), "path"), "/user/three");
 }
 
 TEST_F(at_a_console, mistakes_are_errors_that_name_the_line_and_change_nothing) {
   type("regster k one");
-  EXPECT_EQ(last("error").at("line").as_int64(), 1);
-  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("'regster' is not a command"));
+  EXPECT_EQ(last_event("error").at("line").as_int64(), 1);
+  EXPECT_THAT(text_of(last_event("error"), "sentence"), HasSubstr("'regster' is not a command"));
   type("stop one");
-  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("no actor 'one' runs here"));
+  EXPECT_THAT(text_of(last_event("error"), "sentence"), HasSubstr("no actor 'one' runs here"));
   type("deregister k one");
-  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("no actor 'one' was created here"));
+  EXPECT_THAT(text_of(last_event("error"), "sentence"), HasSubstr("no actor 'one' was created here"));
   type("register k \"not a name\"");
-  EXPECT_EQ(last("error").at("line").as_int64(), 4);
+  EXPECT_EQ(last_event("error").at("line").as_int64(), 4);
   console_.tell(console_message{console_line{9, "", true, nullptr}});
-  c_.run(milliseconds{20});
-  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("too long"));
-  EXPECT_EQ(all("error").size(), 5U);
-  EXPECT_TRUE(all("registered").empty());
+  cluster_.run(milliseconds{20});
+  EXPECT_THAT(text_of(last_event("error"), "sentence"), HasSubstr("too long"));
+  EXPECT_EQ(events_named("error").size(), 5U);
+  EXPECT_TRUE(events_named("registered").empty());
 }
 
 TEST_F(at_a_console, joining_and_leaving_members_are_shown) {
-  c_.start("B", {"A"});
-  c_.run(seconds{2});
-  EXPECT_EQ(text_of(last("member"), "status"), "up");
-  EXPECT_EQ(text_of(last("member"), "node"), "B");
+  cluster_.start("B", {"A"});
+  cluster_.run(seconds{2});
+  EXPECT_EQ(text_of(last_event("member"), "status"), "up");
+  EXPECT_EQ(text_of(last_event("member"), "node"), "B");
   type("members");
-  EXPECT_EQ(last("members").at("members").as_array().size(), 2U);
-  EXPECT_EQ(text_of(last("members"), "phase"), "joined");
-  c_.leave("B");
-  c_.run(seconds{3});
-  EXPECT_EQ(text_of(last("member"), "status"), "left");
+  EXPECT_EQ(last_event("members").at("members").as_array().size(), 2U);
+  EXPECT_EQ(text_of(last_event("members"), "phase"), "joined");
+  cluster_.leave("B");
+  cluster_.run(seconds{3});
+  EXPECT_EQ(text_of(last_event("member"), "status"), "left");
 }
 
 TEST_F(at_a_console, counters_are_shown) {
   type("register k one");
   type("stats");
-  EXPECT_EQ(last("stats").at("receptionist").as_object().at("registered").as_int64(), 1);
-  EXPECT_EQ(last("stats").at("cluster").as_object().at("members").as_int64(), 1);
+  EXPECT_EQ(last_event("stats").at("receptionist").as_object().at("registered").as_int64(), 1);
+  EXPECT_EQ(last_event("stats").at("cluster").as_object().at("members").as_int64(), 1);
 }
 
 TEST_F(at_a_console, a_node_that_has_left_still_answers_commands) {
   type("register k one");
   type("leave");
-  c_.run(seconds{3});
-  EXPECT_EQ(all("left").size(), 1U);
-  EXPECT_TRUE(last("left").at("asked").as_bool());
-  EXPECT_FALSE(end_);
+  cluster_.run(seconds{3});
+  EXPECT_EQ(events_named("left").size(), 1U);
+  EXPECT_TRUE(last_event("left").at("asked").as_bool());
+  EXPECT_FALSE(result_);
   type("find k");
-  EXPECT_THAT(refs_of(last("listing")), ElementsAre("A/user/one"));
+  EXPECT_THAT(refs_of(last_event("listing")), ElementsAre("A/user/one"));
   type("leave");
-  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("has already left"));
+  EXPECT_THAT(text_of(last_event("error"), "sentence"), HasSubstr("has already left"));
   type("quit");
-  ASSERT_TRUE(end_);
-  EXPECT_FALSE(end_->is_failure);
+  ASSERT_TRUE(result_);
+  EXPECT_FALSE(result_->is_failure);
 }
 
 TEST_F(at_a_console, the_node_leaves_the_cluster_and_exits_at_the_end_of_the_input) {
   console_.tell(console_message{end_console{}});
   type("register k late");
-  c_.run(seconds{3});
-  ASSERT_TRUE(end_);
-  EXPECT_FALSE(end_->is_failure);
-  EXPECT_EQ(all("left").size(), 1U);
-  EXPECT_TRUE(all("registered").empty()) << "commands after the end of the input are ignored";
+  cluster_.run(seconds{3});
+  ASSERT_TRUE(result_);
+  EXPECT_FALSE(result_->is_failure);
+  EXPECT_EQ(events_named("left").size(), 1U);
+  EXPECT_TRUE(events_named("registered").empty()) << "commands after the end of the input are ignored";
 }
 
 TEST_F(at_a_console, pending_requests_are_answered_before_the_exit) {
   type_at_once({"register k one", "find k", "quit"});
-  c_.run(seconds{3});
-  ASSERT_TRUE(end_);
-  EXPECT_EQ(all("registered").size(), 1U);
-  EXPECT_THAT(refs_of(last("listing")), ElementsAre("A/user/one"));
+  cluster_.run(seconds{3});
+  ASSERT_TRUE(result_);
+  EXPECT_EQ(events_named("registered").size(), 1U);
+  EXPECT_THAT(refs_of(last_event("listing")), ElementsAre("A/user/one"));
   EXPECT_EQ(text_of(out_->events.back(), "event"), "left");
 }
 
 TEST_F(at_a_console, a_broken_output_is_a_failure) {
   console_.tell(console_message{output_failed{"the output cannot be written: Broken pipe"}});
-  c_.run(seconds{3});
-  ASSERT_TRUE(end_);
-  EXPECT_TRUE(end_->is_failure);
-  EXPECT_THAT(end_->reason, HasSubstr("Broken pipe"));
+  cluster_.run(seconds{3});
+  ASSERT_TRUE(result_);
+  EXPECT_TRUE(result_->is_failure);
+  EXPECT_THAT(result_->reason, HasSubstr("Broken pipe"));
 }
 
 TEST_F(at_a_console, dropped_events_are_counted_and_reported_later) {
   type("register k one");
   out_->has_room = false;
-  out_->drained = false;
+  out_->is_empty = false;
   type("find k");
   type("find k");
   out_->has_room = true;
-  const auto shown = out_->events.size();
+  const auto event_count = out_->events.size();
   type("find k");
-  EXPECT_EQ(out_->events.size(), shown) << "events are dropped until the output buffer is empty";
-  out_->drained = true;
-  c_.run(seconds{1});
-  ASSERT_EQ(out_->events.size(), shown + 1);
-  EXPECT_EQ(last("lost").at("count").as_int64(), 3);
+  EXPECT_EQ(out_->events.size(), event_count) << "events are dropped until the output buffer is empty";
+  out_->is_empty = true;
+  cluster_.run(seconds{1});
+  ASSERT_EQ(out_->events.size(), event_count + 1);
+  EXPECT_EQ(last_event("lost").at("count").as_int64(), 3);
   type("find k");
   EXPECT_EQ(text_of(out_->events.back(), "event"), "listing");
 }
@@ -523,32 +525,32 @@ TEST_F(at_a_console, events_match_their_documentation) {
         "deregister k kept", "keys", "members", "stats", "help", "mistake"}) {
     type(line);
   }
-  c_.start("B", {"A"});
-  c_.run(seconds{2});
-  out_->has_room = out_->drained = false;
+  cluster_.start("B", {"A"});
+  cluster_.run(seconds{2});
+  out_->has_room = out_->is_empty = false;
   type("find k");
-  out_->has_room = out_->drained = true;
-  c_.run(seconds{1});
+  out_->has_room = out_->is_empty = true;
+  cluster_.run(seconds{1});
   // Simulate a node that rejoins with a new incarnation, and is then forced to leave.
-  auto news = std::make_shared<cluster::member_snapshot>(*c_.at("A").handle->members());
-  news->self.incarnation = node_incarnation{news->self.incarnation.value() + 1};
-  console_.tell(console_message{cluster::member_news{news, {}}});
-  news = std::make_shared<cluster::member_snapshot>(*news);
-  news->phase = cluster::phase::ended;
-  news->why_ended = "as told";
-  console_.tell(console_message{cluster::member_news{news, {}}});
-  c_.run(seconds{3});
+  auto snapshot = std::make_shared<cluster::member_snapshot>(*cluster_.at("A").handle->members());
+  snapshot->self.incarnation = node_incarnation{snapshot->self.incarnation.value() + 1};
+  console_.tell(console_message{cluster::member_news{snapshot, {}}});
+  snapshot = std::make_shared<cluster::member_snapshot>(*snapshot);
+  snapshot->phase = cluster::phase::ended;
+  snapshot->why_ended = "as told";
+  console_.tell(console_message{cluster::member_news{snapshot, {}}});
+  cluster_.run(seconds{3});
 
-  std::map<std::string, std::set<std::string>> shown;
-  for (const auto& event : out_->events) shown[text_of(event, "event")].merge(fields_of(event));
-  shown["member"].merge(values_of<cluster::member_event_kind>());
-  shown["listing"].merge(std::set<std::string>{"find", "subscribe"});
-  shown["rejected"].merge(values_of<receptionist::rejection>());
-  shown["dead_letter"].merge(values_of<dead_letter_reason>());
-  shown["members"].merge(values_of<cluster::phase>());
-  shown["members"].merge(std::set<std::string>{"up", "unreachable"});
-  for (const auto& [event, words] : events_page::get().fields) EXPECT_EQ(shown[event], words) << event;
-  EXPECT_EQ(shown.size(), events_page::get().fields.size()) << "an event has no row";
+  std::map<std::string, std::set<std::string>> fields_by_event;
+  for (const auto& event : out_->events) fields_by_event[text_of(event, "event")].merge(fields_of(event));
+  fields_by_event["member"].merge(values_of<cluster::member_event_kind>());
+  fields_by_event["listing"].merge(std::set<std::string>{"find", "subscribe"});
+  fields_by_event["rejected"].merge(values_of<receptionist::rejection>());
+  fields_by_event["dead_letter"].merge(values_of<dead_letter_reason>());
+  fields_by_event["members"].merge(values_of<cluster::phase>());
+  fields_by_event["members"].merge(std::set<std::string>{"up", "unreachable"});
+  for (const auto& [event, words] : events_page::get().fields) EXPECT_EQ(fields_by_event[event], words) << event;
+  EXPECT_EQ(fields_by_event.size(), events_page::get().fields.size()) << "an event has no row";
 }
 
 }  // namespace

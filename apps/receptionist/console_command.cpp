@@ -16,37 +16,37 @@ using words = std::vector<std::string>;
 struct command_form {
   std::string_view name;
   std::string_view usage;
-  std::string_view meaning;
-  std::size_t words_min;  ///< arguments, not counting the command's name
-  std::size_t words_max;
-  result<console_command> (*make)(words& given);
+  std::string_view description;
+  std::size_t arguments_min;  ///< not counting the command's name
+  std::size_t arguments_max;
+  result<console_command> (*make)(words& arguments);
 };
 
-result<console_command> make_register(words& given) {
-  const bool outlives_actor = given.size() == 3;
-  if (outlives_actor && given[2] != "--keep") {
+result<console_command> make_register(words& arguments) {
+  const bool outlives_actor = arguments.size() == 3;
+  if (outlives_actor && arguments[2] != "--keep") {
     return fail(errc::invalid_argument, "register: '{}' is not a known option; only --keep may follow the name",
-                given[2]);
+                arguments[2]);
   }
-  return console_command{register_actor{std::move(given[0]), std::move(given[1]), outlives_actor}};
+  return console_command{register_actor{std::move(arguments[0]), std::move(arguments[1]), outlives_actor}};
 }
 
 template <typename Command>
-result<console_command> make_of_two(words& given) {
-  return console_command{Command{std::move(given[0]), std::move(given[1])}};
+result<console_command> make_of_two(words& arguments) {
+  return console_command{Command{std::move(arguments[0]), std::move(arguments[1])}};
 }
 template <typename Command>
-result<console_command> make_of_one(words& given) {
-  return console_command{Command{std::move(given[0])}};
+result<console_command> make_of_one(words& arguments) {
+  return console_command{Command{std::move(arguments[0])}};
 }
 template <typename Command>
-result<console_command> make_of_key_and_subscriber(words& given) {
-  Command out{std::move(given[0]), std::nullopt};
-  if (given.size() == 2) out.name = std::move(given[1]);
+result<console_command> make_of_key_and_subscriber(words& arguments) {
+  Command out{std::move(arguments[0]), std::nullopt};
+  if (arguments.size() == 2) out.name = std::move(arguments[1]);
   return console_command{std::move(out)};
 }
-result<console_command> make_keys(words& given) {
-  return console_command{show_keys{given.empty() ? std::string{} : std::move(given[0])}};
+result<console_command> make_keys(words& arguments) {
+  return console_command{show_keys{arguments.empty() ? std::string{} : std::move(arguments[0])}};
 }
 template <typename Command>
 result<console_command> make_of_none(words&) {
@@ -79,50 +79,51 @@ constexpr auto forms = std::to_array<command_form>({
 
 bool is_blank(char byte) noexcept { return byte == ' ' || byte == '\t' || byte == '\r'; }
 
-void skip_blanks(config::text_cursor& at) {
-  while (is_blank(at.peek())) at.skip();
+void skip_blanks(config::text_cursor& cursor) {
+  while (is_blank(cursor.peek())) cursor.skip();
 }
 
-result<std::string> read_word(config::text_cursor& at) {
+result<std::string> read_word(config::text_cursor& cursor) {
   std::string out;
-  if (at.peek() == '"') {
-    if (auto read = config::read_hocon_string(at, out); !read) {
-      return fail(errc::invalid_argument, "column {}: {}", read.error().position.column, read.error().message);
+  if (cursor.peek() == '"') {
+    if (auto parsed = config::read_hocon_string(cursor, out); !parsed) {
+      return fail(errc::invalid_argument, "column {}: {}", parsed.error().position.column, parsed.error().message);
     }
-    if (!at.at_end() && !is_blank(at.peek())) {
-      return fail(errc::invalid_argument, "column {}: a space must follow the word in quotes", at.position().column);
+    if (!cursor.at_end() && !is_blank(cursor.peek())) {
+      return fail(errc::invalid_argument, "column {}: a space must follow the word in quotes",
+                  cursor.position().column);
     }
     return out;
   }
-  for (; !at.at_end() && !is_blank(at.peek()); at.skip()) {
-    if (at.peek() == '"') {
+  for (; !cursor.at_end() && !is_blank(cursor.peek()); cursor.skip()) {
+    if (cursor.peek() == '"') {
       return fail(errc::invalid_argument,
                   "column {}: a quote within a word; put the whole word in quotes, and write \\\" "
                   "for a quote in it",
-                  at.position().column);
+                  cursor.position().column);
     }
-    out.push_back(at.peek());
+    out.push_back(cursor.peek());
   }
   return out;
 }
 
 /// Reads the text of `send`: the rest of the line, without enclosing quotes.
-result<std::string> read_text(config::text_cursor& at) {
-  if (at.peek() == '"') {
-    auto word = read_word(at);
-    skip_blanks(at);
-    if (word && !at.at_end()) {
-      return fail(errc::invalid_argument, "column {}: nothing may follow the text in quotes", at.position().column);
+result<std::string> read_text(config::text_cursor& cursor) {
+  if (cursor.peek() == '"') {
+    auto word = read_word(cursor);
+    skip_blanks(cursor);
+    if (word && !cursor.at_end()) {
+      return fail(errc::invalid_argument, "column {}: nothing may follow the text in quotes", cursor.position().column);
     }
     return word;
   }
-  std::string_view rest = at.rest();
+  std::string_view rest = cursor.rest();
   while (!rest.empty() && is_blank(rest.back())) rest.remove_suffix(1);
-  at.skip(at.rest().size());
+  cursor.skip(cursor.rest().size());
   return std::string{rest};
 }
 
-std::string all_names() {
+std::string command_names_text() {
   std::string out;
   for (const auto& form : forms) {
     if (!out.empty()) out += &form == &forms.back() ? " and " : ", ";
@@ -134,44 +135,44 @@ std::string all_names() {
 }  // namespace
 
 result<std::optional<console_command>> parse_console_command(std::string_view line) {
-  if (const std::size_t good = utf8_prefix(line); good < line.size()) {
-    return fail(errc::invalid_argument, "byte {} of the line is not valid UTF-8", good + 1);
+  if (const std::size_t valid_bytes = utf8_prefix(line); valid_bytes < line.size()) {
+    return fail(errc::invalid_argument, "byte {} of the line is not valid UTF-8", valid_bytes + 1);
   }
-  if (const std::size_t zero = line.find('\0'); zero != std::string_view::npos) {
-    return fail(errc::invalid_argument, "byte {} of the line is zero; any other character is allowed", zero + 1);
+  if (const std::size_t zero_offset = line.find('\0'); zero_offset != std::string_view::npos) {
+    return fail(errc::invalid_argument, "byte {} of the line is zero; any other character is allowed", zero_offset + 1);
   }
-  config::text_cursor at{line};
-  skip_blanks(at);
-  if (at.at_end() || at.peek() == '#') return std::nullopt;
-  auto name = read_word(at);
+  config::text_cursor cursor{line};
+  skip_blanks(cursor);
+  if (cursor.at_end() || cursor.peek() == '#') return std::nullopt;
+  auto name = read_word(cursor);
   if (!name) return fail(std::move(name).error());
   const command_form* form = nullptr;
   for (const auto& candidate : forms) {
     if (candidate.name == *name) form = &candidate;
   }
   if (form == nullptr) {
-    return fail(errc::invalid_argument, "'{}' is not a command; the commands are {}", *name, all_names());
+    return fail(errc::invalid_argument, "'{}' is not a command; the commands are {}", *name, command_names_text());
   }
-  words given;
-  for (skip_blanks(at); !at.at_end(); skip_blanks(at)) {
-    const bool is_text = form->name == "send" && given.size() == 1;
-    auto word = is_text ? read_text(at) : read_word(at);
+  words arguments;
+  for (skip_blanks(cursor); !cursor.at_end(); skip_blanks(cursor)) {
+    const bool is_text = form->name == "send" && arguments.size() == 1;
+    auto word = is_text ? read_text(cursor) : read_word(cursor);
     if (!word) return fail(std::move(word).error());
-    given.push_back(*std::move(word));
+    arguments.push_back(*std::move(word));
   }
-  if (given.size() < form->words_min || given.size() > form->words_max) {
+  if (arguments.size() < form->arguments_min || arguments.size() > form->arguments_max) {
     return fail(errc::invalid_argument, "{}: too {} arguments; usage: {}", form->name,
-                given.size() < form->words_min ? "few" : "many", form->usage);
+                arguments.size() < form->arguments_min ? "few" : "many", form->usage);
   }
-  auto made = form->make(given);
-  if (!made) return fail(std::move(made).error());
-  return std::optional{*std::move(made)};
+  auto command = form->make(arguments);
+  if (!command) return fail(std::move(command).error());
+  return std::optional{*std::move(command)};
 }
 
 std::string_view console_commands_text() noexcept {
   static const std::string text = [] {
     std::string out;
-    for (const auto& form : forms) out += fmt::format("{:<28}{}\n", form.usage, form.meaning);
+    for (const auto& form : forms) out += fmt::format("{:<28}{}\n", form.usage, form.description);
     return out;
   }();
   return text;

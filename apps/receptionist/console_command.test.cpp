@@ -24,16 +24,16 @@ Command parse(std::string_view line) {
   return std::get<Command>(**parsed);
 }
 
-std::string refusal_of(std::string_view line) {
+std::string error_of(std::string_view line) {
   const auto parsed = parse_console_command(line);
   return parsed ? "not refused" : parsed.error().message;
 }
 
 TEST(console_command, names_a_key_and_an_actor) {
-  const auto asked = parse<register_actor>("register printer laser");
-  EXPECT_EQ(asked.key, "printer");
-  EXPECT_EQ(asked.name, "laser");
-  EXPECT_FALSE(asked.outlives_actor) << "by default a registration ends when its actor stops";
+  const auto command = parse<register_actor>("register printer laser");
+  EXPECT_EQ(command.key, "printer");
+  EXPECT_EQ(command.name, "laser");
+  EXPECT_FALSE(command.outlives_actor) << "by default a registration ends when its actor stops";
   EXPECT_TRUE(parse<register_actor>("  register\tprinter laser --keep \r").outlives_actor);
   EXPECT_EQ(parse<deregister_actor>("deregister printer laser").name, "laser");
   EXPECT_EQ(parse<stop_actor>("stop laser").name, "laser");
@@ -51,7 +51,7 @@ TEST(console_command, subscribes_the_console_or_an_actor_by_name) {
   EXPECT_EQ(parse<subscribe_key>("subscribe k laser").name, "laser");
   EXPECT_EQ(parse<unsubscribe_key>("unsubscribe k").name, std::nullopt);
   EXPECT_EQ(parse<unsubscribe_key>("unsubscribe k laser").name, "laser");
-  EXPECT_EQ(refusal_of("subscribe k laser ink"), "subscribe: too many arguments; usage: subscribe KEY [NAME]");
+  EXPECT_EQ(error_of("subscribe k laser ink"), "subscribe: too many arguments; usage: subscribe KEY [NAME]");
 }
 
 TEST(console_command, shows_all_keys_or_those_with_a_prefix) {
@@ -88,20 +88,20 @@ TEST(console_command, empty_lines_and_comments_give_no_command) {
 }
 
 TEST(console_command, an_error_names_the_mistake_and_the_usage) {
-  EXPECT_EQ(refusal_of("regster a b"),
+  EXPECT_EQ(error_of("regster a b"),
             "'regster' is not a command; the commands are register, deregister, stop, find, subscribe, unsubscribe, "
             "send, watch, keys, members, stats, leave, quit and help");
-  EXPECT_EQ(refusal_of("register a"), "register: too few arguments; usage: register KEY NAME [--keep]");
-  EXPECT_EQ(refusal_of("members all"), "members: too many arguments; usage: members");
-  EXPECT_EQ(refusal_of("register a b --for-ever"),
+  EXPECT_EQ(error_of("register a"), "register: too few arguments; usage: register KEY NAME [--keep]");
+  EXPECT_EQ(error_of("members all"), "members: too many arguments; usage: members");
+  EXPECT_EQ(error_of("register a b --for-ever"),
             "register: '--for-ever' is not a known option; only --keep may follow the name");
-  EXPECT_EQ(refusal_of("send k"), "send: too few arguments; usage: send KEY TEXT");
-  EXPECT_THAT(refusal_of("find \"a"), HasSubstr("column 6: this string is not closed"));
-  EXPECT_THAT(refusal_of("find a\"b"), HasSubstr("column 7: a quote within a word"));
-  EXPECT_THAT(refusal_of("find \"a\"b"), HasSubstr("column 9: a space must follow"));
-  EXPECT_THAT(refusal_of("send k \"a\" b"), HasSubstr("column 12: nothing may follow"));
-  EXPECT_EQ(refusal_of("find \xff"), "byte 6 of the line is not valid UTF-8");
-  EXPECT_EQ(refusal_of(std::string_view{"find a\0b", 8}), "byte 7 of the line is zero; any other character is allowed");
+  EXPECT_EQ(error_of("send k"), "send: too few arguments; usage: send KEY TEXT");
+  EXPECT_THAT(error_of("find \"a"), HasSubstr("column 6: this string is not closed"));
+  EXPECT_THAT(error_of("find a\"b"), HasSubstr("column 7: a quote within a word"));
+  EXPECT_THAT(error_of("find \"a\"b"), HasSubstr("column 9: a space must follow"));
+  EXPECT_THAT(error_of("send k \"a\" b"), HasSubstr("column 12: nothing may follow"));
+  EXPECT_EQ(error_of("find \xff"), "byte 6 of the line is not valid UTF-8");
+  EXPECT_EQ(error_of(std::string_view{"find a\0b", 8}), "byte 7 of the line is zero; any other character is allowed");
 }
 
 TEST(console_command, lists_all_commands_in_its_help) {

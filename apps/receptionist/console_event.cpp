@@ -20,45 +20,45 @@ std::int64_t microseconds(duration elapsed) {
 std::string_view view(const json::string& text) { return {text.data(), text.size()}; }
 
 /// Quotes the text if it would be ambiguous within a line.
-std::string shown(std::string_view text) {
+std::string field_text(std::string_view text) {
   const bool is_plain = !text.empty() && text.find_first_of(" \t\n\r\"\\=[](),") == std::string_view::npos &&
                         text.find_first_of(std::string_view{"\0\x1b\x7f", 3}) == std::string_view::npos;
   return is_plain ? std::string{text} : json::serialize(json::value(json::string_view{text.data(), text.size()}));
 }
 
-std::string shown(const json::value& value);
+std::string field_text(const json::value& value);
 
 /// Shows an actor ref as node and path, followed by its message type if the ref is in a listing. Shows a cluster member
 /// as name and status.
-std::string shown(const json::object& object) {
+std::string field_text(const json::object& object) {
   if (const auto* path = object.if_contains("path")) {
     const auto* node = object.if_contains("node");
-    std::string out = shown(
+    std::string out = field_text(
         fmt::format("{}{}", node != nullptr ? view(node->as_string()) : std::string_view{}, view(path->as_string())));
     const auto* type = object.if_contains("type");
-    if (type != nullptr && !type->as_string().empty()) out += fmt::format("({})", shown(view(type->as_string())));
+    if (type != nullptr && !type->as_string().empty()) out += fmt::format("({})", field_text(view(type->as_string())));
     return out;
   }
   if (const auto* status = object.if_contains("status")) {
-    return fmt::format("{}({})", shown(object.at("node")), view(status->as_string()));
+    return fmt::format("{}({})", field_text(object.at("node")), view(status->as_string()));
   }
   std::string out;
   for (const auto& [key, value] : object) {
-    out += fmt::format("{}{}={}", out.empty() ? "" : " ", std::string_view{key.data(), key.size()}, shown(value));
+    out += fmt::format("{}{}={}", out.empty() ? "" : " ", std::string_view{key.data(), key.size()}, field_text(value));
   }
   return "(" + out + ")";
 }
 
-std::string shown(const json::array& array) {
+std::string field_text(const json::array& array) {
   std::string out;
-  for (const auto& element : array) out += (out.empty() ? "" : " ") + shown(element);
+  for (const auto& element : array) out += (out.empty() ? "" : " ") + field_text(element);
   return "[" + out + "]";
 }
 
-std::string shown(const json::value& value) {
-  if (value.is_string()) return shown(view(value.get_string()));
-  if (value.is_object()) return shown(value.get_object());
-  if (value.is_array()) return shown(value.get_array());
+std::string field_text(const json::value& value) {
+  if (value.is_string()) return field_text(view(value.get_string()));
+  if (value.is_object()) return field_text(value.get_object());
+  if (value.is_array()) return field_text(value.get_array());
   return json::serialize(value);
 }
 
@@ -67,8 +67,8 @@ std::string_view colour_of(const console_event& entry) {
   constexpr std::string_view green = "\x1b[32m";
   constexpr std::string_view yellow = "\x1b[33m";
   constexpr std::string_view bold = "\x1b[1m";
-  for (const std::string_view bad : {"error", "refused", "rejected", "lost", "left"}) {
-    if (entry.name == bad) return red;
+  for (const std::string_view name : {"error", "refused", "rejected", "lost", "left"}) {
+    if (entry.name == name) return red;
   }
   if (entry.name == "dead_letter" || entry.name == "terminated") return yellow;
   if (entry.name == "joined" || entry.name == "received") return green;
@@ -105,14 +105,14 @@ std::string to_json_line(const console_event& entry, instant now) {
 }
 
 std::string to_text_line(const console_event& entry, instant now, const text_style& style) {
-  const std::int64_t since = microseconds(now - style.start_time);
-  std::string out = fmt::format("{:4}.{:06}  ", since / 1'000'000, since % 1'000'000);
+  const std::int64_t elapsed_us = microseconds(now - style.start_time);
+  std::string out = fmt::format("{:4}.{:06}  ", elapsed_us / 1'000'000, elapsed_us % 1'000'000);
   out += style.has_colours ? fmt::format("{}{:<12}\x1b[0m", colour_of(entry), entry.name)
                            : fmt::format("{:<12}", entry.name);
   for (const auto& [key, value] : entry.fields) {
     // The help text has several lines, so it starts on a new line.
     if (entry.name == "help") return out + "\n" + std::string{view(value.as_string())};
-    out += fmt::format(" {}={}", std::string_view{key.data(), key.size()}, shown(value));
+    out += fmt::format(" {}={}", std::string_view{key.data(), key.size()}, field_text(value));
   }
   return out;
 }

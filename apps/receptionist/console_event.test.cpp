@@ -40,13 +40,13 @@ TEST(console_event, the_text_form_is_one_short_line) {
 }
 
 TEST(console_event, the_text_form_shows_the_message_type_of_a_ref) {
-  json::object named = to_json(laser);
-  named["type"] = "shop.till";
-  json::object odd = to_json(laser);
-  odd["type"] = to_json_text("a\nb");
-  json::object plain = to_json(laser);
-  plain["type"] = "";
-  EXPECT_EQ(to_text_line({"listing", {{"refs", json::array{named, odd, plain}}}}, instant{}, {}),
+  json::object typed = to_json(laser);
+  typed["type"] = "shop.till";
+  json::object multiline = to_json(laser);
+  multiline["type"] = to_json_text("a\nb");
+  json::object untyped = to_json(laser);
+  untyped["type"] = "";
+  EXPECT_EQ(to_text_line({"listing", {{"refs", json::array{typed, multiline, untyped}}}}, instant{}, {}),
             R"(   0.000000  listing      refs=[A/user/laser(shop.till) A/user/laser("a\nb") A/user/laser])");
 }
 
@@ -70,9 +70,9 @@ TEST(console_event, shows_members_by_name_and_status_and_help_unquoted) {
 
 TEST(console_event, escapes_control_characters_in_received_text) {
   const console_event received{"received", {{"text", to_json_text("a\nb\x1b[2Jc \xff")}}};
-  const auto for_people = to_text_line(received, instant{}, {});
-  EXPECT_EQ(for_people.find('\n'), std::string::npos);
-  EXPECT_EQ(for_people.find('\x1b'), std::string::npos);
+  const auto text_line = to_text_line(received, instant{}, {});
+  EXPECT_EQ(text_line.find('\n'), std::string::npos);
+  EXPECT_EQ(text_line.find('\x1b'), std::string::npos);
   EXPECT_EQ(to_json_line(received, instant{}),
             "{\"event\":\"received\",\"text\":\"a\\nb\\u001b[2Jc \xef\xbf\xbd\",\"t_us\":0}");
 }

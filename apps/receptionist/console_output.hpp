@@ -27,17 +27,17 @@ class console_output final : public event_sink {
   void attach(actor_ref<output_failed> listener);
   bool write(const console_event& entry, instant now) override;
   [[nodiscard]] bool is_drained() const override { return lines_->is_empty(); }
-  /// Waits until everything has been written, but not longer than `bound`.
-  bool drain(duration bound) { return lines_->drain(bound); }
+  /// Waits until everything has been written, but not longer than `timeout`.
+  bool drain(duration timeout) { return lines_->drain(timeout); }
 
  private:
   explicit console_output(const options& settings) : options_{settings} {}
-  void report_broken(int cause);
+  void report_failure(int error_number);
 
   const options options_;
   std::mutex mutex_;
   actor_ref<output_failed> listener_;
-  std::optional<std::string> broken_;
+  std::optional<std::string> failure_;
   std::unique_ptr<os::line_writer> lines_;  // declared last, because its thread uses the members above
 };
 

@@ -61,9 +61,9 @@ class echo_actor final : public actor<std::variant<echo_message, any_listing, an
 
  private:
   void handle(context& self, echo_message& message) {
-    const auto own = self.self().address();
-    message.reply_to.tell(
-        echo_answer{message.text, own.node.name, own.node.incarnation.value(), own.path, own.incarnation.value()});
+    const auto address = self.self().address();
+    message.reply_to.tell(echo_answer{message.text, address.node.name, address.node.incarnation.value(), address.path,
+                                      address.incarnation.value()});
     console_.tell(echo_received{self.self(), std::move(message)});
   }
   void handle(context& self, any_listing& message) {
