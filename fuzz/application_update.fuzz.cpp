@@ -21,24 +21,24 @@ namespace catalog = muster::catalog;
 namespace descriptor = muster::descriptor;
 
 catalog::state two_applications() {
-  catalog::state made;
+  catalog::state state;
   std::vector<catalog::row> rows;
   for (const auto* name : {"a", "b"}) {
     const auto application =
         std::make_shared<IceGrid::ApplicationDescriptor>(descriptor::sample::rich_application(name));
-    const auto added = catalog::apply(made, catalog::add_application{name, {}, application}, rows.size() + 1, rows);
+    const auto added = catalog::apply(state, catalog::add_application{name, {}, application}, rows.size() + 1, rows);
     MUSTER_INVARIANT(added.has_value(), "the samples are valid");
   }
-  return made;
+  return state;
 }
 
 void check_restart_and_plans(const catalog::state& current) {
-  catalog::loader loading;
+  catalog::loader loader;
   catalog::row_cursor cursor{current};
   while (const auto row = cursor.next()) {
-    MUSTER_INVARIANT(loading.add(row->table, row->key, row->value.value()).has_value(), "written rows can be read");
+    MUSTER_INVARIANT(loader.add(row->table, row->key, row->value.value()).has_value(), "written rows can be read");
   }
-  MUSTER_INVARIANT(loading.finish().value() == current, "a restart gives the same state");
+  MUSTER_INVARIANT(loader.finish().value() == current, "a restart gives the same state");
   for (const auto& server : current.servers()) {
     const auto plan = descriptor::make_plan(server.entry, {});
     MUSTER_INVARIANT(!plan || (plan->id != ".." && plan->id.find('/') == std::string::npos),

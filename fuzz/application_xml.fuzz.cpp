@@ -14,21 +14,21 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace descriptor = muster::descriptor;
   const std::string input{reinterpret_cast<const char*>(data), size};
-  const auto files = [&](const std::string& path, std::size_t) -> descriptor::xml::source_file {
+  const auto read_file = [&](const std::string& path, std::size_t) -> descriptor::xml::source_file {
     const std::size_t separator = input.find('\f');
     if (path == "main") return {"main", input.substr(0, separator)};
     return {"second", input.substr(separator + 1)};
   };
-  const auto loaded = descriptor::xml::read_application("main", files, {{"t", "A.n.u"}, {{"v", "given"}}});
+  const auto loaded = descriptor::xml::read_application("main", read_file, {{"t", "A.n.u"}, {{"v", "given"}}});
   if (!loaded) {
     const std::string& message = loaded.error().message;
     MUSTER_INVARIANT(message.starts_with("main:") || message.find("(included from ") != std::string::npos,
                      "an error message names the position");
     return 0;
   }
-  const auto stored = descriptor::encode(loaded->descriptor);
-  const auto restored = descriptor::decode_application(stored);
-  MUSTER_INVARIANT(restored && descriptor::encode(*restored) == stored, "an application from XML can be stored");
+  const auto encoded = descriptor::encode(loaded->descriptor);
+  const auto decoded = descriptor::decode_application(encoded);
+  MUSTER_INVARIANT(decoded && descriptor::encode(*decoded) == encoded, "an application from XML can be stored");
   (void)descriptor::expand_application(loaded->descriptor);
   return 0;
 }

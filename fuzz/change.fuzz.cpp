@@ -22,13 +22,13 @@ void apply_and_load(const catalog::change& decoded) {
   catalog::state current;
   std::vector<catalog::row> rows;
   if (!catalog::replay(current, decoded, 1, rows)) return;
-  catalog::loader loading;
+  catalog::loader loader;
   for (const auto& row : rows) {
     if (row.value) {
-      MUSTER_INVARIANT(loading.add(row.table, row.key, *row.value).has_value(), "written rows can be read");
+      MUSTER_INVARIANT(loader.add(row.table, row.key, *row.value).has_value(), "written rows can be read");
     }
   }
-  const auto loaded = loading.finish();
+  const auto loaded = loader.finish();
   MUSTER_INVARIANT(loaded.has_value(), "written rows can be loaded");
   MUSTER_INVARIANT(*loaded == current, "loading gives the state that was written");
 }
@@ -37,18 +37,18 @@ void read_change(byte_view content) {
   const auto decoded = catalog::decode(content);
   if (!decoded) return;
   const bytes encoded = catalog::encode(*decoded);
-  const auto again = catalog::decode(encoded);
-  MUSTER_INVARIANT(again.has_value(), "an encoded value can be decoded");
-  MUSTER_INVARIANT(catalog::encode(*again) == encoded, "a round trip gives the same value");
+  const auto round_trip = catalog::decode(encoded);
+  MUSTER_INVARIANT(round_trip.has_value(), "an encoded value can be decoded");
+  MUSTER_INVARIANT(catalog::encode(*round_trip) == encoded, "a round trip gives the same value");
   MUSTER_INVARIANT(!catalog::describe(*decoded).empty(), "every change can be described");
   apply_and_load(*decoded);
 }
 
 void read_row(std::uint8_t table, byte_view content) {
-  catalog::loader loading;
-  const bool added = loading.add(table, 1, content).has_value();
-  const auto loaded = loading.finish();
-  if (!added || !loaded) return;
+  catalog::loader loader;
+  const bool is_added = loader.add(table, 1, content).has_value();
+  const auto loaded = loader.finish();
+  if (!is_added || !loaded) return;
   catalog::row_cursor cursor{*loaded};
   MUSTER_INVARIANT(cursor.next().has_value(), "the loaded state has a row");
   MUSTER_INVARIANT(!cursor.next().has_value(), "the loaded state has only one row");

@@ -31,7 +31,7 @@ bytes frame_of_sender(cluster::channel layer, byte_view payload) {
       payload);
 }
 
-bytes greeting() {
+bytes encoded_hello() {
   return membership::encode(
       {.from = {.name = "B", .incarnation = membership::incarnation{sender_incarnation}, .to = {}},
        .body = membership::hello{.purpose = membership::hello_purpose::introduce,
@@ -41,23 +41,23 @@ bytes greeting() {
        .news = {}});
 }
 
-class target {
+class node_under_test {
  public:
-  target() {
+  node_under_test() {
     cluster::options options;
     options.name = "A";
     options.cluster = "fuzz";
     options.gossip.registrations_per_origin_max = 64;
-    auto made = cluster::node_core::make(options, "at-A", 1'000'000, random_, now_);
-    MUSTER_INVARIANT(made.has_value(), "the options are valid");
-    core_ = *std::move(made);
-    MUSTER_INVARIANT(core_->add("own", own_).has_value(), "the first registration is within the bounds");
-    take(cluster::channel::membership, greeting());
+    auto core = cluster::node_core::make(options, "at-A", 1'000'000, random_, now_);
+    MUSTER_INVARIANT(core.has_value(), "the options are valid");
+    core_ = *std::move(core);
+    MUSTER_INVARIANT(core_->add("own", own_entry_).has_value(), "the first registration is within the bounds");
+    receive(cluster::channel::membership, encoded_hello());
     MUSTER_INVARIANT(core_->is_member({"B", muster::node_incarnation{sender_incarnation}}),
                      "a hello makes the sender a member");
   }
 
-  void take(cluster::channel layer, byte_view payload) {
+  void receive(cluster::channel layer, byte_view payload) {
     now_ += std::chrono::milliseconds{50};
     core_->handle_frame(frame_of_sender(layer, payload), "B", now_);
     if (core_->next_deadline() <= now_) core_->handle_tick(now_);
@@ -71,11 +71,11 @@ class target {
   }
 
   void check() const {
-    std::size_t own = 0;
+    std::size_t own_count = 0;
     core_->registrations().for_each_entry("own", [&](const auto& origin, const auto& item) {
-      own += origin.node.view() == "A" && item == own_ ? 1U : 0U;
+      own_count += origin.node.view() == "A" && item == own_entry_ ? 1U : 0U;
     });
-    MUSTER_INVARIANT(own == 1, "no peer changes a node's registrations");
+    MUSTER_INVARIANT(own_count == 1, "no peer changes a node's registrations");
     const auto members = core_->members();
     MUSTER_INVARIANT(members->find(core_->self()) != nullptr, "a node is among its members");
   }
@@ -83,7 +83,7 @@ class target {
  private:
   muster::prng random_{1};
   muster::instant now_{std::chrono::seconds{1}};
-  const gossip::entry own_{gossip::shared_text{"/user/own"}, 1, gossip::shared_text{"t"}};
+  const gossip::entry own_entry_{gossip::shared_text{"/user/own"}, 1, gossip::shared_text{"t"}};
   std::unique_ptr<cluster::node_core> core_;
 };
 
@@ -91,14 +91,14 @@ class target {
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  target fuzzed;
+  node_under_test node;
   byte_view rest{data, size};
   while (rest.size() >= 2) {
     const auto layer = static_cast<cluster::channel>(rest[0] % 3);
     const std::size_t length = std::min<std::size_t>(rest[1], rest.size() - 2);
-    fuzzed.take(layer, rest.subspan(2, length));
+    node.receive(layer, rest.subspan(2, length));
     rest = rest.subspan(2 + length);
   }
-  fuzzed.check();
+  node.check();
   return 0;
 }

@@ -24,23 +24,23 @@ namespace membership = muster::membership;
 void read_membership(byte_view content) {
   const auto decoded = membership::decode(content);
   if (!decoded) return;
-  const bytes encoded = membership::encode(*decoded);  // `again` has views into these bytes
-  const auto again = membership::decode(encoded);
-  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
+  const bytes encoded = membership::encode(*decoded);  // `round_trip` has views into these bytes
+  const auto round_trip = membership::decode(encoded);
+  MUSTER_INVARIANT(round_trip.has_value() && *round_trip == *decoded, "a round trip gives the same value");
 }
 
 void read_gossip(byte_view content) {
   const auto decoded = gossip::decode(content);
   if (!decoded) return;
-  const auto again = gossip::decode(gossip::encode(*decoded));
-  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
+  const auto round_trip = gossip::decode(gossip::encode(*decoded));
+  MUSTER_INVARIANT(round_trip.has_value() && *round_trip == *decoded, "a round trip gives the same value");
 }
 
 void read_actors(byte_view content) {
   const auto decoded = cluster::decode_actor_envelope(content);
   if (!decoded) return;
-  const auto again = cluster::decode_actor_envelope(cluster::encode(*decoded));
-  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
+  const auto round_trip = cluster::decode_actor_envelope(cluster::encode(*decoded));
+  MUSTER_INVARIANT(round_trip.has_value() && *round_trip == *decoded, "a round trip gives the same value");
 }
 
 void read_roles(byte_view content) {
@@ -51,11 +51,11 @@ void read_roles(byte_view content) {
 void read_frame(byte_view content) {
   const auto decoded = cluster::decode_frame(content);
   if (!decoded) return;
-  const bytes again = cluster::encode_frame(decoded->header, decoded->payload);
-  const auto twice = cluster::decode_frame(again);
-  MUSTER_INVARIANT(twice.has_value() && twice->header.name == decoded->header.name &&
-                       twice->header.incarnation == decoded->header.incarnation &&
-                       twice->payload.size() == decoded->payload.size(),
+  const bytes encoded = cluster::encode_frame(decoded->header, decoded->payload);
+  const auto round_trip = cluster::decode_frame(encoded);
+  MUSTER_INVARIANT(round_trip.has_value() && round_trip->header.name == decoded->header.name &&
+                       round_trip->header.incarnation == decoded->header.incarnation &&
+                       round_trip->payload.size() == decoded->payload.size(),
                    "a round trip gives the same value");
   switch (decoded->header.layer) {
     case cluster::channel::membership: read_membership(decoded->payload); return;

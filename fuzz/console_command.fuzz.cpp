@@ -29,7 +29,7 @@ std::string quoted(std::string_view text) {
   return out + '"';
 }
 
-std::string followed(std::string_view command, const subscribe_key& parsed) {
+std::string subscription_line(std::string_view command, const subscribe_key& parsed) {
   return fmt::format("{} {}{}", command, quoted(parsed.key), parsed.name ? " " + quoted(*parsed.name) : "");
 }
 
@@ -44,9 +44,9 @@ struct writer {
   }
   std::string operator()(const stop_actor& parsed) const { return "stop " + quoted(parsed.name); }
   std::string operator()(const find_key& parsed) const { return "find " + quoted(parsed.key); }
-  std::string operator()(const subscribe_key& parsed) const { return followed("subscribe", parsed); }
+  std::string operator()(const subscribe_key& parsed) const { return subscription_line("subscribe", parsed); }
   std::string operator()(const unsubscribe_key& parsed) const {
-    return followed("unsubscribe", {parsed.key, parsed.name});
+    return subscription_line("unsubscribe", {parsed.key, parsed.name});
   }
   std::string operator()(const send_text& parsed) const {
     return fmt::format("send {} {}", quoted(parsed.key), quoted(parsed.text));
@@ -71,7 +71,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (!*command) return 0;
   const std::string line = std::visit(writer{}, **command);
-  const auto again = parse_console_command(line);
-  MUSTER_INVARIANT(again && *again && std::visit(writer{}, **again) == line, "a round trip gives the same value");
+  const auto round_trip = parse_console_command(line);
+  MUSTER_INVARIANT(round_trip && *round_trip && std::visit(writer{}, **round_trip) == line,
+                   "a round trip gives the same value");
   return 0;
 }

@@ -23,8 +23,8 @@ void read_proxies(byte_view content) {
   MUSTER_INVARIANT(proxy.with_identity(first->identity) == proxy, "setting the same identity changes nothing");
 
   const auto second = catalog::parse_front(rest);
-  const std::array several{*first, second ? *second : *first, *first};
-  const auto merged = encoded_proxy::merge_endpoints(*first, several);
+  const std::array proxies{*first, second ? *second : *first, *first};
+  const auto merged = encoded_proxy::merge_endpoints(*first, proxies);
   const auto view = catalog::parse(merged.content());
   MUSTER_INVARIANT(view.has_value(), "merging gives a valid proxy");
   MUSTER_INVARIANT(view->identity == first->identity, "merging keeps the first identity");

@@ -40,7 +40,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // Written as JSON, the values must read back the same. Names are quoted, so that their dots are not read as nesting.
   std::string json = "{";
   for (const auto& [name, value] : *values) json += quoted(name) + ": " + quoted(value) + ",\n";
-  const auto again = muster::config::read_hocon(json + "}", "output", bounds);
-  MUSTER_INVARIANT(again && *again == *values, "a round trip gives the same value");
+  const auto round_trip = muster::config::read_hocon(json + "}", "output", bounds);
+  MUSTER_INVARIANT(round_trip && *round_trip == *values, "a round trip gives the same value");
   return 0;
 }

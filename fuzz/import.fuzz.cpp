@@ -15,18 +15,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   namespace ice = muster::ice;
   namespace transfer = muster::transfer;
   static const Ice::CommunicatorHolder holder{Ice::initialize()};
-  const auto proxies = ice::make_proxy_text_codec(holder.communicator());
-  const auto validated = [&](const muster::result<transfer::registry_data>& read) {
-    return read ? transfer::validate(*read, proxies) : muster::fail(read.error());
+  const auto proxy_codec = ice::make_proxy_text_codec(holder.communicator());
+  const auto validate_parsed = [&](const muster::result<transfer::registry_data>& parsed) {
+    return parsed ? transfer::validate(*parsed, proxy_codec) : muster::fail(parsed.error());
   };
   const muster::byte_view file{data, size};
-  const auto first = validated(ice::is_icegriddb_file(file) ? ice::read_icegriddb_file(holder.communicator(), file)
-                                                            : transfer::from_text(std::string(data, data + size)));
+  const auto first =
+      validate_parsed(ice::is_icegriddb_file(file) ? ice::read_icegriddb_file(holder.communicator(), file)
+                                                   : transfer::from_text(std::string(data, data + size)));
   if (!first) return 0;
-  const std::string exported = transfer::to_text(transfer::to_registry_data(first->state, proxies));
-  const auto second = validated(transfer::from_text(exported));
+  const std::string exported = transfer::to_text(transfer::to_registry_data(first->state, proxy_codec));
+  const auto second = validate_parsed(transfer::from_text(exported));
   MUSTER_INVARIANT(second && second->skipped.empty(), "an export of valid data can be imported");
-  MUSTER_INVARIANT(transfer::to_text(transfer::to_registry_data(second->state, proxies)) == exported,
+  MUSTER_INVARIANT(transfer::to_text(transfer::to_registry_data(second->state, proxy_codec)) == exported,
                    "an import loses nothing");
   return 0;
 }

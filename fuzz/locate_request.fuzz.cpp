@@ -16,16 +16,16 @@ using muster::byte_view;
 using muster::bytes;
 using muster::locator::encoding;
 
-void answer_with(encoding version, const muster::catalog::encoded_proxy& proxy) {
-  const std::vector<byte_view> several(3, proxy.content());
+void check_reply(encoding version, const muster::catalog::encoded_proxy& proxy) {
+  const std::vector<byte_view> proxies(3, proxy.content());
   bytes reply;
   muster::locator::append_proxy_reply(version, proxy.content(), reply);
-  muster::locator::append_proxies_reply(version, several, reply);
+  muster::locator::append_proxies_reply(version, proxies, reply);
 
   // The reply must contain a valid proxy in the request's encoding.
   muster::locator::ice_reader in{byte_view{reply}.subspan(muster::locator::encapsulation_header_bytes)};
-  bytes again;
-  MUSTER_INVARIANT(muster::locator::transcode_proxy(in, version, encoding::v1_1, again).has_value(),
+  bytes transcoded;
+  MUSTER_INVARIANT(muster::locator::transcode_proxy(in, version, encoding::v1_1, transcoded).has_value(),
                    "a reply can be read by its caller");
 }
 
@@ -35,9 +35,10 @@ void read_all(byte_view params) {
   (void)read_identity(params);
   (void)read_string(params);
   (void)read_type_and_sample(params);
-  if (const auto read = read_proxy(params)) answer_with(read->version, read->params);
-  if (const auto read = read_adapter_registration(params)) answer_with(read->version, read->params.proxy);
-  if (const auto read = read_replicated_adapter_registration(params)) answer_with(read->version, read->params.proxy);
+  if (const auto request = read_proxy(params)) check_reply(request->version, request->params);
+  if (const auto request = read_adapter_registration(params)) check_reply(request->version, request->params.proxy);
+  if (const auto request = read_replicated_adapter_registration(params))
+    check_reply(request->version, request->params.proxy);
 }
 
 }  // namespace
@@ -49,9 +50,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // Repeat with a valid header, so that the fuzzer does not have to find one.
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
     bytes params;
-    const std::size_t at = muster::locator::begin_encapsulation(params, version);
+    const std::size_t header_offset = muster::locator::begin_encapsulation(params, version);
     muster::locator::append(params, input);
-    muster::locator::end_encapsulation(params, at);
+    muster::locator::end_encapsulation(params, header_offset);
     read_all(params);
   }
   return 0;

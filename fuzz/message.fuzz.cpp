@@ -24,14 +24,14 @@ using muster::message::testing::sample;
 struct nested_message {
   static constexpr std::string_view message_name = "fuzz.letter";
   muster::actor_ref<std::int32_t> reply_to;
-  muster::any_ref about;
-  std::vector<sample> enclosed;
+  muster::any_ref subject;
+  std::vector<sample> samples;
 };
 
 /// Without a communicator, a non-null proxy is parsed and then rejected.
 struct proxy_list {
   static constexpr std::string_view message_name = "fuzz.cards";
-  std::vector<std::shared_ptr<Ice::ObjectPrx>> all;
+  std::vector<std::shared_ptr<Ice::ObjectPrx>> proxies;
 };
 
 }  // namespace
@@ -39,18 +39,19 @@ struct proxy_list {
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static muster::testing::test_system process{"fuzz"};
-  const auto read = message_of<nested_message>({data, size}, &process.system);
-  if (read) {
-    const auto again = message_of<nested_message>(content_of(*read), &process.system);
-    MUSTER_INVARIANT(again.has_value(), "a decoded message survives a round trip");
-    MUSTER_INVARIANT(again->reply_to == read->reply_to && again->about == read->about, "refs stay the same");
+  const auto decoded = message_of<nested_message>({data, size}, &process.system);
+  if (decoded) {
+    const auto round_trip = message_of<nested_message>(content_of(*decoded), &process.system);
+    MUSTER_INVARIANT(round_trip.has_value(), "a decoded message survives a round trip");
+    MUSTER_INVARIANT(round_trip->reply_to == decoded->reply_to && round_trip->subject == decoded->subject,
+                     "refs stay the same");
   }
   // Also decode a `sample` alone, so that its decoder gets inputs that are too short for a `nested_message`.
   (void)message_of<sample>({data, size});
   (void)message_of<muster::placement::status>({data, size});
-  if (const auto none = message_of<proxy_list>({data, size})) {
-    for (const auto& item : none->all)
-      MUSTER_INVARIANT(item == nullptr, "without a communicator only null proxies decode");
+  if (const auto list = message_of<proxy_list>({data, size})) {
+    for (const auto& proxy : list->proxies)
+      MUSTER_INVARIANT(proxy == nullptr, "without a communicator only null proxies decode");
   }
   return 0;
 }

@@ -12,9 +12,10 @@ template <typename Decode>
 void read_and_write(muster::byte_view input, Decode decode) {
   const auto message = decode(input);
   if (!message) return;
-  const auto written = muster::node_protocol::encode(*message);
-  const auto again = decode(written);
-  MUSTER_INVARIANT(again && muster::node_protocol::encode(*again) == written, "a round trip gives the same value");
+  const auto encoded = muster::node_protocol::encode(*message);
+  const auto round_trip = decode(encoded);
+  MUSTER_INVARIANT(round_trip && muster::node_protocol::encode(*round_trip) == encoded,
+                   "a round trip gives the same value");
 }
 
 }  // namespace

@@ -18,8 +18,8 @@ void replay(const std::filesystem::path& input) {
   std::ifstream file{input, std::ios::binary};
   const std::vector<char> content{std::istreambuf_iterator<char>{file}, {}};
   // A heap block of exactly this size, so that AddressSanitizer sees a read past its end.
-  const std::vector<std::uint8_t> exact(content.begin(), content.end());
-  LLVMFuzzerTestOneInput(exact.data(), exact.size());
+  const std::vector<std::uint8_t> exact_copy(content.begin(), content.end());
+  LLVMFuzzerTestOneInput(exact_copy.data(), exact_copy.size());
 }
 
 }  // namespace

@@ -24,9 +24,9 @@ void read_message(byte_view content) {
   const auto decoded = replication::decode(content);
   if (!decoded) return;
   const bytes encoded = replication::encode(*decoded, replication::supported_versions.max);
-  const auto again = replication::decode(encoded);
-  MUSTER_INVARIANT(again.has_value(), "an encoded value can be decoded");
-  MUSTER_INVARIANT(*again == *decoded, "a round trip gives the same value");
+  const auto round_trip = replication::decode(encoded);
+  MUSTER_INVARIANT(round_trip.has_value(), "an encoded value can be decoded");
+  MUSTER_INVARIANT(*round_trip == *decoded, "a round trip gives the same value");
 }
 
 /// Reads the input as a sequence of frames, each preceded by a length byte, and reassembles messages from them.
@@ -35,9 +35,9 @@ void read_frames(byte_view content) {
   replication::frame_assembly assembly{bytes_max};
   while (!content.empty()) {
     const std::size_t length = std::min<std::size_t>(content.front(), content.size() - 1);
-    if (const auto whole = assembly.add(content.subspan(1, length)); whole && *whole) {
-      MUSTER_INVARIANT((*whole)->size() <= bytes_max, "no message exceeds the bound");
-      read_message(**whole);
+    if (const auto assembled = assembly.add(content.subspan(1, length)); assembled && *assembled) {
+      MUSTER_INVARIANT((*assembled)->size() <= bytes_max, "no message exceeds the bound");
+      read_message(**assembled);
     }
     content = content.subspan(1 + length);
   }
@@ -48,25 +48,25 @@ void cut_and_assemble(byte_view content) {
   const bytes original{content.begin(), content.end()};
   replication::frame_assembly assembly;
   for (const bytes& frame : replication::to_frames(original, 1, 7)) {
-    const auto whole = assembly.add(frame);
-    MUSTER_INVARIANT(whole.has_value(), "a frame from to_frames can be read");
-    if (*whole) MUSTER_INVARIANT(**whole == original, "reassembly gives the original");
+    const auto assembled = assembly.add(frame);
+    MUSTER_INVARIANT(assembled.has_value(), "a frame from to_frames can be read");
+    if (*assembled) MUSTER_INVARIANT(**assembled == original, "reassembly gives the original");
   }
 }
 
 void read_meta(byte_view content) {
   const auto decoded = replication::decode_meta(content);
   if (!decoded) return;
-  const auto again = replication::decode_meta(replication::encode(*decoded));
-  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
+  const auto round_trip = replication::decode_meta(replication::encode(*decoded));
+  MUSTER_INVARIANT(round_trip.has_value() && *round_trip == *decoded, "a round trip gives the same value");
   MUSTER_INVARIANT(replication::mark_restored(content).has_value(), "valid metadata can be marked as restored");
 }
 
 void read_tail(byte_view content) {
   const auto decoded = replication::decode_tail(content);
   if (!decoded) return;
-  const auto again = replication::decode_tail(replication::encode(*decoded));
-  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
+  const auto round_trip = replication::decode_tail(replication::encode(*decoded));
+  MUSTER_INVARIANT(round_trip.has_value() && *round_trip == *decoded, "a round trip gives the same value");
 }
 
 }  // namespace

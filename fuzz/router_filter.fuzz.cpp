@@ -31,8 +31,8 @@ void perform(const filter_call& call, filter_entries& router) {
   for (const auto& entry : call.entries) {
     call_bytes += entry.name.size() + entry.category.size() + 2;
     MUSTER_INVARIANT(entry.kind == call.kind, "all entries of a call have the call's kind");
-    const bool changes = call.is_add ? router.insert(entry).second : router.erase(entry) != 0;
-    MUSTER_INVARIANT(changes, "every entry of a call changes the filter");
+    const bool has_changed = call.is_add ? router.insert(entry).second : router.erase(entry) != 0;
+    MUSTER_INVARIANT(has_changed, "every entry of a call changes the filter");
   }
   MUSTER_INVARIANT(call.entries.size() == 1 || call_bytes <= call_bytes_max, "a call is bounded");
   MUSTER_INVARIANT(!router.empty(), "empty filters would pass every request");
@@ -47,12 +47,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   filter_entries router;
   std::istringstream lines{std::string(data, data + size)};
   for (std::string line; std::getline(lines, line);) {
-    auto wanted = read_entries(line);
-    const auto calls = filter.update(wanted);
+    auto allowed = read_entries(line);
+    const auto calls = filter.update(allowed);
     MUSTER_INVARIANT(std::ranges::is_sorted(calls, {}, &filter_call::is_add), "removals come first");
     for (const auto& call : calls) perform(call, router);
-    wanted.insert(permanent.begin(), permanent.end());
-    MUSTER_INVARIANT(router == wanted, "the router passes exactly what the session may reach");
+    allowed.insert(permanent.begin(), permanent.end());
+    MUSTER_INVARIANT(router == allowed, "the router passes exactly what the session may reach");
   }
   return 0;
 }

@@ -31,18 +31,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   scope.set_parameters({{"p", take_line(input)}});
   for (int name = 0; !input.empty(); ++name) scope.define(std::to_string(name), take_line(input));
 
-  work_budget small{work_max};
-  work_budget large{application_bytes_max};
-  const bool nests_well = scope.check_nesting(large).has_value();
-  const auto first = scope.substitute(text, small);
-  if (!first) {
-    const bool has_cycle = first.error().message.starts_with("variables refer to themselves");
-    MUSTER_INVARIANT(!has_cycle || !nests_well, "the check of definitions finds every cycle");
+  work_budget small_budget{work_max};
+  work_budget large_budget{application_bytes_max};
+  const bool is_nesting_valid = scope.check_nesting(large_budget).has_value();
+  const auto expanded = scope.substitute(text, small_budget);
+  if (!expanded) {
+    const bool has_cycle = expanded.error().message.starts_with("variables refer to themselves");
+    MUSTER_INVARIANT(!has_cycle || !is_nesting_valid, "the check of definitions finds every cycle");
     return 0;
   }
-  MUSTER_INVARIANT(first->size() <= 2 * work_max, "the budget bounds the result");
-  MUSTER_INVARIANT(variables{}.substitute(*first, large) == first, "a second substitution changes nothing");
-  MUSTER_INVARIANT(substitute_deferred(*first, {{"node.os", "$"}}, large).size() <= first->size(),
+  MUSTER_INVARIANT(expanded->size() <= 2 * work_max, "the budget bounds the result");
+  MUSTER_INVARIANT(variables{}.substitute(*expanded, large_budget) == expanded,
+                   "a second substitution changes nothing");
+  MUSTER_INVARIANT(substitute_deferred(*expanded, {{"node.os", "$"}}, large_budget).size() <= expanded->size(),
                    "the values of node facts are not expanded");
   return 0;
 }
