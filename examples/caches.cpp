@@ -25,18 +25,18 @@ struct measure {
 
 struct clear {
   static constexpr std::string_view message_name = "example.clear";
-  std::string by;
+  std::string sender;
 };
 
 const muster::well_known_path<measure> cache_path{"/user/cache"};
 
 class cache : public muster::actor<std::variant<measure, clear>> {
  public:
-  explicit cache(muster::topic<clear> clearings) : clearings_{std::move(clearings)} {}
+  explicit cache(muster::topic<clear> clear_topic) : clear_topic_{std::move(clear_topic)} {}
 
   void on_start(context& self) override {
     // The subscription ends when this actor stops.
-    if (const auto subscribed = clearings_.subscribe(self.self()); !subscribed) {
+    if (const auto subscribed = clear_topic_.subscribe(self.self()); !subscribed) {
       throw muster::refused{subscribed.error()};
     }
   }
@@ -47,31 +47,31 @@ class cache : public muster::actor<std::variant<measure, clear>> {
                                          self.self().address().node.name));
     } else {
       lengths_.clear();
-      say("cleared by {}", std::get<clear>(message).by);
+      print_line("cleared by {}", std::get<clear>(message).sender);
     }
   }
 
  private:
-  muster::topic<clear> clearings_;
+  muster::topic<clear> clear_topic_;
   std::map<std::string, std::size_t> lengths_;
 };
 
 void use(muster::actor_system& system, const std::shared_ptr<muster::cluster::node>& node,
-         const muster::topic<clear>& clearings) {
+         const muster::topic<clear>& clear_topic) {
   using router = muster::path_router<measure>;
   const router caches{system, node, cache_path, "cache",
                       router::by_hash([](const measure& request) { return request.word; })};
   for (std::string word; std::cin >> word;) {
     if (word == "!") {
-      clearings.publish({node->self().name});
+      clear_topic.publish({node->self().name});
     } else if (word == "?") {
-      say("{} caches, {} subscribed", caches.routees().view().size(), clearings.node_count());
-    } else if (const auto chosen = caches.pick({word, {}})) {
+      print_line("{} caches, {} subscribed", caches.routees().view().size(), clear_topic.node_count());
+    } else if (const auto routee = caches.pick({word, {}})) {
       const auto request = [&](const auto& reply_to) { return measure{word, reply_to}; };
-      const auto answer = system.ask<std::string>(chosen, request, std::chrono::seconds{10}).get();
-      say("{}: {}", word, answer ? *answer : answer.error().message);
+      const auto answer = system.ask<std::string>(routee, request, std::chrono::seconds{10}).get();
+      print_line("{}: {}", word, answer ? *answer : answer.error().message);
     } else {
-      say("{}: there is no cache", word);
+      print_line("{}: there is no cache", word);
     }
   }
 }
@@ -82,13 +82,13 @@ int run(const arguments& args) {
   const auto node = muster::cluster::join(
       system,
       {.name = args.name, .listen = args.listen, .seeds = args.seeds, .roles = {is_cache ? "cache" : "client"}});
-  const muster::topic<clear> clearings{muster::receptionist::start(system, node), "clearings"};
-  say("{} listens: {}", args.name, node->address());
+  const muster::topic<clear> clear_topic{muster::receptionist::start(system, node), "clearings"};
+  print_line("{} listens: {}", args.name, node->address());
   if (is_cache) {
-    system.spawn<cache>("cache", clearings);  // no registration is needed: routers find it by its path
+    system.spawn<cache>("cache", clear_topic);  // no registration is needed: routers find it by its path
     wait_for_end_of_input();
   } else {
-    use(system, node, clearings);
+    use(system, node, clear_topic);
   }
   return 0;
 }

@@ -22,11 +22,11 @@ namespace {
 class database {
  public:
   explicit database(const std::string& file) {
-    sqlite3* opened = nullptr;
-    const int code = sqlite3_open(file.c_str(), &opened);
-    connection_.reset(opened, sqlite3_close);
+    sqlite3* connection = nullptr;
+    const int code = sqlite3_open(file.c_str(), &connection);
+    connection_.reset(connection, sqlite3_close);
     check(code);
-    sqlite3_busy_timeout(opened, 10'000);
+    sqlite3_busy_timeout(connection, 10'000);
     query("CREATE TABLE IF NOT EXISTS items (cart TEXT, position INTEGER, name TEXT, PRIMARY KEY (cart, position))",
           {});
   }
@@ -93,12 +93,12 @@ void run(const arguments& args) {
   const muster::entities<add_item> carts{
       system, cluster, "cart", {.members_min = 2, .actors = {.threads = muster::actor_threads::blocking}}};
   carts.host<cart>(store);
-  say("{} listens: {}", args.name, cluster->address());
+  print_line("{} listens: {}", args.name, cluster->address());
 
   for (std::string key, item; std::cin >> key >> item;) {
     const auto request = [&](auto reply_to) { return add_item{item, reply_to}; };
     const auto answer = system.ask<std::string>(carts.ref(key), request, std::chrono::seconds{30}).get();
-    say("cart {}: {}", key, answer ? *answer : answer.error().message);
+    print_line("cart {}: {}", key, answer ? *answer : answer.error().message);
   }
 }
 
@@ -108,8 +108,8 @@ void run(const arguments& args) {
 int main(int argc, char** argv) {
   try {
     example::run(example::read_arguments(argc, argv, "example-carts [FILE]"));
-  } catch (const std::exception& thrown) {
-    fmt::print(stderr, "example-carts: {}\n", thrown.what());
+  } catch (const std::exception& exception) {
+    fmt::print(stderr, "example-carts: {}\n", exception.what());
     return 1;
   }
 }

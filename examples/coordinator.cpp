@@ -20,16 +20,16 @@ using namespace std::chrono_literals;
 // its node, so the successor must recover it from the clients or from a store.
 class coordinator : public muster::actor<ticket_request> {
  public:
-  explicit coordinator(std::string name) : name_{std::move(name)} { say("{} coordinates", name_); }
+  explicit coordinator(std::string name) : name_{std::move(name)} { print_line("{} coordinates", name_); }
 
   void receive(context&, ticket_request message) override {
-    last_ = std::max(last_, message.above) + 1;
-    message.reply_to.tell({last_, name_});
+    last_number_ = std::max(last_number_, message.above) + 1;
+    message.reply_to.tell({last_number_, name_});
   }
 
  private:
   std::string name_;
-  std::int64_t last_{0};
+  std::int64_t last_number_{0};
 };
 
 struct tick {};
@@ -42,18 +42,18 @@ class client : public muster::actor<tick> {
   void on_start(context& self) override { self.self().tell({}); }
 
   void receive(context& self, tick) override {
-    const auto request = [this](auto reply_to) { return ticket_request{last_, reply_to}; };
+    const auto request = [this](auto reply_to) { return ticket_request{last_number_, reply_to}; };
     self.ask<ticket>(tickets_, request, 2s, [this, &self](const muster::result<ticket>& answer) {
       self.after(100ms, {});
       if (!answer) return;  // the request may have been lost with the coordinator's node
-      last_ = answer->number;
-      say("ticket {} from {}", answer->number, answer->by);
+      last_number_ = answer->number;
+      print_line("ticket {} from {}", answer->number, answer->by);
     });
   }
 
  private:
   muster::actor_ref<ticket_request> tickets_;
-  std::int64_t last_{0};
+  std::int64_t last_number_{0};
 };
 
 void run(const arguments& args) {
@@ -61,7 +61,7 @@ void run(const arguments& args) {
   const auto cluster = muster::cluster::join(
       system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .keep_majority = true});
   const auto services = muster::receptionist::start(system, cluster);
-  say("{} listens: {}", args.name, cluster->address());
+  print_line("{} listens: {}", args.name, cluster->address());
 
   // The coordinator starts only after two nodes have met. Otherwise a node that starts while it is cut off from the
   // others would run a second coordinator.

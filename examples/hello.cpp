@@ -25,7 +25,7 @@ class greeter : public muster::actor<hello> {
   explicit greeter(std::string name) : name_{std::move(name)} {}
 
   void receive(context&, hello message) override {
-    say("{} says hello", message.from);
+    print_line("{} says hello", message.from);
     message.reply_to.tell({fmt::format("Hello {}, I am {}", message.from, name_)});
   }
 
@@ -50,14 +50,14 @@ class consumer : public muster::actor<std::variant<muster::listing<hello>, greet
 
   void receive(context& self, message_type message) override {
     if (const auto* listing = std::get_if<muster::listing<hello>>(&message)) {
-      say("a listing: {} greeters", listing->refs.size());
+      print_line("a listing: {} greeters", listing->refs.size());
       // The first listing may be empty, so check before using `refs[0]`.
       if (listing->refs.empty() || has_asked_) return;
       has_asked_ = true;
       services_.tell(receptionist::unsubscribe{hello_key, self.self()});
       listing->refs[0].tell({name_, self.self()});
     } else {
-      say("an answer: {}", std::get<greeting>(message).text);
+      print_line("an answer: {}", std::get<greeting>(message).text);
       answered_->set_value();
     }
   }
@@ -71,20 +71,20 @@ class consumer : public muster::actor<std::variant<muster::listing<hello>, greet
 
 int ask(muster::actor_system& system, const receptionist::handle& services, const std::string& name) {
   // A find returns this node's current view. That view may be empty, because the node is still joining the cluster.
-  const auto found = system
-                         .ask<muster::listing<hello>>(
-                             services.ref(),
-                             [](auto reply_to) {
-                               return receptionist::find{hello_key, reply_to};
-                             },
-                             1s)
-                         .get();
-  say("found at once: {} greeters", found ? found->refs.size() : 0);
+  const auto listing = system
+                           .ask<muster::listing<hello>>(
+                               services.ref(),
+                               [](auto reply_to) {
+                                 return receptionist::find{hello_key, reply_to};
+                               },
+                               1s)
+                           .get();
+  print_line("found at once: {} greeters", listing ? listing->refs.size() : 0);
   // To wait for a service, subscribe.
   const auto answered = std::make_shared<std::promise<void>>();
   system.spawn<consumer>("consumer", services, name, answered);
   if (answered->get_future().wait_for(60s) == std::future_status::ready) return 0;
-  say("no greeter has answered within 60 s");
+  print_line("no greeter has answered within 60 s");
   return 1;
 }
 
@@ -93,7 +93,7 @@ int run(const arguments& args) {
   muster::actor_system system{"examples", {.runs_on = pool}};
   const auto cluster = muster::cluster::join(system, {.name = args.name, .listen = args.listen, .seeds = args.seeds});
   const auto services = receptionist::start(system, cluster);
-  say("{} listens: {}", args.name, cluster->address());
+  print_line("{} listens: {}", args.name, cluster->address());
 
   if (args.words == std::vector<std::string>{"ask"}) return ask(system, services, args.name);
   offer(system, services, args.name);
