@@ -10,20 +10,20 @@ void activations::activate(const std::string& adapter) {
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
   // The caller may have used older reports of the nodes, so check again that the adapter can be started.
   if (deployed != nullptr && activity.startability_of(deployed->entry) == locator::startability::startable) {
-    begin(deployed->entry);
+    begin_activation(deployed->entry);
   }
 }
 
-void activations::locate(ticket caller, const std::string& id, locator::activation_candidates demand) {
-  if (waiting_ >= shared_.settings.waiting_locates_max) {
+void activations::locate(ticket caller, const std::string& id, locator::activation_candidates candidates) {
+  if (waiting_locates_ >= shared_.settings.waiting_locates_max) {
     error cause{errc::limit_exceeded,
-                fmt::format("{} locate requests are already waiting for servers to start", waiting_)};
+                fmt::format("{} locate requests are already waiting for servers to start", waiting_locates_)};
     shared_.effects.answers.emplace_back(caller,
                                          tl::unexpected{request_failure{failure_origin::replica, std::move(cause)}});
     return;
   }
-  ++waiting_;
-  const auto [found, is_new] = searches_.try_emplace(id, search{std::move(demand), shared_.now, shared_.now});
+  ++waiting_locates_;
+  const auto [found, is_new] = searches_.try_emplace(id, search{std::move(candidates), shared_.now, shared_.now});
   found->second.callers.push_back(caller);
   if (!is_new || advance(found->second)) return;
   answer(found->second, {});
@@ -31,10 +31,10 @@ void activations::locate(ticket caller, const std::string& id, locator::activati
 }
 
 void activations::handle_outcome(const std::string& adapter, const request_outcome& outcome) {
-  const auto ended = running_.extract(adapter);
-  if (ended.empty()) return;
-  const auto& attempt = ended.mapped();
-  shared_.effects.activations.push_back({outcome.has_value(), shared_.now - attempt.since});
+  const auto entry = running_.extract(adapter);
+  if (entry.empty()) return;
+  const auto& attempt = entry.mapped();
+  shared_.effects.activations.push_back({outcome.has_value(), shared_.now - attempt.start_time});
   if (outcome) return;
   shared_.log(event{severity::warning, "activation_failed"}
                   .with("adapter", adapter)
@@ -45,60 +45,61 @@ void activations::handle_outcome(const std::string& adapter, const request_outco
 }
 
 void activations::advance_searches() {
-  for (auto at = searches_.begin(); at != searches_.end();) {
-    if (advance(at->second)) {
-      ++at;
+  for (auto it = searches_.begin(); it != searches_.end();) {
+    if (advance(it->second)) {
+      ++it;
     } else {
-      answer(at->second, {});
-      at = searches_.erase(at);
+      answer(it->second, {});
+      it = searches_.erase(it);
     }
   }
 }
 
 void activations::fail_all(const request_failure& failure) {
-  for (const auto& [id, pending] : std::exchange(searches_, {})) answer(pending, tl::unexpected{failure});
+  for (const auto& [id, pending_search] : std::exchange(searches_, {})) answer(pending_search, tl::unexpected{failure});
   running_.clear();
 }
 
-bool activations::advance(search& pending) {
-  auto& demand = pending.demand;
-  const auto& active = grid_.current().activity.adapters;
-  if (std::ranges::any_of(demand.adapters, [&](const auto& id) { return active.find(id) != nullptr; })) return false;
+bool activations::advance(search& pending_search) {
+  auto& candidates = pending_search.candidates;
+  const auto& active_adapters = grid_.current().activity.adapters;
+  if (std::ranges::any_of(candidates.adapters, [&](const auto& id) { return active_adapters.find(id) != nullptr; }))
+    return false;
 
   // Start more members of the replica group over time, so that a member that hangs does not block clients.
-  if (shared_.now - pending.doubled_at >= shared_.settings.activation_doubling_interval) {
-    pending.doubled_at = shared_.now;
-    demand.concurrency = std::min(demand.concurrency * 2, demand.adapters.size());
+  if (shared_.now - pending_search.doubled_at >= shared_.settings.activation_doubling_interval) {
+    pending_search.doubled_at = shared_.now;
+    candidates.concurrency = std::min(candidates.concurrency * 2, candidates.adapters.size());
   }
-  std::size_t pursued = 0;
-  for (const auto& adapter : demand.adapters) {
-    if (pursue(pending, adapter) && ++pursued >= demand.concurrency) break;
+  std::size_t in_progress = 0;
+  for (const auto& adapter : candidates.adapters) {
+    if (try_adapter(pending_search, adapter) && ++in_progress >= candidates.concurrency) break;
   }
-  return pursued != 0;
+  return in_progress != 0;
 }
 
-bool activations::pursue(search& pending, const std::string& adapter) {
+bool activations::try_adapter(search& pending_search, const std::string& adapter) {
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
   if (deployed == nullptr) return false;
-  const auto start = grid_.current().activity.startability_of(deployed->entry);
-  if (start == locator::startability::none) return false;
-  if (start == locator::startability::awaited) {
-    if (shared_.now - pending.since >= shared_.settings.arrival_timeout) return false;
-    pending.tried.erase(adapter);  // try again: an earlier attempt ended when the node lost its session
+  const auto startability = grid_.current().activity.startability_of(deployed->entry);
+  if (startability == locator::startability::none) return false;
+  if (startability == locator::startability::awaited) {
+    if (shared_.now - pending_search.start_time >= shared_.settings.arrival_timeout) return false;
+    pending_search.tried_adapters.erase(adapter);  // try again: an earlier attempt ended when the node lost its session
     return true;
   }
-  if (pending.tried.insert(adapter).second) begin(deployed->entry);
+  if (pending_search.tried_adapters.insert(adapter).second) begin_activation(deployed->entry);
   return running_.contains(adapter);
 }
 
-void activations::begin(const descriptor::adapter_entry& adapter) {
+void activations::begin_activation(const descriptor::adapter_entry& adapter) {
   if (!running_.try_emplace(adapter.id, activation{adapter.server, adapter.node, shared_.now}).second) return;
   requests_.start(adapter.id, adapter.node, node_protocol::activate_adapter{adapter.server, adapter.id});
 }
 
-void activations::answer(const search& pending, const request_outcome& outcome) {
-  waiting_ -= pending.callers.size();
-  for (const auto caller : pending.callers) shared_.effects.answers.emplace_back(caller, outcome);
+void activations::answer(const search& pending_search, const request_outcome& outcome) {
+  waiting_locates_ -= pending_search.callers.size();
+  for (const auto caller : pending_search.callers) shared_.effects.answers.emplace_back(caller, outcome);
 }
 
 }  // namespace muster::deployment

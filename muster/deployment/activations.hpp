@@ -18,43 +18,43 @@ class activations {
 
   /// Activates the adapter if it can be started. Unlike `locate`, this keeps no request waiting for the outcome.
   void activate(const std::string& adapter);
-  void locate(ticket caller, const std::string& id, locator::activation_candidates demand);
+  void locate(ticket caller, const std::string& id, locator::activation_candidates candidates);
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
   /// Answers each search that has found an active adapter or has no adapter left to try. Starts activations for the
   /// other searches.
   void advance_searches();
   void fail_all(const request_failure& failure);
 
-  [[nodiscard]] std::size_t waiting_locates() const noexcept { return waiting_; }
+  [[nodiscard]] std::size_t waiting_locates() const noexcept { return waiting_locates_; }
 
  private:
   struct activation {
     std::string server;
     std::string node;
-    instant since{};
+    instant start_time{};
   };
 
   struct search {
-    locator::activation_candidates demand;
-    instant since{};
+    locator::activation_candidates candidates;
+    instant start_time{};
     instant doubled_at{};
-    name_set tried{};
+    name_set tried_adapters{};
     std::vector<ticket> callers{};
   };
 
   /// Returns whether the search continues.
-  [[nodiscard]] bool advance(search& pending);
+  [[nodiscard]] bool advance(search& pending_search);
   /// Activates the adapter unless the search has tried it. Returns whether it may still become active.
-  [[nodiscard]] bool pursue(search& pending, const std::string& adapter);
-  void begin(const descriptor::adapter_entry& adapter);
-  void answer(const search& pending, const request_outcome& outcome);
+  [[nodiscard]] bool try_adapter(search& pending_search, const std::string& adapter);
+  void begin_activation(const descriptor::adapter_entry& adapter);
+  void answer(const search& pending_search, const request_outcome& outcome);
 
   shared_state& shared_;
   grid_state_builder& grid_;
   node_requests& requests_;
   by_name<activation> running_;  ///< by adapter
   by_name<search> searches_;     ///< by the id that clients ask for
-  std::size_t waiting_{0};
+  std::size_t waiting_locates_{0};
 };
 
 }  // namespace muster::deployment

@@ -18,7 +18,7 @@ class activation : public tracker_fixture {
   }
 
   /// The adapters that the node was asked to activate since the last call.
-  names requested() {
+  names requested_adapters() {
     names adapters;
     for (const auto& request : take<wire::request>(node)) {
       adapters.push_back(std::get<wire::activate_adapter>(request.content).adapter);
@@ -27,7 +27,7 @@ class activation : public tracker_fixture {
     return adapters;
   }
 
-  void fail_last() { send_from(node, wire::reply{last_request, error{errc::unavailable, "exit code 3"}}); }
+  void fail_last_request() { send_from(node, wire::reply{last_request, error{errc::unavailable, "exit code 3"}}); }
 
   link_number node{0};
   std::uint64_t last_request{0};
@@ -36,10 +36,10 @@ class activation : public tracker_fixture {
 TEST_F(activation, happens_once_for_any_number_of_callers) {
   tracker->handle_activate("a", now);
   poll();
-  EXPECT_EQ(requested(), names{"a"});
+  EXPECT_EQ(requested_adapters(), names{"a"});
   for (int i = 0; i < 9; ++i) locate("a", {"a"});
   locate("group", {"a", "b"});
-  EXPECT_EQ(requested(), names{});
+  EXPECT_EQ(requested_adapters(), names{});
   EXPECT_TRUE(answers.empty());
   send_from(node, wire::report{{active("a")}});
   EXPECT_EQ(answers.size(), 10U);
@@ -48,23 +48,23 @@ TEST_F(activation, happens_once_for_any_number_of_callers) {
 
 TEST_F(activation, tries_each_member_of_a_group_once_and_logs_why_it_failed) {
   const auto caller = locate("group", {"a", "b"});
-  EXPECT_EQ(requested(), names{"a"});
-  fail_last();
-  EXPECT_EQ(requested(), names{"b"});
+  EXPECT_EQ(requested_adapters(), names{"a"});
+  fail_last_request();
+  EXPECT_EQ(requested_adapters(), names{"b"});
   EXPECT_FALSE(answers.contains(caller));
-  fail_last();
-  EXPECT_EQ(requested(), names{});
+  fail_last_request();
+  EXPECT_EQ(requested_adapters(), names{});
   EXPECT_TRUE(answers.contains(caller));
   EXPECT_THAT(log, HasSubstr("activation_failed exit code 3"));
 }
 
 TEST_F(activation, failure_makes_the_server_a_last_resort_for_a_while) {
   locate("a", {"a"});
-  EXPECT_EQ(requested(), names{"a"});
-  fail_last();
+  EXPECT_EQ(requested_adapters(), names{"a"});
+  fail_last_request();
   EXPECT_EQ(last_grid_state.activity.servers.find("a")->start, locator::startability::last_resort);
   locate("a", {"a"});
-  EXPECT_EQ(requested(), names{"a"});
+  EXPECT_EQ(requested_adapters(), names{"a"});
   pass(6s);
   EXPECT_EQ(last_grid_state.activity.servers.find("a")->start, locator::startability::startable);
 }
@@ -72,47 +72,47 @@ TEST_F(activation, failure_makes_the_server_a_last_resort_for_a_while) {
 TEST_F(activation, of_another_member_begins_while_the_first_member_hangs) {
   const auto caller = locate("group", {"a", "b"});
   pass(3s);
-  EXPECT_EQ(requested(), (names{"a", "b"}));
+  EXPECT_EQ(requested_adapters(), (names{"a", "b"}));
   send_from(node, wire::report{{active("b")}});
   EXPECT_TRUE(answers.contains(caller));
 }
 
 TEST_F(activation, waits_for_the_first_report_after_the_replica_has_started) {
   restart();
-  const auto of_running = locate("a", {"a"});
+  const auto running_server_caller = locate("a", {"a"});
   locate("b", {"b"});
   pass(3s);
   EXPECT_TRUE(answers.empty());
   node = connect("n", {active("a"), inactive("b")});
-  EXPECT_TRUE(answers.contains(of_running));
-  EXPECT_EQ(requested(), names{"b"});
+  EXPECT_TRUE(answers.contains(running_server_caller));
+  EXPECT_EQ(requested_adapters(), names{"b"});
 }
 
 TEST_F(activation, is_repeated_when_the_node_connects_again) {
   locate("a", {"a"});
   node = connect("n", {inactive("a")});
-  EXPECT_EQ(requested(), names{"a"});
+  EXPECT_EQ(requested_adapters(), names{"a"});
   EXPECT_TRUE(answers.empty());
 }
 
 TEST_F(activation, ends_when_the_server_is_removed_or_its_node_is_silent) {
-  const auto of_removed = locate("a", {"a"});
-  const auto of_silent = locate("b", {"b"});
+  const auto removed_server_caller = locate("a", {"a"});
+  const auto silent_node_caller = locate("b", {"b"});
   deploy(application_with({{"b"}}));
-  EXPECT_TRUE(answers.contains(of_removed));
+  EXPECT_TRUE(answers.contains(removed_server_caller));
   paused.insert(node);
   pass(4s);
-  EXPECT_TRUE(answers.contains(of_silent));
+  EXPECT_TRUE(answers.contains(silent_node_caller));
 }
 
 TEST_F(activation, fails_if_too_many_callers_wait_or_the_replica_stops_but_active_adapters_stay_known) {
   restart({.waiting_locates_max = 1});
   connect("n", {inactive("a"), active("b")});
-  const auto waiting = locate("a", {"a"});
+  const auto waiting_caller = locate("a", {"a"});
   EXPECT_FALSE(answers.at(locate("a", {"a"})));
   tracker->handle_stop(now);
   poll();
-  EXPECT_FALSE(answers.at(waiting));
+  EXPECT_FALSE(answers.at(waiting_caller));
   EXPECT_NE(last_grid_state.activity.adapters.find("b"), nullptr);
 }
 

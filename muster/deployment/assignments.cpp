@@ -19,12 +19,12 @@ void assignments::subscribe(const std::string& node) {
   unsubscribe(node);
   subscribers_.try_emplace(node);
   never_sent_.erase(node);
-  draft next;
-  next.message.is_complete = true;
+  draft update;
+  update.message.is_complete = true;
   for (const auto& server : shared_.replica.contents.servers()) {
-    if (server.entry.node == node) add(next, server.entry);
+    if (server.entry.node == node) add_server(update, server.entry);
   }
-  send(node, std::move(next));
+  send(node, std::move(update));
 }
 
 void assignments::unsubscribe(const std::string& node) {
@@ -38,16 +38,16 @@ void assignments::record_removals(const by_name<std::vector<server_change>>& cha
   for (auto& [node, pending] : removals_) {
     std::erase_if(pending, [&](const auto& removal) { return is_deployed(removal.content, state); });
   }
-  for (const auto& [node, of_node] : changes) {
-    const bool is_away = !subscribers_.contains(node);
+  for (const auto& [node, node_changes] : changes) {
+    const bool is_unsubscribed = !subscribers_.contains(node);
     // A removal tells a node to delete the data of a removed server or service. Removals beyond the limits below are
     // not recorded, so that data stays on the node.
-    const bool has_room = !is_away || removals_.size() < shared_.settings.nodes_max;
+    const bool has_room = !is_unsubscribed || removals_.size() < shared_.settings.nodes_max;
     auto& pending = removals_[node];
     auto& unsent = never_sent_[node];
-    for (const auto& [before, after] : of_node) {
+    for (const auto& [before, after] : node_changes) {
       if (before == nullptr) {
-        if (is_away) unsent.insert(after->id);
+        if (is_unsubscribed) unsent.insert(after->id);
       } else if (unsent.contains(before->id)) {
         if (after == nullptr) unsent.erase(before->id);
       } else if (has_room && pending.size() < shared_.settings.servers_max) {
@@ -57,7 +57,7 @@ void assignments::record_removals(const by_name<std::vector<server_change>>& cha
     if (pending.empty()) removals_.erase(node);
     if (unsent.empty()) never_sent_.erase(node);
   }
-  std::erase_if(removals_, [](const auto& of_node) { return of_node.second.empty(); });
+  std::erase_if(removals_, [](const auto& entry) { return entry.second.empty(); });
 }
 
 name_set assignments::release_removals(std::uint64_t serial) {
@@ -75,19 +75,19 @@ name_set assignments::release_removals(std::uint64_t serial) {
 
 bool assignments::cancel_removals(std::uint64_t serial) {
   const auto is_cancelled = [&](const pending_removal& removal) { return removal.serial == serial && removal.is_held; };
-  std::size_t cancelled = 0;
+  std::size_t cancelled_count = 0;
   for (auto& [node, pending] : removals_) {
-    draft next;
+    draft update;
     for (const auto& removal : pending) {
       if (is_cancelled(removal) && removal.content.service.empty()) {
-        next.message.dropped.push_back(removal.content.server);
+        update.message.dropped.push_back(removal.content.server);
       }
     }
-    cancelled += std::erase_if(pending, is_cancelled);
-    if (is_subscribed(node) && !next.message.dropped.empty()) send(node, std::move(next));
+    cancelled_count += std::erase_if(pending, is_cancelled);
+    if (is_subscribed(node) && !update.message.dropped.empty()) send(node, std::move(update));
   }
-  std::erase_if(removals_, [](const auto& of_node) { return of_node.second.empty(); });
-  return cancelled != 0;
+  std::erase_if(removals_, [](const auto& entry) { return entry.second.empty(); });
+  return cancelled_count != 0;
 }
 
 bool assignments::has_removals(const std::string& node, std::uint64_t serial) const {
@@ -97,73 +97,75 @@ bool assignments::has_removals(const std::string& node, std::uint64_t serial) co
 }
 
 bool assignments::has_removals(std::uint64_t serial) const {
-  return std::ranges::any_of(removals_, [&](const auto& of_node) { return has_removals(of_node.first, serial); });
+  return std::ranges::any_of(removals_, [&](const auto& entry) { return has_removals(entry.first, serial); });
 }
 
 bool assignments::handle_changes(const std::string& node, const std::vector<server_change>& changes) {
   if (!subscribers_.contains(node)) return true;
-  draft next;
-  bool concerns_withheld = false;
+  draft update;
+  bool has_withheld_change = false;
   auto& withheld = withheld_[node];
   for (const auto& change : changes) {
     const bool was_withheld = change.before != nullptr && withheld.erase(change.before->id) != 0;
     if (change.after != nullptr) {
-      add(next, *change.after, was_withheld ? nullptr : change.before);
-      if (withheld.contains(change.after->id)) concerns_withheld = true;
+      add_server(update, *change.after, was_withheld ? nullptr : change.before);
+      if (withheld.contains(change.after->id)) has_withheld_change = true;
     } else if (change.before != nullptr) {
-      next.message.dropped.push_back(change.before->id);
+      update.message.dropped.push_back(change.before->id);
     }
   }
   if (withheld.empty()) withheld_.erase(node);
-  if (next.message.servers.empty() && next.message.dropped.empty()) return concerns_withheld;
-  send(node, std::move(next));
+  if (update.message.servers.empty() && update.message.dropped.empty()) return has_withheld_change;
+  send(node, std::move(update));
   return true;
 }
 
 void assignments::handle_owner_changed(const std::string& server) {
-  const auto* placed = shared_.replica.contents.find_server(server);
-  if (placed == nullptr || !descriptor::has_session_activation(placed->entry)) return;
-  (void)handle_changes(placed->entry.node, {{nullptr, &placed->entry}});
+  const auto* deployed = shared_.replica.contents.find_server(server);
+  if (deployed == nullptr || !descriptor::has_session_activation(deployed->entry)) return;
+  (void)handle_changes(deployed->entry.node, {{nullptr, &deployed->entry}});
 }
 
 void assignments::send_withheld() {
   for (const auto& [node, servers] : std::exchange(withheld_, {})) {
-    draft next;
-    for (const auto& id : servers) add(next, shared_.replica.contents.find_server(id)->entry);
-    if (!next.message.servers.empty() || !next.message.dropped.empty()) send(node, std::move(next));
+    draft update;
+    for (const auto& id : servers) add_server(update, shared_.replica.contents.find_server(id)->entry);
+    if (!update.message.servers.empty() || !update.message.dropped.empty()) send(node, std::move(update));
   }
 }
 
-void assignments::add(draft& next, const descriptor::server_entry& server, const descriptor::server_entry* former) {
-  const auto& known = grid_.current();
+void assignments::add_server(draft& update, const descriptor::server_entry& server,
+                             const descriptor::server_entry* old_entry) {
+  const auto& grid = grid_.current();
   // A server that moves is withheld from its new node until it has stopped on its old node. But never withhold it from
   // a node that has not reported its servers yet. That node may already have the server, and would drop it if the
   // assignment lacked it.
   const bool is_new =
-      former == nullptr && known.nodes.find(server.node) != nullptr && known.servers.find(server.id) == nullptr;
-  if (is_new && known.leaving_servers.find(server.id) != nullptr) {
+      old_entry == nullptr && grid.nodes.find(server.node) != nullptr && grid.servers.find(server.id) == nullptr;
+  if (is_new && grid.leaving_servers.find(server.id) != nullptr) {
     withheld_[server.node].insert(server.id);
     return;
   }
   const auto& facts = sessions_.facts_of(server.node);
-  const auto owner = known.owner_of(server.id);
+  const auto owner = grid.owner_of(server.id);
   auto plan = descriptor::make_plan(server, facts, owner);
   if (!plan) {
-    next.message.dropped.push_back(server.id);
-    next.failures.push_back(std::move(plan).error().message);
-  } else if (former == nullptr || descriptor::make_plan(*former, facts, owner) != plan) {
-    next.message.servers.push_back(*std::move(plan));
+    update.message.dropped.push_back(server.id);
+    update.failures.push_back(std::move(plan).error().message);
+  } else if (old_entry == nullptr || descriptor::make_plan(*old_entry, facts, owner) != plan) {
+    update.message.servers.push_back(*std::move(plan));
   }
 }
 
-void assignments::send(const std::string& node, draft next) {
-  auto& message = next.message;
+void assignments::send(const std::string& node, draft update) {
+  auto& message = update.message;
   message.number = ++last_number_;
   message.log_position = shared_.replica.status.log_position;
   add_removals(node, message);
-  auto& sent = subscribers_.at(node);
-  if (sent.size() >= unconfirmed_max) sent.pop_front();
-  sent.push_back({message.number, {message.log_position.serial, withheld_.contains(node), std::move(next.failures)}});
+  auto& in_flight = subscribers_.at(node);
+  if (in_flight.size() >= unconfirmed_max) in_flight.pop_front();
+  in_flight.push_back(
+      {message.number, {message.log_position.serial, withheld_.contains(node), std::move(update.failures)}});
   sessions_.send(node, std::move(message));
 }
 
@@ -175,8 +177,8 @@ void assignments::add_removals(const std::string& node, node_protocol::assignmen
   for (auto& removal : pending->second) {
     if (removal.is_held) {
       if (drops_servers && removal.content.service.empty()) notice.servers.push_back(removal.content.server);
-    } else if (removal.sent_in == 0 || message.is_complete) {
-      removal.sent_in = message.number;
+    } else if (removal.assignment_number == 0 || message.is_complete) {
+      removal.assignment_number = message.number;
       message.removed.push_back(removal.content);
     }
   }
@@ -189,12 +191,12 @@ std::optional<confirmation> assignments::handle_applied(const std::string& node,
                                                         const node_protocol::applied& applied) {
   const auto subscriber = subscribers_.find(node);
   if (subscriber == subscribers_.end()) return std::nullopt;
-  auto& sent = subscriber->second;
-  if (sent.empty() || sent.front().number > applied.number) return std::nullopt;
+  auto& in_flight = subscriber->second;
+  if (in_flight.empty() || in_flight.front().number > applied.number) return std::nullopt;
 
   confirmation confirmed{.failures = applied.failures};
-  for (; !sent.empty() && sent.front().number <= applied.number; sent.pop_front()) {
-    auto& expected = sent.front().expected;
+  for (; !in_flight.empty() && in_flight.front().number <= applied.number; in_flight.pop_front()) {
+    auto& expected = in_flight.front().expected;
     confirmed.serial = expected.serial;
     confirmed.is_partial = expected.is_partial;
     std::ranges::move(expected.failures, std::back_inserter(confirmed.failures));
@@ -203,8 +205,9 @@ std::optional<confirmation> assignments::handle_applied(const std::string& node,
     shared_.log(event{severity::warning, "server_not_installed"}.with("node", node).with("message", failure));
   }
   if (const auto pending = removals_.find(node); pending != removals_.end()) {
-    std::erase_if(pending->second,
-                  [&](const auto& removal) { return removal.sent_in != 0 && removal.sent_in <= applied.number; });
+    std::erase_if(pending->second, [&](const auto& removal) {
+      return removal.assignment_number != 0 && removal.assignment_number <= applied.number;
+    });
   }
   return confirmed;
 }

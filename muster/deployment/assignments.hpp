@@ -66,7 +66,7 @@ class assignments {
     std::vector<std::string> failures;
   };
 
-  struct unconfirmed {
+  struct unconfirmed_assignment {
     std::uint64_t number{0};
     confirmation expected;
   };
@@ -75,12 +75,13 @@ class assignments {
     node_protocol::removal content;
     std::uint64_t serial{0};  ///< of its change
     bool is_held{true};
-    std::uint64_t sent_in{0};  ///< the number of its assignment; 0 before it is sent
+    std::uint64_t assignment_number{0};  ///< 0 until it is sent
   };
 
-  /// Adds the server to the draft, unless it is withheld or its plan equals that of `former`.
-  void add(draft& next, const descriptor::server_entry& server, const descriptor::server_entry* former = nullptr);
-  void send(const std::string& node, draft next);
+  /// Adds the server to the draft, unless it is withheld or its plan equals that of `old_entry`.
+  void add_server(draft& update, const descriptor::server_entry& server,
+                  const descriptor::server_entry* old_entry = nullptr);
+  void send(const std::string& node, draft update);
   /// Adds to the message the node's removals that are ready to be sent. Sends a `removal_notice` for the removals that
   /// are still held.
   void add_removals(const std::string& node, node_protocol::assignment& message);
@@ -88,7 +89,7 @@ class assignments {
   shared_state& shared_;
   node_sessions& sessions_;
   const grid_state_builder& grid_;
-  by_name<std::deque<unconfirmed>> subscribers_;
+  by_name<std::deque<unconfirmed_assignment>> subscribers_;
   by_name<name_set> withheld_;                      ///< by node; no set is empty
   by_name<std::vector<pending_removal>> removals_;  ///< by node
   /// By node: the servers that were added while the node was not subscribed. Any data that the node has under these ids

@@ -27,18 +27,18 @@ class assignment : public tracker_fixture {
   }
 
   link_number subscribe(const std::string& name) {
-    const auto opened = connect(name);
-    send_from(opened, wire::subscription{});
-    return opened;
+    const auto link = connect(name);
+    send_from(link, wire::subscription{});
+    return link;
   }
 
   /// Describes the assignments that the node has received since the last call. `all` begins a complete list of its
   /// servers. `+id` is a new or changed server, and `-id` a server that the node must give up while keeping its data.
   /// `!id/service` deletes the data of a service, or of the whole server if `service` is empty.
-  std::string received(link_number by) {
+  std::string received(link_number link) {
     names words;
-    for (const auto& message : take<wire::assignment>(by)) {
-      numbers[by] = message.number;
+    for (const auto& message : take<wire::assignment>(link)) {
+      last_numbers[link] = message.number;
       if (message.is_complete) words.emplace_back("all");
       for (const auto& plan : message.servers) words.push_back("+" + plan.id);
       for (const auto& id : message.dropped) words.push_back("-" + id);
@@ -48,9 +48,9 @@ class assignment : public tracker_fixture {
     return fmt::format("{}", fmt::join(words, " "));
   }
 
-  void confirm(link_number by, names failures = {}) {
-    received(by);
-    send_from(by, wire::applied{numbers[by], std::move(failures)});
+  void confirm(link_number link, names failures = {}) {
+    received(link);
+    send_from(link, wire::applied{last_numbers[link], std::move(failures)});
   }
 
   ticket await(std::uint64_t serial) {
@@ -61,7 +61,7 @@ class assignment : public tracker_fixture {
   }
 
   link_number node{0};
-  std::map<link_number, std::uint64_t> numbers;
+  std::map<link_number, std::uint64_t> last_numbers;
 };
 
 TEST_F(assignment, lists_only_the_new_and_changed_servers_of_the_node) {
@@ -106,12 +106,12 @@ TEST_F(assignment, deletes_nothing_if_the_removal_fails_to_replicate) {
 }
 
 TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_the_same_update) {
-  const auto other = subscribe("m");
+  const auto other_node = subscribe("m");
   const auto caller = await(deploy(application_with({{.adapter = "b", .node = "m"}})));
   EXPECT_EQ(take<wire::removal_notice>(node).at(0).servers, names{"a"});
   confirm(node);
   EXPECT_EQ(received(node), "");
-  confirm(other, {"disk full"});
+  confirm(other_node, {"disk full"});
   EXPECT_TRUE(rollout_outcomes.at(caller).has_kept_data);
   EXPECT_EQ(received(node), "-a") << "the server is dropped again, so that the node warns about the kept data";
   EXPECT_TRUE(take<wire::removal_notice>(node).empty());
@@ -119,12 +119,12 @@ TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_th
 }
 
 TEST_F(assignment, delays_a_removal_on_a_reconnected_node_until_the_update_has_succeeded) {
-  const auto other = subscribe("m");
+  const auto other_node = subscribe("m");
   disconnect(node);
   await(deploy(application_with({{.adapter = "b", .node = "m"}})));
   node = subscribe("n");
   EXPECT_EQ(received(node), "all");
-  confirm(other);
+  confirm(other_node);
   EXPECT_EQ(received(node), "!a/");
 }
 
@@ -181,50 +181,50 @@ TEST_F(assignment, forgets_a_removal_when_the_server_is_deployed_again) {
 
 TEST_F(assignment, moves_a_server_after_it_has_stopped_and_keeps_its_data) {
   send_from(node, wire::report{{active("a")}});
-  const auto other = subscribe("m");
+  const auto other_node = subscribe("m");
   const auto caller = await(deploy(application_with({{.adapter = "a", .node = "m"}, {.adapter = "b", .node = "m"}})));
   EXPECT_EQ(received(node), "-a");
-  EXPECT_EQ(received(other), "all +b");
-  confirm(other);
+  EXPECT_EQ(received(other_node), "all +b");
+  confirm(other_node);
   send_from(node, wire::report{{{.id = "a", .state = wire::server_state::destroyed}}});
   confirm(node);
-  EXPECT_EQ(received(other), "+a");
+  EXPECT_EQ(received(other_node), "+a");
   EXPECT_FALSE(rollout_outcomes.contains(caller));
-  confirm(other);
+  confirm(other_node);
   EXPECT_TRUE(rollout_outcomes.contains(caller));
 }
 
 TEST_F(assignment, moves_a_server_away_from_a_silent_node) {
   send_from(node, wire::report{{active("a")}});
   paused.insert(node);
-  const auto other = subscribe("m");
+  const auto other_node = subscribe("m");
   deploy(application_with({{.adapter = "a", .node = "m"}}));
   pass(4s);
-  EXPECT_EQ(received(other), "all +a");
+  EXPECT_EQ(received(other_node), "all +a");
 }
 
 using rollout = assignment;
 
 TEST_F(rollout, gives_the_failures_whether_the_caller_asks_before_or_after_the_node_answers) {
   const auto serial = deploy(application_with({{"a"}, {"b"}}));
-  const auto early = await(serial);
-  send_from(node, wire::applied{numbers[node]});
-  EXPECT_FALSE(rollout_outcomes.contains(early)) << "that was an earlier assignment";
+  const auto early_caller = await(serial);
+  send_from(node, wire::applied{last_numbers[node]});
+  EXPECT_FALSE(rollout_outcomes.contains(early_caller)) << "that was an earlier assignment";
   confirm(node, {"no such user"});
-  EXPECT_EQ(rollout_outcomes.at(early).failures, names{"no such user"});
+  EXPECT_EQ(rollout_outcomes.at(early_caller).failures, names{"no such user"});
   EXPECT_EQ(rollout_outcomes.at(await(serial)).failures, names{"no such user"});
 }
 
 TEST_F(rollout, waits_only_for_the_connected_nodes_that_it_concerns) {
   paused.insert(node);
-  const auto stuck = await(deploy(application_with({{"b"}})));
-  const auto other = subscribe("m");
-  const auto quick =
+  const auto stuck_caller = await(deploy(application_with({{"b"}})));
+  const auto other_node = subscribe("m");
+  const auto quick_caller =
       await(deploy(application_with({{"b"}, {.adapter = "c", .node = "m"}, {.adapter = "d", .node = "away"}})));
-  confirm(other);
-  EXPECT_EQ(rollout_outcomes.at(quick).unconfirmed, names{});
+  confirm(other_node);
+  EXPECT_EQ(rollout_outcomes.at(quick_caller).unconfirmed, names{});
   pass(4s);
-  EXPECT_EQ(rollout_outcomes.at(stuck).unconfirmed, names{"n"});
+  EXPECT_EQ(rollout_outcomes.at(stuck_caller).unconfirmed, names{"n"});
 }
 
 TEST_F(rollout, gives_a_responsive_node_the_time_to_stop_its_servers) {

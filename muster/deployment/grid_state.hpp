@@ -63,8 +63,8 @@ struct grid_state {
   /// Whether the node has not reported yet, but is expected to report within seconds. A request for such a node waits
   /// for the report, at most for `options::arrival_timeout`.
   [[nodiscard]] bool is_awaited(std::string_view node) const noexcept {
-    const auto* condition = activity.nodes.find(node);
-    return condition != nullptr && condition->presence == locator::node_presence::awaited;
+    const auto* entry = activity.nodes.find(node);
+    return entry != nullptr && entry->presence == locator::node_presence::awaited;
   }
 };
 

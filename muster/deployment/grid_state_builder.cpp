@@ -18,7 +18,7 @@ catalog::ref<Record> make_record(Args&&... args) {
 }
 
 // Replaces averages that are not finite with -1. Nodes are sorted by load, and NaN would break the order.
-node_protocol::load_averages comparable(node_protocol::load_averages load) {
+node_protocol::load_averages sanitize_load(node_protocol::load_averages load) {
   std::ranges::replace_if(
       load, [](float average) { return !std::isfinite(average); }, -1.0F);
   return load;
@@ -49,11 +49,11 @@ std::vector<std::string> take_expired(by_name<instant>& deadlines, instant now) 
 
 void grid_state_builder::expect(const std::string& node) {
   awaited_[node] = shared_.now + shared_.settings.arrival_timeout;
-  show_node(node);
+  update_node(node);
 }
 
 void grid_state_builder::handle_opened(const connecting_node& node) {
-  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.address, comparable(node.hello.load)});
+  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.address, sanitize_load(node.hello.load)});
   expect(node.name());
 }
 
@@ -61,7 +61,7 @@ result<void> grid_state_builder::handle_report(const std::string& node,
                                                std::vector<node_protocol::server_status> servers) {
   auto& reporter = nodes_.at(node);
   for (auto& status : servers) {
-    if (const auto previous = reporter.servers.erase(status.id)) hide_server(*previous);
+    if (const auto previous = reporter.servers.erase(status.id)) remove_server(*previous);
     if (status.state == server_state::destroyed) continue;
     if (reporter.servers.size() >= shared_.settings.servers_max) {
       return fail(errc::limit_exceeded, "it reports more than {} servers", shared_.settings.servers_max);
@@ -70,34 +70,34 @@ result<void> grid_state_builder::handle_report(const std::string& node,
     status.deactivation_timeout = clamp_timeout(status.deactivation_timeout);
     const auto server = make_record<reported_server>(node, std::move(status));
     reporter.servers.set(server);
-    show_server(reporter, *server);
+    add_server(reporter, *server);
   }
   if (!std::exchange(reporter.has_reported, true)) {
     awaited_.erase(node);
-    show_node(node);
+    update_node(node);
   }
   return {};
 }
 
 void grid_state_builder::handle_load(const std::string& node, const node_protocol::load_averages& load) {
-  const auto present = comparable(load);
-  if (std::exchange(nodes_.at(node).load, present) != present) show_node(node);
+  const auto new_load = sanitize_load(load);
+  if (std::exchange(nodes_.at(node).load, new_load) != new_load) update_node(node);
 }
 
 void grid_state_builder::handle_silence(const std::string& node, bool is_silent) {
-  auto& connected = nodes_.at(node);
-  connected.is_silent = is_silent;
-  show_node(node);
-  for (const auto& server : connected.servers) {
-    hide_server(server);
-    show_server(connected, server);
+  auto& entry = nodes_.at(node);
+  entry.is_silent = is_silent;
+  update_node(node);
+  for (const auto& server : entry.servers) {
+    remove_server(server);
+    add_server(entry, server);
   }
 }
 
 void grid_state_builder::handle_ended(const std::string& node) {
-  const auto ended = nodes_.extract(node);
-  for (const auto& server : ended.mapped().servers) hide_server(server);
-  show_node(node);
+  const auto entry = nodes_.extract(node);
+  for (const auto& server : entry.mapped().servers) remove_server(server);
+  update_node(node);
 }
 
 void grid_state_builder::handle_applications_changed() {
@@ -108,7 +108,7 @@ void grid_state_builder::handle_applications_changed() {
   current_.activity.disabled_servers = 0;
   failing_.clear();  // the change may have repaired the servers that failed to start
   for (const auto& [name, node] : nodes_) {
-    for (const auto& server : node.servers) show_server(node, server);
+    for (const auto& server : node.servers) add_server(node, server);
   }
 }
 
@@ -127,35 +127,36 @@ void grid_state_builder::handle_failed_activation(const std::string& server) {
 }
 
 void grid_state_builder::tick() {
-  for (const auto& node : take_expired(awaited_, shared_.now)) show_node(node);
+  for (const auto& node : take_expired(awaited_, shared_.now)) update_node(node);
   for (const auto& server : take_expired(failing_, shared_.now)) refresh_server(server);
 }
 
 // --- The grid state ---
 
-void grid_state_builder::show_node(const std::string& name) {
+void grid_state_builder::update_node(const std::string& name) {
   has_changed_ = true;
-  auto& conditions = current_.activity.nodes;
+  auto& node_activities = current_.activity.nodes;
   if (const auto found = nodes_.find(name); found != nodes_.end() && found->second.has_reported) {
     const auto& node = found->second;
     current_.nodes.set(make_record<active_node>(node.facts, node.address, node.load));
     const auto presence = node.is_silent ? node_presence::silent : node_presence::responsive;
-    conditions.set(make_record<locator::node_activity>(name, presence, node.load));
+    node_activities.set(make_record<locator::node_activity>(name, presence, node.load));
     return;
   }
   current_.nodes.erase(name);
   if (awaited_.contains(name)) {
-    conditions.set(make_record<locator::node_activity>(name, node_presence::awaited, node_protocol::load_averages{}));
+    node_activities.set(
+        make_record<locator::node_activity>(name, node_presence::awaited, node_protocol::load_averages{}));
   } else {
-    conditions.erase(name);
+    node_activities.erase(name);
   }
 }
 
-void grid_state_builder::show_server(const connected_node& node, const reported_server& server) {
+void grid_state_builder::add_server(const connected_node& node, const reported_server& server) {
   has_changed_ = true;
   const auto& status = server.status;
-  const auto* placed = shared_.replica.contents.find_server(status.id);
-  if (placed == nullptr || placed->entry.node != node.facts.name) {
+  const auto* deployed = shared_.replica.contents.find_server(status.id);
+  if (deployed == nullptr || deployed->entry.node != node.facts.name) {
     const bool may_run = status.state != server_state::inactive;
     if (may_run && !node.is_silent) current_.leaving_servers.set(&server);
     return;
@@ -163,19 +164,19 @@ void grid_state_builder::show_server(const connected_node& node, const reported_
   if (status.state == server_state::active) failing_.erase(status.id);
   current_.servers.set(&server);
   current_.activity.servers.set(make_record<locator::server_activity>(
-      status.id, status.is_enabled, startability_of(status), load_factor_of(placed->entry.load_factor, node.facts)));
+      status.id, status.is_enabled, startability_of(status), load_factor_of(deployed->entry.load_factor, node.facts)));
   if (!status.is_enabled) {
     // As in Ice 3.7, clients do not find a disabled server even while it runs.
     ++current_.activity.disabled_servers;
     return;
   }
   for (const auto& adapter : status.adapters) {
-    if (adapter.proxy.is_null() || !is_placed(adapter, status.id)) continue;
+    if (adapter.proxy.is_null() || !belongs_to(adapter, status.id)) continue;
     current_.activity.adapters.set(catalog::adapter::make(adapter.id, "", adapter.proxy.content(), 0));
   }
 }
 
-void grid_state_builder::hide_server(const reported_server& server) {
+void grid_state_builder::remove_server(const reported_server& server) {
   has_changed_ = true;
   const auto& status = server.status;
   // Two nodes may report the same server id. Only the entry that came from this report is erased.
@@ -185,18 +186,18 @@ void grid_state_builder::hide_server(const reported_server& server) {
   current_.activity.servers.erase(status.id);
   if (!status.is_enabled) --current_.activity.disabled_servers;
   for (const auto& adapter : status.adapters) {
-    if (is_placed(adapter, status.id)) current_.activity.adapters.erase(adapter.id);
+    if (belongs_to(adapter, status.id)) current_.activity.adapters.erase(adapter.id);
   }
 }
 
 void grid_state_builder::refresh_server(std::string_view id) {
   const auto* server = current_.servers.find(id);
   if (server == nullptr) return;
-  hide_server(*server);
-  show_server(nodes_.at(shared_.replica.contents.find_server(id)->entry.node), *server);
+  remove_server(*server);
+  add_server(nodes_.at(shared_.replica.contents.find_server(id)->entry.node), *server);
 }
 
-bool grid_state_builder::is_placed(const node_protocol::active_adapter& adapter, std::string_view server) const {
+bool grid_state_builder::belongs_to(const node_protocol::active_adapter& adapter, std::string_view server) const {
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter.id);
   return deployed != nullptr && deployed->entry.server == server;
 }
@@ -214,8 +215,8 @@ locator::startability grid_state_builder::startability_of(const node_protocol::s
 // --- Queries ---
 
 std::optional<node_presence> grid_state_builder::presence_of(std::string_view node) const noexcept {
-  const auto* condition = current_.activity.nodes.find(node);
-  return condition != nullptr ? std::optional{condition->presence} : std::nullopt;
+  const auto* entry = current_.activity.nodes.find(node);
+  return entry != nullptr ? std::optional{entry->presence} : std::nullopt;
 }
 
 duration grid_state_builder::longest_deactivation(std::string_view node) const {

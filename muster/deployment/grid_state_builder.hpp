@@ -52,11 +52,11 @@ class grid_state_builder {
     bool is_silent{false};
   };
 
-  void show_node(const std::string& name);
-  void show_server(const connected_node& node, const reported_server& server);
-  void hide_server(const reported_server& server);
+  void update_node(const std::string& name);
+  void add_server(const connected_node& node, const reported_server& server);
+  void remove_server(const reported_server& server);
   void refresh_server(std::string_view id);
-  [[nodiscard]] bool is_placed(const node_protocol::active_adapter& adapter, std::string_view server) const;
+  [[nodiscard]] bool belongs_to(const node_protocol::active_adapter& adapter, std::string_view server) const;
   [[nodiscard]] locator::startability startability_of(const node_protocol::server_status& status) const;
 
   shared_state& shared_;

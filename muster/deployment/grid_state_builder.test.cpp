@@ -9,10 +9,10 @@ TEST_F(reported_state, shows_an_adapter_whether_its_node_reports_it_before_or_af
   const auto node = connect("n", {active("a")});
   EXPECT_TRUE(last_grid_state.activity.adapters.empty());
   deploy(application_with({{"a"}, {"b"}}));
-  const auto earlier = last_grid_state;
+  const auto earlier_state = last_grid_state;
   send_from(node, wire::report{{active("b")}});
   EXPECT_EQ(last_grid_state.activity.adapters.size(), 2U);
-  EXPECT_EQ(earlier.activity.adapters.size(), 1U);
+  EXPECT_EQ(earlier_state.activity.adapters.size(), 1U);
   disconnect(node);
   EXPECT_TRUE(last_grid_state.activity.adapters.empty());
   EXPECT_TRUE(last_grid_state.servers.empty());
@@ -22,10 +22,10 @@ TEST_F(reported_state, lets_no_node_set_or_remove_the_adapters_of_another) {
   deploy(application_with({{"a"}, {.adapter = "b", .node = "m"}}));
   auto claims_a = active("a");
   claims_a.id = "b";
-  const auto other = connect("m", {active("a"), claims_a});
+  const auto other_node = connect("m", {active("a"), claims_a});
   EXPECT_TRUE(last_grid_state.activity.adapters.empty());
   connect("n", {active("a")});
-  disconnect(other);
+  disconnect(other_node);
   EXPECT_NE(last_grid_state.activity.adapters.find("a"), nullptr);
   EXPECT_NE(last_grid_state.servers.find("a"), nullptr);
 }

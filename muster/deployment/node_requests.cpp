@@ -22,19 +22,19 @@ const std::string* awaited_server(const node_protocol::command& command) {
 // Whether the command is a registration by a server, which shows that the server's node is running. After a pause of
 // this replica or of the network, the registration may arrive before the node has reconnected, and a refusal would make
 // the server exit. So the registration waits for the node for up to `silence_timeout`.
-bool announces_node(const node_protocol::command& command) {
+bool is_registration(const node_protocol::command& command) {
   if (const auto* adapter = std::get_if<node_protocol::register_adapter>(&command)) return !adapter->proxy.is_null();
   return std::holds_alternative<node_protocol::register_process>(command);
 }
 
-error failure_of_sent(const std::string& node, std::optional<node_presence> presence) {
+error error_for_sent_request(const std::string& node, std::optional<node_presence> presence) {
   const char* reason = "lost its session before it answered";
   if (presence == node_presence::silent) reason = "does not answer";
   if (presence == node_presence::responsive) reason = "did not finish the request in time";
   return {errc::outcome_unknown, fmt::format("node '{}' {}", node, reason)};
 }
 
-error failure_of_unsent(const std::string& node, std::optional<node_presence> presence) {
+error error_for_unsent_request(const std::string& node, std::optional<node_presence> presence) {
   const char* reason = presence == node_presence::silent ? "does not answer" : "is not active";
   return {errc::unavailable, fmt::format("node '{}' {}", node, reason)};
 }
@@ -51,9 +51,9 @@ void node_requests::start(requester owner, const std::string& node, node_protoco
     return;
   }
   const bool is_awaited = grid_.presence_of(node) == node_presence::awaited;
-  pending entry{.owner = std::move(owner),
-                .request = {++last_id_, std::move(command)},
-                .deadline = shared_.now + (is_awaited ? settings.arrival_timeout : settings.silence_timeout)};
+  pending_request entry{.owner = std::move(owner),
+                        .request = {++last_id_, std::move(command)},
+                        .deadline = shared_.now + (is_awaited ? settings.arrival_timeout : settings.silence_timeout)};
   if (advance(node, entry)) pending_[node].emplace(last_id_, std::move(entry));
 }
 
@@ -76,7 +76,7 @@ void node_requests::handle_presence_changed(const std::string& node) {
 
 void node_requests::tick() {
   for (auto& [node, requests] : pending_) advance_all(node, requests);
-  std::erase_if(pending_, [](const auto& of_node) { return of_node.second.empty(); });
+  std::erase_if(pending_, [](const auto& entry) { return entry.second.empty(); });
 }
 
 void node_requests::fail_all(const request_failure& failure) {
@@ -86,39 +86,39 @@ void node_requests::fail_all(const request_failure& failure) {
 }
 
 void node_requests::advance_all(const std::string& node, queue& requests) {
-  for (auto at = requests.begin(); at != requests.end();) {
-    at = advance(node, at->second) ? std::next(at) : requests.erase(at);
+  for (auto it = requests.begin(); it != requests.end();) {
+    it = advance(node, it->second) ? std::next(it) : requests.erase(it);
   }
 }
 
-bool node_requests::advance(const std::string& node, pending& entry) {
+bool node_requests::advance(const std::string& node, pending_request& entry) {
   const auto presence = grid_.presence_of(node);
   const bool is_responsive = presence == node_presence::responsive;
   if (is_responsive && !entry.is_sent) {
     entry.is_sent = true;
-    entry.deadline = shared_.now + time_for(entry.request.content);
+    entry.deadline = shared_.now + timeout_for(entry.request.content);
     sessions_.send(node, entry.request);
   }
-  const bool may_succeed = entry.is_sent ? is_responsive : presence || announces_node(entry.request.content);
+  const bool may_succeed = entry.is_sent ? is_responsive : presence || is_registration(entry.request.content);
   if (may_succeed && shared_.now < entry.deadline) return true;
   finish(std::move(entry.owner), failure_origin::unreachable,
-         entry.is_sent ? failure_of_sent(node, presence) : failure_of_unsent(node, presence));
+         entry.is_sent ? error_for_sent_request(node, presence) : error_for_unsent_request(node, presence));
   return false;
 }
 
 // A command that starts or stops a server gets both the server's activation timeout and its deactivation timeout,
 // because a start may have to wait for a stop, and a stop for a start.
-duration node_requests::time_for(const node_protocol::command& command) const {
-  const auto basic = shared_.settings.request_timeout;
+duration node_requests::timeout_for(const node_protocol::command& command) const {
+  const auto base_timeout = shared_.settings.request_timeout;
   if (const auto* inspect = std::get_if<node_protocol::inspect>(&command);
       inspect != nullptr && std::holds_alternative<node_protocol::facet_call>(inspect->content)) {
-    return basic + node_protocol::facet_call_timeout;
+    return base_timeout + node_protocol::facet_call_timeout;
   }
   const auto* id = awaited_server(command);
-  if (id == nullptr) return basic;
+  if (id == nullptr) return base_timeout;
   const auto* server = grid_.current().servers.find(*id);
-  if (server == nullptr) return basic + default_server_timeout;
-  return basic + server->status.activation_timeout + server->status.deactivation_timeout;
+  if (server == nullptr) return base_timeout + default_server_timeout;
+  return base_timeout + server->status.activation_timeout + server->status.deactivation_timeout;
 }
 
 void node_requests::finish(requester owner, failure_origin origin, error cause) {

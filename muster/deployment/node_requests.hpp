@@ -38,19 +38,19 @@ class node_requests {
   [[nodiscard]] bool has_timers() const noexcept { return !pending_.empty(); }
 
  private:
-  struct pending {
+  struct pending_request {
     requester owner;
     node_protocol::request request;
     instant deadline{};
     bool is_sent{false};
   };
-  using queue = std::map<std::uint64_t, pending>;
+  using queue = std::map<std::uint64_t, pending_request>;
 
   /// Sends the request if the node is responsive, and fails it if it has expired or cannot succeed. Returns whether it
   /// is still pending.
-  [[nodiscard]] bool advance(const std::string& node, pending& entry);
+  [[nodiscard]] bool advance(const std::string& node, pending_request& entry);
   void advance_all(const std::string& node, queue& requests);
-  [[nodiscard]] duration time_for(const node_protocol::command& command) const;
+  [[nodiscard]] duration timeout_for(const node_protocol::command& command) const;
   void finish(requester owner, failure_origin origin, error cause);
 
   shared_state& shared_;

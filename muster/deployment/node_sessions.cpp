@@ -28,38 +28,38 @@ bool asks_for_pong(const node_protocol::to_node& message) {
 // --- Admission ---
 
 void node_sessions::handle_hello(connecting_node node) {
-  if (names_.contains(node.link)) {
+  if (node_names_.contains(node.link)) {
     close_link(node.link, "it has sent a second hello");
     return;
   }
-  if (auto allowed = may_open(node.hello); !allowed) {
+  if (auto allowed = check_hello(node.hello); !allowed) {
     refuse(node, std::move(allowed).error());
     return;
   }
   const auto name = node.name();
-  const auto present = sessions_.find(name);
-  if (present == sessions_.end()) {
-    open(std::move(node));
-  } else if (present->second.node.hello.incarnation == node.hello.incarnation) {
-    shared_.effects.links_to_close.push_back(present->second.node.link);
-    end(name, "it has connected again");
-    open(std::move(node));
-    if (const auto contested = challenges_.find(name); contested != challenges_.end()) {
+  const auto existing = sessions_.find(name);
+  if (existing == sessions_.end()) {
+    open_session(std::move(node));
+  } else if (existing->second.node.hello.incarnation == node.hello.incarnation) {
+    shared_.effects.links_to_close.push_back(existing->second.node.link);
+    end_session(name, "it has connected again");
+    open_session(std::move(node));
+    if (const auto open_challenge = challenges_.find(name); open_challenge != challenges_.end()) {
       send(name, node_protocol::ping{shared_.replica.status.log_position});
-      contested->second.deciding_pong = 1;
-      contested->second.deadline = shared_.now + shared_.settings.challenge_timeout;
+      open_challenge->second.deciding_pong = 1;
+      open_challenge->second.deadline = shared_.now + shared_.settings.challenge_timeout;
     }
   } else if (challenges_.contains(name)) {
     refuse(node, {errc::unavailable, fmt::format("another process is claiming the name of node '{}'", name)});
   } else {
     send(name, node_protocol::ping{shared_.replica.status.log_position});
-    names_.emplace(node.link, name);
-    challenges_.emplace(name, challenge{std::move(node), present->second.pongs_requested,
+    node_names_.emplace(node.link, name);
+    challenges_.emplace(name, challenge{std::move(node), existing->second.pongs_requested,
                                         shared_.now + shared_.settings.challenge_timeout});
   }
 }
 
-result<void> node_sessions::may_open(const node_protocol::hello& hello) const {
+result<void> node_sessions::check_hello(const node_protocol::hello& hello) const {
   using node_protocol::version_newest;
   using node_protocol::version_oldest;
   const auto& replica = shared_.settings.replica_name;
@@ -80,17 +80,17 @@ result<void> node_sessions::may_open(const node_protocol::hello& hello) const {
   return {};
 }
 
-void node_sessions::open(connecting_node node) {
+void node_sessions::open_session(connecting_node node) {
   const auto name = node.name();
   if (sessions_.empty()) next_ping_ = shared_.now + ping_interval();
-  names_[node.link] = name;
+  node_names_[node.link] = name;
   shared_.send(node.link, node_protocol::welcome{node.version(), shared_.settings.replica_name,
                                                  shared_.settings.session_timeout, shared_.replica.status});
   if (shared_.settings.logs_nodes) {
     shared_.log(event{severity::info, "node_up"}.with("node", name).with("address", node.address));
   }
-  const auto opened = sessions_.emplace(name, session{.node = std::move(node), .last_heard = shared_.now}).first;
-  observer_.on_opened(opened->second.node);
+  const auto it = sessions_.emplace(name, session{.node = std::move(node), .last_heard = shared_.now}).first;
+  observer_.on_opened(it->second.node);
 }
 
 void node_sessions::refuse(const connecting_node& node, error reason) {
@@ -103,43 +103,43 @@ void node_sessions::refuse(const connecting_node& node, error reason) {
   }
   shared_.send(node.link, node_protocol::refusal{std::move(reason)});
   shared_.effects.links_to_close.push_back(node.link);
-  names_.erase(node.link);
+  node_names_.erase(node.link);
 }
 
-// --- Signs of life ---
+// --- Liveness ---
 
 std::optional<std::string> node_sessions::handle_traffic(node_protocol::link_id link) {
-  const auto named = names_.find(link);
-  auto* present = named == names_.end() ? nullptr : &sessions_.at(named->second);
-  if (present == nullptr || present->node.link != link) {
+  const auto found = node_names_.find(link);
+  auto* peer = found == node_names_.end() ? nullptr : &sessions_.at(found->second);
+  if (peer == nullptr || peer->node.link != link) {
     close_link(link, "it has no session");
     return std::nullopt;
   }
-  present->last_heard = shared_.now;
-  present->missed_pings = 0;
-  if (std::exchange(present->is_silent, false)) {
-    shared_.log(event{severity::info, "node_responsive"}.with("node", named->second));
-    observer_.on_silence_changed(named->second, false);
+  peer->last_heard = shared_.now;
+  peer->missed_pings = 0;
+  if (std::exchange(peer->is_silent, false)) {
+    shared_.log(event{severity::info, "node_responsive"}.with("node", found->second));
+    observer_.on_silence_changed(found->second, false);
   }
-  return named->second;
+  return found->second;
 }
 
 void node_sessions::handle_pong(const std::string& node) {
-  auto& present = sessions_.at(node);
-  ++present.pongs_received;
-  const auto contested = challenges_.find(node);
-  if (contested == challenges_.end() || present.pongs_received < contested->second.deciding_pong) return;
-  refuse(contested->second.rival,
+  auto& peer = sessions_.at(node);
+  ++peer.pongs_received;
+  const auto open_challenge = challenges_.find(node);
+  if (open_challenge == challenges_.end() || peer.pongs_received < open_challenge->second.deciding_pong) return;
+  refuse(open_challenge->second.rival,
          {errc::already_exists,
           fmt::format("node '{}' is already active, at {} on host '{}': stop it, or choose another IceGrid.Node.Name",
-                      node, present.node.address, present.node.hello.facts.hostname)});
-  challenges_.erase(contested);
+                      node, peer.node.address, peer.node.hello.facts.hostname)});
+  challenges_.erase(open_challenge);
 }
 
 void node_sessions::tick() {
   std::vector<node_protocol::link_id> timed_out;
-  for (const auto& [name, contested] : challenges_) {
-    if (shared_.now >= contested.deadline) timed_out.push_back(sessions_.at(name).node.link);
+  for (const auto& [name, open_challenge] : challenges_) {
+    if (shared_.now >= open_challenge.deadline) timed_out.push_back(sessions_.at(name).node.link);
   }
   for (const auto link : timed_out) close_link(link, "it does not answer, and a new process has its name");
   if (shared_.now >= next_ping_) ping_all();
@@ -151,16 +151,16 @@ void node_sessions::ping_all() {
   next_ping_ = shared_.now + ping_interval();
   const auto timeout = shared_.settings.session_timeout;
   std::vector<node_protocol::link_id> expired;
-  for (auto& [name, present] : sessions_) {
-    if (timeout != duration::zero() && present.missed_pings != 0 && shared_.now - present.last_heard >= timeout) {
-      expired.push_back(present.node.link);
+  for (auto& [name, peer] : sessions_) {
+    if (timeout != duration::zero() && peer.missed_pings != 0 && shared_.now - peer.last_heard >= timeout) {
+      expired.push_back(peer.node.link);
       continue;
     }
-    if (present.missed_pings >= shared_.settings.missed_pings_max && !std::exchange(present.is_silent, true)) {
-      shared_.log(event{severity::warning, "node_silent"}.with("node", name).with("address", present.node.address));
+    if (peer.missed_pings >= shared_.settings.missed_pings_max && !std::exchange(peer.is_silent, true)) {
+      shared_.log(event{severity::warning, "node_silent"}.with("node", name).with("address", peer.node.address));
       observer_.on_silence_changed(name, true);
     }
-    ++present.missed_pings;
+    ++peer.missed_pings;
     send(name, node_protocol::ping{shared_.replica.status.log_position});
   }
   for (const auto link : expired) {
@@ -177,20 +177,20 @@ duration node_sessions::ping_interval() const noexcept {
 
 instant node_sessions::next_deadline() const noexcept {
   auto next = sessions_.empty() ? instant_never : next_ping_;
-  for (const auto& [name, contested] : challenges_) next = std::min(next, contested.deadline);
+  for (const auto& [name, open_challenge] : challenges_) next = std::min(next, open_challenge.deadline);
   return next;
 }
 
 // --- Sending ---
 
 void node_sessions::send(const std::string& node, node_protocol::to_node message) {
-  auto& present = sessions_.at(node);
-  if (asks_for_pong(message)) ++present.pongs_requested;
-  shared_.send(present.node.link, std::move(message));
+  auto& peer = sessions_.at(node);
+  if (asks_for_pong(message)) ++peer.pongs_requested;
+  shared_.send(peer.node.link, std::move(message));
 }
 
 void node_sessions::broadcast(const node_protocol::to_node& message) {
-  for (const auto& [name, present] : sessions_) send(name, message);
+  for (const auto& [name, peer] : sessions_) send(name, message);
 }
 
 const descriptor::node_facts& node_sessions::facts_of(const std::string& node) const {
@@ -199,11 +199,11 @@ const descriptor::node_facts& node_sessions::facts_of(const std::string& node) c
 
 // --- Ending sessions ---
 
-void node_sessions::handle_closed(node_protocol::link_id link) { forget(link, "its connection has closed"); }
+void node_sessions::handle_closed(node_protocol::link_id link) { forget_link(link, "its connection has closed"); }
 
 void node_sessions::close_link(node_protocol::link_id link, std::string_view reason) {
   shared_.effects.links_to_close.push_back(link);
-  forget(link, reason);
+  forget_link(link, reason);
 }
 
 void node_sessions::close_all(std::string_view reason) {
@@ -211,21 +211,21 @@ void node_sessions::close_all(std::string_view reason) {
   while (!sessions_.empty()) close_link(sessions_.begin()->second.node.link, reason);
 }
 
-void node_sessions::forget(node_protocol::link_id link, std::string_view reason) {
-  const auto named = names_.extract(link);
-  if (named.empty()) return;
-  const auto& name = named.mapped();
-  const auto contested = challenges_.extract(name);
+void node_sessions::forget_link(node_protocol::link_id link, std::string_view reason) {
+  const auto entry = node_names_.extract(link);
+  if (entry.empty()) return;
+  const auto& name = entry.mapped();
+  const auto open_challenge = challenges_.extract(name);
   if (sessions_.at(name).node.link != link) return;  // the link belonged to a second process that claimed the name
-  end(name, reason);
-  if (!contested.empty()) open(std::move(contested.mapped().rival));
+  end_session(name, reason);
+  if (!open_challenge.empty()) open_session(std::move(open_challenge.mapped().rival));
 }
 
-void node_sessions::end(const std::string& node, std::string_view reason) {
-  const auto ended = sessions_.extract(node);
-  names_.erase(ended.mapped().node.link);
+void node_sessions::end_session(const std::string& node, std::string_view reason) {
+  const auto entry = sessions_.extract(node);
+  node_names_.erase(entry.mapped().node.link);
   ++shared_.effects.sessions_ended;
-  if (const bool was_silent = ended.mapped().is_silent; was_silent || shared_.settings.logs_nodes) {
+  if (const bool was_silent = entry.mapped().is_silent; was_silent || shared_.settings.logs_nodes) {
     shared_.log(
         event{was_silent ? severity::warning : severity::info, "node_down"}.with("node", node).with("message", reason));
   }

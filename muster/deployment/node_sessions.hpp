@@ -38,10 +38,10 @@ class node_sessions {
     virtual void on_ended(const std::string& node) = 0;
   };
 
-  node_sessions(shared_state& shared, observer& notified) : shared_{shared}, observer_{notified} {}
+  node_sessions(shared_state& shared, observer& in_observer) : shared_{shared}, observer_{in_observer} {}
 
   void handle_hello(connecting_node node);
-  /// Notes a sign of life, and returns the name of the link's node. Closes a link that has no session.
+  /// Records that the link's node is alive, and returns its name. Closes a link that has no session.
   [[nodiscard]] std::optional<std::string> handle_traffic(node_protocol::link_id link);
   void handle_pong(const std::string& node);
   void handle_closed(node_protocol::link_id link);
@@ -79,19 +79,19 @@ class node_sessions {
     instant deadline{};
   };
 
-  [[nodiscard]] result<void> may_open(const node_protocol::hello& hello) const;
-  void open(connecting_node node);
+  [[nodiscard]] result<void> check_hello(const node_protocol::hello& hello) const;
+  void open_session(connecting_node node);
   void refuse(const connecting_node& node, error reason);
-  void forget(node_protocol::link_id link, std::string_view reason);
-  void end(const std::string& node, std::string_view reason);
+  void forget_link(node_protocol::link_id link, std::string_view reason);
+  void end_session(const std::string& node, std::string_view reason);
   void ping_all();
   [[nodiscard]] duration ping_interval() const noexcept;
 
   shared_state& shared_;
   observer& observer_;
   by_name<session> sessions_;
-  by_name<challenge> challenges_;                        ///< each name here has a session
-  std::map<node_protocol::link_id, std::string> names_;  ///< the node name for each link of a session or rival
+  by_name<challenge> challenges_;                             ///< each name here has a session
+  std::map<node_protocol::link_id, std::string> node_names_;  ///< the node name for each link of a session or rival
   instant next_ping_{};
 };
 

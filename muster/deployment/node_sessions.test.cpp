@@ -73,26 +73,26 @@ TEST_F(node_session, of_a_live_node_stays_and_a_rival_with_the_same_name_is_refu
 }
 
 TEST_F(node_session, goes_to_the_rival_when_the_old_link_closes) {
-  const auto old = connect("n");
-  paused.insert(old);
+  const auto old_link = connect("n");
+  paused.insert(old_link);
   const auto rival = send_hello("n", 2);
   EXPECT_TRUE(inboxes[rival].empty());
   EXPECT_EQ(take<wire::refusal>(send_hello("n", 3)).at(0).reason.code, errc::unavailable);
-  disconnect(old);
+  disconnect(old_link);
   EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
 }
 
 TEST_F(node_session, goes_to_the_rival_after_two_seconds_despite_a_pong_to_an_earlier_ping) {
-  const auto old = connect("n");
-  paused.insert(old);
+  const auto old_link = connect("n");
+  paused.insert(old_link);
   pass(1s);
   const auto rival = send_hello("n", 2);
-  send_from(old, wire::pong{});
+  send_from(old_link, wire::pong{});
   pass(1999ms);
   EXPECT_TRUE(inboxes[rival].empty());
   pass(1ms);
   EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
-  EXPECT_EQ(closed, std::set{old});
+  EXPECT_EQ(closed, std::set{old_link});
 }
 
 TEST_F(node_session, stays_when_the_rival_leaves) {

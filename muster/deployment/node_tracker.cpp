@@ -13,14 +13,14 @@ bool is_same_term(const node_protocol::position& left, const node_protocol::posi
   return left.database == right.database && left.term == right.term;
 }
 
-bool stays_master_in_term(const replica_state& previous, const replica_state& present) {
-  return previous.accepts_changes && present.accepts_changes &&
-         is_same_term(previous.status.log_position, present.status.log_position);
+bool stays_master_in_term(const replica_state& previous, const replica_state& current) {
+  return previous.accepts_changes && current.accepts_changes &&
+         is_same_term(previous.status.log_position, current.status.log_position);
 }
 
-bool concerns_nodes(const node_protocol::replica_status& previous, const node_protocol::replica_status& present) {
-  return previous.is_master != present.is_master || !is_same_term(previous.log_position, present.log_position) ||
-         previous.replicas != present.replicas;
+bool concerns_nodes(const node_protocol::replica_status& previous, const node_protocol::replica_status& current) {
+  return previous.is_master != current.is_master || !is_same_term(previous.log_position, current.log_position) ||
+         previous.replicas != current.replicas;
 }
 
 name_set nodes_named_in(const catalog::state& state) {
@@ -45,10 +45,10 @@ void log_changes(const std::vector<server_change>& changes, shared_state& shared
 
 // --- The replica ---
 
-void node_tracker::handle_replica(replica_state present, instant now) {
+void node_tracker::handle_replica(replica_state current, instant now) {
   if (is_stopped_) return;
   shared_.now = now;
-  const auto previous = std::exchange(shared_.replica, std::move(present));
+  const auto previous = std::exchange(shared_.replica, std::move(current));
   const auto& replica = shared_.replica;
   const bool applications_changed = !previous.contents.applications().is_same_as(replica.contents.applications());
   if (applications_changed) grid_.handle_applications_changed();
@@ -64,15 +64,15 @@ void node_tracker::handle_replica(replica_state present, instant now) {
 }
 
 void node_tracker::handle_applications_changed(const replica_state& previous) {
-  const bool is_own = stays_master_in_term(previous, shared_.replica);
+  const bool is_own_change = stays_master_in_term(previous, shared_.replica);
   const auto changes = changes_between(previous.contents, shared_.replica.contents);
-  if (is_own) assignments_.record_removals(changes);
-  name_set concerned;
-  for (const auto& [node, of_node] : changes) {
-    if (shared_.settings.logs_servers) log_changes(of_node, shared_);
-    if (assignments_.handle_changes(node, of_node)) concerned.insert(node);
+  if (is_own_change) assignments_.record_removals(changes);
+  name_set affected_nodes;
+  for (const auto& [node, node_changes] : changes) {
+    if (shared_.settings.logs_servers) log_changes(node_changes, shared_);
+    if (assignments_.handle_changes(node, node_changes)) affected_nodes.insert(node);
   }
-  if (is_own) rollouts_.begin(previous.status.log_position.serial + 1, std::move(concerned));
+  if (is_own_change) rollouts_.begin(previous.status.log_position.serial + 1, std::move(affected_nodes));
 }
 
 void node_tracker::handle_stop(instant now) {
@@ -86,8 +86,8 @@ void node_tracker::handle_stop(instant now) {
 }
 
 request_failure node_tracker::stop_failure() const {
-  auto sentence = fmt::format("replica '{}' is shutting down: use another one", shared_.settings.replica_name);
-  return {failure_origin::replica, {errc::unavailable, std::move(sentence)}};
+  auto message = fmt::format("replica '{}' is shutting down: use another one", shared_.settings.replica_name);
+  return {failure_origin::replica, {errc::unavailable, std::move(message)}};
 }
 
 // --- Nodes ---
@@ -120,11 +120,11 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
 }
 
 void node_tracker::handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report) {
-  const bool is_first = grid_.current().nodes.find(node) == nullptr;
-  if (const auto taken = grid_.handle_report(node, std::move(report.servers)); !taken) {
-    shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", taken.error().message));
-    sessions_.close_link(link, taken.error().message);
-  } else if (is_first) {
+  const bool is_first_report = grid_.current().nodes.find(node) == nullptr;
+  if (const auto outcome = grid_.handle_report(node, std::move(report.servers)); !outcome) {
+    shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", outcome.error().message));
+    sessions_.close_link(link, outcome.error().message);
+  } else if (is_first_report) {
     requests_.handle_presence_changed(node);
   }
 }
@@ -158,13 +158,13 @@ void node_tracker::handle_request(ticket caller, const std::string& node, node_p
   }
 }
 
-void node_tracker::handle_locate(ticket caller, const std::string& id, locator::activation_candidates demand,
+void node_tracker::handle_locate(ticket caller, const std::string& id, locator::activation_candidates candidates,
                                  instant now) {
   shared_.now = now;
   if (is_stopped_) {
     shared_.effects.answers.emplace_back(caller, tl::unexpected{stop_failure()});
   } else {
-    activations_.locate(caller, id, std::move(demand));
+    activations_.locate(caller, id, std::move(candidates));
   }
 }
 

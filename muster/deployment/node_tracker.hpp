@@ -21,19 +21,19 @@ class node_tracker final : private node_sessions::observer {
   node_tracker(const node_tracker&) = delete;
   node_tracker& operator=(const node_tracker&) = delete;
 
-  /// Takes the replica's present state. This is cheap unless applications have changed.
+  /// Takes the replica's current state. This is cheap unless applications have changed.
   ///
   /// Only for a change that this replica has committed itself does the tracker await the outcome on the nodes and let
-  /// them delete the data of removed servers. A change counts as such if the previous and the present state have the
+  /// them delete the data of removed servers. A change counts as such if the previous and the current state have the
   /// same term, and in both the replica is a master that accepts changes.
-  void handle_replica(replica_state present, instant now);
+  void handle_replica(replica_state current, instant now);
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);
 
   /// Answered in `ready::answers`.
   void handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now);
   /// Answered in `ready::answers`, once one of the adapters is active or none is left to try.
-  void handle_locate(ticket caller, const std::string& id, locator::activation_candidates demand, instant now);
+  void handle_locate(ticket caller, const std::string& id, locator::activation_candidates candidates, instant now);
   void handle_activate(const std::string& adapter, instant now);
   void handle_owner(const std::string& server, const descriptor::server_owner& owner, instant now);
   /// Answered in `ready::rollouts`. The change with this serial must already have been passed to `handle_replica`.

@@ -23,14 +23,14 @@ void rollouts::begin(std::uint64_t first_serial, name_set nodes) {
 }
 
 void rollouts::await(ticket caller, std::uint64_t serial) {
-  const auto covers = [&](const rollout& change) {
+  const auto covers_serial = [&](const rollout& change) {
     return change.first_serial <= serial && serial <= change.last_serial;
   };
-  if (const auto running = std::ranges::find_if(running_, covers); running != running_.end()) {
+  if (const auto running = std::ranges::find_if(running_, covers_serial); running != running_.end()) {
     running->callers.push_back(caller);
     return answer_finished();
   }
-  const auto finished = std::ranges::find_if(finished_, covers);
+  const auto finished = std::ranges::find_if(finished_, covers_serial);
   shared_.effects.rollouts.emplace_back(caller, finished != finished_.end() ? finished->outcome : rollout_outcome{});
 }
 
@@ -51,7 +51,7 @@ void rollouts::tick() {
   for (auto& change : running_) {
     for (const auto& node : change.pending_nodes) {
       change.longest_deactivation = std::max(change.longest_deactivation, grid_.longest_deactivation(node));
-      if (shared_.now - change.since >= time_for(node, change)) change.outcome.unconfirmed.push_back(node);
+      if (shared_.now - change.phase_start >= timeout_for(node, change)) change.outcome.unconfirmed.push_back(node);
     }
     for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
   }
@@ -69,7 +69,7 @@ void rollouts::give_up_all() {
   answer_finished();
 }
 
-duration rollouts::time_for(const std::string& node, const rollout& change) const {
+duration rollouts::timeout_for(const std::string& node, const rollout& change) const {
   const auto presence = grid_.presence_of(node);
   if (!presence) return duration::zero();
   if (presence == locator::node_presence::silent) return shared_.settings.silence_timeout;
@@ -80,10 +80,10 @@ duration rollouts::time_for(const std::string& node, const rollout& change) cons
 void rollouts::decide_removals(rollout& change) {
   const bool may_delete = change.outcome.failures.empty() && assignments_.has_removals(change.last_serial);
   if (may_delete && !change.callers.empty()) {
-    change.since = shared_.now;
+    change.phase_start = shared_.now;
     change.pending_nodes = assignments_.release_removals(change.last_serial);
     for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
-  } else if (may_delete && shared_.now - change.since < shared_.settings.replication_timeout + caller_margin) {
+  } else if (may_delete && shared_.now - change.phase_start < shared_.settings.replication_timeout + caller_margin) {
     return;  // The caller may still call `await`. It never does if too few slaves store its change.
   } else {
     change.outcome.has_kept_data = assignments_.cancel_removals(change.last_serial);

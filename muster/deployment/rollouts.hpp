@@ -17,10 +17,10 @@ namespace muster::deployment {
 /// outcomes are kept, because the nodes may finish before that call.
 class rollouts {
  public:
-  rollouts(shared_state& shared, const grid_state_builder& grid, assignments& assigned)
-      : shared_{shared}, grid_{grid}, assignments_{assigned} {}
+  rollouts(shared_state& shared, const grid_state_builder& grid, assignments& in_assignments)
+      : shared_{shared}, grid_{grid}, assignments_{in_assignments} {}
 
-  /// Tracks the changes from `first_serial` up to the replica's present serial.
+  /// Tracks the changes from `first_serial` up to the replica's current serial.
   void begin(std::uint64_t first_serial, name_set nodes);
   void await(ticket caller, std::uint64_t serial);
   void handle_confirmation(const std::string& node, const confirmation& confirmed);
@@ -34,7 +34,7 @@ class rollouts {
   struct rollout {
     std::uint64_t first_serial{0};
     std::uint64_t last_serial{0};
-    instant since{};
+    instant phase_start{};
     name_set pending_nodes{};
     rollout_outcome outcome{};
     std::vector<ticket> callers{};
@@ -42,7 +42,7 @@ class rollouts {
     bool is_decided{false};           ///< `decide_removals` is done; any `pending_nodes` are deleting data
   };
 
-  [[nodiscard]] duration time_for(const std::string& node, const rollout& change) const;
+  [[nodiscard]] duration timeout_for(const std::string& node, const rollout& change) const;
   /// Called when the installations of a change are over. If the change has succeeded, lets the nodes delete the data of
   /// removed servers and services. If it has failed, cancels the deletion. Does nothing while the result is unknown.
   void decide_removals(rollout& change);

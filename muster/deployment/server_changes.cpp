@@ -20,41 +20,42 @@ name_set services_of(const descriptor::server_entry& entry) {
 
 by_name<std::vector<server_change>> changes_between(const catalog::state& before, const catalog::state& after) {
   by_name<std::vector<server_change>> changes;
-  for (const auto& former : before.servers()) {
-    const auto* present = after.find_server(former.id());
-    if (present == nullptr || present->entry.node != former.entry.node) {
-      changes[former.entry.node].push_back({.before = &former.entry});
-    } else if (present != &former && present->entry != former.entry) {
-      changes[former.entry.node].push_back({&former.entry, &present->entry});
+  for (const auto& old_server : before.servers()) {
+    const auto* new_server = after.find_server(old_server.id());
+    if (new_server == nullptr || new_server->entry.node != old_server.entry.node) {
+      changes[old_server.entry.node].push_back({.before = &old_server.entry});
+    } else if (new_server != &old_server && new_server->entry != old_server.entry) {
+      changes[old_server.entry.node].push_back({&old_server.entry, &new_server->entry});
     }
   }
-  for (const auto& present : after.servers()) {
-    const auto* former = before.find_server(present.id());
-    if (former == nullptr || former->entry.node != present.entry.node) {
-      changes[present.entry.node].push_back({.after = &present.entry});
+  for (const auto& new_server : after.servers()) {
+    const auto* old_server = before.find_server(new_server.id());
+    if (old_server == nullptr || old_server->entry.node != new_server.entry.node) {
+      changes[new_server.entry.node].push_back({.after = &new_server.entry});
     }
   }
   return changes;
 }
 
-std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& former, const catalog::state& state) {
-  const auto* application = state.find_application(former.application);
+std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
+                                                const catalog::state& state) {
+  const auto* application = state.find_application(old_entry.application);
   if (application != nullptr && !application->contents->problems.empty()) return {};
-  const auto* present = state.find_server(former.id);
-  if (present == nullptr) return {{.server = former.id}};
-  if (present->entry.node != former.node || !present->entry.problem.empty()) return {};
+  const auto* current = state.find_server(old_entry.id);
+  if (current == nullptr) return {{.server = old_entry.id}};
+  if (current->entry.node != old_entry.node || !current->entry.problem.empty()) return {};
 
   std::vector<node_protocol::removal> removals;
-  const auto remaining = services_of(present->entry);
-  for (const auto& service : services_of(former)) {
-    if (!remaining.contains(service)) removals.push_back({former.id, service});
+  const auto remaining = services_of(current->entry);
+  for (const auto& service : services_of(old_entry)) {
+    if (!remaining.contains(service)) removals.push_back({old_entry.id, service});
   }
   return removals;
 }
 
-bool is_deployed(const node_protocol::removal& removed, const catalog::state& state) {
-  const auto* server = state.find_server(removed.server);
-  return server != nullptr && (removed.service.empty() || services_of(server->entry).contains(removed.service));
+bool is_deployed(const node_protocol::removal& removal, const catalog::state& state) {
+  const auto* server = state.find_server(removal.server);
+  return server != nullptr && (removal.service.empty() || services_of(server->entry).contains(removal.service));
 }
 
 }  // namespace muster::deployment

@@ -17,14 +17,14 @@ struct server_change {
 [[nodiscard]] by_name<std::vector<server_change>> changes_between(const catalog::state& before,
                                                                   const catalog::state& after);
 
-/// Compares `former`, a server from an earlier state of the catalog, with `state`. Returns a removal for the server if
-/// `state` lacks it, or else for each of its IceBox services that `state` lacks. A server that has moved to another
+/// Compares `old_entry`, a server from an earlier state of the catalog, with `state`. Returns a removal for the server
+/// if `state` lacks it, or else for each of its IceBox services that `state` lacks. A server that has moved to another
 /// node does not count as removed. The result is empty if expanding the application's templates and variables gave
 /// errors (`problems`), because `state` may then lack servers that the descriptor still has.
-[[nodiscard]] std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& former,
+[[nodiscard]] std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
                                                               const catalog::state& state);
 
 /// Whether `state` has the server or service, on any node.
-[[nodiscard]] bool is_deployed(const node_protocol::removal& removed, const catalog::state& state);
+[[nodiscard]] bool is_deployed(const node_protocol::removal& removal, const catalog::state& state);
 
 }  // namespace muster::deployment

@@ -34,7 +34,7 @@ struct shared_state {
   void send(node_protocol::link_id link, node_protocol::to_node message) {
     effects.messages.push_back({link, std::move(message)});
   }
-  void log(event line) { effects.events.push_back(std::move(line)); }
+  void log(event entry) { effects.events.push_back(std::move(entry)); }
 };
 
 }  // namespace muster::deployment

@@ -21,11 +21,11 @@ using link_number = std::uint64_t;
 
 /// Each server has one adapter, and the same id as that adapter.
 inline IceGrid::ApplicationDescriptor application_with(const std::vector<locator::testing::server>& servers) {
-  auto made = locator::testing::application("app", "", nullptr, servers);
-  for (auto& [name, node] : made.nodes) {
+  auto application = locator::testing::application("app", "", nullptr, servers);
+  for (auto& [name, node] : application.nodes) {
     for (auto& server : node.servers) server->id = server->adapters.front().id;
   }
-  return made;
+  return application;
 }
 
 inline wire::server_status inactive(const std::string& id) {
@@ -58,10 +58,10 @@ class tracker_fixture : public ::testing::Test {
 
   /// Makes this the catalog's only application. Returns the serial of the change.
   std::uint64_t deploy(IceGrid::ApplicationDescriptor application) {
-    const auto described = std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(application));
+    const auto shared_application = std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(application));
     std::vector<catalog::row> rows;
     replica.contents = {};
-    EXPECT_TRUE(catalog::replay(replica.contents, catalog::add_application{"id", {}, described}, 1, rows));
+    EXPECT_TRUE(catalog::replay(replica.contents, catalog::add_application{"id", {}, shared_application}, 1, rows));
     ++replica.status.log_position.serial;
     publish();
     return replica.status.log_position.serial;
@@ -79,13 +79,13 @@ class tracker_fixture : public ::testing::Test {
   }
 
   link_number connect(const std::string& name, std::vector<wire::server_status> servers = {}) {
-    const auto opened = send_hello(name);
-    send_from(opened, wire::report{std::move(servers)});
-    return opened;
+    const auto link = send_hello(name);
+    send_from(link, wire::report{std::move(servers)});
+    return link;
   }
 
-  void disconnect(link_number lost) {
-    tracker->handle_closed(wire::link_id{lost}, now);
+  void disconnect(link_number link) {
+    tracker->handle_closed(wire::link_id{link}, now);
     poll();
   }
 
@@ -101,22 +101,22 @@ class tracker_fixture : public ::testing::Test {
   /// Removes the messages of this type from the link's inbox, and returns them.
   template <typename Message>
   std::vector<Message> take(link_number to) {
-    std::vector<Message> taken;
+    std::vector<Message> messages;
     for (const auto& message : inboxes[to]) {
-      if (const auto* wanted = std::get_if<Message>(&message)) taken.push_back(*wanted);
+      if (const auto* match = std::get_if<Message>(&message)) messages.push_back(*match);
     }
     std::erase_if(inboxes[to], [](const auto& message) { return std::holds_alternative<Message>(message); });
-    return taken;
+    return messages;
   }
 
   void poll() {
     auto effects = tracker->poll_ready(now);
     if (effects.grid_state) last_grid_state = *effects.grid_state;
-    for (const auto ended : effects.links_to_close) closed.insert(ended.value());
+    for (const auto link : effects.links_to_close) closed.insert(link.value());
     for (const auto& answer : effects.answers) EXPECT_TRUE(answers.insert(answer).second) << "a second answer";
     for (const auto& answer : effects.rollouts)
       EXPECT_TRUE(rollout_outcomes.insert(answer).second) << "a second answer";
-    for (const auto& line : effects.events) log += fmt::format("{} {}\n", line.name, line.fields.back().value);
+    for (const auto& entry : effects.events) log += fmt::format("{} {}\n", entry.name, entry.fields.back().value);
     for (const auto& [to, message] : effects.messages) {
       inboxes[to.value()].push_back(message);
       if (std::holds_alternative<wire::ping>(message) && !paused.contains(to.value())) {
