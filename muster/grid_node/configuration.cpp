@@ -19,7 +19,7 @@ std::string on_one_line(std::string text) {
 
 /// Escapes the `reserved` characters and the spaces at both ends. As in IceGrid 3.7, a backslash is doubled only before
 /// another backslash or an escaped character, so `C:\dir` stays as it is.
-std::string with_escapes(std::string_view text, std::string_view reserved) {
+std::string escape(std::string_view text, std::string_view reserved) {
   const std::size_t first = text.find_first_not_of(' ');
   const std::size_t last = text.find_last_not_of(' ');
   const auto is_special = [&](std::size_t i) {
@@ -36,36 +36,35 @@ std::string with_escapes(std::string_view text, std::string_view reserved) {
 }
 
 /// A single backslash at the end would escape the `=` that follows.
-std::string escaped_name(std::string_view name) {
-  return with_escapes(name, "#=") + (name.ends_with('\\') ? "\\" : "");
-}
+std::string escaped_name(std::string_view name) { return escape(name, "#=") + (name.ends_with('\\') ? "\\" : ""); }
 
 }  // namespace
 
-descriptor::server_plan configure(descriptor::server_plan plan, const configuration& added) {
+descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings) {
   for (descriptor::communicator_plan& communicator : plan.communicators) {
-    if (communicator.service.empty() && !added.output_directory.empty()) {
-      const std::string stem = added.output_directory + "/" + plan.id;
-      add_unless_set(communicator, "Ice.StdErr", stem + (added.redirects_error_to_output ? ".out" : ".err"));
+    if (communicator.service.empty() && !node_settings.output_directory.empty()) {
+      const std::string stem = node_settings.output_directory + "/" + plan.id;
+      add_unless_set(communicator, "Ice.StdErr", stem + (node_settings.redirects_error_to_output ? ".out" : ".err"));
       add_unless_set(communicator, "Ice.StdOut", stem + ".out");
     }
     if (property_value(communicator, "Ice.Default.Locator").empty()) {
-      add_unless_set(communicator, "Ice.Default.Locator", added.default_locator);
-      for (const auto& [name, value] : added.discovery) add_unless_set(communicator, name, value);
+      add_unless_set(communicator, "Ice.Default.Locator", node_settings.default_locator);
+      for (const auto& [name, value] : node_settings.discovery) add_unless_set(communicator, name, value);
     }
-    if (!added.overrides.empty()) communicator.properties.push_back({"# IceGrid.Node.PropertiesOverride", ""});
-    for (const auto& [name, value] : added.overrides) communicator.properties.push_back({name, value});
+    if (!node_settings.overrides.empty()) communicator.properties.push_back({"# IceGrid.Node.PropertiesOverride", ""});
+    for (const auto& [name, value] : node_settings.overrides) communicator.properties.push_back({name, value});
   }
   return plan;
 }
 
 std::string_view property_value(const descriptor::communicator_plan& communicator, std::string_view name) {
-  const auto& all = communicator.properties;
-  const auto found = std::find_if(all.rbegin(), all.rend(), [&](const auto& entry) { return entry.name == name; });
-  return found == all.rend() ? std::string_view{} : std::string_view{found->value};
+  const auto& properties = communicator.properties;
+  const auto found =
+      std::find_if(properties.rbegin(), properties.rend(), [&](const auto& entry) { return entry.name == name; });
+  return found == properties.rend() ? std::string_view{} : std::string_view{found->value};
 }
 
-std::string escaped_value(std::string_view value) { return with_escapes(value, "#"); }
+std::string escaped_value(std::string_view value) { return escape(value, "#"); }
 
 std::string configuration_text(const descriptor::communicator_plan& communicator, std::int32_t ice_version) {
   const bool has_escapes = ice_version == 0 || ice_version >= first_version_with_escapes;

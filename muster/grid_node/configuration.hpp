@@ -22,7 +22,7 @@ struct configuration {
 };
 
 /// Appends the node's properties to those of each communicator of the server that `plan` describes.
-[[nodiscard]] descriptor::server_plan configure(descriptor::server_plan plan, const configuration& added);
+[[nodiscard]] descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings);
 
 /// The value that the communicator will see; empty if the property is not set.
 [[nodiscard]] std::string_view property_value(const descriptor::communicator_plan& communicator, std::string_view name);

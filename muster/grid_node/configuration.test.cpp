@@ -17,8 +17,9 @@ std::string property_line(const descriptor::property& entry, std::int32_t ice_ve
 
 /// The communicators of an IceBox with these properties and one service.
 std::vector<descriptor::communicator_plan> configured_box(const std::vector<descriptor::property>& properties,
-                                                          const configuration& added) {
-  return configure({.id = "box", .communicators = {{.properties = properties}, {.service = "s"}}}, added).communicators;
+                                                          const configuration& node_settings) {
+  return configure({.id = "box", .communicators = {{.properties = properties}, {.service = "s"}}}, node_settings)
+      .communicators;
 }
 
 TEST(configure, gives_the_locator_to_communicators_without_one) {
@@ -34,8 +35,9 @@ TEST(configure, keeps_the_discovery_plugin_of_a_server_in_another_language) {
 }
 
 TEST(configure, applies_overrides_to_servers_and_services) {
-  const configuration added{.default_locator = "node", .overrides = {{"A", "2"}, {"Ice.Default.Locator", "other"}}};
-  for (const auto& communicator : configured_box({{"A", "1"}}, added)) {
+  const configuration node_settings{.default_locator = "node",
+                                    .overrides = {{"A", "2"}, {"Ice.Default.Locator", "other"}}};
+  for (const auto& communicator : configured_box({{"A", "1"}}, node_settings)) {
     EXPECT_EQ(property_value(communicator, "A"), "2");
     EXPECT_EQ(property_value(communicator, "Ice.Default.Locator"), "other");
   }

@@ -28,10 +28,10 @@ struct context {
   std::vector<outgoing> answers{};
   std::uint64_t last_ticket{0};
 
-  void answer(const caller& asking, const result<void>& outcome) {
-    node_protocol::reply reply{asking.request};
+  void answer(const caller& requester, const result<void>& outcome) {
+    node_protocol::reply reply{requester.request};
     if (!outcome) reply.failure = outcome.error();
-    answers.push_back({asking.link, std::move(reply)});
+    answers.push_back({requester.link, std::move(reply)});
   }
 };
 

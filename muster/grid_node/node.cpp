@@ -4,20 +4,20 @@
 
 namespace muster::grid_node {
 
-node::node(options settings, const std::vector<found_server>& found, prng& random, instant now)
+node::node(options settings, const std::vector<found_server>& directories, prng& random, instant now)
     : shared_{std::move(settings), random, now}, sessions_{shared_} {
-  for (const auto& directory : found) {
+  for (const auto& directory : directories) {
     servers_.try_emplace(directory.id, directory, shared_);
-    found_.insert(directory.id);
+    found_on_disk_.insert(directory.id);
     advance(directory.id);
   }
 }
 
 // --- Replicas ---
 
-void node::handle_replica_found(const catalog::encoded_proxy& internal, instant now) {
+void node::handle_replica_found(const catalog::encoded_proxy& internal_proxy, instant now) {
   shared_.now = now;
-  sessions_.handle_replica_found(internal);
+  sessions_.handle_replica_found(internal_proxy);
 }
 
 void node::handle_connected(link_id link, instant now) {
@@ -70,34 +70,34 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   auto announced = std::exchange(announced_removals_, {});
   if (!sessions_.accept(link, message)) return;
   std::set<std::string> changed;
-  const auto change = [&](const std::string& id) -> server& {
+  const auto modify_server = [&](const std::string& id) -> server& {
     changed.insert(id);
     return servers_.try_emplace(id, found_server{id}, shared_).first->second.life_cycle;
   };
 
-  auto dropped = std::exchange(found_, {});
+  auto dropped = std::exchange(found_on_disk_, {});
   dropped.insert(message.dropped.begin(), message.dropped.end());
   if (message.is_complete) {
-    dropped.merge(undecided_);
-    for (const auto& [id, known] : servers_) {
-      if (known.life_cycle.is_assigned()) dropped.insert(id);
+    dropped.merge(undecided_removals_);
+    for (const auto& [id, record] : servers_) {
+      if (record.life_cycle.is_assigned()) dropped.insert(id);
     }
   }
   if (!sessions_.may_remove(link)) message.removed.clear();
   for (const auto& [id, service] : message.removed) {
-    change(id).remove_data(service);
+    modify_server(id).remove_data(service);
     if (!service.empty()) continue;
-    change(id).assign(nullptr);
+    modify_server(id).assign(nullptr);
     dropped.erase(id);
   }
   for (auto& plan : message.servers) {
-    auto configured =
+    auto configured_plan =
         std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.server_configuration));
-    dropped.erase(configured->id);
-    change(configured->id).assign(configured);
+    dropped.erase(configured_plan->id);
+    modify_server(configured_plan->id).assign(configured_plan);
   }
   for (const auto& id : dropped) {
-    change(id).assign(nullptr);
+    modify_server(id).assign(nullptr);
     if (announced.contains(id)) continue;
     shared_.effects.events.push_back(
         event{severity::warning, "server_data_kept"}
@@ -106,36 +106,36 @@ void node::receive(link_id link, node_protocol::assignment& message) {
                   "the registry does not assign this server to this node; delete its directory if it is not needed"));
   }
   for (const auto& id : changed) {
-    undecided_.erase(id);
+    undecided_removals_.erase(id);
     advance(id);
   }
-  undecided_.merge(announced);
+  undecided_removals_.merge(announced);
   assignments_.push_back({link, {message.number}, std::move(changed)});
 }
 
 template <typename Command>
-void node::execute(const Command& command, const caller& asking) {
+void node::execute(const Command& command, const caller& requester) {
   const auto found = servers_.find(command.server);
   if (found == servers_.end() || !found->second.life_cycle.is_assigned()) {
     return shared_.answer(
-        asking, fail(errc::not_found, "node '{}' has no server '{}'", shared_.settings.facts.name, command.server));
+        requester, fail(errc::not_found, "node '{}' has no server '{}'", shared_.settings.facts.name, command.server));
   }
-  found->second.life_cycle.handle(command, asking);
+  found->second.life_cycle.handle(command, requester);
   advance(command.server);
 }
 
-void node::execute(const node_protocol::register_adapter& command, const caller& asking) {
-  if (!command.server.empty()) return execute<node_protocol::register_adapter>(command, asking);
-  for (const auto& [id, known] : servers_) {
-    if (!known.life_cycle.runs_with_adapter(command.adapter)) continue;
-    return execute<node_protocol::register_adapter>({id, command.adapter, command.proxy}, asking);
+void node::execute(const node_protocol::register_adapter& command, const caller& requester) {
+  if (!command.server.empty()) return execute<node_protocol::register_adapter>(command, requester);
+  for (const auto& [id, record] : servers_) {
+    if (!record.life_cycle.runs_with_adapter(command.adapter)) continue;
+    return execute<node_protocol::register_adapter>({id, command.adapter, command.proxy}, requester);
   }
-  shared_.answer(asking, fail(errc::not_found, "no running server has adapter '{}'", command.adapter));
+  shared_.answer(requester, fail(errc::not_found, "no running server has adapter '{}'", command.adapter));
 }
 
-void node::execute(const node_protocol::inspect& command, const caller& asking) {
-  if (!command.server.empty()) return execute<node_protocol::inspect>(command, asking);
-  shared_.effects.inspections.push_back({asking.link, asking.request, command.content});
+void node::execute(const node_protocol::inspect& command, const caller& requester) {
+  if (!command.server.empty()) return execute<node_protocol::inspect>(command, requester);
+  shared_.effects.inspections.push_back({requester.link, requester.request, command.content});
 }
 
 void node::handle_inspected(outgoing reply, instant now) {
@@ -143,13 +143,13 @@ void node::handle_inspected(outgoing reply, instant now) {
   shared_.answers.push_back(std::move(reply));
 }
 
-void node::execute(const node_protocol::ping_node& /*command*/, const caller& asking) {
-  shared_.effects.messages.push_back({asking.link, node_protocol::pong{load_}});
-  shared_.answer(asking, {});
+void node::execute(const node_protocol::ping_node& /*command*/, const caller& requester) {
+  shared_.effects.messages.push_back({requester.link, node_protocol::pong{load_}});
+  shared_.answer(requester, {});
 }
 
-void node::execute(const node_protocol::shut_down_node& /*command*/, const caller& asking) {
-  shared_.answer(asking, {});
+void node::execute(const node_protocol::shut_down_node& /*command*/, const caller& requester) {
+  shared_.answer(requester, {});
   handle_stop(shared_.now);
 }
 
@@ -175,16 +175,16 @@ void node::handle_process_ended(const process_ended& ended, instant now) { pass_
 void node::handle_stop(instant now) {
   shared_.now = now;
   shared_.is_stopping = true;
-  for (const auto& [id, known] : servers_) advance(id);
+  for (const auto& [id, record] : servers_) advance(id);
 }
 
 void node::advance(const std::string& id) {
-  auto& known = servers_.at(id);
-  known.life_cycle.advance();
-  advanced_.insert(id);
-  deadlines_.erase({known.deadline, id});
-  known.deadline = known.life_cycle.next_deadline();
-  if (known.deadline != instant_never) deadlines_.emplace(known.deadline, id);
+  auto& record = servers_.at(id);
+  record.life_cycle.advance();
+  dirty_servers_.insert(id);
+  deadlines_.erase({record.deadline, id});
+  record.deadline = record.life_cycle.next_deadline();
+  if (record.deadline != instant_never) deadlines_.emplace(record.deadline, id);
 }
 
 // --- The end of a turn ---
@@ -195,11 +195,11 @@ ready node::poll_ready(instant now) {
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) advance(std::string{deadlines_.begin()->second});
   sessions_.advance();
   settle_assignments();
-  report();
+  send_reports();
   for (auto& answer : std::exchange(shared_.answers, {})) {
     if (sessions_.has_link(answer.link)) shared_.effects.messages.push_back(std::move(answer));
   }
-  const auto is_idle = [](const auto& known) { return known.second.life_cycle.is_idle(); };
+  const auto is_idle = [](const auto& item) { return item.second.life_cycle.is_idle(); };
   if (shared_.is_stopping && std::ranges::all_of(servers_, is_idle)) {
     has_stopped_ = true;
     sessions_.close_all();
@@ -209,47 +209,48 @@ ready node::poll_ready(instant now) {
 }
 
 void node::settle_assignments() {
-  for (auto& [link, answer, unsettled] : assignments_) {
-    for (const auto& id : advanced_) {
+  for (auto& [link, answer, unsettled_servers] : assignments_) {
+    for (const auto& id : dirty_servers_) {
       const auto& life_cycle = servers_.at(id).life_cycle;
-      if (!life_cycle.is_settled() || unsettled.erase(id) == 0 || life_cycle.install_failure().empty()) continue;
+      if (!life_cycle.is_settled() || unsettled_servers.erase(id) == 0 || life_cycle.install_failure().empty())
+        continue;
       answer.failures.push_back(fmt::format("server '{}': {}", id, life_cycle.install_failure()));
     }
   }
   std::erase_if(assignments_, [&](const auto& assignment) { return !sessions_.has_link(assignment.link); });
   // Assignments are answered in order, so an answer also confirms all earlier assignments.
-  while (!assignments_.empty() && assignments_.front().unsettled.empty()) {
+  while (!assignments_.empty() && assignments_.front().unsettled_servers.empty()) {
     shared_.answers.push_back({assignments_.front().link, std::move(assignments_.front().answer)});
     assignments_.erase(assignments_.begin());
     has_servers_ = true;
   }
 }
 
-void node::report() {
+void node::send_reports() {
   node_protocol::report changes;
-  for (const auto& id : std::exchange(advanced_, {})) {
-    auto& known = servers_.at(id);
-    const auto status = known.life_cycle.status();
-    if (known.reported ? *known.reported != status : known.life_cycle.is_assigned()) {
+  for (const auto& id : std::exchange(dirty_servers_, {})) {
+    auto& record = servers_.at(id);
+    const auto status = record.life_cycle.status();
+    if (record.last_reported ? *record.last_reported != status : record.life_cycle.is_assigned()) {
       changes.servers.push_back(status);
-      known.reported = status;
+      record.last_reported = status;
     }
     if (status.state != node_protocol::server_state::destroyed) continue;
-    known.reported.reset();
+    record.last_reported.reset();
     // The entry of a disabled server is kept, so that it is still disabled if it is assigned again.
-    if (status.is_enabled && known.life_cycle.is_settled()) servers_.erase(id);
+    if (status.is_enabled && record.life_cycle.is_settled()) servers_.erase(id);
   }
   // A replica treats the node as active from its first report on. So send no report until the node knows its servers.
   if (!sessions_.has_assignment()) return;
   auto links = sessions_.open_links();
   for (const auto link : links) {
-    if (std::ranges::find(informed_, link) == informed_.end()) {
+    if (std::ranges::find(reported_links_, link) == reported_links_.end()) {
       shared_.effects.messages.push_back({link, node_protocol::report{statuses()}});
     } else if (!changes.servers.empty()) {
       shared_.effects.messages.push_back({link, changes});
     }
   }
-  informed_ = std::move(links);
+  reported_links_ = std::move(links);
 }
 
 instant node::next_deadline() const noexcept {
@@ -258,11 +259,11 @@ instant node::next_deadline() const noexcept {
 }
 
 std::vector<node_protocol::server_status> node::statuses() const {
-  std::vector<node_protocol::server_status> all;
-  for (const auto& [id, known] : servers_) {
-    if (known.reported) all.push_back(*known.reported);
+  std::vector<node_protocol::server_status> out;
+  for (const auto& [id, record] : servers_) {
+    if (record.last_reported) out.push_back(*record.last_reported);
   }
-  return all;
+  return out;
 }
 
 }  // namespace muster::grid_node

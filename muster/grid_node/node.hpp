@@ -18,12 +18,12 @@ namespace muster::grid_node {
 /// `next_deadline`.
 class node {
  public:
-  node(options settings, const std::vector<found_server>& found, prng& random, instant now);
+  node(options settings, const std::vector<found_server>& directories, prng& random, instant now);
   node(const node&) = delete;
   node& operator=(const node&) = delete;
 
   /// The search for replicas has found one with these internal endpoints.
-  void handle_replica_found(const catalog::encoded_proxy& internal, instant now);
+  void handle_replica_found(const catalog::encoded_proxy& internal_proxy, instant now);
   void handle_connected(link_id link, instant now);
   void handle_message(link_id link, node_protocol::to_node message, instant now);
   /// The link has closed, or could not be opened.
@@ -53,17 +53,17 @@ class node {
 
  private:
   struct entry {
-    entry(const found_server& found, context& shared) : life_cycle{found, shared} {}
+    entry(const found_server& directory, context& shared) : life_cycle{directory, shared} {}
 
     server life_cycle;
     instant deadline{instant_never};  ///< as in `deadlines_`
-    std::optional<node_protocol::server_status> reported;
+    std::optional<node_protocol::server_status> last_reported;
   };
 
   struct unfinished_assignment {
     link_id link;
     node_protocol::applied answer;
-    std::set<std::string> unsettled;
+    std::set<std::string> unsettled_servers;
   };
 
   void receive(link_id link, const node_protocol::refusal& message);
@@ -75,17 +75,17 @@ class node {
   void receive(link_id link, const node_protocol::removal_notice& message);
 
   template <typename Command>
-  void execute(const Command& command, const caller& asking);
-  void execute(const node_protocol::register_adapter& command, const caller& asking);
-  void execute(const node_protocol::inspect& command, const caller& asking);
-  void execute(const node_protocol::ping_node& command, const caller& asking);
-  void execute(const node_protocol::shut_down_node& command, const caller& asking);
+  void execute(const Command& command, const caller& requester);
+  void execute(const node_protocol::register_adapter& command, const caller& requester);
+  void execute(const node_protocol::inspect& command, const caller& requester);
+  void execute(const node_protocol::ping_node& command, const caller& requester);
+  void execute(const node_protocol::shut_down_node& command, const caller& requester);
 
   template <typename Input>
   void pass_to_server(const Input& input, instant now);
   void advance(const std::string& id);
   void settle_assignments();
-  void report();
+  void send_reports();
 
   context shared_;
   replica_sessions sessions_;
@@ -93,12 +93,12 @@ class node {
 
   std::map<std::string, entry> servers_;
   std::set<std::pair<instant, std::string>> deadlines_;
-  std::set<std::string> advanced_;  ///< the servers that may have changed since the last `poll_ready`
+  std::set<std::string> dirty_servers_;  ///< the servers that may have changed since the last `poll_ready`
   std::vector<unfinished_assignment> assignments_;
-  std::set<std::string> found_;               ///< servers found on disk at the start; the first assignment clears it
+  std::set<std::string> found_on_disk_;       ///< servers found at the start; the first assignment clears it
   std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`, until the next assignment
-  std::set<std::string> undecided_;           ///< dropped servers whose data a later assignment may still delete
-  std::vector<link_id> informed_;             ///< the links on which the node has sent its first report
+  std::set<std::string> undecided_removals_;  ///< dropped servers whose data a later assignment may still delete
+  std::vector<link_id> reported_links_;       ///< the links on which the node has sent its first report
 
   bool has_servers_{false};
   bool has_stopped_{false};

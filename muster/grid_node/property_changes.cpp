@@ -5,31 +5,31 @@
 namespace muster::grid_node {
 namespace {
 
-properties_by_facet by_facet(const descriptor::server_plan& plan) {
-  properties_by_facet all;
-  const auto& of_server = all["Properties"];
+properties_by_facet group_by_facet(const descriptor::server_plan& plan) {
+  properties_by_facet facets;
+  const auto& server_properties = facets["Properties"];
   const auto facet_of = [&](const std::string& service) -> std::string {
     if (service.empty()) return "Properties";
-    const auto shared = of_server.find("IceBox.UseSharedCommunicator." + service);
-    const bool is_shared = shared != of_server.end() && std::strtol(shared->second.c_str(), nullptr, 10) > 0;
+    const auto found = server_properties.find("IceBox.UseSharedCommunicator." + service);
+    const bool is_shared = found != server_properties.end() && std::strtol(found->second.c_str(), nullptr, 10) > 0;
     return is_shared ? "IceBox.SharedCommunicator.Properties" : "IceBox.Service." + service + ".Properties";
   };
   for (const auto& communicator : plan.communicators) {
-    auto& values = all[facet_of(communicator.service)];
+    auto& values = facets[facet_of(communicator.service)];
     for (const auto& [name, value] : communicator.properties) values[name] = value;
   }
-  return all;
+  return facets;
 }
 
 }  // namespace
 
 properties_by_facet property_changes(const descriptor::server_plan& before, const descriptor::server_plan& after) {
-  auto old_values = by_facet(before);
-  auto changes = by_facet(after);
+  auto old_facets = group_by_facet(before);
+  auto changes = group_by_facet(after);
   for (auto& [facet, values] : changes) {
-    auto& old = old_values[facet];
-    for (const auto& [name, value] : old) values.try_emplace(name);
-    std::erase_if(values, [&](const auto& entry) { return old[entry.first] == entry.second; });
+    auto& old_values = old_facets[facet];
+    for (const auto& [name, value] : old_values) values.try_emplace(name);
+    std::erase_if(values, [&](const auto& entry) { return old_values[entry.first] == entry.second; });
   }
   std::erase_if(changes, [](const auto& entry) { return entry.second.empty(); });
   return changes;

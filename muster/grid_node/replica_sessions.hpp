@@ -18,7 +18,7 @@ class replica_sessions {
   explicit replica_sessions(context& shared);
 
   /// The search for replicas has found one with these internal endpoints.
-  void handle_replica_found(const catalog::encoded_proxy& internal);
+  void handle_replica_found(const catalog::encoded_proxy& internal_proxy);
   void handle_closed(link_id link, const std::string& reason);
 
   // The functions below take only links for which `has_link` is true.
@@ -29,8 +29,8 @@ class replica_sessions {
   void handle(link_id link, const node_protocol::welcome& message);
   void handle(link_id link, const node_protocol::replica_status& message);
   void handle(link_id link, const node_protocol::ping& message);
-  /// Returns whether the node must carry out this assignment. If so, it records in `applied_` which database, term and
-  /// serial the assignment comes from.
+  /// Returns whether the node must carry out this assignment. If so, it records in `applied_position_` which database,
+  /// term and serial the assignment comes from.
   [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
   /// Whether this source may make the node delete data. A master's term can be older than the latest term that the node
   /// has followed. Such a master is allowed to assign servers, because it might have been restored from a backup. It is
@@ -46,12 +46,12 @@ class replica_sessions {
   void close_all();
 
   [[nodiscard]] std::vector<link_id> open_links() const;
-  [[nodiscard]] bool has_assignment() const noexcept { return applied_.has_value(); }
+  [[nodiscard]] bool has_assignment() const noexcept { return applied_position_.has_value(); }
 
  private:
   struct replica {
-    catalog::encoded_proxy internal;
-    backoff retries;
+    catalog::encoded_proxy internal_proxy;
+    backoff retry_backoff;
     bool is_found{false};      ///< a search has found it since the last attempt to connect
     bool is_just_lost{false};  ///< the last attempt led to a session, which has ended
     std::optional<link_id> link{};
@@ -65,9 +65,9 @@ class replica_sessions {
   };
 
   [[nodiscard]] const replica* find(link_id link) const;
-  [[nodiscard]] replica& at(link_id link);
+  [[nodiscard]] replica& replica_of(link_id link);
   /// Null if the proxy has no endpoints, or if the node knows too many replicas.
-  replica* learn(const catalog::encoded_proxy& internal);
+  replica* find_or_add(const catalog::encoded_proxy& internal_proxy);
   [[nodiscard]] bool is_worth_trying(const std::string& endpoints, const replica& peer) const;
   [[nodiscard]] bool is_listed(const std::string& endpoints) const;
   void close(replica& peer, const std::string& reason);
@@ -79,16 +79,16 @@ class replica_sessions {
   context& shared_;
   std::map<std::string, replica> replicas_;  ///< by the text of their internal endpoints
   std::uint64_t last_link_{0};
-  backoff searches_;
+  backoff search_backoff_;
   instant search_at_;
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
   std::optional<link_id> source_;
   /// Partial assignments are ignored until a complete one arrives, because they belong to an earlier subscription.
-  bool awaits_complete_{false};
-  std::optional<node_protocol::position> applied_;
-  std::uint64_t latest_term_{0};  ///< the highest term of all accepted assignments from the database of `applied_`
-  std::optional<instant> awaits_master_until_;
+  bool awaits_complete_assignment_{false};
+  std::optional<node_protocol::position> applied_position_;
+  std::uint64_t latest_term_{0};  ///< the highest term accepted from the database of `applied_position_`
+  std::optional<instant> master_wait_deadline_;
 };
 
 }  // namespace muster::grid_node

@@ -23,7 +23,7 @@ namespace muster::grid_node {
 class server {
  public:
   /// Stops the server's process if an earlier node process has left it running.
-  server(const found_server& found, context& shared);
+  server(const found_server& directory, context& shared);
 
   /// Sets the desired `server_plan`, which describes how to run the server. With a null plan the server stops, and its
   /// data stays.
@@ -32,14 +32,14 @@ class server {
   void remove_data(std::string service);
 
   // Call these only for an assigned server. Each caller gets one answer.
-  void handle(const node_protocol::activate_adapter& command, const caller& asking);
-  void handle(const node_protocol::start_server& command, const caller& asking);
-  void handle(const node_protocol::stop_server& command, const caller& asking);
-  void handle(const node_protocol::signal_server& command, const caller& asking);
-  void handle(const node_protocol::inspect& command, const caller& asking);
-  void handle(const node_protocol::enable_server& command, const caller& asking);
-  void handle(const node_protocol::register_adapter& command, const caller& asking);
-  void handle(const node_protocol::register_process& command, const caller& asking);
+  void handle(const node_protocol::activate_adapter& command, const caller& requester);
+  void handle(const node_protocol::start_server& command, const caller& requester);
+  void handle(const node_protocol::stop_server& command, const caller& requester);
+  void handle(const node_protocol::signal_server& command, const caller& requester);
+  void handle(const node_protocol::inspect& command, const caller& requester);
+  void handle(const node_protocol::enable_server& command, const caller& requester);
+  void handle(const node_protocol::register_adapter& command, const caller& requester);
+  void handle(const node_protocol::register_process& command, const caller& requester);
 
   void handle(const action_done& done);
   void handle(const call_done& done);
@@ -52,7 +52,7 @@ class server {
   [[nodiscard]] node_protocol::server_status status() const;
   [[nodiscard]] bool is_assigned() const noexcept { return desired_plan_ != nullptr; }
   [[nodiscard]] bool runs_with_adapter(const std::string& id) const {
-    return is_assigned() && runs() && find_adapter(id) != nullptr;
+    return is_assigned() && is_running() && find_adapter(id) != nullptr;
   }
   /// The last `assign` and `remove_data` have taken effect, or `install_failure` says why not.
   [[nodiscard]] bool is_settled() const noexcept;
@@ -65,18 +65,18 @@ class server {
   enum class step : std::uint8_t { none, erasing, erasing_all, mapping, installing, spawning };
 
   struct start_waiter {
-    caller asking;
+    caller requester;
     std::string adapter;  ///< empty: waits until the server is active
   };
 
   /// A request that is answered when its `host_action` is done. Each action and each remote call has a *ticket*, a
   /// number that comes back with its result.
   struct host_waiter {
-    caller asking;
-    std::optional<bool> enables{};
+    caller requester;
+    std::optional<bool> enabled_flag{};
   };
 
-  void expire();
+  void handle_deadlines();
   void stop_if_due();
   void take_next_step();
   void install(const std::string& account);
@@ -92,7 +92,7 @@ class server {
   void disable_after_failure();
   void delay_restart();
   void set_enabled(bool is_enabled);
-  void enter(state next);
+  void set_state(state next);
 
   void wait_for_start(start_waiter waiter);
   [[nodiscard]] result<void> may_start() const;
@@ -104,11 +104,11 @@ class server {
   [[nodiscard]] bool starts_on_demand() const noexcept;
   [[nodiscard]] bool wants_start() const noexcept;
   /// The server's process is starting or running, and has not begun to stop.
-  [[nodiscard]] bool runs() const noexcept { return state_ != state::inactive && state_ != state::deactivating; }
-  [[nodiscard]] duration timeout(std::int32_t seconds) const noexcept;
+  [[nodiscard]] bool is_running() const noexcept { return state_ != state::inactive && state_ != state::deactivating; }
+  [[nodiscard]] duration timeout_or_default(std::int32_t seconds) const noexcept;
 
-  std::uint64_t ask_host(decltype(host_action::content) action);
-  std::uint64_t call(decltype(remote_call::content) content);
+  std::uint64_t send_to_host(decltype(host_action::content) action);
+  std::uint64_t call_remote(decltype(remote_call::content) content);
   event& log(severity level, std::string_view name);
 
   const std::string id_;
@@ -116,7 +116,7 @@ class server {
 
   // The desired state.
   shared_plan desired_plan_;
-  std::set<std::string> removed_data_;     ///< by service
+  std::set<std::string> data_to_erase_;    ///< by service
   bool is_disabled_{false};                ///< by an administrator
   std::optional<instant> disabled_until_;  ///< after a failure
   bool is_start_requested_{false};
@@ -127,32 +127,32 @@ class server {
   // The files.
   step step_{step::none};
   std::uint64_t step_ticket_{0};
-  shared_plan installed_;     ///< the plan of the last installation that has begun
-  shared_plan with_account_;  ///< the same plan, with the user replaced by the mapped account
+  shared_plan installed_plan_;  ///< the plan of the last installation that has begun
+  shared_plan mapped_plan_;     ///< the same plan, with the user replaced by the mapped account
   std::string install_failure_;
 
   // The process.
   state state_{state::inactive};  ///< never `destroying` or `destroyed`
-  shared_plan running_;           ///< the plan whose properties the process has; null for a left-over process
-  bool is_outdated_{false};       ///< the process must stop, because of `desired_plan_` or `removed_data_`
+  shared_plan running_plan_;      ///< the plan whose properties the process has; null for a left-over process
+  bool is_outdated_{false};       ///< the process must stop, because of `desired_plan_` or `data_to_erase_`
   /// The process has deactivated an adapter with server lifetime, so it seems to be shutting itself down. It might keep
   /// running, so the node still asks it to end if the server must stop.
   bool is_stopping_itself_{false};
   std::int32_t pid_{0};
   catalog::encoded_proxy process_;
   std::map<std::string, catalog::encoded_proxy> adapters_;
-  std::set<std::string> seen_adapters_;  ///< all adapters that the last process has registered
-  instant late_registrations_until_{};   ///< until then, late registrations of an ended process may arrive
+  std::set<std::string> ever_registered_adapters_;  ///< all adapters that the last process has registered
+  instant late_registrations_until_{};              ///< until then, late registrations of an ended process may arrive
   /// Until then, deregistrations are ignored. They may come from a second process whose registration was refused.
-  instant has_rival_until_{};
-  std::set<std::uint64_t> deliveries_;  ///< the tickets of unanswered `set_properties`
+  instant rival_exit_deadline_{};
+  std::set<std::uint64_t> delivery_tickets_;  ///< the tickets of unanswered `set_properties`
   std::uint64_t shutdown_ticket_{0};
   duration deactivation_timeout_{};
-  instant started_{};
+  instant start_time_{};
   instant deadline_{instant_never};      ///< of the activation or the deactivation
   instant terminate_at_{instant_never};  ///< a stop waits until then for the process object to register
 
-  backoff restarts_;
+  backoff restart_backoff_;
   std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`
 };
 

@@ -13,218 +13,218 @@ using descriptor::activation_mode;
 using testing::HasSubstr;
 
 TEST(activation, many_callers_share_one_process_and_are_answered_when_the_adapter_registers) {
-  test_node grid;
-  grid.assign(test_plan());
-  const auto first = grid.ask(activate_adapter{"s", "a"});
-  const auto second = grid.ask(activate_adapter{"s", "a"});
-  const auto start = grid.ask(start_server{"s"});
-  EXPECT_EQ(grid.steps(), "install spawn");
-  EXPECT_EQ(grid.outcome(first), "waits");
-  grid.ask(register_adapter{"s", "a", proxy_at(101)});
-  EXPECT_EQ(grid.outcome(first), "done");
-  EXPECT_EQ(grid.outcome(second), "done");
-  EXPECT_EQ(grid.outcome(start), "waits");
-  grid.ask(register_process{"s", proxy_at(100)});
-  EXPECT_EQ(grid.outcome(start), "done");
-  EXPECT_EQ(grid.reported().state, server_state::active);
+  test_node node;
+  node.assign(test_plan());
+  const auto first = node.ask(activate_adapter{"s", "a"});
+  const auto second = node.ask(activate_adapter{"s", "a"});
+  const auto start = node.ask(start_server{"s"});
+  EXPECT_EQ(node.steps(), "install spawn");
+  EXPECT_EQ(node.outcome(first), "waits");
+  node.ask(register_adapter{"s", "a", proxy_at(101)});
+  EXPECT_EQ(node.outcome(first), "done");
+  EXPECT_EQ(node.outcome(second), "done");
+  EXPECT_EQ(node.outcome(start), "waits");
+  node.ask(register_process{"s", proxy_at(100)});
+  EXPECT_EQ(node.outcome(start), "done");
+  EXPECT_EQ(node.reported().state, server_state::active);
 }
 
 TEST(activation, a_timeout_names_the_missing_adapter_and_the_server_may_still_become_active) {
-  test_node grid;
-  grid.assign(test_plan());
-  const auto start = grid.ask(start_server{"s"});
-  grid.pass(10s);
-  EXPECT_THAT(grid.outcome(start), HasSubstr("adapter 'a' within 10s"));
-  EXPECT_EQ(grid.reported().state, server_state::activation_timed_out);
-  grid.register_server();
-  EXPECT_EQ(grid.reported().state, server_state::active);
+  test_node node;
+  node.assign(test_plan());
+  const auto start = node.ask(start_server{"s"});
+  node.pass(10s);
+  EXPECT_THAT(node.outcome(start), HasSubstr("adapter 'a' within 10s"));
+  EXPECT_EQ(node.reported().state, server_state::activation_timed_out);
+  node.register_server();
+  EXPECT_EQ(node.reported().state, server_state::active);
 }
 
 TEST(activation, a_client_starts_neither_a_manual_nor_a_disabled_server) {
-  test_node grid{{}, {{.id = "s", .is_enabled = false}}};
-  grid.assign(test_plan(activation_mode::manual));
-  EXPECT_THAT(grid.outcome(grid.ask(activate_adapter{"s", "a"})), HasSubstr("disabled"));
-  grid.ask(enable_server{"s", true});
-  EXPECT_THAT(grid.outcome(grid.ask(activate_adapter{"s", "a"})), HasSubstr("manual"));
-  EXPECT_EQ(grid.steps(), "install store");
+  test_node node{{}, {{.id = "s", .is_enabled = false}}};
+  node.assign(test_plan(activation_mode::manual));
+  EXPECT_THAT(node.outcome(node.ask(activate_adapter{"s", "a"})), HasSubstr("disabled"));
+  node.ask(enable_server{"s", true});
+  EXPECT_THAT(node.outcome(node.ask(activate_adapter{"s", "a"})), HasSubstr("manual"));
+  EXPECT_EQ(node.steps(), "install store");
 }
 
 TEST(activation, a_failed_installation_is_reported_and_tried_again_with_each_start) {
-  test_node grid;
-  grid.failing_step = "install";
-  grid.assign(test_plan());
-  EXPECT_EQ(grid.sent<applied>(grid.link).at(0).failures.at(0), "server 's': cannot install");
-  EXPECT_EQ(grid.outcome(grid.ask(start_server{"s"})), "cannot install");
-  grid.failing_step = "spawn";
-  EXPECT_EQ(grid.outcome(grid.ask(start_server{"s"})), "cannot spawn");
-  EXPECT_EQ(grid.steps(), "install install install spawn");
+  test_node node;
+  node.failing_step = "install";
+  node.assign(test_plan());
+  EXPECT_EQ(node.sent<applied>(node.link).at(0).failures.at(0), "server 's': cannot install");
+  EXPECT_EQ(node.outcome(node.ask(start_server{"s"})), "cannot install");
+  node.failing_step = "spawn";
+  EXPECT_EQ(node.outcome(node.ask(start_server{"s"})), "cannot spawn");
+  EXPECT_EQ(node.steps(), "install install install spawn");
 }
 
 TEST(activation, the_server_runs_under_the_mapped_account) {
-  test_node grid{{.maps_users = true}};
-  grid.assign(test_plan(activation_mode::always));
-  grid.finish_call({}, "daemon");
-  EXPECT_EQ(grid.steps(), "map install spawn:daemon");
+  test_node node{{.maps_users = true}};
+  node.assign(test_plan(activation_mode::always));
+  node.finish_call({}, "daemon");
+  EXPECT_EQ(node.steps(), "map install spawn:daemon");
 }
 
 TEST(activation, an_always_server_that_crashes_restarts_with_growing_delays) {
-  test_node grid;
-  grid.run(test_plan(activation_mode::always));
+  test_node node;
+  node.run(test_plan(activation_mode::always));
   for (const duration delay : {500ms, 1000ms, 2000ms, 4000ms}) {
-    grid.end_process(1);
-    grid.pass(delay / 2);
-    EXPECT_EQ(grid.steps(), "");
-    grid.pass(delay / 2);
-    EXPECT_EQ(grid.steps(), "spawn");
+    node.end_process(1);
+    node.pass(delay / 2);
+    EXPECT_EQ(node.steps(), "");
+    node.pass(delay / 2);
+    EXPECT_EQ(node.steps(), "spawn");
   }
 }
 
 TEST(activation, a_failed_server_is_disabled_and_the_error_says_for_how_long) {
-  test_node grid{{.disable_on_failure = 30s}};
-  grid.run(test_plan());
-  grid.end_process(3);
-  grid.pass(10s);
-  EXPECT_THAT(grid.outcome(grid.ask(activate_adapter{"s", "a"})), HasSubstr("enabled again in 20s"));
-  EXPECT_FALSE(grid.reported().is_enabled);
-  grid.pass(20s);
-  EXPECT_TRUE(grid.reported().is_enabled);
+  test_node node{{.disable_on_failure = 30s}};
+  node.run(test_plan());
+  node.end_process(3);
+  node.pass(10s);
+  EXPECT_THAT(node.outcome(node.ask(activate_adapter{"s", "a"})), HasSubstr("enabled again in 20s"));
+  EXPECT_FALSE(node.reported().is_enabled);
+  node.pass(20s);
+  EXPECT_TRUE(node.reported().is_enabled);
 }
 
 TEST(registration, an_active_adapter_refuses_other_endpoints_but_accepts_the_same_ones_again) {
-  test_node grid;
-  grid.run(test_plan());
-  EXPECT_THAT(grid.outcome(grid.ask(register_adapter{"s", "a", proxy_at(9)})), HasSubstr("already registered"));
-  EXPECT_EQ(grid.outcome(grid.ask(register_adapter{"s", "a", proxy_at(101)})), "done");
+  test_node node;
+  node.run(test_plan());
+  EXPECT_THAT(node.outcome(node.ask(register_adapter{"s", "a", proxy_at(9)})), HasSubstr("already registered"));
+  EXPECT_EQ(node.outcome(node.ask(register_adapter{"s", "a", proxy_at(101)})), "done");
 }
 
 TEST(registration, of_an_ended_process_leaves_no_dead_endpoints) {
-  test_node grid;
-  grid.assign(test_plan());
-  const auto start = grid.ask(start_server{"s"});
-  grid.end_process(3);
-  EXPECT_THAT(grid.outcome(start), HasSubstr("exit code 3"));
-  grid.register_server();
-  EXPECT_TRUE(grid.reported().adapters.empty());
+  test_node node;
+  node.assign(test_plan());
+  const auto start = node.ask(start_server{"s"});
+  node.end_process(3);
+  EXPECT_THAT(node.outcome(start), HasSubstr("exit code 3"));
+  node.register_server();
+  EXPECT_TRUE(node.reported().adapters.empty());
 }
 
 TEST(registration, that_arrives_after_a_manual_server_was_stopped_leaves_no_dead_endpoints) {
-  test_node grid;
-  grid.assign(test_plan(activation_mode::manual));
-  grid.ask(start_server{"s"});
-  grid.ask(stop_server{"s"});
-  grid.end_process();
-  EXPECT_THAT(grid.outcome(grid.ask(register_adapter{"s", "a", proxy_at(101)})), HasSubstr("by hand, wait 10s"));
-  EXPECT_TRUE(grid.reported().adapters.empty());
-  grid.pass(10s);
-  grid.register_server();
-  EXPECT_EQ(grid.reported().adapters.size(), 1U);
+  test_node node;
+  node.assign(test_plan(activation_mode::manual));
+  node.ask(start_server{"s"});
+  node.ask(stop_server{"s"});
+  node.end_process();
+  EXPECT_THAT(node.outcome(node.ask(register_adapter{"s", "a", proxy_at(101)})), HasSubstr("by hand, wait 10s"));
+  EXPECT_TRUE(node.reported().adapters.empty());
+  node.pass(10s);
+  node.register_server();
+  EXPECT_EQ(node.reported().adapters.size(), 1U);
 }
 
 TEST(registration, of_a_process_started_by_hand_is_accepted_at_once_if_the_server_was_active_before_its_stop) {
-  test_node grid;
-  grid.run(test_plan(activation_mode::manual));
-  grid.ask(stop_server{"s"});
-  grid.end_process();
-  grid.register_server();
-  EXPECT_EQ(grid.reported().adapters.size(), 1U);
+  test_node node;
+  node.run(test_plan(activation_mode::manual));
+  node.ask(stop_server{"s"});
+  node.end_process();
+  node.register_server();
+  EXPECT_EQ(node.reported().adapters.size(), 1U);
 }
 
 TEST(deactivation, a_stop_after_the_server_has_deactivated_an_adapter_does_not_begin_with_sigkill) {
-  test_node grid;
-  grid.run(test_plan());
-  grid.ask(register_adapter{"s", "a", {}});
-  grid.ask(stop_server{"s"});
-  grid.ask(shut_down_node{});
-  grid.pass(20s);
-  EXPECT_EQ(grid.steps(), "shutdown SIGKILL");
+  test_node node;
+  node.run(test_plan());
+  node.ask(register_adapter{"s", "a", {}});
+  node.ask(stop_server{"s"});
+  node.ask(shut_down_node{});
+  node.pass(20s);
+  EXPECT_EQ(node.steps(), "shutdown SIGKILL");
 }
 
 TEST(deactivation, after_a_successful_shutdown_call_the_server_gets_the_whole_timeout_before_sigkill) {
-  test_node grid;
-  grid.run(test_plan());
-  const auto stop = grid.ask(stop_server{"s"});
-  EXPECT_TRUE(grid.reported().adapters.empty());
-  grid.finish_call();
-  grid.pass(19s);
-  EXPECT_EQ(grid.steps(), "shutdown");
-  grid.pass(1s);
-  EXPECT_EQ(grid.steps(), "SIGKILL");
-  EXPECT_EQ(grid.outcome(stop), "waits");
-  grid.end_process();
-  EXPECT_EQ(grid.outcome(stop), "done");
+  test_node node;
+  node.run(test_plan());
+  const auto stop = node.ask(stop_server{"s"});
+  EXPECT_TRUE(node.reported().adapters.empty());
+  node.finish_call();
+  node.pass(19s);
+  EXPECT_EQ(node.steps(), "shutdown");
+  node.pass(1s);
+  EXPECT_EQ(node.steps(), "SIGKILL");
+  EXPECT_EQ(node.outcome(stop), "waits");
+  node.end_process();
+  EXPECT_EQ(node.outcome(stop), "done");
 }
 
 TEST(deactivation, a_failed_shutdown_call_leads_to_sigterm_unless_the_server_has_restarted_meanwhile) {
-  test_node grid;
-  grid.run(test_plan());
-  grid.ask(stop_server{"s"});
-  grid.finish_call(error{});
-  EXPECT_EQ(grid.steps(), "shutdown SIGTERM");
-  grid.end_process();
-  grid.run(test_plan());
-  grid.ask(stop_server{"s"});
-  grid.end_process();
-  grid.ask(start_server{"s"});
-  grid.finish_call(error{});
-  EXPECT_EQ(grid.steps(), "shutdown spawn");
+  test_node node;
+  node.run(test_plan());
+  node.ask(stop_server{"s"});
+  node.finish_call(error{});
+  EXPECT_EQ(node.steps(), "shutdown SIGTERM");
+  node.end_process();
+  node.run(test_plan());
+  node.ask(stop_server{"s"});
+  node.end_process();
+  node.ask(start_server{"s"});
+  node.finish_call(error{});
+  EXPECT_EQ(node.steps(), "shutdown spawn");
 }
 
 TEST(deactivation, a_stop_during_the_start_does_not_wait_for_the_whole_timeout) {
-  test_node grid;
-  grid.assign(test_plan());
-  grid.ask(start_server{"s"});
-  grid.ask(stop_server{"s"});
-  grid.register_server();
-  EXPECT_EQ(grid.steps(), "install spawn shutdown");
-  grid.end_process();
-  grid.ask(start_server{"s"});
-  grid.ask(stop_server{"s"});
-  grid.pass(10s);
-  EXPECT_EQ(grid.steps(), "spawn SIGTERM");
+  test_node node;
+  node.assign(test_plan());
+  node.ask(start_server{"s"});
+  node.ask(stop_server{"s"});
+  node.register_server();
+  EXPECT_EQ(node.steps(), "install spawn shutdown");
+  node.end_process();
+  node.ask(start_server{"s"});
+  node.ask(stop_server{"s"});
+  node.pass(10s);
+  EXPECT_EQ(node.steps(), "spawn SIGTERM");
 }
 
 TEST(deactivation, a_client_of_a_server_that_is_shutting_itself_down_gets_the_next_process) {
-  test_node grid;
-  grid.run(test_plan());
-  grid.ask(register_adapter{"s", "a", {}});
-  const auto client = grid.ask(activate_adapter{"s", "a"});
-  EXPECT_EQ(grid.steps(), "");
-  grid.end_process();
-  grid.register_server();
-  EXPECT_EQ(grid.outcome(client), "done");
+  test_node node;
+  node.run(test_plan());
+  node.ask(register_adapter{"s", "a", {}});
+  const auto client = node.ask(activate_adapter{"s", "a"});
+  EXPECT_EQ(node.steps(), "");
+  node.end_process();
+  node.register_server();
+  EXPECT_EQ(node.outcome(client), "done");
 }
 
 TEST(deactivation, a_process_left_over_from_before_the_node_restarted_is_ended_before_the_server_starts) {
-  test_node grid{{}, {{.id = "s", .pid = 7}}};
-  grid.assign(test_plan(activation_mode::always));
-  EXPECT_EQ(grid.steps(), "SIGTERM");
-  grid.end_process();
-  EXPECT_EQ(grid.steps(), "install spawn");
+  test_node node{{}, {{.id = "s", .pid = 7}}};
+  node.assign(test_plan(activation_mode::always));
+  EXPECT_EQ(node.steps(), "SIGTERM");
+  node.end_process();
+  EXPECT_EQ(node.steps(), "install spawn");
 }
 
 TEST(deactivation, a_stopping_node_ends_its_servers_and_reports_before_it_closes_its_links) {
-  test_node grid;
-  grid.run(test_plan(activation_mode::always));
-  grid.ask(shut_down_node{});
-  EXPECT_TRUE(grid.closed_links.empty());
-  grid.end_process();
-  EXPECT_EQ(grid.reported().state, server_state::inactive);
-  EXPECT_EQ(grid.closed_links, std::vector{grid.link});
-  EXPECT_TRUE(grid.core.has_stopped());
+  test_node node;
+  node.run(test_plan(activation_mode::always));
+  node.ask(shut_down_node{});
+  EXPECT_TRUE(node.closed_links.empty());
+  node.end_process();
+  EXPECT_EQ(node.reported().state, server_state::inactive);
+  EXPECT_EQ(node.closed_links, std::vector{node.link});
+  EXPECT_TRUE(node.core.has_stopped());
 }
 
 TEST(update, changed_properties_reach_the_running_server_before_the_assignment_is_answered) {
-  test_node grid;
+  test_node node;
   auto plan = test_plan();
-  grid.run(plan);
+  node.run(plan);
   plan.communicators[0].properties = {{"Size", "2"}};
-  grid.assign(plan);
-  EXPECT_EQ(grid.steps(), "install properties");
-  EXPECT_EQ(std::get<set_properties>(grid.calls.back().content).changes,
+  node.assign(plan);
+  EXPECT_EQ(node.steps(), "install properties");
+  EXPECT_EQ(std::get<set_properties>(node.calls.back().content).changes,
             (std::map<std::string, std::string>{{"Color", ""}, {"Size", "2"}}));
-  EXPECT_EQ(grid.sent<applied>(grid.link).size(), 1U);
-  grid.finish_call();
-  EXPECT_EQ(grid.sent<applied>(grid.link).size(), 2U);
+  EXPECT_EQ(node.sent<applied>(node.link).size(), 1U);
+  node.finish_call();
+  EXPECT_EQ(node.sent<applied>(node.link).size(), 2U);
 }
 
 TEST(update, each_service_gets_its_properties_at_the_facet_of_its_communicator) {
@@ -238,81 +238,81 @@ TEST(update, each_service_gets_its_properties_at_the_facet_of_its_communicator) 
 }
 
 TEST(update, only_a_changed_server_restarts) {
-  test_node grid;
+  test_node node;
   auto plan = test_plan(activation_mode::manual);
-  grid.run(plan);
-  grid.assign(plan);
-  EXPECT_EQ(grid.steps(), "");
+  node.run(plan);
+  node.assign(plan);
+  EXPECT_EQ(node.steps(), "");
   plan.options = {"--new"};
-  grid.assign(plan);
-  grid.end_process();
-  EXPECT_EQ(grid.steps(), "shutdown install spawn");
+  node.assign(plan);
+  node.end_process();
+  EXPECT_EQ(node.steps(), "shutdown install spawn");
 }
 
 TEST(data, is_erased_only_after_the_removed_server_has_ended) {
-  test_node grid;
-  grid.run(test_plan());
-  grid.receive(assignment{.removed = {{"s"}}});
-  EXPECT_EQ(grid.steps(), "shutdown");
-  EXPECT_EQ(grid.reported().state, server_state::destroying);
-  grid.end_process();
-  EXPECT_EQ(grid.steps(), "erase:");
-  EXPECT_EQ(grid.reported().state, server_state::destroyed);
+  test_node node;
+  node.run(test_plan());
+  node.receive(assignment{.removed = {{"s"}}});
+  EXPECT_EQ(node.steps(), "shutdown");
+  EXPECT_EQ(node.reported().state, server_state::destroying);
+  node.end_process();
+  EXPECT_EQ(node.steps(), "erase:");
+  EXPECT_EQ(node.reported().state, server_state::destroyed);
 }
 
 TEST(data, of_a_service_is_erased_without_a_restart_if_the_process_does_not_have_the_service) {
-  test_node grid;
+  test_node node;
   auto plan = test_plan();
   plan.communicators.push_back({"present"});
-  grid.run(plan);
-  grid.receive(assignment{.removed = {{"s", "former"}}});
-  EXPECT_EQ(grid.steps(), "erase:former install");
-  grid.receive(assignment{.removed = {{"s", "present"}}});
-  EXPECT_EQ(grid.steps(), "shutdown");
+  node.run(plan);
+  node.receive(assignment{.removed = {{"s", "former"}}});
+  EXPECT_EQ(node.steps(), "erase:former install");
+  node.receive(assignment{.removed = {{"s", "present"}}});
+  EXPECT_EQ(node.steps(), "shutdown");
 }
 
 TEST(data, is_reported_as_kept_only_if_the_announced_removal_is_cancelled) {
-  const std::vector<std::pair<assignment, int>> warnings_after{
+  const std::vector<std::pair<assignment, int>> cases{
       {{.removed = {{"s"}}}, 0}, {{.dropped = {"s"}}, 1}, {{.is_complete = true}, 1}};
-  for (const auto& [next, warnings] : warnings_after) {
-    test_node grid;
-    grid.assign(test_plan());
-    grid.receive(node_protocol::removal_notice{{"s"}});
-    grid.receive(assignment{.dropped = {"s"}});
-    EXPECT_EQ(std::ranges::count(grid.events, "server_data_kept"), 0);
-    grid.receive(next);
-    EXPECT_EQ(std::ranges::count(grid.events, "server_data_kept"), warnings);
+  for (const auto& [next_assignment, warnings] : cases) {
+    test_node node;
+    node.assign(test_plan());
+    node.receive(node_protocol::removal_notice{{"s"}});
+    node.receive(assignment{.dropped = {"s"}});
+    EXPECT_EQ(std::ranges::count(node.events, "server_data_kept"), 0);
+    node.receive(next_assignment);
+    EXPECT_EQ(std::ranges::count(node.events, "server_data_kept"), warnings);
   }
 }
 
 TEST(registration, that_arrives_after_a_crash_is_dropped_when_the_disabled_server_is_enabled_again) {
-  test_node grid{{.disable_on_failure = 30s}};
-  grid.run(test_plan());
-  grid.end_process(3);
-  grid.ask(register_adapter{"s", "a", proxy_at(101)});
-  grid.pass(30s);
-  EXPECT_TRUE(grid.reported().adapters.empty());
+  test_node node{{.disable_on_failure = 30s}};
+  node.run(test_plan());
+  node.end_process(3);
+  node.ask(register_adapter{"s", "a", proxy_at(101)});
+  node.pass(30s);
+  EXPECT_TRUE(node.reported().adapters.empty());
 }
 
 TEST(data, erasure_enables_a_disabled_server_only_if_it_succeeds) {
   for (const bool is_erased : {true, false}) {
-    test_node grid{{}, {{.id = "s", .is_enabled = false}}};
-    grid.assign(test_plan());
-    grid.failing_step = is_erased ? "" : "erase:";
-    if (is_erased) grid.core.handle_message(grid.link, node_protocol::request{1, enable_server{"s", false}}, grid.now);
-    grid.receive(assignment{.removed = {{"s"}}});
-    grid.assign(test_plan());
-    EXPECT_EQ(grid.reported().is_enabled, is_erased);
+    test_node node{{}, {{.id = "s", .is_enabled = false}}};
+    node.assign(test_plan());
+    node.failing_step = is_erased ? "" : "erase:";
+    if (is_erased) node.core.handle_message(node.link, node_protocol::request{1, enable_server{"s", false}}, node.now);
+    node.receive(assignment{.removed = {{"s"}}});
+    node.assign(test_plan());
+    EXPECT_EQ(node.reported().is_enabled, is_erased);
   }
 }
 
 TEST(data, is_kept_when_a_slave_asks_for_its_removal) {
-  test_node grid;
-  grid.connect(1, {.is_master = false});
-  grid.run(test_plan());
-  grid.receive(assignment{.is_complete = true, .removed = {{"s"}}});
-  grid.end_process();
-  EXPECT_EQ(grid.steps(), "shutdown");
+  test_node node;
+  node.connect(1, {.is_master = false});
+  node.run(test_plan());
+  node.receive(assignment{.is_complete = true, .removed = {{"s"}}});
+  node.end_process();
+  EXPECT_EQ(node.steps(), "shutdown");
 }
 
 }  // namespace

@@ -12,34 +12,34 @@ constexpr duration rival_exit_max = std::chrono::seconds{10};
 
 }  // namespace
 
-void server::handle(const node_protocol::activate_adapter& command, const caller& asking) {
+void server::handle(const node_protocol::activate_adapter& command, const caller& requester) {
   if (find_adapter(command.adapter) == nullptr) {
-    shared_.answer(asking, fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter));
+    shared_.answer(requester, fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter));
   } else if (const auto allowed = may_start(); !allowed || adapters_.contains(command.adapter)) {
-    shared_.answer(asking, allowed);
+    shared_.answer(requester, allowed);
   } else if (state_ == state::active) {
-    shared_.answer(asking, fail(errc::unavailable, "the server runs without adapter '{}'", command.adapter));
-  } else if (!starts_on_demand() && !runs() && !is_start_requested_) {
-    shared_.answer(asking, fail(errc::unavailable, "the server's activation mode is manual; start it by hand"));
+    shared_.answer(requester, fail(errc::unavailable, "the server runs without adapter '{}'", command.adapter));
+  } else if (!starts_on_demand() && !is_running() && !is_start_requested_) {
+    shared_.answer(requester, fail(errc::unavailable, "the server's activation mode is manual; start it by hand"));
   } else {
-    wait_for_start({asking, command.adapter});
+    wait_for_start({requester, command.adapter});
   }
 }
 
-void server::handle(const node_protocol::start_server& /*command*/, const caller& asking) {
+void server::handle(const node_protocol::start_server& /*command*/, const caller& requester) {
   // If a failure has disabled the server for a limited time, an administrator's start ends that time early.
   if (disabled_until_ != instant_never) disabled_until_.reset();
-  if (const auto allowed = may_start(); !allowed) return shared_.answer(asking, allowed);
-  if (state_ == state::active) return shared_.answer(asking, fail(errc::conflict, "the server is already active"));
-  wait_for_start({asking, {}});
+  if (const auto allowed = may_start(); !allowed) return shared_.answer(requester, allowed);
+  if (state_ == state::active) return shared_.answer(requester, fail(errc::conflict, "the server is already active"));
+  wait_for_start({requester, {}});
 }
 
 void server::wait_for_start(start_waiter waiter) {
   if (state_ == state::activation_timed_out) {
-    return shared_.answer(waiter.asking,
+    return shared_.answer(waiter.requester,
                           fail(errc::timed_out, "the server's activation timed out; stop it to try again"));
   }
-  if (!runs()) is_start_requested_ = true;
+  if (!is_running()) is_start_requested_ = true;
   start_waiters_.push_back(std::move(waiter));
 }
 
@@ -62,57 +62,58 @@ result<void> server::may_start() const {
   return {};
 }
 
-void server::handle(const node_protocol::stop_server& /*command*/, const caller& asking) {
-  const bool was_to_start = is_start_requested_;
+void server::handle(const node_protocol::stop_server& /*command*/, const caller& requester) {
+  const bool was_start_requested = is_start_requested_;
   fail_start({errc::unavailable, "an administrator stopped the server before it was active"});
-  if (state_ != state::inactive) return stop_waiters_.push_back(asking);
+  if (state_ != state::inactive) return stop_waiters_.push_back(requester);
   adapters_.clear();  // A process that was started by hand may have left its endpoints registered.
-  shared_.answer(asking, was_to_start ? result<void>{} : fail(errc::conflict, "the server is already inactive"));
+  shared_.answer(requester,
+                 was_start_requested ? result<void>{} : fail(errc::conflict, "the server is already inactive"));
 }
 
-void server::handle(const node_protocol::signal_server& command, const caller& asking) {
-  host_waiters_[ask_host(signal_process{command.signal})] = {asking};
+void server::handle(const node_protocol::signal_server& command, const caller& requester) {
+  host_waiters_[send_to_host(signal_process{command.signal})] = {requester};
 }
 
-void server::handle(const node_protocol::inspect& command, const caller& asking) {
+void server::handle(const node_protocol::inspect& command, const caller& requester) {
   const bool is_call = std::holds_alternative<node_protocol::facet_call>(command.content);
   // The node reads a server's files with the rights of the server's system account. If user names are mapped to
   // accounts, no file may be read until the mapping and the installation have succeeded.
   const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !install_failure_.empty());
-  if (!with_account_ || (lacks_account && !is_call)) {
-    return shared_.answer(asking, fail(errc::unavailable, "server '{}' is not installed", id_));
+  if (!mapped_plan_ || (lacks_account && !is_call)) {
+    return shared_.answer(requester, fail(errc::unavailable, "server '{}' is not installed", id_));
   }
   if (is_call && process_.is_null()) {
-    return shared_.answer(asking, fail(errc::unavailable, "server '{}' has not registered a process object", id_));
+    return shared_.answer(requester, fail(errc::unavailable, "server '{}' has not registered a process object", id_));
   }
-  shared_.effects.inspections.push_back({asking.link, asking.request, command.content, with_account_, process_});
+  shared_.effects.inspections.push_back({requester.link, requester.request, command.content, mapped_plan_, process_});
 }
 
-void server::handle(const node_protocol::enable_server& command, const caller& asking) {
-  host_waiters_[ask_host(store_enabled{command.is_enabled})] = {asking, command.is_enabled};
+void server::handle(const node_protocol::enable_server& command, const caller& requester) {
+  host_waiters_[send_to_host(store_enabled{command.is_enabled})] = {requester, command.is_enabled};
 }
 
 void server::set_enabled(bool is_enabled) {
   is_disabled_ = !is_enabled;
   disabled_until_.reset();
   restart_at_.reset();
-  restarts_.reset();
+  restart_backoff_.reset();
   log(severity::info, is_enabled ? "server_enabled" : "server_disabled");
 }
 
-void server::handle(const node_protocol::register_adapter& command, const caller& asking) {
+void server::handle(const node_protocol::register_adapter& command, const caller& requester) {
   const auto outcome = set_adapter(command);
   if (outcome && shared_.settings.traces_adapters) {
     log(severity::info, command.proxy.is_null() ? "adapter_deactivated" : "adapter_activated")
         .with("adapter", command.adapter)
         .with("endpoints", catalog::endpoints_text(command.proxy.view()));
   }
-  shared_.answer(asking, outcome);
+  shared_.answer(requester, outcome);
 }
 
 result<void> server::set_adapter(const node_protocol::register_adapter& command) {
   const auto* adapter = find_adapter(command.adapter);
-  if (adapter != nullptr && state_ != state::inactive) seen_adapters_.insert(adapter->id);
+  if (adapter != nullptr && state_ != state::inactive) ever_registered_adapters_.insert(adapter->id);
   if (state_ == state::deactivating || is_outdated_) return {};  // Clients get no endpoints that are about to close.
   if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter);
 
@@ -120,7 +121,7 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
     // If the node refuses a second process of this server, that process exits and deregisters all adapters. The node
     // cannot tell which process sent a deregistration, so it ignores all of them for a while after such a refusal. If
     // the real server sent one, its endpoints are removed when its process ends.
-    if (shared_.now < has_rival_until_) return {};
+    if (shared_.now < rival_exit_deadline_) return {};
     // The server is shutting itself down, for example after Ice.ServerIdleTime.
     if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {
       fail_start({errc::unavailable, fmt::format("the server deactivated adapter '{}' as it started", adapter->id)});
@@ -137,38 +138,39 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
                 "it or make its activation manual",
                 adapter->id, id_);
   }
-  if (state_ == state::inactive && shared_.now < late_registrations_until_ && !seen_adapters_.contains(adapter->id)) {
+  if (state_ == state::inactive && shared_.now < late_registrations_until_ &&
+      !ever_registered_adapters_.contains(adapter->id)) {
     return fail(errc::not_found,
                 "the registration of adapter '{}' may come from the process that has just ended; to run server '{}' by "
                 "hand, wait {}",
                 adapter->id, id_,
                 to_duration_text(std::chrono::ceil<std::chrono::seconds>(late_registrations_until_ - shared_.now)));
   }
-  auto& registered = adapters_[adapter->id];
-  if (state_ == state::active && !registered.is_null() && registered != command.proxy &&
+  auto& registered_proxy = adapters_[adapter->id];
+  if (state_ == state::active && !registered_proxy.is_null() && registered_proxy != command.proxy &&
       !shared_.settings.allows_endpoints_override) {
-    has_rival_until_ = shared_.now + rival_exit_max;
+    rival_exit_deadline_ = shared_.now + rival_exit_max;
     return fail(errc::already_exists, "process {} has already registered adapter '{}'", pid_, adapter->id);
   }
-  registered = command.proxy;
+  registered_proxy = command.proxy;
   std::erase_if(start_waiters_, [&](const start_waiter& waiter) {
-    if (waiter.adapter == adapter->id) shared_.answer(waiter.asking, {});
+    if (waiter.adapter == adapter->id) shared_.answer(waiter.requester, {});
     return waiter.adapter == adapter->id;
   });
   check_activation();
   return {};
 }
 
-void server::handle(const node_protocol::register_process& command, const caller& asking) {
+void server::handle(const node_protocol::register_process& command, const caller& requester) {
   // A second process that uses the configuration of an active server must not replace the process that the node
   // started.
-  if (runs() && (state_ != state::active || process_.is_null())) process_ = command.proxy;
+  if (is_running() && (state_ != state::active || process_.is_null())) process_ = command.proxy;
   if (state_ == state::deactivating && process_.is_null()) {
     process_ = command.proxy;
     ask_process_to_end();
   }
   check_activation();
-  shared_.answer(asking, {});
+  shared_.answer(requester, {});
 }
 
 const descriptor::adapter_plan* server::find_adapter(const std::string& id) const {

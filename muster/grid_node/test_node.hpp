@@ -33,8 +33,8 @@ inline descriptor::server_plan test_plan(descriptor::activation_mode mode = desc
 /// immediately. The test acts as the replicas and the server "s".
 class test_node {
  public:
-  explicit test_node(options settings = {}, const std::vector<found_server>& found = {})
-      : core{std::move(settings), found, random, now} {}
+  explicit test_node(options settings = {}, const std::vector<found_server>& directories = {})
+      : core{std::move(settings), directories, random, now} {}
 
   /// Opens a session with the replica at `port`. Later calls use this session.
   link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
@@ -77,20 +77,20 @@ class test_node {
     turn();
   }
   void pass(duration time) {
-    const auto until = now + time;
-    while (core.next_deadline() <= until) {
+    const auto end_time = now + time;
+    while (core.next_deadline() <= end_time) {
       now = core.next_deadline();
       turn();
     }
-    now = until;
+    now = end_time;
   }
 
   void turn() {
     auto effects = core.poll_ready(now);
     for (auto& message : effects.messages) messages_.push_back(std::move(message));
-    for (auto& opened : effects.new_links) new_links.push_back(std::move(opened));
-    for (const auto closed : effects.closed_links) closed_links.push_back(closed);
-    for (const auto& logged : effects.events) events.emplace_back(logged.name);
+    for (auto& entry : effects.new_links) new_links.push_back(std::move(entry));
+    for (const auto closed_link : effects.closed_links) closed_links.push_back(closed_link);
+    for (const auto& entry : effects.events) events.emplace_back(entry.name);
     for (auto& call : effects.calls) {
       steps_.emplace_back(std::array{"shutdown", "properties", "map"}[call.content.index()]);
       calls.push_back(std::move(call));
@@ -110,20 +110,20 @@ class test_node {
   }
   template <typename Message>
   [[nodiscard]] std::vector<Message> sent(link_id to) const {
-    std::vector<Message> all;
+    std::vector<Message> out;
     for (const auto& outbound : messages_) {
       if (outbound.link == to && std::holds_alternative<Message>(outbound.message)) {
-        all.push_back(std::get<Message>(outbound.message));
+        out.push_back(std::get<Message>(outbound.message));
       }
     }
-    return all;
+    return out;
   }
   [[nodiscard]] node_protocol::server_status reported() const {
     return sent<node_protocol::report>(link).back().servers.at(0);
   }
   [[nodiscard]] bool subscribes_to(link_id replica) const {
-    const auto all = sent<node_protocol::subscription>(replica);
-    return !all.empty() && all.back().is_wanted;
+    const auto subscriptions = sent<node_protocol::subscription>(replica);
+    return !subscriptions.empty() && subscriptions.back().is_wanted;
   }
 
   prng random{1};
