@@ -8,12 +8,12 @@ namespace {
 using node_protocol::server_state;
 
 // Empty if the server is as desired.
-std::string_view flaw_of(const node_protocol::server_status& status, const desired_server& wanted,
-                         const machine& host) {
+std::string_view problem_of(const node_protocol::server_status& status, const desired_server& desired,
+                            const machine& host) {
   const auto files = host.directories().find(status.id);
   if (files == host.directories().end() || !files->second.installed) return "is not installed";
   const auto& plan = *files->second.installed;
-  if (plan.executable != wanted.executable || setting_of(plan) != wanted.setting) return "has outdated files";
+  if (plan.executable != desired.executable || setting_of(plan) != desired.setting) return "has outdated files";
   if (status.is_enabled != files->second.is_enabled) {
     return "has an enabled flag that differs from the one in its directory";
   }
@@ -21,55 +21,55 @@ std::string_view flaw_of(const node_protocol::server_status& status, const desir
   const auto found = host.processes().find(status.id);
   if (found == host.processes().end()) {
     if (status.state != server_state::inactive) return "has no process, but is not inactive";
-    if (status.is_enabled && wanted.activation == "always") {
+    if (status.is_enabled && desired.activation == "always") {
       return "is not running, although its activation mode is 'always'";
     }
     // An operator may run a manual or disabled server outside the node, so the node accepts its endpoints without
     // having a process for it. A very late registration by a process that has ended looks the same, and is accepted
-    // too. So endpoints without a process are a flaw only for an enabled server that starts on demand.
+    // too. So endpoints without a process are an error only for an enabled server that starts on demand.
     return status.is_enabled && status.starts_on_demand && !status.adapters.empty() ? "has endpoints but no process"
                                                                                     : "";
   }
   const auto& process = found->second;
   if (status.state != server_state::active || status.pid != process.pid) return "has a process, but is not active";
-  if (process.executable != wanted.executable) return "runs an outdated program";
-  if (process.setting != wanted.setting) return "runs with outdated properties";
+  if (process.executable != desired.executable) return "runs an outdated program";
+  if (process.setting != desired.setting) return "runs with outdated properties";
   if (status.adapters.size() != 1 || status.adapters.front().proxy != proxy_at(process.pid)) {
     return "has the endpoints of another process";
   }
   return {};
 }
 
-bool shows(const deployment::grid_state& seen, const node_protocol::server_status& status) {
-  const auto* server = seen.servers.find(status.id);
+bool view_matches(const deployment::grid_state& view, const node_protocol::server_status& status) {
+  const auto* server = view.servers.find(status.id);
   if (server == nullptr || server->status != status) return false;
-  const auto* adapter = seen.activity.adapters.find(status.id);
+  const auto* adapter = view.activity.adapters.find(status.id);
   if (!status.is_enabled || status.adapters.empty()) return adapter == nullptr;
   return adapter != nullptr && std::ranges::equal(adapter->proxy(), status.adapters.front().proxy.content());
 }
 
-result<void> check_node(const node& checked, const grid& all) {
-  const auto& name = checked.host().name();
-  if (checked.core() == nullptr) return fail(errc::conflict, "{} is not running", name);
-  if (checked.has_unanswered_requests()) return fail(errc::conflict, "{} has left a request without a reply", name);
-  const auto statuses = checked.core()->statuses();
-  const auto& desired = all.committed.desired();
-  const auto wanted_here = std::ranges::count(desired, name, [](const auto& server) { return server.second.node; });
-  if (std::ssize(statuses) != wanted_here) {
-    return fail(errc::conflict, "{} has {} servers instead of {}", name, statuses.size(), wanted_here);
+result<void> check_node(const node& sim_node, const grid& sim) {
+  const auto& name = sim_node.host().name();
+  if (sim_node.core() == nullptr) return fail(errc::conflict, "{} is not running", name);
+  if (sim_node.has_unanswered_requests()) return fail(errc::conflict, "{} has left a request without a reply", name);
+  const auto statuses = sim_node.core()->statuses();
+  const auto& desired = sim.committed.desired();
+  const auto desired_count = std::ranges::count(desired, name, [](const auto& server) { return server.second.node; });
+  if (std::ssize(statuses) != desired_count) {
+    return fail(errc::conflict, "{} has {} servers instead of {}", name, statuses.size(), desired_count);
   }
   for (const auto& status : statuses) {
-    const auto wanted = desired.find(status.id);
-    const bool is_wanted = wanted != desired.end() && wanted->second.node == name;
-    const auto flaw = is_wanted ? flaw_of(status, wanted->second, checked.host()) : "does not belong there";
-    if (!flaw.empty()) return fail(errc::conflict, "server {} on {} {}", status.id, name, flaw);
-    for (const auto& viewer : all.replicas) {
-      if (!shows(viewer.grid_state(), status)) {
-        return fail(errc::conflict, "{} has an incorrect view of {}", viewer.name(), status.id);
+    const auto found = desired.find(status.id);
+    const bool is_desired = found != desired.end() && found->second.node == name;
+    const auto problem = is_desired ? problem_of(status, found->second, sim_node.host()) : "does not belong there";
+    if (!problem.empty()) return fail(errc::conflict, "server {} on {} {}", status.id, name, problem);
+    for (const auto& sim_replica : sim.replicas) {
+      if (!view_matches(sim_replica.grid_state(), status)) {
+        return fail(errc::conflict, "{} has an incorrect view of {}", sim_replica.name(), status.id);
       }
     }
   }
-  for (const auto& [server, process] : checked.host().processes()) {
+  for (const auto& [server, process] : sim_node.host().processes()) {
     if (!desired.contains(server) || desired.at(server).node != name) {
       return fail(errc::conflict, "{} still has a process of {}", name, server);
     }
@@ -79,16 +79,17 @@ result<void> check_node(const node& checked, const grid& all) {
 
 }  // namespace
 
-result<void> check_converged(const grid& all) {
-  for (const auto& checked : all.nodes) {
-    if (auto verdict = check_node(checked, all); !verdict) return verdict;
+result<void> check_converged(const grid& sim) {
+  for (const auto& sim_node : sim.nodes) {
+    if (auto outcome = check_node(sim_node, sim); !outcome) return outcome;
   }
-  for (const auto& viewer : all.replicas) {
-    if (viewer.has_open_calls()) return fail(errc::conflict, "{} has left a call without an answer", viewer.name());
-    const auto& seen = viewer.grid_state();
-    if (seen.nodes.size() != all.nodes.size() || seen.servers.size() != all.committed.desired().size() ||
-        !seen.leaving_servers.empty()) {
-      return fail(errc::conflict, "{} has an incorrect view of the nodes", viewer.name());
+  for (const auto& sim_replica : sim.replicas) {
+    if (sim_replica.has_open_calls())
+      return fail(errc::conflict, "{} has left a call without an answer", sim_replica.name());
+    const auto& view = sim_replica.grid_state();
+    if (view.nodes.size() != sim.nodes.size() || view.servers.size() != sim.committed.desired().size() ||
+        !view.leaving_servers.empty()) {
+      return fail(errc::conflict, "{} has an incorrect view of the nodes", sim_replica.name());
     }
   }
   return {};

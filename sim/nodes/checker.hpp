@@ -10,6 +10,6 @@ namespace muster::sim::nodes {
 /// - Each enabled `always` server runs, and a server's enabled flag equals the one stored in its directory.
 /// - What each replica knows about the servers (`deployment::grid_state`) equals their state on the nodes.
 /// - No call or request is unanswered.
-[[nodiscard]] result<void> check_converged(const grid& all);
+[[nodiscard]] result<void> check_converged(const grid& sim);
 
 }  // namespace muster::sim::nodes

@@ -5,6 +5,6 @@
 namespace muster::sim::nodes {
 
 /// Causes the scenario's faults at random, until the fault phase ends. Each fault lasts for a limited time.
-void start_faults(grid& all);
+void start_faults(grid& sim);
 
 }  // namespace muster::sim::nodes

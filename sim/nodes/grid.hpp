@@ -8,7 +8,7 @@ namespace muster::sim::nodes {
 
 /// All registry replicas and grid nodes of one simulation run.
 struct grid {
-  explicit grid(run_state& in_place) : context{in_place} {
+  explicit grid(run_state& run) : context{run} {
     for (std::size_t i = 0; i < context.settings.replicas; ++i) replicas.emplace_back(context, committed, i).start();
     for (std::size_t i = 0; i < context.settings.nodes; ++i)
       nodes.emplace_back(context, committed, replicas, net, i).start();

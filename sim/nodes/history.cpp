@@ -10,13 +10,13 @@
 namespace muster::sim::nodes {
 namespace {
 
-std::shared_ptr<IceGrid::ServerDescriptor> descriptor_of(const std::string& id, const desired_server& wanted) {
+std::shared_ptr<IceGrid::ServerDescriptor> descriptor_of(const std::string& id, const desired_server& spec) {
   auto server = std::make_shared<IceGrid::ServerDescriptor>();
   server->id = id;
-  server->exe = wanted.executable;
-  server->options = {std::to_string(wanted.generation)};
-  server->activation = wanted.activation;
-  server->propertySet.properties = {{setting_name, wanted.setting}, {"adapter.Endpoints", "tcp"}};
+  server->exe = spec.executable;
+  server->options = {std::to_string(spec.generation)};
+  server->activation = spec.activation;
+  server->propertySet.properties = {{setting_name, spec.setting}, {"adapter.Endpoints", "tcp"}};
   auto& adapter = server->adapters.emplace_back();
   adapter.name = "adapter";
   adapter.id = id;
@@ -27,33 +27,33 @@ std::shared_ptr<IceGrid::ServerDescriptor> descriptor_of(const std::string& id, 
 
 }  // namespace
 
-history::history(run_state& context) : site_{context} {
+history::history(run_state& run) : run_{run} {
   commit();
-  for (std::size_t i = 0; i < site_.settings.servers; ++i) commit_change();
+  for (std::size_t i = 0; i < run_.settings.servers; ++i) commit_change();
 }
 
-std::string history::random_server_id() const { return fmt::format("s{}", site_.random.below(site_.settings.servers)); }
+std::string history::random_server_id() const { return fmt::format("s{}", run_.random.below(run_.settings.servers)); }
 
 void history::commit_change() {
   static constexpr std::array modes{"on-demand", "on-demand", "always", "manual"};
   const auto id = random_server_id();
   const auto serial = states_.size();
-  const desired_server drawn{fmt::format("n{}", site_.random.below(site_.settings.nodes)),
-                             modes.at(site_.random.below(modes.size())), serial, fmt::format("program-{}", serial),
-                             std::to_string(serial)};
-  const auto [found, is_new] = desired_.try_emplace(id, drawn);
-  auto& wanted = found->second;
-  if (!is_new && site_.random.chance(1, 5)) {
-    site_.log_line("adm", "** change {} removes {}", serial, id);
-    removed_.insert(wanted.generation);
+  const desired_server random_spec{fmt::format("n{}", run_.random.below(run_.settings.nodes)),
+                                   modes.at(run_.random.below(modes.size())), serial, fmt::format("program-{}", serial),
+                                   std::to_string(serial)};
+  const auto [found, is_new] = desired_.try_emplace(id, random_spec);
+  auto& spec = found->second;
+  if (!is_new && run_.random.chance(1, 5)) {
+    run_.log_line("adm", "** change {} removes {}", serial, id);
+    removed_generations_.insert(spec.generation);
     desired_.erase(found);
   } else {
-    static constexpr std::array parts{&desired_server::node, &desired_server::activation, &desired_server::executable,
-                                      &desired_server::setting};
-    const auto part = parts.at(site_.random.below(parts.size()));
-    wanted.*part = drawn.*part;
-    site_.log_line("adm", "** change {}: {} on {}, {}, {}, setting {}", serial, id, wanted.node, wanted.activation,
-                   wanted.executable, wanted.setting);
+    static constexpr std::array fields{&desired_server::node, &desired_server::activation, &desired_server::executable,
+                                       &desired_server::setting};
+    const auto field = fields.at(run_.random.below(fields.size()));
+    spec.*field = random_spec.*field;
+    run_.log_line("adm", "** change {}: {} on {}, {}, {}, setting {}", serial, id, spec.node, spec.activation,
+                  spec.executable, spec.setting);
   }
   commit();
 }
@@ -64,12 +64,11 @@ void history::commit() {
   auto& group = application->replicaGroups.emplace_back();
   group.id = group_id;
   group.loadBalancing = std::make_shared<IceGrid::RoundRobinLoadBalancingPolicy>("1");
-  for (const auto& [id, wanted] : desired_)
-    application->nodes[wanted.node].servers.push_back(descriptor_of(id, wanted));
+  for (const auto& [id, spec] : desired_) application->nodes[spec.node].servers.push_back(descriptor_of(id, spec));
 
   std::vector<catalog::row> rows;
-  const auto added = catalog::apply(states_.emplace_back(), catalog::add_application{"id", {}, application}, 1, rows);
-  if (!added) site_.violate("the catalog refuses the application: {}", added.error().message);
+  const auto outcome = catalog::apply(states_.emplace_back(), catalog::add_application{"id", {}, application}, 1, rows);
+  if (!outcome) run_.violate("the catalog refuses the application: {}", outcome.error().message);
 }
 
 }  // namespace muster::sim::nodes

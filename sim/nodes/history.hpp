@@ -29,7 +29,7 @@ inline constexpr const char* setting_name = "Setting";
 /// of replicating them; sim/replicas simulates replication.
 class history {
  public:
-  explicit history(run_state& context);
+  explicit history(run_state& run);
 
   /// Adds, changes, moves or removes one random server.
   void commit_change();
@@ -43,15 +43,15 @@ class history {
   [[nodiscard]] std::uint64_t last_serial() const noexcept { return states_.size() - 1; }
   [[nodiscard]] const catalog::state& state_at(std::uint64_t serial) const { return states_.at(serial); }
   [[nodiscard]] const std::map<std::string, desired_server>& desired() const noexcept { return desired_; }
-  [[nodiscard]] bool is_removed(std::uint64_t generation) const { return removed_.contains(generation); }
+  [[nodiscard]] bool is_removed(std::uint64_t generation) const { return removed_generations_.contains(generation); }
   [[nodiscard]] std::string random_server_id() const;
 
  private:
   void commit();
 
-  run_state& site_;
+  run_state& run_;
   std::map<std::string, desired_server> desired_;
-  std::set<std::uint64_t> removed_;
+  std::set<std::uint64_t> removed_generations_;
   std::vector<catalog::state> states_;
   std::size_t master_{0};
   std::uint64_t term_{1};

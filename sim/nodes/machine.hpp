@@ -30,13 +30,13 @@ class machine {
     bool is_enabled{true};
   };
 
-  machine(run_state& context, const history& committed, replica_list& replicas, std::size_t number,
+  machine(run_state& run, const history& committed, replica_list& replicas, std::size_t number,
           std::function<void(const grid_node::process_ended&)> on_ended);
 
   [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);
   [[nodiscard]] grid_node::call_done perform(const grid_node::remote_call& call);
   [[nodiscard]] std::vector<grid_node::found_server> scan() const;
-  void crash(const std::string& server) { end(server, true); }
+  void crash(const std::string& server) { end_process(server, true); }
   void lose_power() noexcept { processes_.clear(); }
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
@@ -46,13 +46,13 @@ class machine {
  private:
   void erase(const std::string& server);
   [[nodiscard]] std::int32_t spawn(const descriptor::server_plan& plan);
-  void register_then(const std::string& server, std::int32_t pid, const node_protocol::command& command,
-                     const std::function<void()>& next);
+  void send_registration(const std::string& server, std::int32_t pid, const node_protocol::command& command,
+                         const std::function<void()>& on_registered);
   void shut_down(const std::string& server);
-  void end(const std::string& server, bool has_failed);
+  void end_process(const std::string& server, bool has_failed);
   [[nodiscard]] bool is_running(const std::string& server, std::int32_t pid) const;
 
-  run_state& site_;
+  run_state& run_;
   const history& history_;
   replica_list& replicas_;
   std::string name_;

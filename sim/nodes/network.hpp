@@ -15,8 +15,8 @@ namespace muster::sim::nodes {
 template <typename Message>
 class stream {
  public:
-  stream(run_state& context, const links& cuts, node_index from, node_index to)
-      : site_{context}, cuts_{cuts}, from_{from}, to_{to} {}
+  stream(run_state& run, const links& cuts, node_index from, node_index to)
+      : run_{run}, cuts_{cuts}, from_{from}, to_{to} {}
 
   void send(Message message) { push(std::move(message)); }
   /// The receiver sees the close after the messages that were sent before.
@@ -39,14 +39,14 @@ class stream {
 
   void push(std::optional<Message> message) {
     if (is_closed_) return;
-    in_flight_.emplace_back(site_.clock.now() + site_.delay(site_.settings.network_delay_max), std::move(message));
+    in_flight_.emplace_back(run_.clock.now() + run_.delay(run_.settings.network_delay_max), std::move(message));
     if (in_flight_.size() == 1) deliver_at(in_flight_.front().first);
   }
 
-  void deliver_at(instant when) {
-    site_.clock.at(when, [this] {
+  void deliver_at(instant time) {
+    run_.clock.at(time, [this] {
       if (cuts_.is_cut(from_, to_)) {
-        deliver_at(site_.clock.now() + retransmission_interval);
+        deliver_at(run_.clock.now() + retransmission_interval);
         return;
       }
       auto message = std::move(in_flight_.front().second);
@@ -56,7 +56,7 @@ class stream {
     });
   }
 
-  run_state& site_;
+  run_state& run_;
   const links& cuts_;
   node_index from_;
   node_index to_;
@@ -72,25 +72,24 @@ struct connection {
 /// All connections of a run. The machines are numbered: first the replicas, then the nodes.
 class network {
  public:
-  explicit network(run_state& context)
-      : site_{context}, cuts_{context.settings.replicas + context.settings.nodes, context.random} {}
+  explicit network(run_state& run) : run_{run}, cuts_{run.settings.replicas + run.settings.nodes, run.random} {}
 
   [[nodiscard]] connection& connect(node_index node, node_index replica) {
-    return connections_.emplace_back(connection{{site_, cuts_, node, replica}, {site_, cuts_, replica, node}});
+    return connections_.emplace_back(connection{{run_, cuts_, node, replica}, {run_, cuts_, replica, node}});
   }
 
   void reset_some() {
-    for (auto& open : connections_) {
-      if (open.to_node.is_closed() || !site_.random.chance(1, 2)) continue;
-      open.to_replica.reset();
-      open.to_node.reset();
+    for (auto& conn : connections_) {
+      if (conn.to_node.is_closed() || !run_.random.chance(1, 2)) continue;
+      conn.to_replica.reset();
+      conn.to_node.reset();
     }
   }
 
   [[nodiscard]] links& cuts() noexcept { return cuts_; }
 
  private:
-  run_state& site_;
+  run_state& run_;
   links cuts_;
   std::deque<connection> connections_;
 };

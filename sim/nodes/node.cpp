@@ -5,47 +5,47 @@
 
 namespace muster::sim::nodes {
 
-node::node(run_state& context, const history& committed, replica_list& replicas, network& net, std::size_t number)
-    : site_{context},
+node::node(run_state& run, const history& committed, replica_list& replicas, network& net, std::size_t number)
+    : run_{run},
       replicas_{replicas},
       network_{net},
-      index_{context.settings.replicas + number},
-      machine_{context, committed, replicas, number, [this](const auto& ended) { handle_ended(ended); }},
-      timer_{context.clock, [this] { turn(); }} {}
+      index_{run.settings.replicas + number},
+      machine_{run, committed, replicas, number, [this](const auto& ended) { handle_ended(ended); }},
+      timer_{run.clock, [this] { turn(); }} {}
 
 // --- Start and stop ---
 
 void node::start() {
-  site_.log_line(machine_.name(), "** starts");
+  run_.log_line(machine_.name(), "** starts");
   grid_node::options settings{.facts = {.name = machine_.name(), .data_directory = "/data"},
-                              .incarnation = uuid::random(site_.random),
+                              .incarnation = uuid::random(run_.random),
                               .wait_time = std::chrono::seconds{4},
-                              .disable_on_failure = site_.settings.disable_on_failure,
+                              .disable_on_failure = run_.settings.disable_on_failure,
                               .traces_servers = true,
                               .traces_adapters = true,
                               .traces_replicas = true};
-  core_ = std::make_unique<grid_node::node>(std::move(settings), machine_.scan(), site_.random, site_.clock.now());
+  core_ = std::make_unique<grid_node::node>(std::move(settings), machine_.scan(), run_.random, run_.clock.now());
   timer_.wake();
 }
 
 void node::stop() {
   if (!core_) return;
-  site_.log_line(machine_.name(), "** is told to stop");
-  core_->handle_stop(site_.clock.now());
+  run_.log_line(machine_.name(), "** is told to stop");
+  core_->handle_stop(run_.clock.now());
   timer_.wake();
 }
 
 void node::kill() {
   if (!core_) return;
-  site_.log_line(machine_.name(), "** ends");
+  run_.log_line(machine_.name(), "** ends");
   core_.reset();
-  ++life_;
-  for (const auto& [link, open] : std::exchange(links_, {})) open.wire->to_replica.close();
-  site_.clock.after(site_.delay(std::chrono::milliseconds{site_.random.chance(1, 2) ? 20 : 6000}), [this] { start(); });
+  ++incarnation_;
+  for (const auto& [link, entry] : std::exchange(links_, {})) entry.conn->to_replica.close();
+  run_.clock.after(run_.delay(std::chrono::milliseconds{run_.random.chance(1, 2) ? 20 : 6000}), [this] { start(); });
 }
 
 void node::lose_power() {
-  site_.log_line(machine_.name(), "** loses power");
+  run_.log_line(machine_.name(), "** loses power");
   machine_.lose_power();
   links_.clear();
   kill();
@@ -53,48 +53,50 @@ void node::lose_power() {
 
 void node::turn() {
   if (!core_) return;
-  auto effects = core_->poll_ready(site_.clock.now());
-  site_.log_events(machine_.name(), effects.events);
+  auto effects = core_->poll_ready(run_.clock.now());
+  run_.log_events(machine_.name(), effects.events);
   for (const auto& action : effects.actions) {
-    input_in_order(actions_[action.server], [this, action] {
+    input_in_order(last_action_times_[action.server], [this, action] {
       const auto done = machine_.perform(action);
-      input_in_order(events_[action.server], [this, done] { core_->handle_action_done(done, site_.clock.now()); });
+      input_in_order(last_event_times_[action.server],
+                     [this, done] { core_->handle_action_done(done, run_.clock.now()); });
     });
   }
   for (auto& message : effects.messages) send(std::move(message));
   for (const auto& call : effects.calls) {
-    input_at(site_.clock.now() + site_.delay(site_.settings.host_delay_max),
-             [this, call] { core_->handle_call_done(machine_.perform(call), site_.clock.now()); });
+    input_at(run_.clock.now() + run_.delay(run_.settings.host_delay_max),
+             [this, call] { core_->handle_call_done(machine_.perform(call), run_.clock.now()); });
   }
   for (const auto link : effects.closed_links) {
-    if (const auto open = links_.extract(link)) open.mapped().wire->to_replica.close();
+    if (const auto entry = links_.extract(link)) entry.mapped().conn->to_replica.close();
   }
-  for (const auto& wanted : effects.new_links) connect(wanted);
+  for (const auto& request : effects.new_links) connect(request);
   if (effects.wants_search) search();
   timer_.wake_at(core_->next_deadline());
   if (!core_->has_stopped()) return;
-  if (!core_->failure().empty()) site_.violate("{} gives up: {}", machine_.name(), core_->failure());
-  if (!machine_.processes().empty()) site_.violate("{} has stopped but left a process running", machine_.name());
+  if (!core_->failure().empty()) run_.violate("{} gives up: {}", machine_.name(), core_->failure());
+  if (!machine_.processes().empty()) run_.violate("{} has stopped but left a process running", machine_.name());
   kill();
 }
 
 void node::handle_ended(const grid_node::process_ended& ended) {
   if (core_) {
-    input_in_order(events_[ended.server], [this, ended] { core_->handle_process_ended(ended, site_.clock.now()); });
+    input_in_order(last_event_times_[ended.server],
+                   [this, ended] { core_->handle_process_ended(ended, run_.clock.now()); });
   }
 }
 
-void node::input_at(instant when, task input) {
-  site_.clock.at(when, [this, life = life_, input = std::move(input)]() mutable {
-    if (life != life_) return;
+void node::input_at(instant time, task input) {
+  run_.clock.at(time, [this, incarnation = incarnation_, input = std::move(input)]() mutable {
+    if (incarnation != incarnation_) return;
     input();
     timer_.wake();
   });
 }
 
-void node::input_in_order(instant& queue, task input) {
-  queue = std::max(queue, site_.clock.now() + site_.delay(site_.settings.host_delay_max));
-  input_at(queue, std::move(input));
+void node::input_in_order(instant& last_time, task input) {
+  last_time = std::max(last_time, run_.clock.now() + run_.delay(run_.settings.host_delay_max));
+  input_at(last_time, std::move(input));
 }
 
 // --- Links ---
@@ -102,23 +104,23 @@ void node::input_in_order(instant& queue, task input) {
 void node::search() {
   for (node_index peer = 0; peer < replicas_.size(); ++peer) {
     if (!replicas_[peer].is_running() || network_.cuts().is_cut(index_, peer)) continue;
-    input_at(site_.clock.now() + site_.delay(site_.settings.network_delay_max),
-             [this, peer] { core_->handle_replica_found(replicas_[peer].address(), site_.clock.now()); });
+    input_at(run_.clock.now() + run_.delay(run_.settings.network_delay_max),
+             [this, peer] { core_->handle_replica_found(replicas_[peer].address(), run_.clock.now()); });
   }
 }
 
-void node::connect(const grid_node::new_link& wanted) {
-  const auto peer = std::ranges::find(replicas_, wanted.replica, &replica::address);
-  auto& wire = network_.connect(index_, static_cast<node_index>(peer - replicas_.begin()));
-  links_.emplace(wanted.link, open_link{&wire});
-  wire.to_node.receiver = [this, link = wanted.link, life = life_](auto message) {
-    if (life == life_) receive(link, std::move(message));
+void node::connect(const grid_node::new_link& request) {
+  const auto peer = std::ranges::find(replicas_, request.replica, &replica::address);
+  auto& conn = network_.connect(index_, static_cast<node_index>(peer - replicas_.begin()));
+  links_.emplace(request.link, open_link{&conn});
+  conn.to_node.receiver = [this, link = request.link, incarnation = incarnation_](auto message) {
+    if (incarnation == incarnation_) receive(link, std::move(message));
   };
   if (peer->is_running()) {
-    peer->accept(wire);
-    input_at(site_.clock.now(), [this, link = wanted.link] { core_->handle_connected(link, site_.clock.now()); });
+    peer->accept(conn);
+    input_at(run_.clock.now(), [this, link = request.link] { core_->handle_connected(link, run_.clock.now()); });
   } else {
-    wire.to_node.close();
+    conn.to_node.close();
   }
 }
 
@@ -126,28 +128,28 @@ void node::receive(node_protocol::link_id link, std::optional<node_protocol::to_
   if (!links_.contains(link)) return;
   timer_.wake();
   if (!message) {
-    links_.extract(link).mapped().wire->to_replica.close();
-    core_->handle_closed(link, "the connection has closed", site_.clock.now());
+    links_.extract(link).mapped().conn->to_replica.close();
+    core_->handle_closed(link, "the connection has closed", run_.clock.now());
     return;
   }
   if (const auto* request = std::get_if<node_protocol::request>(&*message)) {
     links_.at(link).unanswered.insert(request->id);
   }
-  core_->handle_message(link, *std::move(message), site_.clock.now());
+  core_->handle_message(link, *std::move(message), run_.clock.now());
 }
 
 void node::send(grid_node::outgoing message) {
-  const auto open = links_.find(message.link);
-  if (open == links_.end()) return;
+  const auto found = links_.find(message.link);
+  if (found == links_.end()) return;
   const auto* reply = std::get_if<node_protocol::reply>(&message.message);
-  if (reply != nullptr && open->second.unanswered.erase(reply->request) == 0) {
-    site_.violate("{} answers request {} twice", machine_.name(), reply->request);
+  if (reply != nullptr && found->second.unanswered.erase(reply->request) == 0) {
+    run_.violate("{} answers request {} twice", machine_.name(), reply->request);
   }
-  open->second.wire->to_replica.send(std::move(message.message));
+  found->second.conn->to_replica.send(std::move(message.message));
 }
 
 bool node::has_unanswered_requests() const {
-  return std::ranges::any_of(links_, [](const auto& open) { return !open.second.unanswered.empty(); });
+  return std::ranges::any_of(links_, [](const auto& entry) { return !entry.second.unanswered.empty(); });
 }
 
 }  // namespace muster::sim::nodes

@@ -14,7 +14,7 @@ namespace muster::sim::nodes {
 /// It checks that the core answers no request twice.
 class node {
  public:
-  node(run_state& context, const history& committed, replica_list& replicas, network& net, std::size_t number);
+  node(run_state& run, const history& committed, replica_list& replicas, network& net, std::size_t number);
 
   void start();
   /// Stops the node cleanly. A simulated service manager starts the node again after every stop or kill.
@@ -32,23 +32,23 @@ class node {
 
  private:
   struct open_link {
-    connection* wire{nullptr};
+    connection* conn{nullptr};
     std::set<std::uint64_t> unanswered{};
   };
 
   void turn();
-  void connect(const grid_node::new_link& wanted);
+  void connect(const grid_node::new_link& request);
   void receive(node_protocol::link_id link, std::optional<node_protocol::to_node> message);
   void send(grid_node::outgoing message);
   void search();
   void handle_ended(const grid_node::process_ended& ended);
-  /// Passes an input to the core at the time `when`, unless this process has ended by then.
-  void input_at(instant when, task input);
+  /// Passes an input to the core at `time`, unless this process has ended by then.
+  void input_at(instant time, task input);
   /// Like `input_at`, but runs the input after a random delay, and not before the previous input of the same queue.
-  /// `queue` holds the time of that previous input, and is updated.
-  void input_in_order(instant& queue, task input);
+  /// `last_time` holds the time of that previous input, and is updated.
+  void input_in_order(instant& last_time, task input);
 
-  run_state& site_;
+  run_state& run_;
   replica_list& replicas_;
   network& network_;
   node_index index_;
@@ -56,10 +56,10 @@ class node {
   turn_timer timer_;
 
   std::unique_ptr<grid_node::node> core_;
-  std::uint64_t life_{0};  ///< how often the process has ended
+  std::uint64_t incarnation_{0};  ///< how often the process has ended
   std::map<node_protocol::link_id, open_link> links_;
-  std::map<std::string, instant> actions_;  ///< by server: when the machine performs the core's latest action
-  std::map<std::string, instant> events_;   ///< by server: when the core gets the machine's latest event
+  std::map<std::string, instant> last_action_times_;  ///< by server: when the machine performs the core's latest action
+  std::map<std::string, instant> last_event_times_;   ///< by server: when the core gets the machine's latest event
 };
 
 }  // namespace muster::sim::nodes

@@ -16,21 +16,21 @@ std::string observed_value(const node_protocol::active_adapter& adapter) {
 }  // namespace
 
 observer::facts observer::facts_of(const deployment::grid_state& nodes) {
-  facts all;
-  for (const auto& active : nodes.nodes) all[{active.facts.name, ""}] = "up";
+  facts out;
+  for (const auto& entry : nodes.nodes) out[{entry.facts.name, ""}] = "up";
   const auto add_server = [&](const deployment::reported_server& server) {
     if (observation::is_gone(server.status)) return;
-    all[{server.node, server.status.id}] = observed_value(observation::summary_of(server.status));
-    for (const auto& adapter : server.status.adapters) all[{server.node, '@' + adapter.id}] = observed_value(adapter);
+    out[{server.node, server.status.id}] = observed_value(observation::summary_of(server.status));
+    for (const auto& adapter : server.status.adapters) out[{server.node, '@' + adapter.id}] = observed_value(adapter);
   };
   nodes.servers.for_each(add_server);
   nodes.leaving_servers.for_each(add_server);
-  std::erase_if(all, [](const auto& fact) { return fact.second.empty(); });
-  return all;
+  std::erase_if(out, [](const auto& fact) { return fact.second.empty(); });
+  return out;
 }
 
 void observer::handle_grid_state(const deployment::grid_state& nodes) {
-  present_ = nodes;
+  current_state_ = nodes;
   feed_.handle_nodes(nodes);
   turn();
 }
@@ -43,47 +43,47 @@ void observer::turn() {
     return turn();
   }
   if (is_busy_) {
-    if (!effects.deliveries.empty()) site_.violate("an observer gets two deliveries at once");
+    if (!effects.deliveries.empty()) run_.violate("an observer gets two deliveries at once");
     return;
   }
-  for (const auto& next : effects.deliveries) {
-    for (const auto& call : next.notifications) receive(*call);
+  for (const auto& delivery : effects.deliveries) {
+    for (const auto& notification : delivery.notifications) receive(*notification);
     is_busy_ = true;
-    site_.clock.after(site_.delay(std::chrono::seconds{3}), [this, id = next.subscription] {
+    run_.clock.after(run_.delay(std::chrono::seconds{3}), [this, id = delivery.subscription] {
       if (id == subscription_) is_busy_ = false;
       feed_.handle_delivered(id);
       turn();
     });
   }
-  if (known_ != facts_of(present_)) site_.violate("an observer has missed a change");
+  if (observed_facts_ != facts_of(current_state_)) run_.violate("an observer has missed a change");
 }
 
-void observer::receive(const observation::notification& call) {
-  if (site_.defect == sabotage::loses_notifications && site_.random.chance(1, 20)) return;
-  if (const auto* first = std::get_if<observation::initial_state>(&call)) {
-    known_ = facts_of(first->state->nodes);
-  } else if (const auto* up = std::get_if<observation::node_up>(&call)) {
-    for (const auto& [subject, value] : facts_of(up->nodes)) {
-      if (subject.first == up->name) learn(subject, value);
+void observer::receive(const observation::notification& notification) {
+  if (run_.defect == sabotage::loses_notifications && run_.random.chance(1, 20)) return;
+  if (const auto* initial = std::get_if<observation::initial_state>(&notification)) {
+    observed_facts_ = facts_of(initial->state->nodes);
+  } else if (const auto* up = std::get_if<observation::node_up>(&notification)) {
+    for (const auto& [key, value] : facts_of(up->nodes)) {
+      if (key.first == up->name) update_fact(key, value);
     }
-  } else if (const auto* down = std::get_if<observation::node_down>(&call)) {
-    learn({down->name, ""}, "");
-    std::erase_if(known_, [&](const auto& fact) { return fact.first.first == down->name; });
-  } else if (const auto* change = std::get_if<observation::server_adapter_changed>(&call)) {
-    learn({change->node, '@' + change->adapter.id}, observed_value(change->adapter));
-  } else if (const auto& server = std::get<observation::server_changed>(call);
+  } else if (const auto* down = std::get_if<observation::node_down>(&notification)) {
+    update_fact({down->name, ""}, "");
+    std::erase_if(observed_facts_, [&](const auto& fact) { return fact.first.first == down->name; });
+  } else if (const auto* change = std::get_if<observation::server_adapter_changed>(&notification)) {
+    update_fact({change->node, '@' + change->adapter.id}, observed_value(change->adapter));
+  } else if (const auto& server = std::get<observation::server_changed>(notification);
              server.summary.state == node_protocol::server_state::destroyed) {
-    known_.erase({server.node, server.id});
+    observed_facts_.erase({server.node, server.id});
   } else {
-    learn({server.node, server.id}, observed_value(server.summary));
+    update_fact({server.node, server.id}, observed_value(server.summary));
   }
 }
 
-void observer::learn(const facts::key_type& subject, const std::string& value) {
-  if (std::exchange(known_[subject], value) == value) {
-    site_.violate("an observer is told twice about '{}' on {}", subject.second, subject.first);
+void observer::update_fact(const facts::key_type& key, const std::string& value) {
+  if (std::exchange(observed_facts_[key], value) == value) {
+    run_.violate("an observer is told twice about '{}' on {}", key.second, key.first);
   }
-  if (value.empty()) known_.erase(subject);
+  if (value.empty()) observed_facts_.erase(key);
 }
 
 }  // namespace muster::sim::nodes

@@ -14,7 +14,7 @@ namespace muster::sim::nodes {
 /// repeated. When the queue overflows, it subscribes again.
 class observer {
  public:
-  explicit observer(run_state& context) : site_{context}, subscription_{feed_.subscribe(observation::topic::nodes)} {}
+  explicit observer(run_state& run) : run_{run}, subscription_{feed_.subscribe(observation::topic::nodes)} {}
 
   void handle_grid_state(const deployment::grid_state& nodes);
 
@@ -25,14 +25,14 @@ class observer {
 
   [[nodiscard]] static facts facts_of(const deployment::grid_state& nodes);
   void turn();
-  void receive(const observation::notification& call);
-  void learn(const facts::key_type& subject, const std::string& value);
+  void receive(const observation::notification& notification);
+  void update_fact(const facts::key_type& key, const std::string& value);
 
-  run_state& site_;
+  run_state& run_;
   observation::feed feed_{8};
   observation::subscription_id subscription_;
-  deployment::grid_state present_;
-  facts known_;
+  deployment::grid_state current_state_;
+  facts observed_facts_;
   bool is_busy_{false};
 };
 

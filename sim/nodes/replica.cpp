@@ -8,7 +8,7 @@ namespace {
 
 // Every call must be answered within this time. It exceeds the longest time limit of `node_tracker`, which is the limit
 // for starting a server that its node has not reported.
-constexpr duration answer_bound = std::chrono::seconds{90};
+constexpr duration answer_timeout = std::chrono::seconds{90};
 
 catalog::encoded_proxy proxy_of(const locator::locate_result& answer) {
   return answer.is_found() ? catalog::encoded_proxy::read(answer.proxy).value() : catalog::encoded_proxy{};
@@ -16,72 +16,72 @@ catalog::encoded_proxy proxy_of(const locator::locate_result& answer) {
 
 }  // namespace
 
-replica::replica(run_state& context, const history& committed, node_index index)
-    : site_{context},
+replica::replica(run_state& run, const history& committed, node_index index)
+    : run_{run},
       history_{committed},
       index_{index},
       name_{fmt::format("r{}", index)},
       address_{proxy_at(static_cast<std::int32_t>(index))},
-      timer_{context.clock, [this] { turn(); }} {}
+      timer_{run.clock, [this] { turn(); }} {}
 
 // --- Start and stop ---
 
 void replica::start() {
   if (is_running()) return;
-  site_.log_line(name_, "** starts");
-  tracker_ = std::make_unique<deployment::node_tracker>(deployment::options{
-      .replica_name = name_, .logs_nodes = true, .session_timeout = site_.settings.session_timeout});
+  run_.log_line(name_, "** starts");
+  tracker_ = std::make_unique<deployment::node_tracker>(
+      deployment::options{.replica_name = name_, .logs_nodes = true, .session_timeout = run_.settings.session_timeout});
   if (history_.master() == index_) {
     catch_up(history_.last_serial());
     return;
   }
   publish();
-  site_.clock.after(site_.delay(site_.settings.slave_lag_max), [this] { catch_up(history_.last_serial()); });
+  run_.clock.after(run_.delay(run_.settings.slave_lag_max), [this] { catch_up(history_.last_serial()); });
 }
 
 void replica::stop() {
   if (!is_running()) return;
-  tracker_->handle_stop(site_.clock.now());
+  tracker_->handle_stop(run_.clock.now());
   turn();
-  if (has_open_calls()) site_.violate("{} has stopped and left a call without an answer", name_);
+  if (has_open_calls()) run_.violate("{} has stopped and left a call without an answer", name_);
   kill();
 }
 
 void replica::kill() {
   if (!is_running()) return;
-  site_.log_line(name_, "** ends");
+  run_.log_line(name_, "** ends");
   tracker_.reset();
   grid_state_ = {};
   observer_.handle_grid_state(grid_state_);
   view_ = {};
-  for (const auto& [link, open] : std::exchange(links_, {})) open->to_node.close();
+  for (const auto& [link, conn] : std::exchange(links_, {})) conn->to_node.close();
   for (const auto& [caller, done] : std::exchange(calls_, {})) done(false);
 }
 
 void replica::catch_up(std::uint64_t serial) {
   if (!is_running()) return;
-  stored_.term = history_.term();
-  stored_.serial = std::max(stored_.serial, serial);
+  position_.term = history_.term();
+  position_.serial = std::max(position_.serial, serial);
   publish();
 }
 
 void replica::publish() {
   const bool is_master = history_.master() == index_;
-  view_.state = history_.state_at(stored_.serial);
+  view_.state = history_.state_at(position_.serial);
   tracker_->handle_replica({.contents = view_.state,
-                            .status = {is_master, stored_, {{name_, address_}}},
+                            .status = {is_master, position_, {{name_, address_}}},
                             .is_serving = true,
                             .accepts_changes = is_master},
-                           site_.clock.now());
+                           run_.clock.now());
   turn();
 }
 
 // --- Links ---
 
-void replica::accept(connection& opened) {
+void replica::accept(connection& conn) {
   const node_protocol::link_id link{++last_number_};
-  links_.emplace(link, &opened);
-  opened.to_replica.receiver = [this, link](auto message) { receive(link, std::move(message)); };
+  links_.emplace(link, &conn);
+  conn.to_replica.receiver = [this, link](auto message) { receive(link, std::move(message)); };
 }
 
 void replica::receive(node_protocol::link_id link, std::optional<node_protocol::to_replica> message) {
@@ -89,17 +89,17 @@ void replica::receive(node_protocol::link_id link, std::optional<node_protocol::
   timer_.wake();
   if (!message) {
     links_.extract(link).mapped()->to_node.close();
-    tracker_->handle_closed(link, site_.clock.now());
+    tracker_->handle_closed(link, run_.clock.now());
     return;
   }
   const bool is_report = std::holds_alternative<node_protocol::report>(*message);
-  if (is_report && site_.defect == sabotage::loses_reports && site_.random.chance(1, 5)) return;
-  tracker_->handle_message(link, fmt::format("link {}", link), *std::move(message), site_.clock.now());
+  if (is_report && run_.defect == sabotage::loses_reports && run_.random.chance(1, 5)) return;
+  tracker_->handle_message(link, fmt::format("link {}", link), *std::move(message), run_.clock.now());
 }
 
 void replica::turn() {
   if (!is_running()) return;
-  auto effects = tracker_->poll_ready(site_.clock.now());
+  auto effects = tracker_->poll_ready(run_.clock.now());
   if (effects.grid_state) {
     grid_state_ = *effects.grid_state;
     view_.running = grid_state_.activity;
@@ -107,71 +107,71 @@ void replica::turn() {
   }
   for (auto& message : effects.messages) send(std::move(message));
   for (const auto link : effects.links_to_close) {
-    if (const auto open = links_.extract(link)) open.mapped()->to_node.close();
+    if (const auto entry = links_.extract(link)) entry.mapped()->to_node.close();
   }
-  site_.log_events(name_, effects.events);
+  run_.log_events(name_, effects.events);
   for (const auto& [caller, outcome] : effects.answers) answer(caller, outcome.has_value());
   for (const auto& [caller, outcome] : effects.rollouts) answer(caller, outcome.unconfirmed.empty());
   timer_.wake_at(tracker_->next_deadline());
 }
 
 void replica::send(deployment::outgoing message) {
-  if (auto* assigned = std::get_if<node_protocol::assignment>(&message.content)) {
-    if (site_.defect == sabotage::loses_plans && !assigned->is_complete) assigned->servers.clear();
-    if (site_.defect == sabotage::removes_dropped) {
-      for (const auto& id : assigned->dropped) assigned->removed.push_back({id});
+  if (auto* assignment = std::get_if<node_protocol::assignment>(&message.content)) {
+    if (run_.defect == sabotage::loses_plans && !assignment->is_complete) assignment->servers.clear();
+    if (run_.defect == sabotage::removes_dropped) {
+      for (const auto& id : assignment->dropped) assignment->removed.push_back({id});
     }
   }
-  if (const auto open = links_.find(message.link); open != links_.end()) {
-    open->second->to_node.send(std::move(message.content));
+  if (const auto found = links_.find(message.link); found != links_.end()) {
+    found->second->to_node.send(std::move(message.content));
   }
 }
 
 // --- Calls ---
 
 void replica::request(const std::string& server, node_protocol::command command, const call_done& done) {
-  if (const auto* placed = view_.state.find_server(server)) {
-    tracker_->handle_request(enlist(done), placed->entry.node, std::move(command), site_.clock.now());
+  if (const auto* deployed = view_.state.find_server(server)) {
+    tracker_->handle_request(register_call(done), deployed->entry.node, std::move(command), run_.clock.now());
   } else {
     done(false);
   }
 }
 
 void replica::locate(const std::string& id, const locate_done& done) {
-  bytes merged;
-  auto found = resolver_.find_adapter(view_, id, locator::encoding::v1_1, site_.random, merged);
-  if (!found.should_wait()) {
-    for (const auto& adapter : found.missing.adapters) tracker_->handle_activate(adapter, site_.clock.now());
+  bytes merge_buffer;
+  auto lookup = resolver_.find_adapter(view_, id, locator::encoding::v1_1, run_.random, merge_buffer);
+  if (!lookup.should_wait()) {
+    for (const auto& adapter : lookup.missing.adapters) tracker_->handle_activate(adapter, run_.clock.now());
     timer_.wake();
-    done(proxy_of(found));
+    done(proxy_of(lookup));
     return;
   }
-  const auto caller = enlist([this, id, done](bool /*has_succeeded*/) {
+  const auto caller = register_call([this, id, done](bool /*has_succeeded*/) {
     bytes buffer;
-    done(proxy_of(locator::resolver::find_adapter_again(view_, id, locator::encoding::v1_1, site_.random, buffer)));
+    done(proxy_of(locator::resolver::find_adapter_again(view_, id, locator::encoding::v1_1, run_.random, buffer)));
   });
-  tracker_->handle_locate(caller, id, std::move(found.missing), site_.clock.now());
+  tracker_->handle_locate(caller, id, std::move(lookup.missing), run_.clock.now());
 }
 
 void replica::await_applied() {
-  tracker_->handle_await_applied(enlist([](bool) {}), stored_.serial, site_.clock.now());
+  tracker_->handle_await_applied(register_call([](bool) {}), position_.serial, run_.clock.now());
 }
 
-deployment::ticket replica::enlist(call_done done) {
+deployment::ticket replica::register_call(call_done done) {
   const deployment::ticket caller{++last_number_};
   calls_.emplace(caller, std::move(done));
-  site_.clock.after(answer_bound, [this, caller] {
-    if (calls_.contains(caller)) site_.violate("{} has left call {} without an answer", name_, caller);
+  run_.clock.after(answer_timeout, [this, caller] {
+    if (calls_.contains(caller)) run_.violate("{} has left call {} without an answer", name_, caller);
   });
   timer_.wake();
   return caller;
 }
 
 void replica::answer(deployment::ticket caller, bool has_succeeded) {
-  if (site_.defect == sabotage::loses_answers && site_.random.chance(1, 20)) return;
+  if (run_.defect == sabotage::loses_answers && run_.random.chance(1, 20)) return;
   const auto call = calls_.extract(caller);
   if (call.empty()) {
-    site_.violate("{} answers call {} twice", name_, caller);
+    run_.violate("{} answers call {} twice", name_, caller);
     return;
   }
   if (has_succeeded) ++successes_;
@@ -180,8 +180,8 @@ void replica::answer(deployment::ticket caller, bool has_succeeded) {
 
 replica* any_running(replica_list& replicas, prng& random) {
   const auto first = random.below(replicas.size());
-  for (std::size_t step = 0; step < replicas.size(); ++step) {
-    if (auto& candidate = replicas[(first + step) % replicas.size()]; candidate.is_running()) return &candidate;
+  for (std::size_t offset = 0; offset < replicas.size(); ++offset) {
+    if (auto& candidate = replicas[(first + offset) % replicas.size()]; candidate.is_running()) return &candidate;
   }
   return nullptr;
 }

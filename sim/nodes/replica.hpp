@@ -22,14 +22,14 @@ class replica {
   /// Gets the null proxy if the request failed.
   using locate_done = std::function<void(const catalog::encoded_proxy&)>;
 
-  replica(run_state& context, const history& committed, node_index index);
+  replica(run_state& run, const history& committed, node_index index);
 
   void start();
   void stop();
   void kill();
   /// Advances the replica's catalog to this serial. The replica also learns the current term, and whether it is master.
   void catch_up(std::uint64_t serial);
-  void accept(connection& opened);
+  void accept(connection& conn);
 
   // Call the following three functions only while the replica runs.
   /// Sends the command to the node that this replica's catalog names for the server.
@@ -49,17 +49,17 @@ class replica {
   void receive(node_protocol::link_id link, std::optional<node_protocol::to_replica> message);
   void turn();
   void send(deployment::outgoing message);
-  [[nodiscard]] deployment::ticket enlist(call_done done);
+  [[nodiscard]] deployment::ticket register_call(call_done done);
   void answer(deployment::ticket caller, bool has_succeeded);
 
-  run_state& site_;
+  run_state& run_;
   const history& history_;
   node_index index_;
   std::string name_;
   catalog::encoded_proxy address_;
   turn_timer timer_;
-  observer observer_{site_};
-  node_protocol::position stored_;
+  observer observer_{run_};
+  node_protocol::position position_;
 
   std::unique_ptr<deployment::node_tracker> tracker_;
   deployment::grid_state grid_state_;

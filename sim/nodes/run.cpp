@@ -8,48 +8,49 @@
 namespace muster::sim::nodes {
 namespace {
 
-void run_for(grid& all, duration time) {
-  const auto end = all.clock().now() + time;
-  while (all.clock().now() < end && all.step()) {
+void run_for(grid& sim, duration time) {
+  const auto end = sim.clock().now() + time;
+  while (sim.clock().now() < end && sim.step()) {
   }
 }
 
-void end_faults(grid& all) {
+void end_faults(grid& sim) {
   using std::chrono::seconds;
-  all.context.log_line("sim", "** the faults end");
-  all.context.is_fault_free = true;
-  all.net.cuts().heal_all();
-  for (auto& ended : all.replicas) ended.start();
+  sim.context.log_line("sim", "** the faults end");
+  sim.context.is_fault_free = true;
+  sim.net.cuts().heal_all();
+  for (auto& sim_replica : sim.replicas) sim_replica.start();
   // Wait first: `check_converged` could pass too early, while delayed messages and slow processes are still under way.
-  run_for(all, seconds{10});
+  run_for(sim, seconds{10});
   if (step_until(
-          all, [&] { return check_converged(all).has_value(); }, seconds{100}, seconds{1}))
+          sim, [&] { return check_converged(sim).has_value(); }, seconds{100}, seconds{1}))
     return;
-  if (const auto verdict = check_converged(all); !verdict) all.context.violate("{}", verdict.error().message);
+  if (const auto outcome = check_converged(sim); !outcome) sim.context.violate("{}", outcome.error().message);
 }
 
-void expect_located(run_state& context, replica& through, const machine& host, const std::string& server) {
-  through.locate(server, [&context, &through, &host, server](const catalog::encoded_proxy& proxy) {
+void expect_located(run_state& run, replica& sim_replica, const machine& host, const std::string& server) {
+  sim_replica.locate(server, [&run, &sim_replica, &host, server](const catalog::encoded_proxy& proxy) {
     const auto process = host.processes().find(server);
     if (process == host.processes().end() || proxy != proxy_at(process->second.pid)) {
-      context.violate("{} cannot locate {}", through.name(), server);
+      run.violate("{} cannot locate {}", sim_replica.name(), server);
     }
   });
 }
 
-void locate_all(grid& all) {
-  if (all.replicas.size() > 1) all.replicas[all.committed.master()].kill();
-  for (const auto& located : all.nodes) {
-    for (const auto& status : located.core()->statuses()) {
+void locate_all(grid& sim) {
+  if (sim.replicas.size() > 1) sim.replicas[sim.committed.master()].kill();
+  for (const auto& sim_node : sim.nodes) {
+    for (const auto& status : sim_node.core()->statuses()) {
       if (!status.is_enabled || !status.starts_on_demand) continue;
-      for (auto& through : all.replicas) {
-        if (through.is_running()) expect_located(all.context, through, located.host(), status.id);
+      for (auto& sim_replica : sim.replicas) {
+        if (sim_replica.is_running()) expect_located(sim.context, sim_replica, sim_node.host(), status.id);
       }
     }
   }
-  run_for(all, std::chrono::seconds{1});
-  for (const auto& through : all.replicas) {
-    if (through.has_open_calls()) all.context.violate("{} has left a locate request without an answer", through.name());
+  run_for(sim, std::chrono::seconds{1});
+  for (const auto& sim_replica : sim.replicas) {
+    if (sim_replica.has_open_calls())
+      sim.context.violate("{} has left a locate request without an answer", sim_replica.name());
   }
 }
 
@@ -59,21 +60,21 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   prng random{seed};
   const auto settings = scenario::from_seed(random, options.is_long);
   trace log{options.trace};
-  run_state context{settings, options.defect, random, log};
+  run_state run{settings, options.defect, random, log};
   run_outcome out;
   out.seed = seed;
   out.scenario = settings.describe();
-  context.log_line("sim", "seed {}: {}", seed, out.scenario);
+  run.log_line("sim", "seed {}: {}", seed, out.scenario);
 
-  grid all{context};
-  start_workload(all);
-  start_faults(all);
-  run_for(all, settings.fault_phase);
-  if (context.violation.empty()) end_faults(all);
-  if (context.violation.empty()) locate_all(all);
+  grid sim{run};
+  start_workload(sim);
+  start_faults(sim);
+  run_for(sim, settings.fault_phase);
+  if (run.violation.empty()) end_faults(sim);
+  if (run.violation.empty()) locate_all(sim);
 
-  finish_outcome(out, context.violation, context.clock, log);
-  for (const auto& counted : all.replicas) out.work_done += counted.successes();
+  finish_outcome(out, run.violation, run.clock, log);
+  for (const auto& sim_replica : sim.replicas) out.work_done += sim_replica.successes();
   return out;
 }
 

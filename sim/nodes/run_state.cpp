@@ -6,25 +6,25 @@
 
 namespace muster::sim::nodes {
 
-duration run_state::delay(duration longest) {
-  if (is_fault_free) longest = std::min<duration>(longest, std::chrono::milliseconds{2});
-  return duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(longest.count())))};
+duration run_state::delay(duration delay_max) {
+  if (is_fault_free) delay_max = std::min<duration>(delay_max, std::chrono::milliseconds{2});
+  return duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(delay_max.count())))};
 }
 
 void run_state::log_events(std::string_view source, const std::vector<event>& events) {
-  for (const auto& line : events) {
+  for (const auto& entry : events) {
     std::string values;
-    for (const auto& field : line.fields) values.append(" ").append(field.value);
-    log_line(source, "!! {}{}", line.name, values);
+    for (const auto& field : entry.fields) values.append(" ").append(field.value);
+    log_line(source, "!! {}{}", entry.name, values);
   }
 }
 
-void turn_timer::wake_at(instant when) {
-  if (when >= due_) return;
-  due_ = when;
-  clock_.at(when, [this, when] {
-    if (due_ != when) return;
-    due_ = instant_never;
+void turn_timer::wake_at(instant time) {
+  if (time >= wake_time_) return;
+  wake_time_ = time;
+  clock_.at(time, [this, time] {
+    if (wake_time_ != time) return;
+    wake_time_ = instant_never;
     turn_();
   });
 }

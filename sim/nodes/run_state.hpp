@@ -21,8 +21,8 @@ struct run_state {
   bool is_fault_free{false};  ///< the faults are over, and nothing is slow
   std::string violation{};    ///< describes the first check that failed
 
-  /// A random time up to `longest`.
-  [[nodiscard]] duration delay(duration longest);
+  /// A random time up to `delay_max`.
+  [[nodiscard]] duration delay(duration delay_max);
   [[nodiscard]] bool fails_by_chance() { return !is_fault_free && random.chance(settings.failure_percent, 100); }
 
   template <typename... Args>
@@ -32,8 +32,8 @@ struct run_state {
   void log_events(std::string_view source, const std::vector<event>& events);
 
   template <typename... Args>
-  void violate(fmt::format_string<Args...> sentence, Args&&... args) {
-    if (violation.empty()) violation = fmt::format(sentence, std::forward<Args>(args)...);
+  void violate(fmt::format_string<Args...> text, Args&&... args) {
+    if (violation.empty()) violation = fmt::format(text, std::forward<Args>(args)...);
   }
 };
 
@@ -43,13 +43,13 @@ class turn_timer {
  public:
   turn_timer(scheduler& clock, task turn) : clock_{clock}, turn_{std::move(turn)} {}
 
-  void wake_at(instant when);
+  void wake_at(instant time);
   void wake() { wake_at(clock_.now()); }
 
  private:
   scheduler& clock_;
   task turn_;
-  instant due_{instant_never};
+  instant wake_time_{instant_never};
 };
 
 /// A direct proxy that stands for a replica or for a server's process.

@@ -26,23 +26,23 @@ scenario scenario::from_seed(prng& random, bool is_long) {
   const auto one_of = [&](std::initializer_list<duration> choices) {
     return choices.begin()[random.below(choices.size())];
   };
-  scenario made;
-  made.replicas = 1 + random.below(3);
-  made.nodes = 1 + random.below(3);
-  made.servers = 1 + random.below(6);
-  made.session_timeout = one_of({3s, 10s, 30s});
-  made.network_delay_max = one_of({1ms, 20ms, 800ms});
-  made.host_delay_max = one_of({1ms, 50ms, 600ms});
-  made.slave_lag_max = one_of({2ms, 100ms, 4s});
-  made.disable_on_failure = one_of({0s, 0s, 3s});
-  made.failure_percent = 10 * random.below(3);
-  made.call_interval = one_of({100ms, 400ms, 1500ms});
-  made.fault_interval = one_of({700ms, 2s, 6s});
-  made.fault_phase = one_of({10s, 30s}) * (is_long ? 6 : 1);
+  scenario out;
+  out.replicas = 1 + random.below(3);
+  out.nodes = 1 + random.below(3);
+  out.servers = 1 + random.below(6);
+  out.session_timeout = one_of({3s, 10s, 30s});
+  out.network_delay_max = one_of({1ms, 20ms, 800ms});
+  out.host_delay_max = one_of({1ms, 50ms, 600ms});
+  out.slave_lag_max = one_of({2ms, 100ms, 4s});
+  out.disable_on_failure = one_of({0s, 0s, 3s});
+  out.failure_percent = 10 * random.below(3);
+  out.call_interval = one_of({100ms, 400ms, 1500ms});
+  out.fault_interval = one_of({700ms, 2s, 6s});
+  out.fault_phase = one_of({10s, 30s}) * (is_long ? 6 : 1);
   for (unsigned kind = 0; kind <= static_cast<unsigned>(fault::server_crash); ++kind) {
-    if (random.chance(1, 2)) made.faults.push_back(static_cast<fault>(kind));
+    if (random.chance(1, 2)) out.faults.push_back(static_cast<fault>(kind));
   }
-  return made;
+  return out;
 }
 
 std::string scenario::describe() const {

@@ -5,32 +5,32 @@
 namespace muster::sim::nodes {
 namespace {
 
-void change_application(grid& all) {
-  auto& master = all.replicas[all.committed.master()];
+void change_application(grid& sim) {
+  auto& master = sim.replicas[sim.committed.master()];
   if (!master.is_running()) return;
-  all.committed.commit_change();
-  const auto serial = all.committed.last_serial();
+  sim.committed.commit_change();
+  const auto serial = sim.committed.last_serial();
   master.catch_up(serial);
   master.await_applied();
-  for (auto& slave : all.replicas) {
-    all.clock().after(all.context.delay(all.context.settings.slave_lag_max),
+  for (auto& slave : sim.replicas) {
+    sim.clock().after(sim.context.delay(sim.context.settings.slave_lag_max),
                       [&slave, serial] { slave.catch_up(serial); });
   }
 }
 
-void call(grid& all, replica& through) {
-  const auto server = all.committed.random_server_id();
+void make_random_call(grid& sim, replica& sim_replica) {
+  const auto server = sim.committed.random_server_id();
   const auto request = [&](std::string_view verb, node_protocol::command command) {
-    all.context.log_line(through.name(), "** {} {}", verb, server);
-    through.request(server, std::move(command), [](bool) {});
+    sim.context.log_line(sim_replica.name(), "** {} {}", verb, server);
+    sim_replica.request(server, std::move(command), [](bool) {});
   };
   const auto locate = [&](const std::string& id) {
-    all.context.log_line(through.name(), "** locate {}", id);
-    through.locate(id, [](const catalog::encoded_proxy&) {});
+    sim.context.log_line(sim_replica.name(), "** locate {}", id);
+    sim_replica.locate(id, [](const catalog::encoded_proxy&) {});
   };
-  switch (all.context.random.below(12)) {
+  switch (sim.context.random.below(12)) {
     case 0:
-    case 1: change_application(all); break;
+    case 1: change_application(sim); break;
     case 2: request("start", node_protocol::start_server{server}); break;
     case 3: request("stop", node_protocol::stop_server{server}); break;
     case 4: request("kill", node_protocol::signal_server{server, "SIGKILL"}); break;
@@ -45,11 +45,11 @@ void call(grid& all, replica& through) {
 
 }  // namespace
 
-void start_workload(grid& all) {
-  all.clock().after(until_next_fault(all.context.random, all.context.settings.call_interval), [&all] {
-    if (all.context.is_fault_free) return;
-    if (auto* through = any_running(all.replicas, all.context.random)) call(all, *through);
-    start_workload(all);
+void start_workload(grid& sim) {
+  sim.clock().after(until_next_fault(sim.context.random, sim.context.settings.call_interval), [&sim] {
+    if (sim.context.is_fault_free) return;
+    if (auto* sim_replica = any_running(sim.replicas, sim.context.random)) make_random_call(sim, *sim_replica);
+    start_workload(sim);
   });
 }
 

@@ -5,6 +5,6 @@
 namespace muster::sim::nodes {
 
 /// Makes random calls as administrators and clients would, until the run stops injecting faults.
-void start_workload(grid& all);
+void start_workload(grid& sim);
 
 }  // namespace muster::sim::nodes
