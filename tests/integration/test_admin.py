@@ -42,12 +42,12 @@ class AdminTest(unittest.TestCase):
         wait_until(lambda: "slave1" in self.admin("registry list").split(), "the master knows the slave's registry")
 
     def admin(self, command, *options, succeeds=True):
-        done = subprocess.run(
+        result = subprocess.run(
             ["icegridadmin", f"--Ice.Default.Locator={self.grid.locator}", "-u", "test", "-p", "any", *options,
              "-e", command],
             capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual(done.returncode == 0, succeeds, f"{command}: {done.stdout}{done.stderr}")
-        return (done.stdout + done.stderr).strip()
+        self.assertEqual(result.returncode == 0, succeeds, f"{command}: {result.stdout}{result.stderr}")
+        return (result.stdout + result.stderr).strip()
 
     def on_slave(self, command, succeeds=True):
         return self.admin(command, "--replica", "slave1", succeeds=succeeds)
@@ -71,14 +71,14 @@ class AdminTest(unittest.TestCase):
         self.slave.kill()
         self.slave.start(wait=False)
         wait_until(self.slave.answers, "the slave serves its copy")
-        said = self.admin("object list")
-        self.assertIn("using slave `slave1'", said)
-        self.assertIn("hello", said.split())
+        output = self.admin("object list")
+        self.assertIn("using slave `slave1'", output)
+        self.assertIn("hello", output.split())
 
     def test_a_slave_refuses_changes_and_names_the_master(self):
-        said = self.on_slave('object add "hello:tcp -h 127.0.0.1 -p 10000" ::Demo::Hello', succeeds=False)
-        self.assertIn("DeploymentException", said)
-        self.assertIn("'Master'", said)
+        output = self.on_slave('object add "hello:tcp -h 127.0.0.1 -p 10000" ::Demo::Hello', succeeds=False)
+        self.assertIn("DeploymentException", output)
+        self.assertIn("'Master'", output)
 
     def test_registries_are_listed_described_pinged_and_shut_down(self):
         self.assertEqual(sorted(self.admin("registry list").split()), ["Master", "slave1"])
@@ -154,8 +154,8 @@ class AdminTest(unittest.TestCase):
         self.assertEqual(self.master.wait_end(), 0)
 
     def test_objects_in_the_category_of_the_instance_are_refused(self):
-        said = self.admin(f'object add "{INSTANCE}/mine:tcp -h 127.0.0.1 -p 1" ::Mine', succeeds=False)
-        self.assertIn("managed by", said)
+        output = self.admin(f'object add "{INSTANCE}/mine:tcp -h 127.0.0.1 -p 1" ::Mine', succeeds=False)
+        self.assertIn("managed by", output)
 
 
 if __name__ == "__main__":

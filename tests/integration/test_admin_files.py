@@ -12,7 +12,7 @@ from support.ice_client import IceGrid
 from support.node_test import IS_ROOT, IS_SANITIZED, NodeTest
 
 
-def rest_of(iterator: IceGrid.FileIteratorPrx, size: int = 1 << 20) -> str:
+def read_rest(iterator: IceGrid.FileIteratorPrx, size: int = 1 << 20) -> str:
     text, is_at_end = "", False
     while not is_at_end:
         is_at_end, lines = iterator.read(size)
@@ -20,7 +20,7 @@ def rest_of(iterator: IceGrid.FileIteratorPrx, size: int = 1 << 20) -> str:
     return text
 
 
-def status_of(member: Member, field: str) -> int:
+def proc_status(member: Member, field: str) -> int:
     return int(re.search(rf"{field}:\s*(\d+)", Path(f"/proc/{member.process.pid}/status").read_text())[1])
 
 
@@ -45,34 +45,34 @@ class FileTest(NodeTest):
         self.master.kill()
         log = self.open_log(2)
         self.assertEqual([log.read(100), log.read(100)], [(True, ["2", "3", ""]), (True, [])])
-        with self.file.open("a") as old:
-            old.write("4\n")
+        with self.file.open("a") as old_file:
+            old_file.write("4\n")
         self.file.rename(f"{self.file}.1")
         self.file.write_text("a line of some length\n")
-        self.assertEqual(rest_of(log, 10), "4\na line of some length\n")
+        self.assertEqual(read_rest(log, 10), "4\na line of some length\n")
         self.file.write_text("5\n")
         self.node.kill()
         self.assertIn("node1", self.refusal(log.read, 100))
         self.node.start()
-        self.assertEqual(rest_of(log), "5\n")
+        self.assertEqual(read_rest(log), "5\n")
 
     def test_reading_a_big_file_takes_little_memory_and_leaks_no_thread(self) -> None:
-        before = {member: status_of(member, "VmHWM") for member in (self.node, self.slave)}
+        peaks_kb = {member: proc_status(member, "VmHWM") for member in (self.node, self.slave)}
         os.truncate(self.file, 5 << 30)
-        with self.file.open("a") as end:
-            end.write("\nlast\n")
-        self.assertEqual(rest_of(self.open_log(1)), "last\n")
+        with self.file.open("a") as file:
+            file.write("\nlast\n")
+        self.assertEqual(read_rest(self.open_log(1)), "last\n")
         log = self.open_log()
         for _ in range(3 if IS_SANITIZED else 40):
             self.assertGreater(len(log.read(2**31 - 1)[1][-1]), 1_000_000)
-        for member, peak_kb in before.items():
-            self.assertLess(status_of(member, "VmHWM") - peak_kb, 200_000 if IS_SANITIZED else 30_000)
+        for member, peak_kb in peaks_kb.items():
+            self.assertLess(proc_status(member, "VmHWM") - peak_kb, 200_000 if IS_SANITIZED else 30_000)
         threads = Path(f"/proc/{self.node.process.pid}/task")
-        wait_until(lambda: [name.read_text() for name in threads.glob("*/comm")].count("server-jobs\n") == 1,
+        wait_until(lambda: [comm.read_text() for comm in threads.glob("*/comm")].count("server-jobs\n") == 1,
                    "only the thread that starts servers is left")
 
     def test_only_regular_files_that_the_descriptor_names_can_be_read(self) -> None:
-        self.assertEqual(rest_of(self.session.openServerStdOut("a", 1)), "3\n")
+        self.assertEqual(read_rest(self.session.openServerStdOut("a", 1)), "3\n")
         self.assertIn("Ice.StdErr", self.refusal(self.session.openServerStdErr, "a", 1))
         for path in self.node.configuration_file, f"{self.file}/../../node1/node.conf", f"{self.file}\0", "":
             self.assertIn("<log>", self.refusal(self.session.openServerLog, "a", path, 1))
@@ -82,10 +82,10 @@ class FileTest(NodeTest):
         self.assertIn("not a regular file", self.refusal(self.open_log))
 
     def test_a_symlink_exposes_no_file_that_the_server_cannot_read(self) -> None:
-        private = self.file.rename(self.grid.scratch / "private")
-        self.file.symlink_to(private)
-        self.assertEqual(rest_of(self.open_log(1)), "3\n")
-        private.chmod(0o640 if IS_ROOT else 0)
+        private_file = self.file.rename(self.grid.scratch / "private")
+        self.file.symlink_to(private_file)
+        self.assertEqual(read_rest(self.open_log(1)), "3\n")
+        private_file.chmod(0o640 if IS_ROOT else 0)
         self.assertIn("Permission denied", self.refusal(self.open_log))
 
     def test_a_user_without_a_mapped_account_gets_no_file(self) -> None:
@@ -105,10 +105,10 @@ class FileTest(NodeTest):
         self.assertIn("at least 10", self.refusal(log.read, -1))
         self.assertRaises(Ice.ObjectNotExistException, log.ice_connectionId("another").read, 100)
         self.node.suspend()
-        first = log.readAsync(100)
+        pending_read = log.readAsync(100)
         self.assertIn("still reading", self.refusal(log.read, 100))
         self.node.resume()
-        self.assertTrue(first.result()[0])
+        self.assertTrue(pending_read.result()[0])
         self.session.destroy()
         self.assertRaises(Ice.ObjectNotExistException, log.read, 100)
 
@@ -118,4 +118,4 @@ class FileTest(NodeTest):
         for member, open_file in (self.slave, session.openRegistryStdErr), (self.node, session.openNodeStdErr):
             member.stop()
             member.start(**{"Ice.StdErr": "errors"})
-            wait_until(lambda: "event=serving" in rest_of(open_file(member.name, -1)), "the file shows the start")
+            wait_until(lambda: "event=serving" in read_rest(open_file(member.name, -1)), "the file shows the start")

@@ -14,7 +14,7 @@ from support.ice_client import IceGrid, communicator
 from support.node_test import NodeTest, State
 from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
 
-TRACED = {"Ice.Trace.Admin.Properties": "2"}
+TRACING = {"Ice.Trace.Admin.Properties": "2"}
 
 
 def properties(admin: Ice.ObjectPrx) -> Ice.PropertiesAdminPrx:
@@ -52,10 +52,10 @@ class FacetTest(NodeTest):
         return Ice.RemoteLoggerPrx.uncheckedCast(template)
 
     def check_following(self, admin: IceGrid.AdminPrx, follower: Follower, callback: Ice.RemoteLoggerPrx) -> None:
-        for each in self.all_admins(admin):
-            logger(each).attachRemoteLogger(callback, [Ice.LogMessageType.TraceMessage], ["Admin.Properties"], 0)
+        for target in self.all_admins(admin):
+            logger(target).attachRemoteLogger(callback, [Ice.LogMessageType.TraceMessage], ["Admin.Properties"], 0)
             for number in range(10):
-                properties(each).setProperties({f"Number{number}": "set"})
+                properties(target).setProperties({f"Number{number}": "set"})
             for number in range(10):
                 self.assertIn(f"Number{number}", follower.messages.get(timeout=PATIENCE_S))
 
@@ -63,27 +63,27 @@ class FacetTest(NodeTest):
 class AdminObjectTest(FacetTest):
     def setUp(self) -> None:
         super().setUp()
-        self.grid.properties.update({**TRACED, **ADMIN_SESSIONS, "IceGrid.Registry.AdminSessionFilters": "1"})
-        self.start_grid(has_slave=True, **TRACED, Ice__StdOut="output")
-        self.deploy(server("a", TRACED))
+        self.grid.properties.update({**TRACING, **ADMIN_SESSIONS, "IceGrid.Registry.AdminSessionFilters": "1"})
+        self.start_grid(has_slave=True, **TRACING, Ice__StdOut="output")
+        self.deploy(server("a", TRACING))
         self.admin.startServer("a")
         self.wait_registered("a")
 
     def test_each_process_has_its_own_properties_and_metrics_and_can_be_shut_down(self) -> None:
         admins = self.all_admins(self.admin)
-        for each, directory in zip(admins, ("servers/a", "node1", "slave1", "Master")):
-            self.assertIn(f"/{directory}/", properties(each).getProperty("Ice.Config"))
-            metrics = IceMX.MetricsAdminPrx.checkedCast(each, "Metrics")
+        for admin, directory in zip(admins, ("servers/a", "node1", "slave1", "Master")):
+            self.assertIn(f"/{directory}/", properties(admin).getProperty("Ice.Config"))
+            metrics = IceMX.MetricsAdminPrx.checkedCast(admin, "Metrics")
             self.assertRaises(IceMX.UnknownMetricsView, metrics.getMetricsView, "All")
-            properties(each).setProperties({"IceMX.Metrics.All.Map.Dispatch.GroupBy": "context.who"})
-            properties(each).ice_ping({"who": "me"})
+            properties(admin).setProperties({"IceMX.Metrics.All.Map.Dispatch.GroupBy": "context.who"})
+            properties(admin).ice_ping({"who": "me"})
             self.assertEqual([row.id for row in metrics.getMetricsView("All")[0]["Dispatch"]], ["me"])
         self.assertEqual(self.ask("a.Hello"), "a")
         Ice.ProcessPrx.uncheckedCast(admins[0], "Process").shutdown()
         self.wait_state("a", State.Inactive)
         self.assertRaises(Ice.ObjectNotExistException, properties(admins[0]).ice_ping)
-        for each, member in zip(admins[1:], (self.node, self.slave, self.master)):
-            Ice.ProcessPrx.uncheckedCast(each, "Process").shutdown()
+        for admin, member in zip(admins[1:], (self.node, self.slave, self.master)):
+            Ice.ProcessPrx.uncheckedCast(admin, "Process").shutdown()
             self.assertEqual(member.wait_end(), 0)
 
     def test_logs_are_followed_in_order_over_the_connection_of_the_session_until_it_ends(self) -> None:
@@ -98,15 +98,15 @@ class AdminObjectTest(FacetTest):
     def test_logs_and_files_can_be_read_through_a_router_with_filters(self) -> None:
         with Router(self.grid, "AdminSessionManager") as router, \
                 communicator(Ice__Default__Router=router.proxy) as client:
-            entrance = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
-            session = IceGrid.AdminSessionPrx.uncheckedCast(entrance.createSession("alice", "any"))
-            adapter, follower = client.createObjectAdapterWithRouter("", entrance), Follower()
-            callback = adapter.add(follower, Ice.Identity("follower", entrance.getCategoryForClient()))
+            router_prx = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
+            session = IceGrid.AdminSessionPrx.uncheckedCast(router_prx.createSession("alice", "any"))
+            adapter, follower = client.createObjectAdapterWithRouter("", router_prx), Follower()
+            callback = adapter.add(follower, Ice.Identity("follower", router_prx.getCategoryForClient()))
             self.check_following(session.getAdmin(), follower, Ice.RemoteLoggerPrx.uncheckedCast(callback))
             Ice.ProcessPrx.uncheckedCast(session.getAdmin().getNodeAdmin("node1"), "Process").writeMessage("hello", 1)
             self.assertEqual(session.openNodeStdOut("node1", 1).read(100), (True, ["hello", ""]))
-            stranger = self.admin.getNodeAdmin("node1").ice_connectionId("another")
-            self.assertRaises(Ice.ObjectNotExistException, properties(stranger).ice_ping)
+            sessionless = self.admin.getNodeAdmin("node1").ice_connectionId("another")
+            self.assertRaises(Ice.ObjectNotExistException, properties(sessionless).ice_ping)
 
     def test_a_slow_log_follower_is_refused_further_messages_and_does_not_block_shutdown(self) -> None:
         follower = Follower()
@@ -114,8 +114,8 @@ class AdminObjectTest(FacetTest):
         follower.keeps_up.clear()
         self.addCleanup(follower.keeps_up.set)
         sender = Ice.RemoteLoggerPrx.uncheckedCast(self.grid.client().stringToProxy(str(callback)))
-        sent = [sender.logAsync(Ice.LogMessage(message="x" * 1_000_000)) for _ in range(20)]
-        self.assertRaises(Ice.ObjectNotExistException, sent[-1].result)
+        calls = [sender.logAsync(Ice.LogMessage(message="x" * 1_000_000)) for _ in range(20)]
+        self.assertRaises(Ice.ObjectNotExistException, calls[-1].result)
         with self.takes(at_most_s=30):
             self.assertEqual(self.slave.stop(), 0)
 
@@ -133,15 +133,15 @@ class AdminObjectTest(FacetTest):
         session.destroy()
         registry = session.ice_identity(Ice.Identity("Registry", self.grid.instance))
         IceGrid.RegistryPrx.uncheckedCast(registry).createSession("client", "any")
-        for each in admins:
-            self.assertRaises(Ice.ObjectNotExistException, properties(each).ice_ping)
+        for admin in admins:
+            self.assertRaises(Ice.ObjectNotExistException, properties(admin).ice_ping)
 
     def test_a_slave_reaches_every_process_except_its_master_and_only_the_master_may_inspect_a_slave(self) -> None:
-        *reached, master = self.all_admins(self.grid.admin(self.slave))
+        *reachable, master = self.all_admins(self.grid.admin(self.slave))
         self.assertRaises(Ice.ObjectNotExistException, properties(master).ice_ping)
         self.master.kill()
-        for each in reached:
-            properties(each).ice_ping()
+        for admin in reachable:
+            properties(admin).ice_ping()
         internal = self.grid.client().stringToProxy(
             f"{self.grid.instance}/MusterReplica:{self.slave.endpoint(self.slave.internal_port)}")
         read_of_standard_output = bytes.fromhex("0d000000 0101 06 010000000000")
@@ -157,11 +157,11 @@ class AdminObjectTest(FacetTest):
             self.check_stopped_server(busy.getAdmin(), other.getAdmin())
 
     def check_stopped_server(self, busy: IceGrid.AdminPrx, other: IceGrid.AdminPrx) -> None:
-        stopped = properties(busy.getServerAdmin("a"))
+        server_properties = properties(busy.getServerAdmin("a"))
         pid = self.admin.getServerPid("a")
         os.kill(pid, signal.SIGSTOP)
-        wait_until(lambda: self.times_out(stopped), "the server is stopped")
-        calls = [stopped.getPropertyAsync("Ice.ProgramName") for _ in range(1000)]
+        wait_until(lambda: self.times_out(server_properties), "the server is stopped")
+        calls = [server_properties.getPropertyAsync("Ice.ProgramName") for _ in range(1000)]
         self.assertRaises(Ice.UnknownException, calls[-1].result)
         properties(other.getNodeAdmin("node1")).ice_ping()
         os.kill(pid, signal.SIGCONT)
@@ -190,9 +190,9 @@ class TlsFacetTest(FacetTest):
         certificate = Authority(self.grid.directory, "ours").issue("all")
         os.chmod(certificate["IceSSL.KeyFile"], 0o644)
         self.grid.client_properties = certificate
-        self.grid.properties.update(certificate | TRACED)
-        self.start_grid(has_slave=True, **certificate, **TRACED)
-        self.deploy(server("a", certificate | TRACED))
+        self.grid.properties.update(certificate | TRACING)
+        self.start_grid(has_slave=True, **certificate, **TRACING)
+        self.deploy(server("a", certificate | TRACING))
         self.admin.startServer("a")
         session, follower = self.grid.session(self.master), Follower()
         self.check_following(session.getAdmin(), follower, self.callback(session, follower))

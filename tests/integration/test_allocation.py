@@ -13,10 +13,10 @@ from support.ice_client import IceGrid
 from support.node_test import State
 from support.nodes import is_alive
 
-PER_SESSION = server_with("a", SEAT, DESK, activation="session", properties={"Owner": "${session.id}"})
+SESSION_SERVER = server_with("a", SEAT, DESK, activation="session", properties={"Owner": "${session.id}"})
 
 
-def owner_at(proxy: Ice.ObjectPrx) -> str:
+def owner_of(proxy: Ice.ObjectPrx) -> str:
     return Ice.PropertiesAdminPrx.uncheckedCast(proxy).getProperty("Owner")
 
 
@@ -29,9 +29,9 @@ class LikeStockTest(AllocationTest):
     def test_invalid_requests_raise_the_right_exceptions(self) -> None:
         self.deploy(server_with("a", SEAT))
         for call in (self.ann.allocateObjectById, self.ann.releaseObject):
-            with self.assertRaises(IceGrid.ObjectNotRegisteredException) as unknown:
+            with self.assertRaises(IceGrid.ObjectNotRegisteredException) as raised:
                 call(DESK)
-            self.assertEqual(unknown.exception.id, DESK)
+            self.assertEqual(raised.exception.id, DESK)
         self.assert_refused(self.ann.allocateObjectByTypeAsync("::No"), "type `::No' registered")
         self.ann.allocateObjectById(SEAT).ice_ping()
         self.assert_refused(self.ann.allocateObjectByIdAsync(SEAT), "already allocated by the session")
@@ -56,14 +56,14 @@ class LikeStockTest(AllocationTest):
     def test_an_allocatable_server_belongs_to_one_session(self) -> None:
         self.deploy(server_with("a", SEAT, DESK, allocatable=True))
         self.ann.allocateObjectById(SEAT)
-        leaving, staying = self.waiting(self.eve, DESK), self.waiting(self.bob, DESK)
+        eve_request, bob_request = self.waiting(self.eve, DESK), self.waiting(self.bob, DESK)
         self.sync(server_with("a", SEAT, DESK))  # An update does not take the server from its owner.
         self.eve.destroy()
-        self.assert_refused(leaving, "session destroyed")
+        self.assert_refused(eve_request, "session destroyed")
         self.ann.allocateObjectById(DESK)
-        for held in (DESK, SEAT):
-            self.ann.releaseObject(held)
-        self.assertEqual(granted(staying), DESK)
+        for identity in (DESK, SEAT):
+            self.ann.releaseObject(identity)
+        self.assertEqual(granted(bob_request), DESK)
 
 
 class ChangeTest(AllocationTest):
@@ -72,18 +72,18 @@ class ChangeTest(AllocationTest):
         self.ann, self.bob = self.sessions("ann", "bob")
         self.deploy(server_with("a", SEAT))
         self.ann.allocateObjectById(SEAT)
-        by_id, served, by_type = (self.waiting(self.bob, target) for target in (SEAT, TYPE, TYPE))
+        by_id, to_grant, by_type = (self.waiting(self.bob, target) for target in (SEAT, TYPE, TYPE))
         self.sync(server_with("a", SEAT, deactivationTimeout="9"), server_with("b", DESK))
-        self.assertEqual(granted(served), DESK)
+        self.assertEqual(granted(to_grant), DESK)
         self.admin.removeApplication("app")
         self.assertRaises(IceGrid.ObjectNotRegisteredException, granted, by_id)
         self.assert_refused(by_type, "registered")
 
     def test_allocation_by_type_skips_disabled_and_unreachable_servers(self) -> None:
         self.start_grid()
-        far = Ice.stringToIdentity("far")
-        near = [server_with("a", SEAT), server_with("b", DESK)]
-        self.admin.addApplication(application(node1=near, node2=[server_with("c", far)]))
+        node2_object = Ice.stringToIdentity("far")
+        node1_servers = [server_with("a", SEAT), server_with("b", DESK)]
+        self.admin.addApplication(application(node1=node1_servers, node2=[server_with("c", node2_object)]))
         self.admin.enableServer("b", False)
         ann, = self.sessions("ann")
         self.assertEqual(granted(ann.allocateObjectByTypeAsync(TYPE)), SEAT)
@@ -92,7 +92,7 @@ class ChangeTest(AllocationTest):
         self.assertEqual(granted(first), DESK)
         self.wait_metric("muster_allocations_waiting", 1)
         self.grid.add_node("node2").start()
-        self.assertEqual(granted(second), far)
+        self.assertEqual(granted(second), node2_object)
         for name in "abc":
             self.admin.enableServer(name, False)
         self.assert_refused(ann.allocateObjectByTypeAsync(TYPE), "enabled")
@@ -110,15 +110,15 @@ class ChangeTest(AllocationTest):
 
 class SessionActivationTest(AllocationTest):
     def allocate(self, has_slave: bool = False) -> None:
-        """Ann allocates the server, whose process id is `self.pid`. Bob's request for it, `self.next`, is waiting."""
+        """Ann allocates the server, whose process id is `self.pid`. `self.bob_request` waits for it."""
         self.start_grid(has_slave)
-        self.deploy(PER_SESSION)
+        self.deploy(SESSION_SERVER)
         self.ann, self.bob = self.sessions("ann", "bob")
         self.seat = self.ann.allocateObjectById(SEAT)
         self.assertEqual(self.admin.getServerState("a"), State.Active)
         self.pid = self.admin.getServerPid("a")
         self.wait_registered("a")
-        self.next = self.waiting(self.bob, DESK)
+        self.bob_request = self.waiting(self.bob, DESK)
 
     def wait_stopped(self) -> None:
         wait_until(lambda: not is_alive(self.pid), "the server of the ended session has stopped")
@@ -130,12 +130,12 @@ class SessionActivationTest(AllocationTest):
         self.assertEqual(self.admin.getServerInfo("a").sessionId, "ann")
         self.ann.releaseObject(SEAT)
         self.assertFalse(is_alive(self.pid))
-        self.assertEqual(owner_at(self.next.result()), "bob")
-        namesake, = self.sessions("bob")
-        last = self.waiting(namesake, SEAT)
+        self.assertEqual(owner_of(self.bob_request.result()), "bob")
+        second_bob, = self.sessions("bob")
+        last_request = self.waiting(second_bob, SEAT)
         self.bob.destroy()
-        self.assertEqual(owner_at(last.result()), "bob")
-        namesake.releaseObject(SEAT)
+        self.assertEqual(owner_of(last_request.result()), "bob")
+        second_bob.releaseObject(SEAT)
         self.assertEqual(self.grid.journal("a"), ["started", "shutdown", "ended"] * 3)
         self.assertRaises(Ice.NoEndpointException, self.seat.ice_ping)
         self.assertIn("no session owns", self.start_failure("a"))
@@ -145,19 +145,19 @@ class SessionActivationTest(AllocationTest):
         self.ann.allocateObjectById(DESK)
         self.ann.releaseObject(DESK)
         self.sync(server_with("a", SEAT, DESK, activation="session", properties={"Owner": "dear ${session.id}"}))
-        self.assertEqual((owner_at(self.seat), self.admin.getServerPid("a")), ("dear ann", self.pid))
+        self.assertEqual((owner_of(self.seat), self.admin.getServerPid("a")), ("dear ann", self.pid))
         self.admin.stopServer("a")
-        self.assertEqual(owner_at(self.seat), "dear ann")
+        self.assertEqual(owner_of(self.seat), "dear ann")
         self.node.kill_with_servers()
         self.node.start()
-        self.assertEqual(owner_at(self.seat), "dear ann")
+        self.assertEqual(owner_of(self.seat), "dear ann")
         self.bob.destroy()
 
     def test_the_next_session_never_gets_the_previous_process_from_a_suspended_node(self) -> None:
         self.allocate()
         self.node.suspend()
         self.ann.destroy()
-        self.assert_refused(self.next, "may still run for another session")
+        self.assert_refused(self.bob_request, "may still run for another session")
         self.wait_metric("muster_allocated_objects", 0)
         self.node.resume()
         self.wait_stopped()
@@ -165,16 +165,16 @@ class SessionActivationTest(AllocationTest):
     def test_a_restart_of_the_master_frees_everything(self) -> None:
         self.allocate()
         self.assertEqual(self.master.stop(), 0)
-        self.assert_refused(self.next, "shutting down")
+        self.assert_refused(self.bob_request, "shutting down")
         self.master.start()
         self.wait_stopped()
-        self.assertEqual(owner_at(self.sessions("eve")[0].allocateObjectByType(TYPE)), "eve")
+        self.assertEqual(owner_of(self.sessions("eve")[0].allocateObjectByType(TYPE)), "eve")
 
     def test_the_same_user_gets_a_new_process_after_the_master_was_killed(self) -> None:
         self.allocate()
         self.master.kill()
         self.master.start()
-        self.assertEqual(owner_at(self.sessions("ann")[0].allocateObjectById(SEAT)), "ann")
+        self.assertEqual(owner_of(self.sessions("ann")[0].allocateObjectById(SEAT)), "ann")
         self.assertFalse(is_alive(self.pid))
 
     def promote_slave(self) -> None:
@@ -197,16 +197,16 @@ class SessionActivationTest(AllocationTest):
         self.promote_slave()
         self.master.wait_phase("stepped_down")
         registry = self.grid.client().stringToProxy(f"{self.grid.instance}/Registry:{self.master.client_endpoint}")
-        with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
+        with self.assertRaises(IceGrid.PermissionDeniedException) as raised:
             IceGrid.RegistryPrx.uncheckedCast(registry).createSession("eve", "")
-        self.assertIn("another master has taken over", denied.exception.reason)
+        self.assertIn("another master has taken over", raised.exception.reason)
 
     def test_a_promotion_frees_everything_and_the_old_master_ends_its_sessions(self) -> None:
         self.allocate(has_slave=True)
         self.promote_slave()
         self.wait_stopped()
-        self.assertEqual(owner_at(self.registry(self.slave).createSession("eve", "").allocateObjectById(SEAT)), "eve")
-        self.assert_refused(self.next, "not the master any more")
+        self.assertEqual(owner_of(self.registry(self.slave).createSession("eve", "").allocateObjectById(SEAT)), "eve")
+        self.assert_refused(self.bob_request, "not the master any more")
         self.wait_metric('muster_sessions{kind="client"}', 0)
         self.assertEqual(self.grid.journal("a"), ["started", "shutdown", "ended", "started"])
 

@@ -38,50 +38,50 @@ class ScaleTest(AllocationTest):
     def test_ten_thousand_waiters_are_served_in_order(self) -> None:
         self.deploy(server_with("a", SEAT))
         sessions = create_sessions(self.registry(), 10001)
-        calls = [each.allocateObjectByIdAsync(SEAT) if number % 3 else each.allocateObjectByTypeAsync(TYPE)
-                 for number, each in enumerate(sessions)]
+        calls = [session.allocateObjectByIdAsync(SEAT) if number % 3 else session.allocateObjectByTypeAsync(TYPE)
+                 for number, session in enumerate(sessions)]
         self.wait_metric("muster_allocations_waiting", 10000)
         # A release fails unless its session holds the object, so this loop checks the order.
-        for release in [each.releaseObjectAsync(SEAT) for each in sessions]:
+        for release in [session.releaseObjectAsync(SEAT) for session in sessions]:
             release.result()
         self.assertEqual({granted(call).name for call in calls}, {"seat"})
 
     def test_one_vanished_client_among_a_thousand_delays_no_other(self) -> None:
         self.deploy(server_with("a", SEAT, DESK, LAMP))
         registry = self.grid.client().stringToProxy(f"{self.grid.instance}/Registry:{self.master.client_endpoint}")
-        others = [IceGrid.RegistryPrx.uncheckedCast(registry.ice_connectionId(name)).createSession(name, "")
-                  .ice_connectionId(name) for name in map(str, range(999))]
-        others[0].allocateObjectById(LAMP)
-        vanishing = self.enterContext(subprocess.Popen([sys.executable, "-c", VANISHING_CLIENT, self.grid.locator]))
-        self.addCleanup(vanishing.kill)
+        sessions = [IceGrid.RegistryPrx.uncheckedCast(registry.ice_connectionId(name)).createSession(name, "")
+                    .ice_connectionId(name) for name in map(str, range(999))]
+        sessions[0].allocateObjectById(LAMP)
+        client = self.enterContext(subprocess.Popen([sys.executable, "-c", VANISHING_CLIENT, self.grid.locator]))
+        self.addCleanup(client.kill)
         self.wait_metric("muster_allocations_waiting", 1)
-        suspend(vanishing)
-        others[0].releaseObject(LAMP)
-        for each in others:
+        suspend(client)
+        sessions[0].releaseObject(LAMP)
+        for session in sessions:
             with self.takes():
-                each.releaseObject(each.allocateObjectByType(TYPE).ice_getIdentity())
+                session.releaseObject(session.allocateObjectByType(TYPE).ice_getIdentity())
         self.wait_metric('muster_sessions{kind="client"}', 1000)
-        waiters = [self.waiting(others[1], held) for held in (DESK, LAMP)]
-        vanishing.kill()
+        waiters = [self.waiting(sessions[1], identity) for identity in (DESK, LAMP)]
+        client.kill()
         self.assertEqual([granted(call) for call in waiters], [DESK, LAMP])
 
     def test_memory_stays_flat_when_allocating_sessions_come_and_go(self) -> None:
         self.deploy(server_with("a", SEAT, allocatable=True))
         registry = self.registry()
 
-        def cycles(count: int) -> None:
+        def run_cycles(count: int) -> None:
             for _ in range(count // 100):
                 sessions = create_sessions(registry, 100)
-                allocations = [each.allocateObjectByTypeAsync(TYPE) for each in sessions]
-                for call in allocations + [each.destroyAsync() for each in sessions]:
+                allocations = [session.allocateObjectByTypeAsync(TYPE) for session in sessions]
+                for call in allocations + [session.destroyAsync() for session in sessions]:
                     call.result()
 
-        cycles(5000)
+        run_cycles(5000)
         # A sanitizer keeps freed memory, so the size of the process proves nothing. The sanitizer itself reports leaks
         # at exit.
         if not IS_SANITIZED:
             before = self.master.anonymous_kb()
-            cycles(100000)
+            run_cycles(100000)
             self.assertLess(self.master.anonymous_kb() - before, 2000)
         self.assertEqual(self.master.stop(), 0)
 

@@ -44,32 +44,32 @@ class AppTest(unittest.TestCase):
             "</icegrid>")
         return f"{name}.xml"
 
-    def app(self, *words: str, status: int = 0) -> subprocess.CompletedProcess[str]:
+    def app(self, *arguments: str, status: int = 0) -> subprocess.CompletedProcess[str]:
         locator = ["--locator", self.grid.locator] if self.grid.replicas else []
-        done = subprocess.run([MUSTER, "app", *words, *locator], cwd=self.grid.directory, capture_output=True,
-                              encoding="utf-8", timeout=PATIENCE_S, check=False)
-        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
-        return done
+        result = subprocess.run([MUSTER, "app", *arguments, *locator], cwd=self.grid.directory, capture_output=True,
+                                encoding="utf-8", timeout=PATIENCE_S, check=False)
+        self.assertEqual(result.returncode, status, result.stdout + result.stderr)
+        return result
 
-    def results(self, *words: str) -> list[dict[str, Any]]:
-        return json.loads(self.app(*words, "--json").stdout)["applications"]
+    def results(self, *arguments: str) -> list[dict[str, Any]]:
+        return json.loads(self.app(*arguments, "--json").stdout)["applications"]
 
-    def refusal(self, *words: str) -> str:
-        return self.app(*words, status=1).stderr
+    def refusal(self, *arguments: str) -> str:
+        return self.app(*arguments, status=1).stderr
 
 
 class WithoutARegistry(AppTest):
     def test_validate_reports_every_file(self) -> None:
         files = [self.write("Typo", "<sever/>"), self.write("Good", server("a")),
                  self.write("Undefined", server("a", exe="${where}")), "missing.xml"]
-        done = self.app("validate", *files, status=1)
-        self.assertEqual(done.stdout,
+        result = self.app("validate", *files, status=1)
+        self.assertEqual(result.stdout,
                          "Good.xml: application 'Good' is valid: 1 server on 1 node, 0 adapters, 0 replica groups\n")
-        self.assertRegex(done.stderr, r"\Amuster app validate: error: Typo.xml:2:1: .*<sever>.*\n"
-                                      r".*Undefined.xml:2:1: .*where.*\n.*missing.xml.*\n\Z")
-        whole = json.loads(self.app("validate", "--json", *files, status=1).stdout)
-        self.assertEqual([entry["file"] for entry in whole["applications"]], ["Good.xml"])
-        self.assertEqual([entry["code"] for entry in whole["errors"]], ["invalid_argument"] * 2 + ["not_found"])
+        self.assertRegex(result.stderr, r"\Amuster app validate: error: Typo.xml:2:1: .*<sever>.*\n"
+                                        r".*Undefined.xml:2:1: .*where.*\n.*missing.xml.*\n\Z")
+        report = json.loads(self.app("validate", "--json", *files, status=1).stdout)
+        self.assertEqual([entry["file"] for entry in report["applications"]], ["Good.xml"])
+        self.assertEqual([entry["code"] for entry in report["errors"]], ["invalid_argument"] * 2 + ["not_found"])
 
     def test_errors_of_the_expansion_have_file_line_and_column(self) -> None:
         Path(self.grid.directory, "A.xml").write_text(
@@ -83,22 +83,22 @@ class WithoutARegistry(AppTest):
                          ".*part.xml:2:2: .*exe.*\n.*A.xml:5:3: .*Missing")
 
     def test_show_expands_templates_and_variables(self) -> None:
-        words = ("show", EVERYTHING, "debug", "city=Graz", "--default-templates", DEFAULTS)
-        servers = self.results(*words)[0]["servers"]
+        arguments = ("show", EVERYTHING, "debug", "city=Graz", "--default-templates", DEFAULTS)
+        servers = self.results(*arguments)[0]["servers"]
         self.assertEqual([servers["Desk"]["properties"][name] for name in ("City", "Debug", "Price")],
                          ["Graz", "1", "${literal}"])
         self.assertEqual(servers["North"]["services"]["Titles"]["adapters"]["Titles"]["id"], "North.Titles.Titles")
         self.assertEqual(servers["North"]["properties"]["Audit"], "${node.data}/servers/North/data/audit")
-        text = self.app(*words).stdout
+        text = self.app(*arguments).stdout
         self.assertIn("\n    Clock:\n      node: west\n      exe: clock\n      activation: manual\n", text)
         self.assertIn('\n        Unset: ""\n', text)
 
     def test_warnings_do_not_fail_a_file(self) -> None:
         file = self.write("A", server("a", content='<dbenv name="d"/><adapter name="H" replica-group="Elsewhere"/>'))
-        done = self.app("validate", file, "debgu", "--json")
+        result = self.app("validate", file, "debgu", "--json")
         for cause in ("debgu", "dbenv", "Elsewhere"):
-            self.assertRegex(done.stderr, f"warning: A.xml: .*{cause}")
-        self.assertEqual(len(json.loads(done.stdout)["warnings"]), 3)
+            self.assertRegex(result.stderr, f"warning: A.xml: .*{cause}")
+        self.assertEqual(len(json.loads(result.stdout)["warnings"]), 3)
 
     def test_a_cycle_of_includes_is_detected_through_a_symlink(self) -> None:
         os.symlink(self.write("A", '<include file="./link.xml"/>'), Path(self.grid.directory, "link.xml"))
@@ -111,10 +111,10 @@ class WithoutARegistry(AppTest):
     def test_an_error_does_not_repeat_megabytes_of_proxy_options(self) -> None:
         head = f'<variable name="a" value="{"x" * 1000}"/><variable name="b" value="{"${a}" * 1000}"/>'
         for options in ("${b}", "'${b}", "-f '${b}"):
-            said = self.refusal("validate", self.write(
+            stderr = self.refusal("validate", self.write(
                 "A", head=f'{head}<replica-group id="G" proxy-options="{options}"/>'))
-            self.assertLess(len(said), 1000)
-            self.assertIn("replica group `G': invalid proxy options", said)
+            self.assertLess(len(stderr), 1000)
+            self.assertIn("replica group `G': invalid proxy options", stderr)
 
     def test_a_byte_order_mark_in_the_middle_of_a_file_is_reported(self) -> None:
         file = Path(self.grid.directory, self.write("A"))
@@ -143,8 +143,8 @@ class WithARegistry(AppTest):
         self.assertEqual(self.app("add", file, "-u", "ada").stdout, "application 'A' added\n  servers added: a\n")
         self.assertIn("already exists", self.refusal("add", file))
         self.app("update", self.write("A", server("a", exe="new")), "-u", "bob")
-        described, = self.results("describe", "A")
-        self.assertEqual([described[key] for key in ("created_by", "updated_by", "problems")], ["ada", "bob", []])
+        description, = self.results("describe", "A")
+        self.assertEqual([description[key] for key in ("created_by", "updated_by", "problems")], ["ada", "bob", []])
         self.assertEqual(self.grid.admin().getServerInfo("a").descriptor.exe, "new")
         self.assertRegex(self.app("list").stdout, r"\AA  revision 2 of \S+Z by bob: 1 server on 1 node")
         self.assertEqual([entry["outcome"] for entry in self.results("sync", file, self.write("B"))],
@@ -186,9 +186,9 @@ class WithARegistry(AppTest):
         def write(user: str) -> str:
             return self.write("A", f'<server id="a" exe="run" activation="session" user="{user}"/>')
         self.app("add", write(""))
-        shown, = self.results("diff", write("${session.id}"))
-        self.assertEqual(shown["servers"]["restarted"], ["a"])
-        self.assertEqual(shown["changes"], [{"path": ["servers", "a", "user"], "before": "", "after": "${session.id}"}])
+        diff, = self.results("diff", write("${session.id}"))
+        self.assertEqual(diff["servers"]["restarted"], ["a"])
+        self.assertEqual(diff["changes"], [{"path": ["servers", "a", "user"], "before": "", "after": "${session.id}"}])
 
     def test_no_file_is_sent_if_one_of_them_has_a_conflict(self) -> None:
         self.app("add", self.write("A", server("taken")))
@@ -211,9 +211,9 @@ class WithARegistry(AppTest):
         self.assertRegex(self.refusal("add", file), "A.xml: .*taken")
 
     def test_patching_does_not_fail_for_a_distribution_that_no_server_gets(self) -> None:
-        def add(name: str, source: str, takes_part: str) -> None:
+        def add(name: str, source: str, uses_distrib: str) -> None:
             self.app("add", self.write(
-                name, f'<server id="{name}" exe="run" application-distrib="{takes_part}"/>',
+                name, f'<server id="{name}" exe="run" application-distrib="{uses_distrib}"/>',
                 head=f'<variable name="source" value="{source}"/><distrib icepatch="${{source}}"/>'))
         add("TurnedOff", "", "true")
         add("LeftOut", "IcePatch2/server", "false")
@@ -266,27 +266,27 @@ class WithAStockRegistry(AppTest):
         self.grid.add("Master").start()
 
     def take_library(self) -> Any:
-        stored = self.grid.admin().getApplicationInfo("Library").descriptor
+        descriptor = self.grid.admin().getApplicationInfo("Library").descriptor
         self.app("remove", "Library")
-        return plain(stored)
+        return plain(descriptor)
 
     def test_adding_a_file_stores_the_same_descriptor_as_icegridadmin(self) -> None:
-        seen = []
-        for words in ([], ["debug", "verbose"], ["Library.east.debug"], ["Library.west.Box.Search.debug"],
-                      ["verbose", "city=Graz", "extra=a=b"]):
-            with self.subTest(words):
-                self.grid.icegridadmin(f"application add -n '{EVERYTHING}' {' '.join(words)}")
+        descriptors = []
+        for arguments in ([], ["debug", "verbose"], ["Library.east.debug"], ["Library.west.Box.Search.debug"],
+                          ["verbose", "city=Graz", "extra=a=b"]):
+            with self.subTest(arguments):
+                self.grid.icegridadmin(f"application add -n '{EVERYTHING}' {' '.join(arguments)}")
                 expected = self.take_library()
-                self.assertNotIn(expected, seen)
-                seen.append(expected)
-                self.app("add", EVERYTHING, *words)
+                self.assertNotIn(expected, descriptors)
+                descriptors.append(expected)
+                self.app("add", EVERYTHING, *arguments)
                 self.assertEqual(self.take_library(), expected)
 
     def test_list_and_describe_show_the_problems_of_a_stored_application(self) -> None:
         # A stock registry does not notice a cycle of variables that are never used.
         file = self.write("A", head='<variable name="loop" value="${loop}"/>')
         self.grid.icegridadmin(f"application add '{self.grid.directory}/{file}'")
-        for words in (["list"], ["describe", "A"]):
-            self.assertRegex(self.app(*words).stdout, "\n  problem: .*loop")
+        for arguments in (["list"], ["describe", "A"]):
+            self.assertRegex(self.app(*arguments).stdout, "\n  problem: .*loop")
         self.app("update", self.write("A"))
         self.assertEqual(self.results("list")[0]["problems"], [])

@@ -18,8 +18,8 @@ class DaemonCases:
     """The tests that run against both the registry and the node."""
 
     verb: str
-    endpoints: str  # the name of the program's property for its endpoints
-    data: str  # the name of the program's property for its data directory
+    endpoints_property: str
+    data_property: str  # names the data directory
     member: Member
 
     def setUp(self) -> None:
@@ -44,9 +44,9 @@ class DaemonCases:
         return muster(*self.command(*lines), "--daemon", "--pidfile", self.pid_file, f"--Ice.StdErr={self.errors}",
                       status=status)
 
-    def end(self, by: signal.Signals = signal.SIGTERM) -> None:
+    def end(self, signal_number: signal.Signals = signal.SIGTERM) -> None:
         pid = int(self.pid_file.read_text())
-        os.kill(pid, by)
+        os.kill(pid, signal_number)
         wait_until(lambda: not is_alive(pid), "the daemon has ended")
 
     def test_each_line_without_effect_gets_a_warning_with_its_file_and_line(self) -> None:
@@ -79,17 +79,17 @@ class DaemonCases:
     def test_a_line_without_effect_gets_a_warning_even_if_the_file_is_a_pipe(self) -> None:
         script = f'exec "$@" --Ice.Config=<(cat $0; echo Ice.Override.Secure 1) --daemon --Ice.StdErr={self.errors}'
         file = self.member.write_configuration(self.member.configuration())
-        done = run("bash", "-c", script, file, MUSTER, self.verb, "--pidfile", self.pid_file)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        result = run("bash", "-c", script, file, MUSTER, self.verb, "--pidfile", self.pid_file)
+        self.assertEqual(result.returncode, 0, result.stderr)
         self.end()
         self.assertRegex(self.errors.read_text(), r"/dev/fd/\d+ line \d+: .*Ice.Override.Secure.* has no '='")
 
     def test_a_refusal_names_the_cause_the_file_and_the_line(self) -> None:
         for line, cause in (
-                (f'{self.endpoints}="tcp -h 127.0.0.1"', "takes the quotes literally"),
+                (f'{self.endpoints_property}="tcp -h 127.0.0.1"', "takes the quotes literally"),
                 (f"Ice.LogFile='{self.errors}'", "takes the quotes literally"),
-                (f"{self.endpoints}=tcp -h ::1 -p 0", 'in quotes: -h "::1"'),
-                (f"{self.endpoints}=tcp -h 0:0::1", 'in quotes: -h "0:0::1"'),
+                (f"{self.endpoints_property}=tcp -h ::1 -p 0", 'in quotes: -h "::1"'),
+                (f"{self.endpoints_property}=tcp -h 0:0::1", 'in quotes: -h "0:0::1"'),
                 ("Ice.Plugin.Mine=Missing:create", "remove the property, or install"),
                 ("Ice.Plugin.Mine=a:b", "remove the property, or install"),
                 ("Ice.LogFile.SizeMax=10MB", "number of bytes"),
@@ -118,7 +118,7 @@ class DaemonCases:
 
     def test_changing_the_user_needs_root_and_the_pid_file_stays_writable(self) -> None:
         data = self.grid.scratch / "data"
-        lines = ("Ice.ChangeUser=nobody", f"{self.data}={data}")
+        lines = ("Ice.ChangeUser=nobody", f"{self.data_property}={data}")
         if os.geteuid() != 0:
             self.assertIn("only root", muster(*self.command(*lines), status=1))
             return
@@ -129,7 +129,7 @@ class DaemonCases:
 
 
 class NodeTest(DaemonCases, unittest.TestCase):
-    verb, endpoints, data = "node", "IceGrid.Node.Endpoints", "IceGrid.Node.Data"
+    verb, endpoints_property, data_property = "node", "IceGrid.Node.Endpoints", "IceGrid.Node.Data"
 
     def setUp(self) -> None:
         super().setUp()
@@ -138,7 +138,8 @@ class NodeTest(DaemonCases, unittest.TestCase):
 
 
 class RegistryTest(DaemonCases, unittest.TestCase):
-    verb, endpoints, data = "registry", "IceGrid.Registry.Client.Endpoints", "IceGrid.Registry.LMDB.Path"
+    verb, endpoints_property, data_property = \
+        "registry", "IceGrid.Registry.Client.Endpoints", "IceGrid.Registry.LMDB.Path"
 
     def setUp(self) -> None:
         super().setUp()
@@ -178,16 +179,17 @@ class RegistryTest(DaemonCases, unittest.TestCase):
             for file in logs.iterdir():
                 self.assertRegex(file.name, r"^r(-\d{8}-\d{6}(-\d+)?)?\.log$")
                 self.assertLessEqual(file.stat().st_size, 500)
-        kept = [file.read_text() for file in self.grid.scratch.iterdir()]
-        self.assertEqual(len(kept), 4)
-        self.assertIn("object45", "".join(kept))
+        texts = [file.read_text() for file in self.grid.scratch.iterdir()]
+        self.assertEqual(len(texts), 4)
+        self.assertIn("object45", "".join(texts))
 
     def test_unusable_ssl_endpoints_stop_the_start_or_show_in_the_health_report(self) -> None:
-        secure = f"{self.endpoints}=ssl -h 127.0.0.1"
-        self.assertIn("set IceSSL.CertFile", muster(*self.command(secure), status=1))
-        issued = [f"{name}={value}" for name, value in Authority(self.grid.directory, "ours").issue("Master").items()]
-        self.assertIn("set IceSSL.CAs", muster(*self.command(secure, *issued, "IceSSL.CAs="), status=1))
-        self.start(f"{secure}:{self.master.client_endpoint}")
+        ssl_line = f"{self.endpoints_property}=ssl -h 127.0.0.1"
+        self.assertIn("set IceSSL.CertFile", muster(*self.command(ssl_line), status=1))
+        tls_lines = [f"{name}={value}"
+                     for name, value in Authority(self.grid.directory, "ours").issue("Master").items()]
+        self.assertIn("set IceSSL.CAs", muster(*self.command(ssl_line, *tls_lines, "IceSSL.CAs="), status=1))
+        self.start(f"{ssl_line}:{self.master.client_endpoint}")
         self.assertIn("set IceSSL.CertFile", self.master.health()["trouble"])
 
 

@@ -22,7 +22,7 @@ SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file
 ENVIRONMENT = {**os.environ, "MUSTER_BIN": os.path.dirname(MUSTER)}
 
 
-def answers(port):
+def is_listening(port):
     with socket.socket() as probe:
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
@@ -55,7 +55,7 @@ class Run(Program):
         return self
 
     def suggestions(self):
-        return [found[1] for line in self.lines if (found := re.match(r"  (\d)\. ", line))]
+        return [match[1] for line in self.lines if (match := re.match(r"  (\d)\. ", line))]
 
     def run_suggestion(self, number: int) -> str:
         """Runs in a shell the commands that `./dev run` suggests under this number, and returns their output."""
@@ -94,29 +94,29 @@ class RunTest(DevTest):
             return locator_of(client).findObjectById(Ice.Identity(name=name))
 
     def test_two_replicas_answer_until_ctrl_c_and_keep_their_data_for_the_next_run(self):
-        first = free_ports(2)
-        locator = f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first}:tcp -h 127.0.0.1 -p {first + 1}"
-        options = ("--data", self.data, "--port", str(first))
+        first_port = free_ports(2)
+        locator = f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first_port}:tcp -h 127.0.0.1 -p {first_port + 1}"
+        options = ("--data", self.data, "--port", str(first_port))
         with Run(*options) as run:
             run.wait_ready()
             self.assertEqual(run.locators(), [locator])
             self.assertEqual(run.suggestions(), ["1", "2", "3"])
             self.add(locator, "kept")
-            for port in (first, first + 1):
+            for port in (first_port, first_port + 1):
                 self.assertIsNotNone(self.find(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
-        for port, name in ((first, "master"), (first + 1, "slave-1")):
-            self.assertFalse(answers(port))
+        for port, name in ((first_port, "master"), (first_port + 1, "slave-1")):
+            self.assertFalse(is_listening(port))
             self.assertIn("event=stopped", self.read(name, "log").splitlines()[-1])
         with Run(*options) as run:
             run.wait_ready()
-            for port in (first, first + 1):
+            for port in (first_port, first_port + 1):
                 self.assertIsNotNone(self.find(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
 
     def test_the_suggested_commands_start_the_server_with_and_without_the_master(self):
-        first = free_ports(2)
-        with Run("--data", self.data, "--port", str(first)) as run:
+        first_port = free_ports(2)
+        with Run("--data", self.data, "--port", str(first_port)) as run:
             run.wait_ready()
             self.add(run.locators()[0], "kept")
             greeting = r"Hello, world! This is hello-1, process (\d+)\.\n"
@@ -125,49 +125,49 @@ class RunTest(DevTest):
             self.assertNotEqual(new_pid, old_pid)
             run.wait_error("master has ended (exit code 137)")
             self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not print Killed")
-            self.assertIsNotNone(self.find(first + 1, "kept"))
+            self.assertIsNotNone(self.find(first_port + 1, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
         self.assertFalse(is_alive(int(new_pid)))
 
     def test_with_one_replica_the_suggestions_mention_no_slave(self):
-        first = free_ports(1)
-        with Run("--replicas", "1", "--data", self.data, "--port", str(first)) as run:
+        first_port = free_ports(1)
+        with Run("--replicas", "1", "--data", self.data, "--port", str(first_port)) as run:
             run.wait_ready()
-            self.assertEqual(run.locators(), [f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first}"])
+            self.assertEqual(run.locators(), [f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first_port}"])
             self.assertEqual(run.suggestions(), ["1", "2", "3"])
             self.assertFalse([line for line in run.lines if "slave" in line or "kill" in line])
             self.assertEqual(run.press_ctrl_c(), 130)
-        self.assertFalse(answers(first))
+        self.assertFalse(is_listening(first_port))
 
 
 class ClusterTest(DevTest):
     def test_actors_come_and_go_on_three_nodes_until_ctrl_c(self):
-        first = free_ports(3)
-        with Run("--cluster", "--data", self.data, "--port", str(first)) as run:
+        first_port = free_ports(3)
+        with Run("--cluster", "--data", self.data, "--port", str(first_port)) as run:
             run.wait_ready()
             self.assertEqual(run.suggestions(), ["1", "2", "3"])
             for node in "abc":
                 run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* b/user/till-b\S* c/user/till-c\S*\] ")
                 run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* c/user/till-c\S*\] ")
-            before = len(run.lines)
+            line_count = len(run.lines)
             run.say("b register shop till-9")
-            run.wait_line(r"^\[a\] .* refs=\[a/user/till-a\S* b/user/till-9\S* c/user/till-c\S*\] ", before)
+            run.wait_line(r"^\[a\] .* refs=\[a/user/till-a\S* b/user/till-9\S* c/user/till-c\S*\] ", line_count)
             os.kill(int(run.wait_line(r"kill -9 (\d+)")[1]), signal.SIGKILL)
-            run.wait_line(r"^\[a\] .* refs=\[a/user/till-a\S* b/user/till-9\S*\] ", before)
+            run.wait_line(r"^\[a\] .* refs=\[a/user/till-a\S* b/user/till-9\S*\] ", line_count)
             run.wait_error("c has ended (exit code 137)")
             run.say("nobody find shop")
             run.wait_error("type the name of a node")
             self.assertEqual(run.press_ctrl_c(), 130)
-        for port in range(first, first + 3):
-            self.assertFalse(answers(port))
+        for port in range(first_port, first_port + 3):
+            self.assertFalse(is_listening(port))
 
 
 class RefusalTest(DevTest):
-    def assert_one_line(self, done, code, *words):
-        self.assertEqual((done.returncode, done.stdout), (code, ""), done.stderr)
-        self.assertEqual(len(done.stderr.splitlines()), 1, done.stderr)
+    def assert_one_line(self, result, code, *words):
+        self.assertEqual((result.returncode, result.stdout), (code, ""), result.stderr)
+        self.assertEqual(len(result.stderr.splitlines()), 1, result.stderr)
         for word in words:
-            self.assertIn(word, done.stderr)
+            self.assertIn(word, result.stderr)
         self.assertEqual(os.listdir(self.data), [])
 
     def test_a_wrong_option_gets_one_error_line_that_names_it(self):
@@ -175,23 +175,23 @@ class RefusalTest(DevTest):
                         ["--port", "65001"], ["--port", ""], ["--data", ""], ["--nodes", "3"],
                         ["--cluster", "--nodes", "1"], ["--cluster", "--replicas", "2"], ["--wrong"]):
             with self.subTest(options=options):
-                named = options[-2] if len(options) > 1 and not options[-1].startswith("--") else options[-1]
-                self.assert_one_line(dev("run", "--data", self.data, *options), 2, named, "./dev run --help")
+                bad_option = options[-2] if len(options) > 1 and not options[-1].startswith("--") else options[-1]
+                self.assert_one_line(dev("run", "--data", self.data, *options), 2, bad_option, "./dev run --help")
 
     def test_a_port_in_use_is_named_before_anything_starts(self):
         for options in ([], ["--cluster"]):
-            with socket.socket() as held:
-                first = free_ports(2)
-                held.bind(("127.0.0.1", first + 1))
-                held.listen()
-                self.assert_one_line(dev("run", *options, "--data", self.data, "--port", str(first)), 1,
-                                     f"port {first + 1} on 127.0.0.1 is in use", "--port P")
+            with socket.socket() as listener:
+                first_port = free_ports(2)
+                listener.bind(("127.0.0.1", first_port + 1))
+                listener.listen()
+                self.assert_one_line(dev("run", *options, "--data", self.data, "--port", str(first_port)), 1,
+                                     f"port {first_port + 1} on 127.0.0.1 is in use", "--port P")
 
     def test_a_folder_without_the_programs_is_named(self):
-        first = str(free_ports(3))
+        first_port = str(free_ports(3))
         for options in ([], ["--cluster"]):
-            done = dev("run", *options, "--data", self.data, "--port", first, MUSTER_BIN=self.data)
-            self.assert_one_line(done, 1, f"no program muster in the folder {self.data}", "MUSTER_BIN")
+            result = dev("run", *options, "--data", self.data, "--port", first_port, MUSTER_BIN=self.data)
+            self.assert_one_line(result, 1, f"no program muster in the folder {self.data}", "MUSTER_BIN")
 
 
 class ListsTest(unittest.TestCase):
@@ -222,14 +222,14 @@ class HelpTest(unittest.TestCase):
         verbs = re.findall(r"^  ([a-z]+) ", dev("help").stdout, re.MULTILINE)
         self.assertIn("run", verbs)
         for verb in verbs:
-            done = dev(verb, "--help")
-            self.assertEqual((done.returncode, done.stderr), (0, ""), verb)
-            self.assertTrue(done.stdout.startswith(f"./dev {verb}"), done.stdout)
+            result = dev(verb, "--help")
+            self.assertEqual((result.returncode, result.stderr), (0, ""), verb)
+            self.assertTrue(result.stdout.startswith(f"./dev {verb}"), result.stdout)
 
     def test_an_unknown_verb_is_wrong_usage(self):
-        done = dev("walk")
-        self.assertEqual((done.returncode, done.stdout), (2, ""))
-        self.assertIn('there is no verb "walk"', done.stderr)
+        result = dev("walk")
+        self.assertEqual((result.returncode, result.stdout), (2, ""))
+        self.assertIn('there is no verb "walk"', result.stderr)
 
 
 if __name__ == "__main__":

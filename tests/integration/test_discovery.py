@@ -25,18 +25,19 @@ class DiscoveryTest(unittest.TestCase):
             "IceGrid.Registry.Discovery.Interface": "127.0.0.1",
         }))
 
-    def plug_in(self, **more):
+    def plug_in_properties(self, **overrides):
         """The properties of a process that searches for its locator, only on loopback and at this test's port."""
         return {
             "Ice.Plugin.IceLocatorDiscovery": "1",
             "IceLocatorDiscovery.Address": ADDRESS,
             "IceLocatorDiscovery.Port": str(self.port),
             "IceLocatorDiscovery.Interface": "127.0.0.1",
-            **{name.replace("__", "."): value for name, value in more.items()},
+            **{name.replace("__", "."): value for name, value in overrides.items()},
         }
 
-    def searching(self, **more):
-        return communicator(**{name.replace(".", "__"): value for name, value in self.plug_in(**more).items()})
+    def discovery_client(self, **overrides):
+        return communicator(**{name.replace(".", "__"): value
+                               for name, value in self.plug_in_properties(**overrides).items()})
 
     def query(self, client):
         return IceGrid.QueryPrx.checkedCast(client.stringToProxy(f"{INSTANCE}/Query").ice_locatorCacheTimeout(0))
@@ -44,39 +45,39 @@ class DiscoveryTest(unittest.TestCase):
     def test_a_stock_client_finds_the_grid_and_keeps_working_without_the_master(self):
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1").start()
         wait_active_slaves(master, 1)
-        with hello_server(self.grid.locator), self.searching() as client:
+        with hello_server(self.grid.locator), self.discovery_client() as client:
             self.assertTrue(ping(client, "hello@HelloAdapter"))
             self.assertTrue(self.query(client))
             master.kill()
             self.assertTrue(ping(client, "hello@HelloAdapter"))
-        with self.searching() as client:
+        with self.discovery_client() as client:
             self.assertTrue(ping(client, f"{INSTANCE}/Registry-{slave.name}"))
 
     def test_a_client_that_names_its_instance_ignores_other_instances(self):
         self.grid.add("Master").start()
-        with self.searching(IceLocatorDiscovery__InstanceName=INSTANCE) as client:
+        with self.discovery_client(IceLocatorDiscovery__InstanceName=INSTANCE) as client:
             self.assertTrue(self.query(client))
-        with self.searching(IceLocatorDiscovery__InstanceName="Other", IceLocatorDiscovery__Timeout="50",
-                            IceLocatorDiscovery__RetryCount="1") as client:
+        with self.discovery_client(IceLocatorDiscovery__InstanceName="Other", IceLocatorDiscovery__Timeout="50",
+                                   IceLocatorDiscovery__RetryCount="1") as client:
             with self.assertRaises(Ice.LocalException):
                 client.stringToProxy("Other/Query").ice_ping()
 
     def test_icegridadmin_finds_the_grid(self):
         add(self.grid.add("Master").start(), "found")
         # icegridadmin contains the plug-in, but uses other names for the plug-in's properties.
-        done = subprocess.run(
+        result = subprocess.run(
             ["icegridadmin", f"--IceGridAdmin.Discovery.Address={ADDRESS}",
              f"--IceGridAdmin.Discovery.Port={self.port}", "--IceGridAdmin.Discovery.Interface=127.0.0.1",
              "-u", "x", "-p", "x", "-e", "object list"],
             capture_output=True, text=True, timeout=60, check=False, env={**os.environ, "ICE_CONFIG": ""})
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("found", done.stdout.split())
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn("found", result.stdout.split())
 
-    def check_slave_finds_its_master(self, **more):
+    def check_slave_finds_its_master(self, **overrides):
         master = self.grid.add("Master").start()
         add(master, "before")
         slave = self.grid.add("slave1")
-        slave.start(**{"Ice.Default.Locator": None, **self.plug_in(**more)})
+        slave.start(**{"Ice.Default.Locator": None, **self.plug_in_properties(**overrides)})
         wait_active_slaves(master, 1)
         with communicator(self.grid.locator_of(slave)) as client:
             self.assertTrue(locator_of(client).findObjectById(Ice.Identity(name="before")))
@@ -94,10 +95,10 @@ class DiscoveryTest(unittest.TestCase):
         self.check_slave_finds_its_master(IceLocatorDiscovery__InstanceName=INSTANCE, IceGrid__InstanceName=None)
 
     def test_a_slave_with_an_empty_database_ignores_another_grid_and_waits_for_its_own(self):
-        other = self.enterContext(Grid(instance="Other", properties=self.grid.properties))
-        other.add("Master").start()
+        other_grid = self.enterContext(Grid(instance="Other", properties=self.grid.properties))
+        other_grid.add("Master").start()
         slave = self.grid.add("slave1")
-        slave.start(wait=False, **{"Ice.Default.Locator": None, **self.plug_in()})
+        slave.start(wait=False, **{"Ice.Default.Locator": None, **self.plug_in_properties()})
         slave.wait_log("no master answers")
         master = self.grid.add("Master").start()
         wait_active_slaves(master, 1)
@@ -109,7 +110,7 @@ class DiscoveryTest(unittest.TestCase):
     def test_a_running_slave_finds_a_master_that_restarted_with_other_ports(self):
         self.grid.properties["IceGrid.Registry.Internal.Endpoints"] = "tcp -h 127.0.0.1"
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1")
-        slave.start(**{"Ice.Default.Locator": None, **self.plug_in()})
+        slave.start(**{"Ice.Default.Locator": None, **self.plug_in_properties()})
         wait_active_slaves(master, 1)
         master.kill()
         slave.wait_phase("searching")
@@ -121,7 +122,7 @@ class DiscoveryTest(unittest.TestCase):
     def test_discovery_can_be_off(self):
         master = self.grid.add("Master")
         master.start(**{"IceGrid.Registry.Discovery.Enabled": "0"})
-        with self.searching(IceLocatorDiscovery__Timeout="50", IceLocatorDiscovery__RetryCount="1") as client:
+        with self.discovery_client(IceLocatorDiscovery__Timeout="50", IceLocatorDiscovery__RetryCount="1") as client:
             with self.assertRaises(Ice.LocalException):
                 client.stringToProxy(f"{INSTANCE}/Query").ice_ping()
 
@@ -134,10 +135,10 @@ class FinderTest(unittest.TestCase):
                 finder = Ice.LocatorFinderPrx.uncheckedCast(
                     client.stringToProxy(f"Ice/LocatorFinder:{replica.client_endpoint}"))
 
-                def with_both(asked=finder):
-                    locator = asked.getLocator()
+                def complete_locator(finder=finder):
+                    locator = finder.getLocator()
                     return len(locator.ice_getEndpoints()) == 2 and locator
-                locator = wait_until(with_both, "the locator has both replicas")
+                locator = wait_until(complete_locator, "the locator has both replicas")
                 self.assertEqual(locator.ice_getIdentity(), Ice.stringToIdentity(f"{INSTANCE}/Locator"))
                 # The replica that answers comes first.
                 self.assertEqual(locator.ice_getEndpoints()[0].getInfo().port, replica.client_port)
@@ -146,12 +147,12 @@ class FinderTest(unittest.TestCase):
         with Grid() as grid:
             master = grid.add("Master").start()
             add(master, "found")
-            done = subprocess.run(
+            result = subprocess.run(
                 ["icegridadmin", "-H", "127.0.0.1", "-P", str(master.client_port), "-u", "x", "-p", "x",
                  "-e", "object list"], capture_output=True, text=True, timeout=60, check=False,
                 env={**os.environ, "ICE_CONFIG": ""})
-            self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertIn("found", done.stdout.split())
+            self.assertEqual(result.returncode, 0, result.stderr)
+            self.assertIn("found", result.stdout.split())
 
 
 if __name__ == "__main__":

@@ -23,9 +23,9 @@ def run_events(*arguments: str) -> subprocess.CompletedProcess:
 
 
 def events(replica: Replica, *options: str) -> list[dict[str, Any]]:
-    done = run_events(replica.database, "--json", *options)
-    assert done.returncode == 0, done.stderr
-    return [json.loads(line) for line in done.stdout.splitlines()]
+    result = run_events(replica.database, "--json", *options)
+    assert result.returncode == 0, result.stderr
+    return [json.loads(line) for line in result.stdout.splitlines()]
 
 
 def subjects(replica: Replica, *options: str) -> list[str]:
@@ -56,24 +56,26 @@ class EventLogTest(NodeTest):
         self.grid.admin(self.slave).stopServer("a")
         admin.enableServer("a", False)
         admin.removeApplication("app")
-        last = self.master.health()["serial"]
+        serial = self.master.health()["serial"]
         admin.shutdownNode("node1")
         address = local_address(admin)
         self.slave.stop()
         admin.shutdown()
         self.master.wait_end()
 
-        recorded = events(self.master)
-        self.assertEqual([(each["event"], each["subject"], each.get("serial")) for each in recorded], [
-            ("add_object", "o", last - 3), ("remove_object", "o", last - 2), ("add_application", "app", last - 1),
+        records = events(self.master)
+        self.assertEqual([(event["event"], event["subject"], event.get("serial")) for event in records], [
+            ("add_object", "o", serial - 3), ("remove_object", "o", serial - 2),
+            ("add_application", "app", serial - 1),
             ("start_server", "a", None), ("signal_server", "a", None), ("disable_server", "a", None),
-            ("remove_application", "app", last), ("shut_down_node", "node1", None),
+            ("remove_application", "app", serial), ("shut_down_node", "node1", None),
             ("shut_down_replica", "Master", None)])
-        self.assertEqual({(each["user"], each["session"], each["address"]) for each in recorded}, {(user, 2, address)})
-        self.assertLess(abs(datetime.now(UTC) - datetime.fromisoformat(recorded[0]["time"])), timedelta(minutes=10))
-        self.assertEqual([each["event"] for each in events(self.slave)], ["stop_server"])
+        self.assertEqual({(event["user"], event["session"], event["address"]) for event in records},
+                         {(user, 2, address)})
+        self.assertLess(abs(datetime.now(UTC) - datetime.fromisoformat(records[0]["time"])), timedelta(minutes=10))
+        self.assertEqual([event["event"] for event in events(self.slave)], ["stop_server"])
         self.assertEqual(run_events(f"--Ice.Config={self.master.configuration_file}").stdout.splitlines()[4],
-                         f'time={recorded[4]["time"]} event=signal_server subject=a '
+                         f'time={records[4]["time"]} event=signal_server subject=a '
                          rf'user="zoë \"z\"\nevent=forged" session=2 address={address} detail=SIGCONT')
 
     def test_changes_through_facets_are_recorded_without_their_values(self) -> None:
@@ -86,14 +88,14 @@ class EventLogTest(NodeTest):
         Ice.ProcessPrx.uncheckedCast(node, "Process").shutdown()
         self.master.stop()
         self.assertEqual(
-            [(each["event"], each["subject"], each["user"], each["detail"]) for each in events(self.master)],
+            [(event["event"], event["subject"], event["user"], event["detail"]) for event in events(self.master)],
             [("call_facet", "node1", "ann", detail) for detail in ("Properties.setProperties", "Process.shutdown")])
 
     def test_an_unreadable_file_is_not_mistaken_for_an_empty_one(self) -> None:
         Path(self.grid.directory, "events-1.log").mkdir()
-        done = run_events(str(self.grid.directory))
-        self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stderr, "cannot read '.*events-1.log'")
+        result = run_events(str(self.grid.directory))
+        self.assertEqual(result.returncode, 1)
+        self.assertRegex(result.stderr, "cannot read '.*events-1.log'")
 
     def test_a_command_whose_node_does_not_answer_has_an_unknown_outcome(self) -> None:
         self.start_grid()
@@ -101,8 +103,8 @@ class EventLogTest(NodeTest):
         self.admin.startServerAsync("a")
         wait_until(lambda: self.admin.getServerPid("a"), "the node has the command")
         self.node.kill()
-        last = wait_until(lambda: events(self.master)[1], "the command is recorded")
-        self.assertEqual((last["event"], last["outcome"]), ("start_server", "unknown"))
+        event = wait_until(lambda: events(self.master)[1], "the command is recorded")
+        self.assertEqual((event["event"], event["outcome"]), ("start_server", "unknown"))
 
     def test_a_registration_is_recorded_unless_it_changes_nothing(self) -> None:
         master = self.grid.add("Master").start()
@@ -111,13 +113,14 @@ class EventLogTest(NodeTest):
             registry.setAdapterDirectProxy("A", proxy)
         address = local_address(registry)
         master.stop()
-        self.assertEqual([(each["event"], each["address"]) for each in events(master)],
+        self.assertEqual([(event["event"], event["address"]) for event in events(master)],
                          [("register_adapter", address), ("deregister_adapter", address)])
 
     def test_a_router_can_pass_on_the_address_of_its_client(self) -> None:
         master = self.grid.add("Master", **ADMIN_SESSIONS).start()
-        stock = self.enterContext(Router(self.grid, "AdminSessionManager", **{"Glacier2.AddConnectionContext": 2}))
-        with communicator(Ice__Default__Router=stock.proxy) as client:
+        stock_router = self.enterContext(
+            Router(self.grid, "AdminSessionManager", **{"Glacier2.AddConnectionContext": 2}))
+        with communicator(Ice__Default__Router=stock_router.proxy) as client:
             router = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
             session = IceGrid.AdminSessionPrx.uncheckedCast(router.createSession("alice", "any"))
             session.getAdmin().addApplication(application())
@@ -138,9 +141,9 @@ class EventLogTest(NodeTest):
             self.assertEqual([json.loads(line)["subject"] for line in follower.lines], names)
             self.assertEqual(follower.errors, [])
         self.assertLess(sum(file.stat().st_size for file in Path(master.database).glob("events-*")), 1.5 * 2**20)
-        kept = subjects(master)
-        self.assertGreater(len(kept), 700)
-        self.assertEqual(kept, names[-len(kept):])
+        kept_names = subjects(master)
+        self.assertGreater(len(kept_names), 700)
+        self.assertEqual(kept_names, names[-len(kept_names):])
 
     def test_follow_continues_after_the_log_was_truncated_or_deleted(self) -> None:
         master = self.grid.add("Master").start()
@@ -197,9 +200,9 @@ class EventLogTest(NodeTest):
         for arguments, code, text in [((), 2, "no database is specified"), (("a", "b"), 2, "one directory"),
                                       ((self.grid.directory,), 1, "has no database"), (("/nonexistent",), 1, "No such"),
                                       *((("db", "--since", time), 2, "expected a duration") for time in bad_times)]:
-            done = run_events(*arguments)
-            self.assertEqual((done.returncode, done.stdout, done.stderr.count("\n")), (code, "", 1), arguments)
-            self.assertIn(text, done.stderr)
+            result = run_events(*arguments)
+            self.assertEqual((result.returncode, result.stdout, result.stderr.count("\n")), (code, "", 1), arguments)
+            self.assertIn(text, result.stderr)
 
 
 if __name__ == "__main__":

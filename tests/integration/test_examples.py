@@ -14,9 +14,9 @@ PROGRAMS = os.environ["MUSTER_CLIENTS"]
 
 
 class ExampleTest(unittest.TestCase):
-    def start(self, example, *words, name, seed=None):
+    def start(self, example, *arguments, name, seed=None):
         """Starts a node and waits until it listens. The result's attribute `address` is the node's endpoint."""
-        command = [os.path.join(PROGRAMS, f"example-{example}"), *words, "--name", name]
+        command = [os.path.join(PROGRAMS, f"example-{example}"), *arguments, "--name", name]
         program = self.enterContext(Program(*command, *(["--seed", seed] if seed else [])))
         program.address = program.wait_line(f"^{name} listens: (.+)$")[1]
         return program
@@ -87,8 +87,8 @@ class WorkersTest(ExampleTest):
         bert.kill()
         boss.wait_line("^all jobs are done, by 2 workers$")
         self.assertEqual(boss.wait_end(), 0)
-        done = {line.split(":")[0] for line in boss.lines if " by " in line and line.startswith("job")}
-        self.assertEqual(len(done), 5000)
+        jobs = {line.split(":")[0] for line in boss.lines if " by " in line and line.startswith("job")}
+        self.assertEqual(len(jobs), 5000)
         self.end(anna)
 
 
@@ -98,24 +98,24 @@ class CoordinatorTest(ExampleTest):
         bert = self.start("coordinator", name="bert", seed=anna.address)
         carl = self.start("coordinator", name="carl", seed=anna.address)
         anna.wait_line("^anna coordinates$")
-        for each in (bert, carl):
-            each.wait_line("^ticket .* from anna$")
-        seen = {each: len(each.lines) for each in (bert, carl)}
+        for node in (bert, carl):
+            node.wait_line("^ticket .* from anna$")
+        line_counts = {node: len(node.lines) for node in (bert, carl)}
         anna.kill()
-        bert.wait_line("^bert coordinates$", after=seen[bert])
-        for each in (bert, carl):
-            first = int(each.wait_line("^ticket ([0-9]+) from bert$", after=seen[each])[1])
-            before = [int(line.split()[1]) for line in each.lines if line.endswith(" from anna")]
-            self.assertGreater(first, max(before), "the successor continues the numbers of its predecessor")
+        bert.wait_line("^bert coordinates$", after=line_counts[bert])
+        for node in (bert, carl):
+            first_ticket = int(node.wait_line("^ticket ([0-9]+) from bert$", after=line_counts[node])[1])
+            old_tickets = [int(line.split()[1]) for line in node.lines if line.endswith(" from anna")]
+            self.assertGreater(first_ticket, max(old_tickets), "the successor continues the numbers of its predecessor")
         self.end(bert, carl)
 
     def test_another_node_takes_over_immediately_when_the_coordinator_leaves(self):
         anna = self.start("coordinator", name="anna")
         bert = self.start("coordinator", name="bert", seed=anna.address)
         bert.wait_line("^ticket .* from anna$")
-        seen = len(bert.lines)
+        line_count = len(bert.lines)
         self.end(anna)
-        bert.wait_line("^ticket .* from bert$", after=seen)
+        bert.wait_line("^ticket .* from bert$", after=line_count)
         self.end(bert)
 
 
@@ -161,8 +161,8 @@ class OperatorTest(ExampleTest):
         self.assertEqual([ref["type"] for ref in listing["refs"]], ["example.hello"])
         self.assertEqual(console.listing("hello")["refs"], listing["refs"])
         self.assertEqual(console.ask("keys", "keys")["keys"], [{"key": "hello", "registrations": 1}])
-        sent = console.ask("send hello who-are-you", "sent")
-        self.assertEqual((sent["count"], sent["left_out"]), (0, 1))
+        reply = console.ask("send hello who-are-you", "sent")
+        self.assertEqual((reply["count"], reply["left_out"]), (0, 1))
         self.assertEqual(console.ask("watch hello", "watching")["count"], 1)
         since = console.mark()
         self.end(anna)

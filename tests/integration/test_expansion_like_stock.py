@@ -74,16 +74,16 @@ def expansion(is_stock: bool) -> dict[str, str]:
         file.write_text(APPLICATION)
         grid.icegridadmin(f"application add -n {file}")
         admin = grid.admin()
-        found = {"objects": "\n".join(sorted(str(each.proxy) for each in admin.getAllObjectInfos("*")
-                                             if each.proxy.ice_getAdapterId()))}
+        texts = {"objects": "\n".join(sorted(str(info.proxy) for info in admin.getAllObjectInfos("*")
+                                             if info.proxy.ice_getAdapterId()))}
         for server in admin.getAllServerIds():
             admin.getServerState(server)  # returns once the node has the server
-            found[server] = str(admin.getServerInfo(server).descriptor)
+            texts[server] = str(admin.getServerInfo(server).descriptor)
             for path in node.server_directory(server).glob("config/config*"):
                 lines = map("=".join, sorted(node.server_properties(server, path.name).items()))
-                found[f"{server}/{path.name}"] = "\n".join(lines)
+                texts[f"{server}/{path.name}"] = "\n".join(lines)
         return {name: re.sub(r"-p \d+", "-p PORT", text.replace(str(node.data), "DATA"))
-                for name, text in found.items()}
+                for name, text in texts.items()}
 
 
 class ExpansionTest(unittest.TestCase):

@@ -21,10 +21,10 @@ def content(replica: Replica) -> list[Any]:
     """The applications, objects and adapters that an administrator sees, without the registry's own objects."""
     admin = replica.grid.admin(replica)
     return [[plain(admin.getApplicationInfo(name)) for name in sorted(admin.getAllApplicationNames())],
-            {(str(each.proxy), each.type) for each in admin.getAllObjectInfos("")
-             if each.proxy.ice_getIdentity().category != replica.grid.instance},
+            {(str(info.proxy), info.type) for info in admin.getAllObjectInfos("")
+             if info.proxy.ice_getIdentity().category != replica.grid.instance},
             sorted(admin.getAllAdapterIds()),
-            {(each.id, str(each.proxy)) for name in ("pool", "single") for each in admin.getAdapterInfo(name)}]
+            {(info.id, str(info.proxy)) for name in ("pool", "single") for info in admin.getAdapterInfo(name)}]
 
 
 class TransferTest(unittest.TestCase):
@@ -44,10 +44,10 @@ class TransferTest(unittest.TestCase):
 class StockTest(TransferTest):
     def setUp(self) -> None:
         super().setUp()
-        self.old = self.enterContext(NodeGrid(is_stock=True))
-        self.stock = self.old.add("Master").start(**{"IceGrid.Registry.DefaultTemplates": DEFAULTS})
-        self.old.icegridadmin(f"application add -n {EVERYTHING}")
-        client, admin = self.old.client(), self.old.admin()
+        self.stock_grid = self.enterContext(NodeGrid(is_stock=True))
+        self.stock = self.stock_grid.add("Master").start(**{"IceGrid.Registry.DefaultTemplates": DEFAULTS})
+        self.stock_grid.icegridadmin(f"application add -n {EVERYTHING}")
+        client, admin = self.stock_grid.client(), self.stock_grid.admin()
         # An export is sorted by name, so application "a", which uses the group, comes before "z", which defines it.
         admin.addApplication(descriptors.application("z", [descriptors.group()]))
         admin.addApplication(descriptors.application("a", node=[descriptors.member("moved")]))
@@ -59,7 +59,8 @@ class StockTest(TransferTest):
                 name, group, objects.target(client, name))
 
     def import_stock(self, *options: str, status: int = 0) -> str:
-        return muster("db", "import", "--from-icegrid", self.old.locator, self.master.database, *options, status=status)
+        return muster("db", "import", "--from-icegrid", self.stock_grid.locator, self.master.database, *options,
+                      status=status)
 
     def test_a_running_registry_is_imported_repeatedly(self) -> None:
         self.assertIn("(applications: 3, objects: 4, adapters: 3)\nleft out", self.import_stock())
@@ -74,45 +75,45 @@ class StockTest(TransferTest):
         self.stock.stop()
         self.assertIn("cannot be reached", self.import_stock(status=1))
         run("icegriddb", "--export", self.file, "--dbpath", self.stock.database).check_returncode()
-        between = self.grid.scratch / "between"
-        muster("db", "import", self.file, between)
+        intermediate = self.grid.scratch / "between"
+        muster("db", "import", self.file, intermediate)
         self.file.write_bytes(self.file.read_bytes()[:-1])
-        self.assertIn("truncated", muster("db", "import", self.file, between, status=1))
-        self.import_text(muster("db", "export", between, "-"))
+        self.assertIn("truncated", muster("db", "import", self.file, intermediate, status=1))
+        self.import_text(muster("db", "export", intermediate, "-"))
         self.assertEqual(content(self.master.start()), before)
         muster("db", "export", "--icegriddb", self.master.database, self.file)
-        self.stock.database = str(self.old.scratch)
+        self.stock.database = str(self.stock_grid.scratch)
         run("icegriddb", "--import", self.file, "--dbpath", self.stock.database).check_returncode()
         # icegriddb builds no index of replica groups. The master gets that index when it copies a slave's database.
         self.stock.start()
-        slave = self.old.add("slave").start()
+        slave = self.stock_grid.add("slave").start()
         self.assertEqual(content(slave), before)
         self.stock.stop()
-        self.stock.start("--initdb-from-replica", "slave", **{"Ice.Default.Locator": self.old.locator_of(slave)})
+        self.stock.start("--initdb-from-replica", "slave", **{"Ice.Default.Locator": self.stock_grid.locator_of(slave)})
         self.assertEqual(content(self.stock), before)
 
     def test_importing_a_file_of_icegriddb_skips_the_objects_of_the_former_replicas(self) -> None:
-        self.old.add("former").start()
+        self.stock_grid.add("former").start()
         self.import_stock()
         self.stock.stop()
         run("icegriddb", "--export", self.file, "--dbpath", self.stock.database).check_returncode()
         self.assertIn("the same data", muster("db", "import", self.file, self.master.database))
 
     def test_exported_members_have_their_slice_names(self) -> None:
-        def compare(written: Any, value: Any) -> None:
-            if isinstance(written, list):
-                for pair in zip(written, value, strict=True):
+        def compare(exported: Any, value: Any) -> None:
+            if isinstance(exported, list):
+                for pair in zip(exported, value, strict=True):
                     compare(*pair)
-            elif isinstance(written, dict):
+            elif isinstance(exported, dict):
                 if isinstance(value, Ice.Value):
-                    self.assertEqual(written.pop("class"), value.ice_id())
-                for name, member in written.items():
+                    self.assertEqual(exported.pop("class"), value.ice_id())
+                for name, member in exported.items():
                     compare(member, value[name] if isinstance(value, dict) else getattr(value, name))
             else:
-                self.assertEqual(written, value)
+                self.assertEqual(exported, value)
 
         self.import_stock()
-        admin = self.old.admin()
+        admin = self.stock_grid.admin()
         compare(json.loads(self.export())["applications"],
                 [admin.getApplicationInfo(name) for name in sorted(admin.getAllApplicationNames())])
 
@@ -124,11 +125,11 @@ class TextTest(TransferTest):
         node = self.grid.add_node("node").start()
         self.grid.admin().addApplication(descriptors.application(node=[descriptors.server("before")]))
         text = self.export().replace("before", "after")
-        more = {**json.loads(text), "objects": [{"proxy": f"o{n}@a", "type": "::Many"} for n in range(20)]}
+        extended = {**json.loads(text), "objects": [{"proxy": f"o{n}@a", "type": "::Many"} for n in range(20)]}
         objects.add(self.master, "dropped")
         self.assertIn("needs a stopped master", self.import_text(text, "--replace", status=1))
         self.master.stop()
-        self.import_text(json.dumps(more), "--replace")
+        self.import_text(json.dumps(extended), "--replace")
         objects.wait_active_slaves(self.master.start(), 1)
         objects.add(self.master, "later")
         self.assertCountEqual(objects.names(slave), ["later"])
@@ -173,15 +174,15 @@ class TextTest(TransferTest):
         self.assertEqual(self.export(), before)
 
     def test_a_wrong_size_in_a_file_of_icegriddb_is_refused_without_a_crash(self) -> None:
-        start = b"\x07IceGrid" + (30708).to_bytes(4, "little")
-        self.file.write_bytes(start + bytes(5) + b"more")
+        header = b"\x07IceGrid" + (30708).to_bytes(4, "little")
+        self.file.write_bytes(header + bytes(5) + b"more")
         self.assertIn("is damaged", muster("db", "import", self.file, self.master.database, status=1))
         # The next case makes an allocation fail, and a sanitizer would then end the process.
         if not IS_SANITIZED:
-            self.file.write_bytes(start + b"\x00\xff" + (2**30).to_bytes(4, "little"))
-            done = run("prlimit", f"--as={2**32}", MUSTER, "db", "import", self.file, self.master.database)
-            self.assertEqual(done.returncode, 1)
-            self.assertIn("is damaged", done.stderr)
+            self.file.write_bytes(header + b"\x00\xff" + (2**30).to_bytes(4, "little"))
+            result = run("prlimit", f"--as={2**32}", MUSTER, "db", "import", self.file, self.master.database)
+            self.assertEqual(result.returncode, 1)
+            self.assertIn("is damaged", result.stderr)
 
     def test_a_locator_that_is_not_a_proxy_is_refused_with_the_expected_syntax(self) -> None:
         for locator, cause in (("127.0.0.1:1", "<instance>/Locator"), ("tcp -h 127.0.0.1 -p 1", "<instance>/Locator"),

@@ -28,27 +28,27 @@ class StoppedSlaveTest(unittest.TestCase):
     def setUp(self):
         self.grid = self.enterContext(Grid())
         self.master = self.grid.add("Master").start()
-        self.stopped = self.grid.add("slave1").start()
+        self.suspended = self.grid.add("slave1").start()
         self.other = self.grid.add("slave2").start()
         wait_active_slaves(self.master, 2)
         add(self.master, "before")
 
     def test_a_suspended_slave_delays_only_one_change_and_no_locate_request(self):
         with administration(self.master) as (client, admin):
-            self.stopped.suspend()
-            begun = time.monotonic()
+            self.suspended.suspend()
+            start_time = time.monotonic()
             waited_s = []
             first = admin.addObjectWithTypeAsync(target(client, "first"), TYPE)
-            first.add_done_callback(lambda _: waited_s.append(time.monotonic() - begun))
+            first.add_done_callback(lambda _: waited_s.append(time.monotonic() - start_time))
             for replica in (self.master, self.other):
-                self.assertLess(duration_s(lambda asked=replica: locate(asked, "before")), NO_WAIT_S, replica.name)
+                self.assertLess(duration_s(lambda replica=replica: locate(replica, "before")), NO_WAIT_S, replica.name)
             first.result()
             wait_until(lambda: waited_s, "the change is answered")
             self.assertGreater(waited_s[0], 1, "the change did not wait for an active slave")
             self.assertLess(waited_s[0], ONE_WAIT_S)
 
-            later = duration_s(lambda: admin.addObjectWithType(target(client, "second"), TYPE))
-            self.assertLess(later, NO_WAIT_S)
+            second_s = duration_s(lambda: admin.addObjectWithType(target(client, "second"), TYPE))
+            self.assertLess(second_s, NO_WAIT_S)
             metrics = self.master.metrics()
             self.assertEqual(metrics["muster_active_slaves"], 1)
             self.assertEqual(metrics['muster_slaves_dropped_total{reason="timed_out"}'], 1)
@@ -56,35 +56,35 @@ class StoppedSlaveTest(unittest.TestCase):
         self.assertIn("slave1", self.master.log())
 
     def test_two_suspended_slaves_delay_many_changes_by_only_one_timeout(self):
-        # The test suspends `self.stopped` and a third slave. The slave `self.other` keeps answering.
+        # The test suspends `self.suspended` and a third slave. The slave `self.other` keeps answering.
         third = self.grid.add("slave3").start()
         wait_active_slaves(self.master, 3)
         with administration(self.master) as (client, admin):
-            for slave in (self.stopped, third):
+            for slave in (self.suspended, third):
                 slave.suspend()
-            begun = time.monotonic()
+            start_time = time.monotonic()
             for change in [admin.addObjectWithTypeAsync(target(client, f"at-once-{n}"), TYPE) for n in range(12)]:
                 change.result()
-            waited_s = time.monotonic() - begun
+            waited_s = time.monotonic() - start_time
             self.assertGreater(waited_s, 1, "the changes did not wait for active slaves")
             self.assertLess(waited_s, ONE_WAIT_S)
             self.assertLess(duration_s(lambda: admin.addObjectWithType(target(client, "later"), TYPE)), NO_WAIT_S)
         self.assertEqual(self.master.metrics()['muster_slaves_dropped_total{reason="timed_out"}'], 2)
-        for slave in (self.stopped, third):
+        for slave in (self.suspended, third):
             slave.resume()
         wait_active_slaves(self.master, 3)
-        for slave in (self.stopped, self.other, third):
+        for slave in (self.suspended, self.other, third):
             self.assertEqual(len(names(slave)), 14)
 
     def test_a_suspended_slave_catches_up_when_it_resumes(self):
-        self.stopped.suspend()
+        self.suspended.suspend()
         add(self.master, "missed")
         wait_active_slaves(self.master, 1)
-        self.stopped.resume()
+        self.suspended.resume()
         wait_active_slaves(self.master, 2)
-        self.assertEqual(names(self.stopped), {"before", "missed"})
+        self.assertEqual(names(self.suspended), {"before", "missed"})
         add(self.master, "after")
-        self.assertEqual(names(self.stopped), {"before", "missed", "after"})
+        self.assertEqual(names(self.suspended), {"before", "missed", "after"})
 
 
 class KilledSlaveTest(unittest.TestCase):
@@ -131,17 +131,17 @@ class SilentConnectionTest(unittest.TestCase):
 
     def test_a_slave_searches_on_a_new_connection_if_the_old_one_is_silent(self):
         with Grid() as grid:
-            master, known = grid.add("Master").start(), grid.add("slave1").start()
+            master, slave1 = grid.add("Master").start(), grid.add("slave1").start()
             wait_active_slaves(master, 1)
             master.kill()
-            with ForgetfulFirewall(known.client_port) as firewall:
-                fresh = grid.add("slave2")
-                fresh.start(wait=False,
-                            **{"Ice.Default.Locator": f"{grid.instance}/Locator:{known.endpoint(firewall.port)}"})
-                fresh.wait_log("no master answers")
+            with ForgetfulFirewall(slave1.client_port) as firewall:
+                slave2 = grid.add("slave2")
+                slave2.start(wait=False,
+                             **{"Ice.Default.Locator": f"{grid.instance}/Locator:{slave1.endpoint(firewall.port)}"})
+                slave2.wait_log("no master answers")
                 firewall.forget()
                 master.start()
-                fresh.wait_serving()
+                slave2.wait_serving()
 
 
 class SilentPeersTest(unittest.TestCase):
@@ -157,14 +157,14 @@ class SilentPeersTest(unittest.TestCase):
                 slave.suspend()
                 suspend(client.program.process)
                 try:
-                    waiting = admin.addObjectWithTypeAsync(target(admin_client, "waiting"), TYPE)
+                    change = admin.addObjectWithTypeAsync(target(admin_client, "waiting"), TYPE)
                     wait_until(lambda: locate(master, "waiting"), "the change waits only for the slave")
                     self.assertLess(duration_s(master.stop), self.END_S)
                 finally:
                     client.program.process.send_signal(signal.SIGCONT)
-                with self.assertRaises(IceGrid.DeploymentException) as refused:
-                    waiting.result(PATIENCE_S)
-                self.assertIn("it is not known whether it will stay", refused.exception.reason)
+                with self.assertRaises(IceGrid.DeploymentException) as raised:
+                    change.result(PATIENCE_S)
+                self.assertIn("it is not known whether it will stay", raised.exception.reason)
 
 
 class KilledMasterTest(unittest.TestCase):
@@ -183,9 +183,9 @@ class KilledMasterTest(unittest.TestCase):
                 begun |= stream.begun
                 self.assertEqual(acknowledged - names(slave), set(), "the slave has lost these objects")
                 master.start()
-                found = names(master)
-                self.assertEqual(acknowledged - found, set(), "the master has lost these objects")
-                self.assertEqual(found - begun, set(), "no client has added these objects")
+                stored = names(master)
+                self.assertEqual(acknowledged - stored, set(), "the master has lost these objects")
+                self.assertEqual(stored - begun, set(), "no client has added these objects")
 
 
 class FullMapTest(unittest.TestCase):
@@ -197,20 +197,20 @@ class FullMapTest(unittest.TestCase):
         "Ice.MessageSizeMax": "0",
         "Muster.Registry.Log.MaxBytes": "65536",
     }
-    ENOUGH = 400
+    OBJECTS_MAX = 400
 
     @staticmethod
-    def big(client, number):
+    def big_proxy(client, number):
         """A proxy whose adapter has a very long id."""
         return client.stringToProxy(f"big{number}@" + "a" * 20000)
 
     def fill(self, client, admin):
         """Adds objects until one is refused. Returns the number of added objects and the reason for the refusal."""
-        for number in range(self.ENOUGH):
+        for number in range(self.OBJECTS_MAX):
             try:
-                admin.addObjectWithType(self.big(client, number), TYPE)
-            except IceGrid.DeploymentException as refused:
-                return number, refused.reason
+                admin.addObjectWithType(self.big_proxy(client, number), TYPE)
+            except IceGrid.DeploymentException as error:
+                return number, error.reason
         return self.fail("the map never got full")
 
     def test_adding_is_refused_and_everything_else_works(self):
@@ -222,8 +222,8 @@ class FullMapTest(unittest.TestCase):
                 self.assertGreater(count, 50)
                 self.assertIn("full", reason)
                 self.assertIn("4 MiB", reason)
-                refused = {name: value for name, value in master.metrics().items() if "changes_refused" in name}
-                self.assertGreaterEqual(refused['muster_changes_refused_total{reason="storage_full"}'], 1)
+                refusals = {name: value for name, value in master.metrics().items() if "changes_refused" in name}
+                self.assertGreaterEqual(refusals['muster_changes_refused_total{reason="storage_full"}'], 1)
 
                 for replica in (master, slave):
                     self.assertEqual(locate(replica, "big0").ice_getIdentity().name, "big0")
@@ -231,21 +231,21 @@ class FullMapTest(unittest.TestCase):
                     admin.removeObject(Ice.Identity(name=f"big{number}"))
                 self.assertEqual(names(slave), set())
                 for number in range(count // 2):
-                    admin.addObjectWithType(self.big(client, number), TYPE)
+                    admin.addObjectWithType(self.big_proxy(client, number), TYPE)
                 self.assertEqual(len(names(slave)), count // 2)
 
     def test_a_log_line_and_a_metric_warn_in_advance(self):
         with Grid(properties=self.SETTINGS) as grid:
             master = grid.add("Master").start()
 
-            def share():
+            def used_fraction():
                 metrics = master.metrics()
                 return metrics["muster_database_used_bytes"] / metrics["muster_database_map_limit_bytes"]
 
             with administration(master) as (client, admin):
                 number = 0
-                while share() < 0.6:
-                    admin.addObjectWithType(self.big(client, number), TYPE)
+                while used_fraction() < 0.6:
+                    admin.addObjectWithType(self.big_proxy(client, number), TYPE)
                     number += 1
 
                 def warned_at_the_next_change():
@@ -254,7 +254,7 @@ class FullMapTest(unittest.TestCase):
                     return "storage_filling" in master.log()
 
                 wait_until(warned_at_the_next_change, "the log warns")
-                admin.addObjectWithType(self.big(client, number), TYPE)
+                admin.addObjectWithType(self.big_proxy(client, number), TYPE)
 
     def test_a_full_map_is_still_full_and_intact_after_a_restart(self):
         with Grid(properties=self.SETTINGS) as grid:
@@ -266,7 +266,7 @@ class FullMapTest(unittest.TestCase):
             self.assertEqual(len(names(master)), count)
             with administration(master) as (client, admin):
                 with self.assertRaises(IceGrid.DeploymentException):
-                    admin.addObjectWithType(self.big(client, count), TYPE)
+                    admin.addObjectWithType(self.big_proxy(client, count), TYPE)
                 admin.removeObject(Ice.Identity(name="big0"))
             self.assertEqual(len(names(master)), count - 1)
 
@@ -277,7 +277,7 @@ class FullMapTest(unittest.TestCase):
                                           "Muster__Registry__LMDB__MapSizeMax": "2"})
             with administration(master) as (client, admin):
                 for number in range(200):
-                    admin.addObjectWithType(self.big(client, number), TYPE)
+                    admin.addObjectWithType(self.big_proxy(client, number), TYPE)
                 slave.start(wait=False)
                 slave.wait_log("full")
                 slave.wait_log("2 MiB")
@@ -335,9 +335,9 @@ class SlaveWithoutMasterTest(unittest.TestCase):
             empty.start(wait=False)
             empty.wait_log("no data yet")
             with communicator(grid.locator_of(empty, full)) as client:
-                found = locator_of(client).ice_endpointSelection(Ice.EndpointSelectionType.Ordered).findObjectById(
+                proxy = locator_of(client).ice_endpointSelection(Ice.EndpointSelectionType.Ordered).findObjectById(
                     Ice.Identity(name="hello"))
-            self.assertEqual(found.ice_getIdentity().name, "hello")
+            self.assertEqual(proxy.ice_getIdentity().name, "hello")
 
 
 class DuplicateNameTest(unittest.TestCase):
@@ -381,9 +381,9 @@ class BackupTest(unittest.TestCase):
             restored.replica_name = "Master"
             self.db("restore", copy, restored.database)
             restored.start()
-            found = names(restored)
-            self.assertEqual(before - found, set(), "these objects are missing from the backup")
-            self.assertEqual(found - stream.begun, set())
+            stored = names(restored)
+            self.assertEqual(before - stored, set(), "these objects are missing from the backup")
+            self.assertEqual(stored - stream.begun, set())
             add(restored, "after")
             self.assertIn("after", names(restored))
 
@@ -449,11 +449,11 @@ class BackupTest(unittest.TestCase):
             add(master, "kept")
             copy = os.path.join(grid.directory, "copy")
             self.db("backup", master.database, copy)
-            for verb, source, taken in (("backup", master.database, copy), ("restore", copy, master.database)):
-                with self.assertRaises(subprocess.CalledProcessError) as refused:
-                    self.db(verb, source, taken)
-                self.assertEqual(len(refused.exception.stderr.strip().splitlines()), 1)
-                self.assertIn(taken, refused.exception.stderr)
+            for verb, source, destination in (("backup", master.database, copy), ("restore", copy, master.database)):
+                with self.assertRaises(subprocess.CalledProcessError) as raised:
+                    self.db(verb, source, destination)
+                self.assertEqual(len(raised.exception.stderr.strip().splitlines()), 1)
+                self.assertIn(destination, raised.exception.stderr)
             self.assertEqual(names(master), {"kept"})
 
     def test_a_restored_database_gets_the_owner_of_its_directory_or_of_the_parent(self):
@@ -462,12 +462,12 @@ class BackupTest(unittest.TestCase):
             copy, service = (os.path.join(grid.directory, name) for name in ("copy", "service"))
             self.db("backup", master.database, copy)
             os.mkdir(service)
-            owner, other = (12345, 23456) if os.geteuid() == 0 else (os.geteuid(), os.geteuid())
+            owner, other_owner = (12345, 23456) if os.geteuid() == 0 else (os.geteuid(), os.geteuid())
             os.chown(service, owner, -1)
             new, existing = (os.path.join(service, name) for name in ("made", "there"))
             os.mkdir(existing)
-            os.chown(existing, other, -1)
-            for restored, expected in ((new, owner), (existing, other)):
+            os.chown(existing, other_owner, -1)
+            for restored, expected in ((new, owner), (existing, other_owner)):
                 self.db("restore", copy, restored)
                 files = os.listdir(restored)
                 self.assertIn("data.mdb", files)

@@ -26,7 +26,7 @@ CLIENT_SESSIONS = {"IceGrid.Registry.SessionManager.Endpoints": "tcp -h 127.0.0.
 class Router:
     """A stock router that uses this session manager."""
 
-    def __init__(self, grid, manager, protocol="tcp", **more):
+    def __init__(self, grid, manager, protocol="tcp", **overrides):
         self.port = free_port()
         self.endpoint = f"{protocol} -h 127.0.0.1 -p {self.port}"
         properties = {
@@ -35,7 +35,7 @@ class Router:
             "Glacier2.PermissionsVerifier": "Glacier2/NullPermissionsVerifier",
             "Glacier2.SessionManager": f"{grid.instance}/{manager}",
             "Ice.Default.Locator": grid.locator,
-            **more,
+            **overrides,
         }
         with open(os.path.join(grid.directory, f"router-{self.port}"), "wb") as log:
             self.process = subprocess.Popen(
@@ -50,8 +50,8 @@ class Router:
     def session(self, session_type: type[Ice.ObjectPrx]) -> Iterator[Ice.ObjectPrx]:
         """The session of a new client that knows only this router."""
         with communicator(Ice__Default__Router=self.proxy, Ice__Override__CloseTimeout=100) as client:
-            entrance = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
-            yield session_type.uncheckedCast(entrance.createSession("alice", "any"))
+            router_prx = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
+            yield session_type.uncheckedCast(router_prx.createSession("alice", "any"))
 
     def __enter__(self):
         def answers():
@@ -72,7 +72,7 @@ class RoutedTest(unittest.TestCase):
         self.slave = self.grid.add("slave1").start()
         wait_active_slaves(self.master, 1)
 
-    def routed(self, router):
+    def routed_client(self, router):
         """A client that knows only the router."""
         return communicator(Ice__Default__Router=router.proxy)
 
@@ -81,44 +81,44 @@ class RoutedTest(unittest.TestCase):
         return router, session_type.uncheckedCast(router.createSession("alice", "any"))
 
     def test_an_administrator_changes_the_master_through_a_router(self):
-        with Router(self.grid, "AdminSessionManager") as router, self.routed(router) as client:
-            entrance, session = self.session(client, IceGrid.AdminSessionPrx)
+        with Router(self.grid, "AdminSessionManager") as router, self.routed_client(router) as client:
+            router_prx, session = self.session(client, IceGrid.AdminSessionPrx)
             self.assertEqual(session.getReplicaName(), "Master")
             admin = session.getAdmin()
             admin.addObjectWithType(target(client, "routed"), TYPE)
             self.assertEqual(sorted(admin.getAllRegistryNames()), ["Master", "slave1"])
             self.assertEqual(names(self.slave), {"routed"})
             self.assertEqual(open_sessions(self.master), 1)
-            entrance.destroySession()
+            router_prx.destroySession()
             wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with the router's session")
 
     def test_a_session_ends_with_the_connection_to_the_router(self):
         with Router(self.grid, "AdminSessionManager") as router:
-            with self.routed(router) as client:
+            with self.routed_client(router) as client:
                 self.session(client, IceGrid.AdminSessionPrx)
                 self.assertEqual(open_sessions(self.master), 1)
             wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with its client")
 
     def test_the_objects_of_a_routed_session_are_not_reachable_at_the_client_endpoint(self):
-        with Router(self.grid, "AdminSessionManager") as router, self.routed(router) as client:
+        with Router(self.grid, "AdminSessionManager") as router, self.routed_client(router) as client:
             _, session = self.session(client, IceGrid.AdminSessionPrx)
             for proxy in (session, session.getAdmin()):
-                with communicator() as outside:
-                    stolen = outside.stringToProxy(f"x:{self.master.client_endpoint}").ice_identity(
+                with communicator() as direct_client:
+                    direct_proxy = direct_client.stringToProxy(f"x:{self.master.client_endpoint}").ice_identity(
                         proxy.ice_getIdentity())
                     with self.assertRaises(Ice.ObjectNotExistException):
-                        stolen.ice_ping()
+                        direct_proxy.ice_ping()
             session.keepAlive()
 
     def test_each_slave_has_a_manager_of_its_own(self):
-        with Router(self.grid, "AdminSessionManager-slave1") as router, self.routed(router) as client:
+        with Router(self.grid, "AdminSessionManager-slave1") as router, self.routed_client(router) as client:
             _, session = self.session(client, IceGrid.AdminSessionPrx)
             self.assertEqual(session.getReplicaName(), "slave1")
             with self.assertRaises(IceGrid.DeploymentException):
                 session.getAdmin().addObjectWithType(target(client, "refused"), TYPE)
 
     def test_a_client_queries_the_registry_through_a_router(self):
-        with Router(self.grid, "SessionManager") as router, self.routed(router) as client:
+        with Router(self.grid, "SessionManager") as router, self.routed_client(router) as client:
             _, session = self.session(client, IceGrid.SessionPrx)
             session.keepAlive()
             query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
@@ -126,12 +126,12 @@ class RoutedTest(unittest.TestCase):
 
     def test_stock_icegridadmin_works_through_a_router(self):
         with Router(self.grid, "AdminSessionManager") as router:
-            done = subprocess.run(
+            result = subprocess.run(
                 ["icegridadmin", f"--Ice.Default.Router={router.proxy}", "-u", "alice", "-p", "any",
                  "-e", f'object add "added:tcp -h 127.0.0.1 -p 1" {TYPE}', "-e", "registry list"],
                 capture_output=True, text=True, timeout=60, check=False, env={**os.environ, "ICE_CONFIG": ""})
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            self.assertEqual(sorted(done.stdout.split()), ["Master", "slave1"])
+            self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+            self.assertEqual(sorted(result.stdout.split()), ["Master", "slave1"])
         self.assertEqual(names(self.slave), {"added"})
 
 
@@ -147,14 +147,14 @@ class SecureRouterTest(unittest.TestCase):
                 Glacier2.RouterPrx.checkedCast(client.getDefaultRouter()).createSession("alice", "any"))
             admin = session.getAdmin()
             self.assertEqual(admin.getAllRegistryNames(), ["Master"])
-            identity = {name.replace(".", "__"): value for name, value in authority.issue("mallory").items()}
-            with communicator(**identity) as outside:
+            certificate = {name.replace(".", "__"): value for name, value in authority.issue("mallory").items()}
+            with communicator(**certificate) as direct_client:
                 for proxy in (session, admin):
-                    stolen = outside.stringToProxy(str(proxy))
-                    self.assertEqual([endpoint.getInfo().secure() for endpoint in stolen.ice_getEndpoints()], [True],
-                                     "without TLS the registry could not recognise the router")
+                    direct_proxy = direct_client.stringToProxy(str(proxy))
+                    self.assertEqual([endpoint.getInfo().secure() for endpoint in direct_proxy.ice_getEndpoints()],
+                                     [True], "without TLS the registry could not recognise the router")
                     with self.assertRaises(Ice.ObjectNotExistException):
-                        stolen.ice_ping()
+                        direct_proxy.ice_ping()
             session.keepAlive()
         self.assertTrue(master.is_running())
 

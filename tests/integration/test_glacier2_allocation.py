@@ -16,35 +16,35 @@ QUERY = f"{INSTANCE}/Query"
 TARGETS = (QUERY, f"{INSTANCE}/Registry", "seat@a.Hello", "any@a.Hello", "desk@b.Hello", "other@b.Hello", "known")
 
 
-def reached(session: Ice.ObjectPrx) -> set[str]:
+def reachable(session: Ice.ObjectPrx) -> set[str]:
     """The targets that the session's router lets its client call."""
-    def passes(target: str) -> bool:
+    def is_reachable(target: str) -> bool:
         try:
             session.ice_getCommunicator().stringToProxy(target).ice_ping()
         except Ice.ObjectNotExistException:
             return False
         return True
-    return set(filter(passes, TARGETS))
+    return set(filter(is_reachable, TARGETS))
 
 
 class FilterTest(AllocationTest):
-    def connect(self, properties: dict[str, str], **of_router: str) -> IceGrid.SessionPrx:
+    def connect(self, properties: dict[str, str], **router_properties: str) -> IceGrid.SessionPrx:
         self.grid.properties = {**ADMIN_SESSIONS, **CLIENT_SESSIONS, **properties}
         self.start_grid()
-        both = adapter(allocatables=[well_known("desk", "::Desk")], objects=[well_known("known")])
-        self.owned = server("b", adapters=[both], allocatable=True)
-        self.deploy(server_with("a", SEAT), self.owned)
-        self.router = self.enterContext(Router(self.grid, "SessionManager", **of_router))
+        b_adapter = adapter(allocatables=[well_known("desk", "::Desk")], objects=[well_known("known")])
+        self.server_b = server("b", adapters=[b_adapter], allocatable=True)
+        self.deploy(server_with("a", SEAT), self.server_b)
+        self.router = self.enterContext(Router(self.grid, "SessionManager", **router_properties))
         return self.enterContext(self.router.session(IceGrid.SessionPrx))
 
     def test_without_filters_clients_take_turns_and_reach_everything(self) -> None:
         session = self.connect({})
-        with self.router.session(IceGrid.SessionPrx) as leaving:
-            leaving.allocateObjectByType(TYPE).ice_ping()
+        with self.router.session(IceGrid.SessionPrx) as other_session:
+            other_session.allocateObjectByType(TYPE).ice_ping()
             call = self.waiting(session, SEAT)
         self.assertEqual(granted(call), SEAT)
         session.releaseObject(SEAT)
-        self.assertEqual(reached(session), set(TARGETS))
+        self.assertEqual(reachable(session), set(TARGETS))
 
     def test_clients_and_administrators_log_in_with_their_certificates(self) -> None:
         self.connect(FILTERS)
@@ -55,59 +55,59 @@ class FilterTest(AllocationTest):
             router = self.enterContext(Router(self.grid, "SessionManager", "ssl", **certificate, **{
                 "Glacier2.SSLPermissionsVerifier": "Glacier2/NullSSLPermissionsVerifier",
                 "Glacier2.SSLSessionManager": f"{INSTANCE}/{manager}"}))
-            routed = self.enterContext(communicator(Ice__Default__Router=router.proxy, **certificate))
-            return Glacier2.RouterPrx.uncheckedCast(routed.getDefaultRouter()).createSessionFromSecureConnection()
+            client = self.enterContext(communicator(Ice__Default__Router=router.proxy, **certificate))
+            return Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter()).createSessionFromSecureConnection()
 
         client = IceGrid.SessionPrx.uncheckedCast(log_in("SSLSessionManager"))
         admin = IceGrid.AdminSessionPrx.uncheckedCast(log_in("AdminSSLSessionManager")).getAdmin()
         client.allocateObjectById(DESK).ice_ping()
         self.assertIn("CN=ann", admin.getServerInfo("b").sessionId)
         client.releaseObject(DESK)
-        self.assertEqual(reached(client), {QUERY})
+        self.assertEqual(reachable(client), {QUERY})
 
     def test_a_client_reaches_only_its_allocated_objects(self) -> None:
         session = self.connect(FILTERS)
-        self.assertEqual(reached(session), {QUERY})
+        self.assertEqual(reachable(session), {QUERY})
         session.allocateObjectByType(TYPE)
-        self.assertEqual(reached(session), {QUERY, "seat@a.Hello"})
+        self.assertEqual(reachable(session), {QUERY, "seat@a.Hello"})
         session.allocateObjectById(DESK)
         session.releaseObject(SEAT)
-        self.assertEqual(reached(session), {QUERY, "desk@b.Hello", "other@b.Hello", "known"})
+        self.assertEqual(reachable(session), {QUERY, "desk@b.Hello", "other@b.Hello", "known"})
         session.releaseObject(DESK)
-        self.assertEqual(reached(session), {QUERY})
+        self.assertEqual(reachable(session), {QUERY})
 
     def test_filters_follow_an_update_and_the_end_of_the_session(self) -> None:
         session = self.connect(FILTERS)
-        for wanted in (SEAT, DESK):
-            session.allocateObjectById(wanted)
-        self.sync(server_with("a"), self.owned)
-        wait_until(lambda: "seat@a.Hello" not in reached(session), "the removed object is out of reach")
+        for identity in (SEAT, DESK):
+            session.allocateObjectById(identity)
+        self.sync(server_with("a"), self.server_b)
+        wait_until(lambda: "seat@a.Hello" not in reachable(session), "the removed object is out of reach")
         session.destroy()
-        wait_until(lambda: reached(session) == {QUERY}, "the ended session reaches no server")
+        wait_until(lambda: reachable(session) == {QUERY}, "the ended session reaches no server")
 
     def test_an_administrator_reaches_only_administrative_objects(self) -> None:
         self.connect(FILTERS)
         with Router(self.grid, "AdminSessionManager") as router, router.session(IceGrid.AdminSessionPrx) as session:
             admin = session.getAdmin()
             admin.startServer("a")
-            self.assertEqual(reached(session), {QUERY})
+            self.assertEqual(reachable(session), {QUERY})
 
     def test_a_router_that_cannot_filter_is_named_in_the_log(self) -> None:
         self.connect(FILTERS, **{"Glacier2.Server.Endpoints": ""}).allocateObjectById(SEAT).ice_ping()
         self.master.wait_log("set Glacier2.Server.Endpoints")
 
     def test_an_object_goes_to_the_next_client_if_a_suspended_router_cannot_update_its_filters(self) -> None:
-        routed = self.connect({**FILTERS, "Muster.Registry.VerifierTimeout": "3000"})
+        routed_session = self.connect({**FILTERS, "Muster.Registry.VerifierTimeout": "3000"})
         ann, = self.sessions("ann")
         ann.allocateObjectById(SEAT)
-        self.waiting(routed, SEAT)
+        self.waiting(routed_session, SEAT)
         suspend(self.router.process)
         self.addCleanup(self.router.process.send_signal, signal.SIGCONT)
         ann.releaseObject(SEAT)
-        again = self.waiting(ann, SEAT)
+        request = self.waiting(ann, SEAT)
         ann.allocateObjectById(DESK)
-        self.assertFalse(again.done())
-        self.assertEqual(granted(again), SEAT)
+        self.assertFalse(request.done())
+        self.assertEqual(granted(request), SEAT)
         self.master.wait_log("router_filter_failed")
 
 

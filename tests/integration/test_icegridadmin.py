@@ -106,13 +106,13 @@ class IceGridAdminTest(unittest.TestCase):
             terminal.type("exit\n")
             terminal.process.wait(PATIENCE_S)
             self.assertEqual((grid.nodes[0].wait_end(), grid.replicas[1].wait_end()), (0, 0))
-        self.assertEqual([command for command, tried in cases.items() if not tried], [])
+        self.assertEqual([command for command, notes in cases.items() if not notes], [])
         self.check_table(cases)
 
     def check_table(self, cases: dict[str, list[str]]) -> None:
         by_note: dict[str, list[str]] = {}
-        for command, tried in cases.items():
-            by_note.setdefault("".join(sorted(set(tried))), []).append(command)
+        for command, notes in cases.items():
+            by_note.setdefault("".join(sorted(set(notes))), []).append(command)
         rows = ""
         for note, commands in by_note.items():
             names = ", ".join(f"`{command}`" for command in commands)
@@ -128,16 +128,16 @@ class IceGridAdminTest(unittest.TestCase):
         grid, terminal = self.open_terminal(is_stock=False)
         for command in "application add commands.xml", "server start a", "application update commands.xml colour=blue":
             self.assertEqual(self.answer(grid, terminal, command), "")
-        for source, past, cause, news in [
+        for follow_command, old_text, cause, new_text in [
             ("server show -f a log", "blue", f"application update {HERE}/descriptors/commands.xml colour=pink", "pink"),
             ("server show -f a stderr", "blue", "server stderr a news", "news"),
             ("node show -f node1 log", "event=serving", "server remove a", "event=server_data_erased"),
             ("registry show -f Master log", "event=slave_active", "registry shutdown slave1", "event=slave_"),
         ]:
-            terminal.type(source + "\n")
-            terminal.read_until(past)
+            terminal.type(follow_command + "\n")
+            terminal.read_until(old_text)
             grid.icegridadmin(cause)
-            terminal.read_until(news)
+            terminal.read_until(new_text)
             # icegridadmin ignores an interrupt that arrives before it has begun to wait, so the test repeats Ctrl-C.
             wait_until(lambda: terminal.type("\x03") or terminal.shows(PROMPT, 1), "the prompt is back")
             self.assertNotIn("error:", terminal.read_until(PROMPT))

@@ -9,7 +9,7 @@ import unittest
 
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # These test headers are installed, because users need them for their own tests.
-FOR_USERS_TESTS = {"actor/test_system.hpp"}
+PUBLIC_TEST_HEADERS = {"actor/test_system.hpp"}
 # The headers that docs/reference.md named in the released build d0d1d53. Programs include them, so never remove one.
 RELEASED_HEADERS = (
     "actor/actor.hpp", "actor/actor_address.hpp", "actor/actor_ref.hpp", "actor/actor_system.hpp",
@@ -36,11 +36,11 @@ MONEY = """class money {
 JOB = """struct job { static constexpr std::string_view message_name = "shop.job"; std::string user; };
 void f(const muster::receptionist::handle& receptionist, const muster::service_key<job>& worker_key) {
 """
-REGISTERING = """using namespace muster::receptionist;
+REGISTRATION = """using namespace muster::receptionist;
 void f(const handle& receptionist, const muster::service_key<api_message>& api_key,
        const muster::actor_ref<api_message>& api) {
 """
-PLACED = """struct add_item { static constexpr std::string_view message_name = "shop.add"; std::string name; };
+PLACEMENT = """struct add_item { static constexpr std::string_view message_name = "shop.add"; std::string name; };
 using cart_message = add_item;
 using ticket_request = add_item;
 struct cart : muster::actor<add_item> { cart(auto...) {} void receive(context&, add_item) override {} };
@@ -50,9 +50,9 @@ void f(muster::actor_system& system, std::shared_ptr<muster::cluster::node> clus
 """
 # Maps each header that has examples in its comments to the code that goes before and after those examples. The lines of
 # an example begin with "///     ".
-SHOWN = {
-    "placement/entities.hpp": (f"namespace p {{ {PLACED}", "} }"),
-    "placement/singleton.hpp": (f"namespace q {{ {PLACED}", "} }"),
+EXAMPLE_CONTEXT = {
+    "placement/entities.hpp": (f"namespace p {{ {PLACEMENT}", "} }"),
+    "placement/singleton.hpp": (f"namespace q {{ {PLACEMENT}", "} }"),
     "actor/message_name.hpp": ("", ""),
     "message/codec.hpp": (MONEY, ""),
     "actor/actor_system.hpp": (f"namespace a {{ {API} void f() {{", "} }"),
@@ -60,7 +60,7 @@ SHOWN = {
     "runtime/join.hpp": ("namespace c { void f() {", "} }"),
     "receptionist/service_key.hpp": (f"namespace d {{ {API}", "}"),
     "receptionist/options.hpp": ("namespace e { using namespace muster; void f(actor_system& system) {", "} }"),
-    "receptionist/messages.hpp": (f"namespace g {{ {API} {REGISTERING}", "} }"),
+    "receptionist/messages.hpp": (f"namespace g {{ {API} {REGISTRATION}", "} }"),
     "receptionist/group_router.hpp": (f"namespace h {{ {JOB}", "} }"),
 }
 
@@ -90,23 +90,23 @@ class InstallTest(unittest.TestCase):
         cls.headers = os.path.join(cls.prefix, "include", "muster")
 
     def compile(self, text):
-        done = subprocess.run([os.environ["MUSTER_CXX"], "-std=c++20", "-fsyntax-only", "-x", "c++", "-I",
-                               os.path.dirname(self.headers), "-"], input=text, capture_output=True, text=True,
-                              timeout=600, check=False)
-        self.assertEqual(done.returncode, 0, text + done.stderr[:4000])
+        result = subprocess.run([os.environ["MUSTER_CXX"], "-std=c++20", "-fsyntax-only", "-x", "c++", "-I",
+                                 os.path.dirname(self.headers), "-"], input=text, capture_output=True, text=True,
+                                timeout=600, check=False)
+        self.assertEqual(result.returncode, 0, text + result.stderr[:4000])
 
     def test_headers_that_the_guides_name_are_installed_and_internal_test_headers_are_not(self):
         guides = [name for name in os.listdir(os.path.join(SOURCES, "docs")) if name.endswith(".md")]
-        named = {header for guide in guides
-                 for header in re.findall(r"muster/([a-z_/]+\.hpp)", read(SOURCES, "docs", guide)
-                                          if guide.startswith("guide") else "")}
-        self.assertIn("actor/test_system.hpp", named)
-        for header in named:
+        named_headers = {header for guide in guides
+                         for header in re.findall(r"muster/([a-z_/]+\.hpp)", read(SOURCES, "docs", guide)
+                                                  if guide.startswith("guide") else "")}
+        self.assertIn("actor/test_system.hpp", named_headers)
+        for header in named_headers:
             self.assertTrue(os.path.exists(os.path.join(self.headers, header)), header)
-        of_tests = {os.path.relpath(os.path.join(folder, name), self.headers)
-                    for folder, _, names in os.walk(self.headers) for name in names
-                    if name.startswith("test_") or ".test." in name}
-        self.assertEqual(of_tests, FOR_USERS_TESTS)
+        test_headers = {os.path.relpath(os.path.join(folder, name), self.headers)
+                        for folder, _, names in os.walk(self.headers) for name in names
+                        if name.startswith("test_") or ".test." in name}
+        self.assertEqual(test_headers, PUBLIC_TEST_HEADERS)
 
     def test_headers_that_the_released_reference_named_are_still_installed(self):
         for header in RELEASED_HEADERS:
@@ -120,8 +120,8 @@ class InstallTest(unittest.TestCase):
             text += "".join(f"#include <muster/{header}>\n" for header in headers)
             text += "".join(f"namespace uses_{name.replace('::', '_')} {{ using {name}; }}\n" for name in names)
         self.assertIn("using muster::cluster::try_join;", text)
-        named = re.findall(r"(?:muster/)?([a-z_/]+\.hpp)", read(SOURCES, "docs", "reference.md"))
-        text += "".join(f"#include <muster/{header}>\n" for header in sorted({*named, *RELEASED_HEADERS}))
+        named_headers = re.findall(r"(?:muster/)?([a-z_/]+\.hpp)", read(SOURCES, "docs", "reference.md"))
+        text += "".join(f"#include <muster/{header}>\n" for header in sorted({*named_headers, *RELEASED_HEADERS}))
         self.compile(text)
 
     def test_muster_hpp_includes_the_standard_and_fmt_headers_that_programs_rely_on(self):
@@ -131,8 +131,8 @@ class InstallTest(unittest.TestCase):
                      'std::string text = fmt::format("{}", fmt::join(vector, ","));\n')
 
     def test_examples_in_header_comments_compile_against_the_installed_headers(self):
-        text = "#include <muster/muster.hpp>\n" + "".join(f"#include <muster/{header}>\n" for header in SHOWN)
-        for header, (before, after) in SHOWN.items():
+        text = "#include <muster/muster.hpp>\n" + "".join(f"#include <muster/{header}>\n" for header in EXAMPLE_CONTEXT)
+        for header, (before, after) in EXAMPLE_CONTEXT.items():
             code = "\n".join(re.findall(r"^ *///     (.*)$", read(self.headers, header), re.MULTILINE))
             self.assertNotEqual(code, "", header)
             text += f'{before}\n# 1 "{header}"\n{code.replace("...", "")}\n{after}\n'
