@@ -5,7 +5,7 @@ namespace {
 
 using session::availability;
 
-bool fits(const session::offered_object& object, const session::allocation_target& target) {
+bool matches(const session::offered_object& object, const session::allocation_target& target) {
   const auto* id = std::get_if<Ice::Identity>(&target);
   return id != nullptr ? object.id == *id : object.type == std::get<std::string>(target);
 }
@@ -14,22 +14,22 @@ bool fits(const session::offered_object& object, const session::allocation_targe
 
 // --- Inputs ---
 
-void checker::handle_offer(const session::offer& present) {
-  offer_ = present;
-  std::erase_if(holders_, [this](const auto& held) { return states_for({held.second, held.first, {}}).empty(); });
+void checker::handle_offer(const session::offer& new_offer) {
+  offer_ = new_offer;
+  std::erase_if(holders_, [this](const auto& entry) { return states_for({entry.second, entry.first, {}}).empty(); });
   update_owners();
 }
 
 bool checker::handle_release(session::session_id holder, const Ice::Identity& id) {
   const auto erased =
-      std::erase_if(holders_, [&](const auto& held) { return held.first == id && held.second == holder; });
+      std::erase_if(holders_, [&](const auto& entry) { return entry.first == id && entry.second == holder; });
   update_owners();
   return erased != 0;
 }
 
-void checker::handle_ended(session::session_id ended) {
-  ended_.insert(ended);
-  std::erase_if(holders_, [&](const auto& held) { return held.second == ended; });
+void checker::handle_ended(session::session_id id) {
+  ended_.insert(id);
+  std::erase_if(holders_, [&](const auto& entry) { return entry.second == id; });
   update_owners();
 }
 
@@ -37,11 +37,11 @@ void checker::handle_ended(session::session_id ended) {
 
 result<void> checker::check(const session::allocation_effects& effects, instant now) {
   for (const auto& answer : effects.answers) {
-    if (auto verdict = check(answer, now); !verdict) return verdict;
+    if (auto checked = check(answer, now); !checked) return checked;
   }
-  for (const auto& [ticket, asked] : waiting_) {
-    const bool is_over = asked.deadline <= now || ended_.contains(asked.requester) || states_for(asked).empty();
-    if (is_over || !grantable(asked).empty()) {
+  for (const auto& [ticket, pending] : waiting_) {
+    const bool must_end = pending.deadline <= now || ended_.contains(pending.requester) || states_for(pending).empty();
+    if (must_end || !grantable(pending).empty()) {
       return fail(errc::conflict, "request {} still waits, although it should have been answered", ticket);
     }
   }
@@ -54,14 +54,14 @@ result<void> checker::check(const session::allocation_effects& effects, instant 
 }
 
 result<void> checker::check(const session::allocation_effects::answer& answer, instant now) {
-  const auto answered = waiting_.extract(answer.ticket);
-  if (answered.empty()) return fail(errc::conflict, "request {} is answered twice", answer.ticket);
-  const auto& asked = answered.mapped();
+  const auto entry = waiting_.extract(answer.ticket);
+  if (entry.empty()) return fail(errc::conflict, "request {} is answered twice", answer.ticket);
+  const auto& pending = entry.mapped();
   if (!answer.outcome) {
-    if (may_fail(asked, answer.outcome.error().code, now)) return {};
+    if (may_fail(pending, answer.outcome.error().code, now)) return {};
     return fail(errc::conflict, "request {} fails without a reason", answer.ticket);
   }
-  if (!grantable(asked).contains(*answer.outcome)) {
+  if (!grantable(pending).contains(*answer.outcome)) {
     return fail(errc::conflict, "request {} gets an object that is not free for it", answer.ticket);
   }
   for (const auto& [ticket, other] : waiting_) {
@@ -69,45 +69,45 @@ result<void> checker::check(const session::allocation_effects::answer& answer, i
       return fail(errc::conflict, "request {} overtakes request {}", answer.ticket, ticket);
     }
   }
-  holders_.emplace(*answer.outcome, asked.requester);
+  holders_.emplace(*answer.outcome, pending.requester);
   update_owners();
   return {};
 }
 
-bool checker::may_fail(const request& asked, errc code, instant now) const {
-  if (code == errc::timed_out) return asked.deadline <= now && grantable(asked).empty();
-  const auto states = states_for(asked);
-  if (states.empty() || ended_.contains(asked.requester)) return true;
-  const auto* id = std::get_if<Ice::Identity>(&asked.target);
+bool checker::may_fail(const request& pending, errc code, instant now) const {
+  if (code == errc::timed_out) return pending.deadline <= now && grantable(pending).empty();
+  const auto states = states_for(pending);
+  if (states.empty() || ended_.contains(pending.requester)) return true;
+  const auto* id = std::get_if<Ice::Identity>(&pending.target);
   if (id == nullptr) return states == std::set{availability::disabled};
-  return holders_.contains(*id) && holders_.at(*id) == asked.requester;
+  return holders_.contains(*id) && holders_.at(*id) == pending.requester;
 }
 
 // --- The model ---
 
-std::set<Ice::Identity> checker::grantable(const request& asked) const {
-  if (ended_.contains(asked.requester)) return {};
-  const auto states = states_for(asked);
+std::set<Ice::Identity> checker::grantable(const request& pending) const {
+  if (ended_.contains(pending.requester)) return {};
+  const auto states = states_for(pending);
   const bool has_node = states.contains(availability::ready) || states.contains(availability::awaited);
-  const auto needed = has_node ? availability::ready : availability::unreachable;
+  const auto required_state = has_node ? availability::ready : availability::unreachable;
   std::set<Ice::Identity> objects;
   for (const auto& server : offer_) {
-    if (std::holds_alternative<std::string>(asked.target) && server.state != needed) continue;
+    if (std::holds_alternative<std::string>(pending.target) && server.state != required_state) continue;
     for (const auto& object : server.objects) {
-      if (!fits(object, asked.target) || holders_.contains(object.id)) continue;
+      if (!matches(object, pending.target) || holders_.contains(object.id)) continue;
       auto others = holders_of(server);
-      others.erase(asked.requester);
+      others.erase(pending.requester);
       if (others.empty() || !is_exclusive(server)) objects.insert(object.id);
     }
   }
   return objects;
 }
 
-std::set<availability> checker::states_for(const request& asked) const {
+std::set<availability> checker::states_for(const request& pending) const {
   std::set<availability> states;
   for (const auto& server : offer_) {
     for (const auto& object : server.objects) {
-      if (fits(object, asked.target)) states.insert(server.state);
+      if (matches(object, pending.target)) states.insert(server.state);
     }
   }
   return states;
@@ -116,7 +116,7 @@ std::set<availability> checker::states_for(const request& asked) const {
 std::set<session::session_id> checker::holders_of(const session::offered_server& server) const {
   std::set<session::session_id> sessions;
   for (const auto& object : server.objects) {
-    if (const auto held = holders_.find(object.id); held != holders_.end()) sessions.insert(held->second);
+    if (const auto found = holders_.find(object.id); found != holders_.end()) sessions.insert(found->second);
   }
   return sessions;
 }
@@ -126,12 +126,12 @@ bool checker::is_exclusive(const session::offered_server& server) const {
 }
 
 void checker::update_owners() {
-  std::map<std::string, session::session_id> present;
+  std::map<std::string, session::session_id> new_owners;
   for (const auto& server : offer_) {
     const auto sessions = holders_of(server);
-    if (sessions.size() == 1 && is_exclusive(server)) present.emplace(server.id, *sessions.begin());
+    if (sessions.size() == 1 && is_exclusive(server)) new_owners.emplace(server.id, *sessions.begin());
   }
-  owners_ = std::move(present);
+  owners_ = std::move(new_owners);
 }
 
 }  // namespace muster::sim::allocations

@@ -18,21 +18,21 @@ class checker {
     instant deadline;
   };
 
-  void handle_offer(const session::offer& present);
-  void handle_request(session::allocation_ticket ticket, const request& asked) { waiting_.emplace(ticket, asked); }
+  void handle_offer(const session::offer& new_offer);
+  void handle_request(session::allocation_ticket ticket, const request& pending) { waiting_.emplace(ticket, pending); }
   /// Returns whether the release must succeed.
   [[nodiscard]] bool handle_release(session::session_id holder, const Ice::Identity& id);
-  void handle_ended(session::session_id ended);
+  void handle_ended(session::session_id id);
 
   /// Call this after each input. The error says which rule the table has broken.
   [[nodiscard]] result<void> check(const session::allocation_effects& effects, instant now);
 
  private:
   [[nodiscard]] result<void> check(const session::allocation_effects::answer& answer, instant now);
-  [[nodiscard]] bool may_fail(const request& asked, errc code, instant now) const;
-  [[nodiscard]] std::set<Ice::Identity> grantable(const request& asked) const;
+  [[nodiscard]] bool may_fail(const request& pending, errc code, instant now) const;
+  [[nodiscard]] std::set<Ice::Identity> grantable(const request& pending) const;
   /// The states of the servers that have an object for this request.
-  [[nodiscard]] std::set<session::availability> states_for(const request& asked) const;
+  [[nodiscard]] std::set<session::availability> states_for(const request& pending) const;
   [[nodiscard]] std::set<session::session_id> holders_of(const session::offered_server& server) const;
   [[nodiscard]] bool is_exclusive(const session::offered_server& server) const;
   void update_owners();

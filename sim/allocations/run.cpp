@@ -10,49 +10,49 @@ namespace {
 
 class master {
  public:
-  master(std::uint64_t seed, const seed_options& style)
-      : defect_{static_cast<sabotage>(style.defect)},
-        clients_vanish_at_{std::chrono::seconds{style.is_long ? 60 : 10}},
+  master(std::uint64_t seed, const seed_options& options)
+      : defect_{static_cast<sabotage>(options.defect)},
+        clients_vanish_at_{std::chrono::seconds{options.is_long ? 60 : 10}},
         random_{seed},
-        log_{style.trace},
+        log_{options.trace},
         table_{seed} {
-    out_.seed = seed;
+    outcome_.seed = seed;
   }
 
   [[nodiscard]] run_outcome run() && {
     const auto clients = 2 + random_.below(10);
     const auto servers = 1 + random_.below(4);
-    objects_ = 1 + random_.below(10);
-    out_.scenario = fmt::format("{} clients, {} objects, {} servers", clients, objects_, servers);
+    object_count_ = 1 + random_.below(10);
+    outcome_.scenario = fmt::format("{} clients, {} objects, {} servers", clients, object_count_, servers);
     while (offer_.size() < servers) offer_.push_back({fmt::format("s{}", offer_.size()), random_.chance(1, 2)});
-    for (std::uint64_t i = 0; i < 2 * objects_; ++i) place_object();
-    update();
-    for (std::uint64_t i = 0; i < clients; ++i) act({});
-    while (violation_.empty() && clock_.run_one()) plan_tick();
+    for (std::uint64_t i = 0; i < 2 * object_count_; ++i) place_object();
+    update_offer();
+    for (std::uint64_t i = 0; i < clients; ++i) client_step({});
+    while (violation_.empty() && clock_.run_one()) schedule_tick();
     if (sessions_.size() + table_.held_count() + table_.waiting_count() != 0) {
-      violate("sessions, allocations or requests remain after all clients have vanished");
+      report_violation("sessions, allocations or requests remain after all clients have vanished");
     }
-    finish_outcome(out_, violation_, clock_, log_);
-    return std::move(out_);
+    finish_outcome(outcome_, violation_, clock_, log_);
+    return std::move(outcome_);
   }
 
  private:
-  duration up_to_ms(std::uint64_t bound) { return std::chrono::milliseconds{random_.below(bound)}; }
-  Ice::Identity any_identity() { return {fmt::format("o{}", random_.below(objects_)), ""}; }
-  std::string any_type() { return fmt::format("::T{}", random_.below(2)); }
-  session::offered_server& any_server() { return offer_[random_.below(offer_.size())]; }
+  duration random_ms(std::uint64_t bound) { return std::chrono::milliseconds{random_.below(bound)}; }
+  Ice::Identity random_identity() { return {fmt::format("o{}", random_.below(object_count_)), ""}; }
+  std::string random_type() { return fmt::format("::T{}", random_.below(2)); }
+  session::offered_server& random_server() { return offer_[random_.below(offer_.size())]; }
 
   // Adds, moves or removes an object.
   void place_object() {
-    const auto id = any_identity();
+    const auto id = random_identity();
     for (auto& server : offer_) std::erase_if(server.objects, [&](const auto& object) { return object.id == id; });
-    auto& host = any_server();
-    if (random_.chance(3, 4)) host.objects.push_back({id, any_type()});
+    auto& host = random_server();
+    if (random_.chance(3, 4)) host.objects.push_back({id, random_type()});
   }
 
-  void update() {
+  void update_offer() {
     if (random_.chance(1, 2)) place_object();
-    auto& changed = any_server();
+    auto& changed = random_server();
     changed.is_exclusive = random_.chance(1, 2);
     changed.state = static_cast<session::availability>(random_.chance(1, 2) ? 0 : random_.below(4));
     for (const auto& server : offer_) {
@@ -61,60 +61,61 @@ class master {
                   server.is_exclusive, static_cast<int>(server.state));
       }
     }
-    model_.handle_offer(offer_);
+    checker_.handle_offer(offer_);
     if (defect_ != sabotage::misses_updates || random_.chance(1, 2)) table_.handle_offer(offer_);
     check();
-    if (clock_.now() < clients_vanish_at_) clock_.after(up_to_ms(1000), [this] { update(); });
+    if (clock_.now() < clients_vanish_at_) clock_.after(random_ms(1000), [this] { update_offer(); });
   }
 
   // One step of a client. If its session has expired during a long pause, the client creates a new one.
-  void act(session::session_id id) {
+  void client_step(session::session_id id) {
     if (!sessions_.keep_alive(id, clock_.now())) {
       id = sessions_.create(session::session_kind::client, "user", std::chrono::seconds{1}, clock_.now()).value();
     } else if (random_.chance(1, 20)) {
-      end(sessions_.destroy(id).value().id);
+      end_session(sessions_.destroy(id).value().id);
     } else if (random_.chance(1, 2)) {
       allocate(id);
     } else {
       release(id);
     }
-    const auto pause = up_to_ms(random_.chance(1, 30) ? 3000 : 300);
-    if (clock_.now() < clients_vanish_at_) clock_.after(pause, [this, id] { act(id); });
+    const auto pause = random_ms(random_.chance(1, 30) ? 3000 : 300);
+    if (clock_.now() < clients_vanish_at_) clock_.after(pause, [this, id] { client_step(id); });
   }
 
   void allocate(session::session_id requester) {
-    checker::request asked{requester, any_type(), instant_never};
-    if (random_.chance(1, 2)) asked.target = any_identity();
-    if (random_.chance(1, 2)) asked.deadline = clock_.now() + up_to_ms(4) * 200;
-    const auto ticket = table_.handle_request(requester, asked.target, asked.deadline);
-    const auto* id = std::get_if<Ice::Identity>(&asked.target);
+    checker::request request{requester, random_type(), instant_never};
+    if (random_.chance(1, 2)) request.target = random_identity();
+    if (random_.chance(1, 2)) request.deadline = clock_.now() + random_ms(4) * 200;
+    const auto ticket = table_.handle_request(requester, request.target, request.deadline);
+    const auto* id = std::get_if<Ice::Identity>(&request.target);
     log_.line(clock_.now(), "m", "request {} of session {} for {}", ticket, requester,
-              id != nullptr ? id->name : std::get<std::string>(asked.target));
-    model_.handle_request(ticket, asked);
+              id != nullptr ? id->name : std::get<std::string>(request.target));
+    checker_.handle_request(ticket, request);
     check();
   }
 
   void release(session::session_id holder) {
-    const auto& held = table_.objects_of(holder);
-    const auto id = held.empty() || random_.chance(1, 4) ? any_identity() : *held.begin();
+    const auto& held_objects = table_.objects_of(holder);
+    const auto id = held_objects.empty() || random_.chance(1, 4) ? random_identity() : *held_objects.begin();
     log_.line(clock_.now(), "m", "session {} releases {}", holder, id.name);
-    const bool must_succeed = model_.handle_release(holder, id);
-    if (table_.handle_release(holder, id).has_value() != must_succeed) violate("a release has the wrong outcome");
+    const bool must_succeed = checker_.handle_release(holder, id);
+    if (table_.handle_release(holder, id).has_value() != must_succeed)
+      report_violation("a release has the wrong outcome");
     check();
   }
 
-  void end(session::session_id ended) {
-    log_.line(clock_.now(), "m", "session {} ends", ended);
-    model_.handle_ended(ended);
-    if (defect_ != sabotage::keeps_ended_sessions) table_.handle_ended(ended);
+  void end_session(session::session_id id) {
+    log_.line(clock_.now(), "m", "session {} ends", id);
+    checker_.handle_ended(id);
+    if (defect_ != sabotage::keeps_ended_sessions) table_.handle_ended(id);
     check();
   }
 
-  void plan_tick() {
+  void schedule_tick() {
     const auto next = std::min(sessions_.next_deadline(), table_.next_deadline());
     if (next == instant_never || !ticks_.insert(next).second) return;
     clock_.at(next, [this] {
-      for (const auto& expired : sessions_.expire(clock_.now())) end(expired.id);
+      for (const auto& expired : sessions_.expire(clock_.now())) end_session(expired.id);
       check();
     });
   }
@@ -125,13 +126,13 @@ class master {
     if (defect_ == sabotage::loses_owners) effects.owner_changes.clear();
     for (const auto& [ticket, requester, outcome] : effects.answers) {
       log_.line(clock_.now(), "m", "request {}: {}", ticket, outcome ? outcome->name : outcome.error().message);
-      if (outcome) ++out_.work_done;
+      if (outcome) ++outcome_.work_done;
     }
-    if (const auto verdict = model_.check(effects, clock_.now()); !verdict) violate(verdict.error().message);
+    if (const auto checked = checker_.check(effects, clock_.now()); !checked) report_violation(checked.error().message);
   }
 
-  void violate(const std::string& promise) {
-    if (violation_.empty()) violation_ = promise;
+  void report_violation(const std::string& message) {
+    if (violation_.empty()) violation_ = message;
   }
 
   const sabotage defect_;
@@ -139,14 +140,14 @@ class master {
   prng random_;
   scheduler clock_;
   trace log_;
-  std::uint64_t objects_{0};
+  std::uint64_t object_count_{0};
   session::offer offer_;
   session::session_table sessions_;
   session::allocation_table table_;
-  checker model_;
+  checker checker_;
   std::set<instant> ticks_;
   std::string violation_;
-  run_outcome out_;
+  run_outcome outcome_;
 };
 
 }  // namespace
@@ -155,6 +156,6 @@ std::vector<std::string_view> sabotage_names() {
   return {"none", "keeps_ended_sessions", "misses_updates", "reverses_answers", "loses_owners"};
 }
 
-run_outcome run_seed(std::uint64_t seed, const seed_options& style) { return master{seed, style}.run(); }
+run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return master{seed, options}.run(); }
 
 }  // namespace muster::sim::allocations

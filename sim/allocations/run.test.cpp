@@ -7,15 +7,15 @@ namespace muster::sim::allocations {
 namespace {
 
 std::string violations_with(sabotage defect) {
-  std::string all;
-  for (std::uint64_t seed = 1; seed <= 50; ++seed) all += run_seed(seed, {static_cast<std::size_t>(defect)}).violation;
-  return all;
+  std::string text;
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) text += run_seed(seed, {static_cast<std::size_t>(defect)}).violation;
+  return text;
 }
 
 TEST(simulated_allocations, give_the_same_trace_for_the_same_seed_and_grant_objects) {
-  const auto once = run_seed(1, {});
-  EXPECT_EQ(once.trace_hash, run_seed(1, {}).trace_hash);
-  EXPECT_GT(once.work_done, 10U);
+  const auto first = run_seed(1, {});
+  EXPECT_EQ(first.trace_hash, run_seed(1, {}).trace_hash);
+  EXPECT_GT(first.work_done, 10U);
 }
 
 TEST(simulated_allocations, report_the_promise_that_each_sabotage_breaks) {

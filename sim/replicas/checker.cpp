@@ -16,139 +16,142 @@ using replication::history;
 using replication::phase;
 using replication::serial;
 
-void checker::on_violation(std::string sentence) {
-  if (violation_.empty()) violation_ = std::move(sentence);
+void checker::on_violation(std::string message) {
+  if (violation_.empty()) violation_ = std::move(message);
 }
 
-void checker::on_proposal(node_index at, ticket id, const generated_change& change) {
-  waiting_[id] = {.at = at,
+void checker::on_proposal(node_index index, ticket id, const generated_change& change) {
+  waiting_[id] = {.node = index,
                   .change = change.encoded,
                   .unique = change.unique,
-                  .last_then = nodes_[at]->replica()->history().last.value(),
-                  .since = clock_.now()};
+                  .last_at_start = nodes_[index]->replica()->history().last.value(),
+                  .start_time = clock_.now()};
 }
 
-void checker::on_barrier(node_index at, ticket id) {
-  waiting_[id] = {.at = at,
+void checker::on_barrier(node_index index, ticket id) {
+  waiting_[id] = {.node = index,
                   .change = {},
                   .is_barrier = true,
-                  .last_then = nodes_[at]->replica()->history().last.value(),
-                  .since = clock_.now()};
+                  .last_at_start = nodes_[index]->replica()->history().last.value(),
+                  .start_time = clock_.now()};
 }
 
-void checker::on_overwritten(node_index at) {
-  const disk_image& image = nodes_[at]->storage().durable();
+void checker::on_overwritten(node_index index) {
+  const disk_image& image = nodes_[index]->storage().durable();
   const auto meta = replication::decode_meta(image.meta);
-  require(meta.has_value(), at, "got a meta record that cannot be read");
+  require(meta.has_value(), index, "got a meta record that cannot be read");
   if (!meta) return;
-  views_[at].history = meta->history;
-  views_[at].rows_digest = image.rows_digest;
-  views_[at].overwritten = true;
+  views_[index].history = meta->history;
+  views_[index].rows_digest = image.rows_digest;
+  views_[index].is_overwritten = true;
 }
 
-void checker::on_started(node_index at) {
-  views_[at].copy_ordered = nodes_[at]->options().copy_from.has_value();
-  views_[at].last_success = 0;
-  views_[at].held_up_until = clock_.now();
-  views_[at].replicas = {};
-  require(nodes_[at]->replica()->history() == views_[at].history, at,
+void checker::on_started(node_index index) {
+  views_[index].copy_ordered = nodes_[index]->options().copy_from.has_value();
+  views_[index].last_success = 0;
+  views_[index].running_since = clock_.now();
+  views_[index].replicas = {};
+  require(nodes_[index]->replica()->history() == views_[index].history, index,
           "starts with a history that differs from its disk's");
-  check_full_state(at);
+  check_full_state(index);
 }
 
-void checker::on_ended(node_index at) {
-  std::erase_if(waiting_, [at](const auto& entry) { return entry.second.at == at; });
+void checker::on_ended(node_index index) {
+  std::erase_if(waiting_, [index](const auto& entry) { return entry.second.node == index; });
 }
 
 // --- The disks ---
 
-void checker::on_durable(node_index at, const durable_step& step) {
+void checker::on_durable(node_index index, const durable_step& step) {
   if (step.operation == replication::commit::kind::replacement_rows) return;
-  const disk_image& image = nodes_[at]->storage().durable();
+  const disk_image& image = nodes_[index]->storage().durable();
   auto meta = replication::decode_meta(image.meta);
   if (!meta) {
-    require(false, at, "has written a meta record that cannot be read: {}", meta.error().message);
+    require(false, index, "has written a meta record that cannot be read: {}", meta.error().message);
     return;
   }
-  view& seen = views_[at];
-  const history before = std::exchange(seen.history, meta->history);
-  const std::uint64_t rows_before = std::exchange(seen.rows_digest, image.rows_digest);
-  const history& now = seen.history;
-  require(now.acknowledged <= now.last, at, "considers change {} acknowledged but holds changes only up to {}",
-          now.acknowledged, now.last);
+  view& node_view = views_[index];
+  const history before = std::exchange(node_view.history, meta->history);
+  const std::uint64_t rows_before = std::exchange(node_view.rows_digest, image.rows_digest);
+  const history& after = node_view.history;
+  require(after.acknowledged <= after.last, index, "considers change {} acknowledged but holds changes only up to {}",
+          after.acknowledged, after.last);
   if (step.operation == replication::commit::kind::changes) {
-    check_extension(at, before, now, step);
+    check_extension(index, before, after, step);
   } else {
-    check_replacement(at, before, now, step);
+    check_replacement(index, before, after, step);
   }
   if (!violation_.empty()) return;
-  check_position(at);
-  if (++seen.steps % 8 == 0 && !step.appended.empty()) check_log_bound(at, step);
+  check_position(index);
+  if (++node_view.steps % 8 == 0 && !step.appended.empty()) check_log_bound(index, step);
   const phase phase_at_begin = step.begun_in;
   if (phase_at_begin == phase::refused || phase_at_begin == phase::start_refused ||
       phase_at_begin == phase::stepped_down) {
-    require(before.last == now.last && rows_before == seen.rows_digest, at, "changes its copy while it is {}",
+    require(before.last == after.last && rows_before == node_view.rows_digest, index, "changes its copy while it is {}",
             to_string(phase_at_begin));
   }
 }
 
-void checker::check_extension(node_index at, const history& before, const history& now, const durable_step& step) {
+void checker::check_extension(node_index index, const history& before, const history& after, const durable_step& step) {
   if (before.has_copy()) {
-    require(before.database == now.database, at, "takes another database id without a replacement");
-    require(fork_point(before, now) == before.last, at, "rewrites its history from {} on without a replacement",
-            next(fork_point(before, now)));
-    require(before.replicated <= now.replicated, at, "forgets that changes up to {} are acknowledged",
+    require(before.database == after.database, index, "takes another database id without a replacement");
+    require(fork_point(before, after) == before.last, index, "rewrites its history from {} on without a replacement",
+            next(fork_point(before, after)));
+    require(before.replicated <= after.replicated, index, "forgets that changes up to {} are acknowledged",
             before.replicated);
   }
   std::uint64_t expected = before.last.value();
   for (const auto& entry : step.appended) {
-    require(entry.number.value() == ++expected, at, "appends change {} instead of change {}", entry.number, expected);
+    require(entry.number.value() == ++expected, index, "appends change {} instead of change {}", entry.number,
+            expected);
     if (!violation_.empty()) return;
-    const auto* known = ledger_.find(ledger::position_of(now, expected));
-    if (known != nullptr) {
-      require(known->change == entry.change, at, "holds a change {} of term {} that differs from the one first written",
-              expected, now.terms.term_of(entry.number));
+    const auto* record = ledger_.find(ledger::position_of(after, expected));
+    if (record != nullptr) {
+      require(record->change == entry.change, index,
+              "holds a change {} of term {} that differs from the one first written", expected,
+              after.terms.term_of(entry.number));
       continue;
     }
-    require(nodes_[at]->options().role == replication::role::master, at, "is a slave but writes a change {} of its own",
-            expected);
-    const std::string wrong = ledger_.add(at, now, expected, entry.change, clock_.now());
-    require(wrong.empty(), at, "{}", wrong);
-    require(!refused_changes_.contains(digest_of(entry.change.view())), at,
+    require(nodes_[index]->options().role == replication::role::master, index,
+            "is a slave but writes a change {} of its own", expected);
+    const std::string problem = ledger_.add(index, after, expected, entry.change, clock_.now());
+    require(problem.empty(), index, "{}", problem);
+    require(!refused_changes_.contains(digest_of(entry.change.view())), index,
             "writes change {}, which was refused to its caller", expected);
   }
-  require(now.last.value() == expected, at, "says that its last change is {} after writing up to {}", now.last,
+  require(after.last.value() == expected, index, "says that its last change is {} after writing up to {}", after.last,
           expected);
 }
 
-void checker::check_replacement(node_index at, const history& before, const history& now, const durable_step& step) {
-  require(now.has_copy(), at, "replaces its copy with an empty one");
-  std::uint64_t number = now.last.value() - step.appended.size();
+void checker::check_replacement(node_index index, const history& before, const history& after,
+                                const durable_step& step) {
+  require(after.has_copy(), index, "replaces its copy with an empty one");
+  std::uint64_t number = after.last.value() - step.appended.size();
   for (const auto& entry : step.appended) {
-    const auto* known = ledger_.find(ledger::position_of(now, ++number));
-    require(entry.number.value() == number && known != nullptr && known->change == entry.change, at,
+    const auto* record = ledger_.find(ledger::position_of(after, ++number));
+    require(entry.number.value() == number && record != nullptr && record->change == entry.change, index,
             "begins the log of its copy with a change {} that differs from its history", number);
   }
-  if (!before.has_copy() || views_[at].copy_ordered) {
-    views_[at].copy_ordered = false;
-    views_[at].overwritten = true;
+  if (!before.has_copy() || views_[index].copy_ordered) {
+    views_[index].copy_ordered = false;
+    views_[index].is_overwritten = true;
     return;
   }
-  require(before.database == now.database, at, "overwrites its database with a copy of a different database");
+  require(before.database == after.database, index, "overwrites its database with a copy of a different database");
   if (!violation_.empty()) return;
-  const std::uint64_t fork = fork_point(before, now).value();
+  const std::uint64_t fork = fork_point(before, after).value();
   if (fork == before.last.value()) return;
-  require(before.replicated.value() <= fork, at,
+  require(before.replicated.value() <= fork, index,
           "drops changes from {} on, although it knows that changes up to {} are acknowledged", fork + 1,
           before.replicated);
-  check_saved_tail(at, before, fork);
+  check_saved_tail(index, before, fork);
 }
 
-void checker::check_saved_tail(node_index at, const history& before, std::uint64_t fork) {
-  for (const auto& [name, content] : nodes_[at]->files()) {
+void checker::check_saved_tail(node_index index, const history& before, std::uint64_t fork) {
+  for (const auto& [name, content] : nodes_[index]->files()) {
     const auto tail = replication::decode_tail(content);
     if (!tail) {
-      require(false, at, "saved a tail that cannot be read: {}", tail.error().message);
+      require(false, index, "saved a tail that cannot be read: {}", tail.error().message);
       return;
     }
     if (tail->dropped.last != before.last || tail->dropped.terms != before.terms || tail->entries.empty() ||
@@ -157,65 +160,66 @@ void checker::check_saved_tail(node_index at, const history& before, std::uint64
     }
     std::uint64_t number = fork;
     for (const auto& entry : tail->entries) {
-      const auto* known = ledger_.find(ledger::position_of(before, ++number));
-      require(entry.number.value() == number && known != nullptr && known->change == entry.change, at,
+      const auto* record = ledger_.find(ledger::position_of(before, ++number));
+      require(entry.number.value() == number && record != nullptr && record->change == entry.change, index,
               "saved a change {} in the tail {} that differs from the one it held", number, name);
     }
-    require(number == before.last.value(), at, "saved the tail only up to {} but drops changes up to {}", number,
+    require(number == before.last.value(), index, "saved the tail only up to {} but drops changes up to {}", number,
             before.last);
     return;
   }
-  require(false, at, "drops the changes {} to {} and no saved tail holds them", fork + 1, before.last);
+  require(false, index, "drops the changes {} to {} and no saved tail holds them", fork + 1, before.last);
 }
 
-void checker::check_position(node_index at) {
-  const view& seen = views_[at];
-  const std::uint64_t last = seen.history.last.value();
+void checker::check_position(node_index index) {
+  const view& node_view = views_[index];
+  const std::uint64_t last = node_view.history.last.value();
   if (last == 0) {
-    require(seen.rows_digest == 0, at, "holds rows before the first change");
+    require(node_view.rows_digest == 0, index, "holds rows before the first change");
     return;
   }
-  auto* known = ledger_.find(ledger::position_of(seen.history, last));
-  if (known == nullptr) {
-    require(false, at, "holds change {} of a history that no master wrote", last);
+  auto* record = ledger_.find(ledger::position_of(node_view.history, last));
+  if (record == nullptr) {
+    require(false, index, "holds change {} of a history that no master wrote", last);
     return;
   }
-  if (!known->rows_known) {
-    known->rows_known = true;
-    known->rows_digest = seen.rows_digest;
+  if (!record->rows_known) {
+    record->rows_known = true;
+    record->rows_digest = node_view.rows_digest;
   }
-  require(known->rows_digest == seen.rows_digest, at,
+  require(record->rows_digest == node_view.rows_digest, index,
           "has rows at change {} of term {} that differ from other replicas' rows", last,
-          seen.history.terms.term_of(seen.history.last));
+          node_view.history.terms.term_of(node_view.history.last));
 }
 
-void checker::check_full_state(node_index at) {
-  if (!violation_.empty() || nodes_[at]->replica() == nullptr) return;
-  const catalog::state& published = nodes_[at]->published();
-  const view& seen = views_[at];
+void checker::check_full_state(node_index index) {
+  if (!violation_.empty() || nodes_[index]->replica() == nullptr) return;
+  const catalog::state& published = nodes_[index]->published();
+  const view& node_view = views_[index];
   std::uint64_t sum = 0;
   catalog::row_cursor rows{published};
   for (auto row = rows.next(); row; row = rows.next()) sum += digest_of_row(row->table, row->key, *row->value);
-  require(sum == nodes_[at]->storage().durable().rows_digest, at, "publishes a state that is not the one on its disk");
-  const std::uint64_t last = seen.history.last.value();
+  require(sum == nodes_[index]->storage().durable().rows_digest, index,
+          "publishes a state that is not the one on its disk");
+  const std::uint64_t last = node_view.history.last.value();
   if (last == 0) return;
-  const auto* known = ledger_.find(ledger::position_of(seen.history, last));
-  require(known != nullptr && known->state == published, at,
+  const auto* record = ledger_.find(ledger::position_of(node_view.history, last));
+  require(record != nullptr && record->state == published, index,
           "publishes a state at change {} that its history does not lead to", last);
 }
 
 // --- The answers to callers ---
 
-bool checker::covers(const history& holder, const history& held, std::uint64_t number) {
-  return number == 0 || (holder.database == held.database && holder.last.value() >= number &&
-                         holder.terms.term_of(serial{number}) == held.terms.term_of(serial{number}));
+bool checker::covers(const history& holder, const history& reference, std::uint64_t number) {
+  return number == 0 || (holder.database == reference.database && holder.last.value() >= number &&
+                         holder.terms.term_of(serial{number}) == reference.terms.term_of(serial{number}));
 }
 
-void checker::on_effects(node_index at, const replication::ready& effects) {
-  if (effects.replicas) views_[at].replicas = *effects.replicas;
+void checker::on_effects(node_index index, const replication::ready& effects) {
+  if (effects.replicas) views_[index].replicas = *effects.replicas;
   // The master may answer a change and then lose a slave within one batch of effects. `check_success` then counts too
   // few active slaves, although the answer was correct.
-  views_[at].slaves_just_left =
+  views_[index].slaves_just_left =
       std::ranges::any_of(effects.events,
                           [](const auto& event) { return event.kind == replication::event_kind::slave_dropped; }) ||
       std::ranges::any_of(effects.messages, [](const auto& message) {
@@ -223,133 +227,135 @@ void checker::on_effects(node_index at, const replication::ready& effects) {
       });
 }
 
-void checker::on_completion(node_index at, ticket id, const result<serial>& outcome) {
+void checker::on_completion(node_index index, ticket id, const result<serial>& outcome) {
   const auto found = waiting_.find(id);
-  require(found != waiting_.end(), at, "answers call {} twice, or one that was never made", id);
+  require(found != waiting_.end(), index, "answers call {} twice, or one that was never made", id);
   if (!violation_.empty()) return;
-  const call asked = std::move(found->second);
+  const call request = std::move(found->second);
   waiting_.erase(found);
-  require(asked.at == at, at, "answers a call that was made elsewhere");
+  require(request.node == index, index, "answers a call that was made elsewhere");
   if (!outcome) {
     const errc code = outcome.error().code;
     const bool may_have_happened = code == errc::outcome_unknown || code == errc::io_error;
-    if (asked.unique && !may_have_happened) {
-      require(!ledger_.holds_change(asked.change), at, "says that nothing changed ({}), but the change was written",
-              outcome.error().message);
-      refused_changes_.insert(digest_of(asked.change));
+    if (request.unique && !may_have_happened) {
+      require(!ledger_.holds_change(request.change), index,
+              "says that nothing changed ({}), but the change was written", outcome.error().message);
+      refused_changes_.insert(digest_of(request.change));
     }
     return;
   }
-  if (asked.is_barrier || had_no_effect(at, asked, *outcome)) {
-    require(outcome->value() >= asked.last_then, at, "passes a barrier at {} that had to wait for {}", *outcome,
-            asked.last_then);
-    static_cast<void>(check_active_slaves_hold(at, nodes_[at]->replica()->history(), outcome->value()));
+  if (request.is_barrier || had_no_effect(index, request, *outcome)) {
+    require(outcome->value() >= request.last_at_start, index, "passes a barrier at {} that had to wait for {}",
+            *outcome, request.last_at_start);
+    static_cast<void>(check_active_slaves_hold(index, nodes_[index]->replica()->history(), outcome->value()));
   } else {
-    check_success(at, asked, *outcome);
+    check_success(index, request, *outcome);
   }
 }
 
-bool checker::had_no_effect(node_index at, const call& asked, serial number) const {
-  const auto change = catalog::decode(asked.change);
+bool checker::had_no_effect(node_index index, const call& request, serial number) const {
+  const auto change = catalog::decode(request.change);
   if (!change) return false;
-  const auto* known = ledger_.find(ledger::position_of(nodes_[at]->replica()->history(), number.value()));
-  const bool is_its_own = known != nullptr && !known->answered && asked.since <= known->durable_at &&
-                          std::ranges::equal(known->change.view(), asked.change);
-  return !is_its_own && catalog::changes_nothing(known != nullptr ? known->state : catalog::state{}, *change);
+  const auto* record = ledger_.find(ledger::position_of(nodes_[index]->replica()->history(), number.value()));
+  const bool is_own_change = record != nullptr && !record->answered && request.start_time <= record->durable_at &&
+                             std::ranges::equal(record->change.view(), request.change);
+  return !is_own_change && catalog::changes_nothing(record != nullptr ? record->state : catalog::state{}, *change);
 }
 
-void checker::check_success(node_index at, const call& asked, serial number) {
-  const history& held = nodes_[at]->replica()->history();
-  require(nodes_[at]->options().role == replication::role::master, at, "is a slave but accepts a change");
-  require(covers(views_[at].history, held, number.value()), at, "says that change {} is done before its disk holds it",
-          number);
-  auto* known = ledger_.find(ledger::position_of(held, number.value()));
-  require(known != nullptr && std::ranges::equal(known->change.view(), asked.change), at,
+void checker::check_success(node_index index, const call& request, serial number) {
+  const history& master_history = nodes_[index]->replica()->history();
+  require(nodes_[index]->options().role == replication::role::master, index, "is a slave but accepts a change");
+  require(covers(views_[index].history, master_history, number.value()), index,
+          "says that change {} is done before its disk holds it", number);
+  auto* record = ledger_.find(ledger::position_of(master_history, number.value()));
+  require(record != nullptr && std::ranges::equal(record->change.view(), request.change), index,
           "answers with serial {}, which belongs to another change", number);
   if (!violation_.empty()) return;
-  require(!known->answered, at, "gives the serial {} to two calls", number);
-  known->answered = true;
-  require(number.value() > views_[at].last_success, at, "answers change {} after change {}", number,
-          views_[at].last_success);
-  views_[at].last_success = number.value();
+  require(!record->answered, index, "gives the serial {} to two calls", number);
+  record->answered = true;
+  require(number.value() > views_[index].last_success, index, "answers change {} after change {}", number,
+          views_[index].last_success);
+  views_[index].last_success = number.value();
   // The master waits for a slave at most `acknowledge_timeout`. Meanwhile another slave may become active, and the
   // master then waits for that one as well.
   const duration bound = 2 * settings_.options.acknowledge_timeout + settings_.options.join_timeout +
-                         std::chrono::milliseconds{500} + 3 * nodes_[at]->commit_time_max();
-  const instant since = std::max(known->durable_at, views_[at].held_up_until);
-  require(clock_.now() - since <= bound, at, "answers change {} only {} ms after it was durable", number,
-          std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - since).count());
-  require(held.acknowledged >= number, at, "answers change {} but considers only {} acknowledged", number,
-          held.acknowledged);
-  const std::size_t holders = check_active_slaves_hold(at, held, number.value());
-  require(holders >= settings_.options.active_slaves_min || views_[at].slaves_just_left, at,
-          "says that change {} is done with {} active slaves, but at least {} are required", number, holders,
+                         std::chrono::milliseconds{500} + 3 * nodes_[index]->commit_time_max();
+  const instant wait_start = std::max(record->durable_at, views_[index].running_since);
+  require(clock_.now() - wait_start <= bound, index, "answers change {} only {} ms after it was durable", number,
+          std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - wait_start).count());
+  require(master_history.acknowledged >= number, index, "answers change {} but considers only {} acknowledged", number,
+          master_history.acknowledged);
+  const std::size_t active_slaves = check_active_slaves_hold(index, master_history, number.value());
+  require(active_slaves >= settings_.options.active_slaves_min || views_[index].slaves_just_left, index,
+          "says that change {} is done with {} active slaves, but at least {} are required", number, active_slaves,
           settings_.options.active_slaves_min);
-  answered_.push_back(ledger::position_of(held, number.value()));
+  answered_.push_back(ledger::position_of(master_history, number.value()));
 }
 
-std::size_t checker::check_active_slaves_hold(node_index at, const history& held, std::uint64_t number) {
-  std::size_t holders = 0;
-  for (const auto& slave : nodes_[at]->replica()->status().slaves) {
+std::size_t checker::check_active_slaves_hold(node_index index, const history& master_history, std::uint64_t number) {
+  std::size_t active_slaves = 0;
+  for (const auto& slave : nodes_[index]->replica()->status().slaves) {
     if (!slave.active) continue;
-    ++holders;
+    ++active_slaves;
     const auto found = std::ranges::find_if(nodes_, [&](const auto& node) { return node->name() == slave.name; });
-    const node_index index = (*found)->index();
+    const node_index slave_index = (*found)->index();
     // The operator has replaced this slave's database, and the master still lists the old process as active.
-    if (views_[index].overwritten) continue;
-    require(covers(views_[index].history, held, number), at,
+    if (views_[slave_index].is_overwritten) continue;
+    require(covers(views_[slave_index].history, master_history, number), index,
             "says that change {} is done, but the disk of the active slave {} does not hold it", number, slave.name);
     // The master may not know yet that a slave died or restarted. Such a slave publishes nothing, or is not active yet.
     if (const auto* replica = (*found)->replica(); replica != nullptr && replica->current_phase() == phase::active) {
-      require(covers(replica->history(), held, number), at,
+      require(covers(replica->history(), master_history, number), index,
               "says that change {} is done, but the active slave {} does not show it", number, slave.name);
     }
   }
-  return holders;
+  return active_slaves;
 }
 
-void checker::on_turn(node_index at) {
-  view& seen = views_[at];
-  const auto* replica = nodes_[at]->replica();
+void checker::on_turn(node_index index) {
+  view& node_view = views_[index];
+  const auto* replica = nodes_[index]->replica();
   if (replica == nullptr || !violation_.empty()) return;
   if (replica->accepts_changes()) {
     const auto term = replica->history().terms.current();
-    require(ledger_.claim_term(term.id, at), at, "serves term {}, which another machine serves or served", term);
+    require(ledger_.claim_term(term.id, index), index, "serves term {}, which another machine serves or served", term);
   }
-  if (replica->current_phase() == phase::active) seen.overwritten = false;
-  ++seen.turns;
-  if (seen.turns % 16 == 0) {
+  if (replica->current_phase() == phase::active) node_view.is_overwritten = false;
+  ++node_view.turns;
+  if (node_view.turns % 16 == 0) {
     const std::size_t waiting = replica->status().waiting_proposals;
-    require(waiting <= settings_.options.proposals_max, at, "has {} waiting proposals, more than proposals_max",
+    require(waiting <= settings_.options.proposals_max, index, "has {} waiting proposals, more than proposals_max",
             waiting);
   }
-  if (seen.turns % 64 == 0 && !nodes_[at]->storage().unsettled()) check_full_state(at);
+  if (node_view.turns % 64 == 0 && !nodes_[index]->storage().unsettled()) check_full_state(index);
 }
 
-void checker::check_log_bound(node_index at, const durable_step& step) {
+void checker::check_log_bound(node_index index, const durable_step& step) {
   // Two kinds of changes do not count towards the log's size limit. First, changes not known to be acknowledged are
   // always kept, because they may have to be saved to a file as a diverged tail; the queue of proposals limits their
   // number. Second, a commit never trims the changes that it appends, which fill at most one message; the next commit
   // trims any excess.
-  const std::uint64_t end = std::min(views_[at].history.acknowledged.value() + 1, step.appended.front().number.value());
-  std::size_t kept_bytes = 0;
-  for (const auto& [number, change] : nodes_[at]->storage().durable().log) {
+  const std::uint64_t end =
+      std::min(views_[index].history.acknowledged.value() + 1, step.appended.front().number.value());
+  std::size_t log_bytes = 0;
+  for (const auto& [number, change] : nodes_[index]->storage().durable().log) {
     if (number >= end) break;
-    kept_bytes += change.size_bytes();
+    log_bytes += change.size_bytes();
   }
   // A single change may exceed all limits.
   constexpr std::size_t one_change_bytes = 4096;
   require(
-      kept_bytes <= std::max(settings_.options.log_bytes_hard_max, settings_.options.log_bytes_max) + one_change_bytes,
-      at, "keeps {} bytes of acknowledged changes in its log", kept_bytes);
+      log_bytes <= std::max(settings_.options.log_bytes_hard_max, settings_.options.log_bytes_max) + one_change_bytes,
+      index, "keeps {} bytes of acknowledged changes in its log", log_bytes);
 }
 
 // --- The end ---
 
-bool checker::holds_all_answered(node_index at) const {
-  const history& held = views_[at].history;
+bool checker::holds_all_answered(node_index index) const {
+  const history& disk_history = views_[index].history;
   return std::ranges::all_of(answered_, [&](const ledger::position& change) {
-    return held.last.value() >= change.number && held.terms.term_of(serial{change.number}).id == change.term;
+    return disk_history.last.value() >= change.number &&
+           disk_history.terms.term_of(serial{change.number}).id == change.term;
   });
 }
 
@@ -369,26 +375,28 @@ bool checker::may_be_refused(node_index slave, node_index master) const {
   return slave_term.number >= master_term.number && slave_term.id != master_term.id;
 }
 
-void checker::check_at_end(node_index at, bool nothing_answered_may_be_lost) {
-  const history& held = views_[at].history;
-  if (nothing_answered_may_be_lost) {
+void checker::check_at_end(node_index index, bool must_keep_answered) {
+  const history& disk_history = views_[index].history;
+  if (must_keep_answered) {
     for (const auto& change : answered_) {
-      require(held.last.value() >= change.number && held.terms.term_of(serial{change.number}).id == change.term, at,
-              "has lost change {}, which was confirmed to a caller", change.number);
+      require(disk_history.last.value() >= change.number &&
+                  disk_history.terms.term_of(serial{change.number}).id == change.term,
+              index, "has lost change {}, which was confirmed to a caller", change.number);
     }
   }
   model replayed;
-  for (std::uint64_t number = 1; number <= held.last.value() && violation_.empty(); ++number) {
-    const auto* known = ledger_.find(ledger::position_of(held, number));
-    require(known != nullptr, at, "holds change {} that no master wrote", number);
-    if (known == nullptr) return;
-    if (const auto change = catalog::decode(known->change.view()); change) replayed.apply(*change);
+  for (std::uint64_t number = 1; number <= disk_history.last.value() && violation_.empty(); ++number) {
+    const auto* record = ledger_.find(ledger::position_of(disk_history, number));
+    require(record != nullptr, index, "holds change {} that no master wrote", number);
+    if (record == nullptr) return;
+    if (const auto change = catalog::decode(record->change.view()); change) replayed.apply(*change);
   }
-  const std::string differs = replayed.compare(nodes_[at]->published());
-  require(differs.empty(), at, "at the end: {}", differs);
-  for (const auto& [id, asked] : waiting_) {
-    require(clock_.now() - asked.since < std::chrono::seconds{20}, asked.at, "has not answered call {} for {} s", id,
-            std::chrono::duration_cast<std::chrono::seconds>(clock_.now() - asked.since).count());
+  const std::string difference = replayed.compare(nodes_[index]->published());
+  require(difference.empty(), index, "at the end: {}", difference);
+  for (const auto& [id, request] : waiting_) {
+    require(clock_.now() - request.start_time < std::chrono::seconds{20}, request.node,
+            "has not answered call {} for {} s", id,
+            std::chrono::duration_cast<std::chrono::seconds>(clock_.now() - request.start_time).count());
   }
 }
 

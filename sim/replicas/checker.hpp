@@ -38,42 +38,44 @@ class checker {
  public:
   using nodes = std::vector<std::unique_ptr<node>>;
 
-  checker(const nodes& all, const scenario& settings, const scheduler& clock) noexcept
-      : nodes_{all}, settings_{settings}, clock_{clock}, views_(settings.nodes) {}
+  checker(const nodes& machines, const scenario& settings, const scheduler& clock) noexcept
+      : nodes_{machines}, settings_{settings}, clock_{clock}, views_(settings.nodes) {}
 
   /// Called before the replica gets the input.
-  void on_proposal(node_index at, ticket id, const generated_change& change);
-  void on_barrier(node_index at, ticket id);
+  void on_proposal(node_index index, ticket id, const generated_change& change);
+  void on_barrier(node_index index, ticket id);
 
-  void on_started(node_index at);
-  void on_durable(node_index at, const durable_step& step);
-  void on_effects(node_index at, const replication::ready& effects);
-  void on_completion(node_index at, ticket id, const result<replication::serial>& outcome);
-  void on_turn(node_index at);
+  void on_started(node_index index);
+  void on_durable(node_index index, const durable_step& step);
+  void on_effects(node_index index, const replication::ready& effects);
+  void on_completion(node_index index, ticket id, const result<replication::serial>& outcome);
+  void on_turn(node_index index);
   /// The process of a machine continues after a pause.
-  void on_resumed(node_index at) { views_[at].held_up_until = clock_.now(); }
-  void on_ended(node_index at);
-  void on_violation(std::string sentence);
+  void on_resumed(node_index index) { views_[index].running_since = clock_.now(); }
+  void on_ended(node_index index);
+  void on_violation(std::string message);
   /// The operator has replaced the content of the disk.
-  void on_overwritten(node_index at);
+  void on_overwritten(node_index index);
 
   /// Describes the first broken promise; empty if there is none.
   [[nodiscard]] const std::string& violation() const noexcept { return violation_; }
 
   /// The history on a machine's disk.
-  [[nodiscard]] const replication::history& durable_history(node_index at) const { return views_[at].history; }
+  [[nodiscard]] const replication::history& durable_history(node_index index) const { return views_[index].history; }
   /// Whether the machine's disk holds every change that was ever confirmed to a caller.
-  [[nodiscard]] bool holds_all_answered(node_index at) const;
+  [[nodiscard]] bool holds_all_answered(node_index index) const;
   /// Whether the two histories justify that `master` refuses `slave`.
   [[nodiscard]] bool may_be_refused(node_index slave, node_index master) const;
   /// Compares the published state with the disk and with the `ledger` of all durable changes. O(state).
-  void check_full_state(node_index at);
-  /// Called at the end: replays the history of `at` through `model`, an independent implementation of the catalog, and
-  /// checks that no caller still waits.
-  void check_at_end(node_index at, bool nothing_answered_may_be_lost);
+  void check_full_state(node_index index);
+  /// Called at the end: replays the history of `index` through `model`, an independent implementation of the catalog,
+  /// and checks that no caller still waits.
+  void check_at_end(node_index index, bool must_keep_answered);
 
-  /// The last replica set (list of replicas) that the replica at `at` has reported.
-  [[nodiscard]] const replication::replica_set& known_replicas(node_index at) const { return views_[at].replicas; }
+  /// The last replica set (list of replicas) that the replica at `index` has reported.
+  [[nodiscard]] const replication::replica_set& known_replicas(node_index index) const {
+    return views_[index].replicas;
+  }
 
   [[nodiscard]] std::uint64_t answered_count() const noexcept { return answered_.size(); }
   [[nodiscard]] std::size_t waiting_count() const noexcept { return waiting_.size(); }
@@ -86,41 +88,42 @@ class checker {
     std::uint64_t last_success{0};  ///< the serial of the last success that the running process reported
     std::uint64_t turns{0};
     std::uint64_t steps{0};
-    bool overwritten{false};       ///< the operator replaced the database, and the replica has not been active since
+    bool is_overwritten{false};    ///< the operator replaced the database, and the replica has not been active since
     bool slaves_just_left{false};  ///< a slave was dropped in the current effects
-    instant held_up_until{};       ///< before this time the process was not running, so it could not answer
+    instant running_since{};       ///< before this time the process was not running, so it could not answer
     replication::replica_set replicas;  ///< the last replica set that the replica reported
   };
   struct call {
-    node_index at{0};
+    node_index node{0};
     bytes change;
     bool unique{false};
     bool is_barrier{false};
-    std::uint64_t last_then{0};
-    instant since{};
+    std::uint64_t last_at_start{0};
+    instant start_time{};
   };
 
   template <typename... Args>
-  void require(bool holds, node_index at, fmt::format_string<Args...> sentence, Args&&... args) {
-    if (!holds && violation_.empty()) {
-      on_violation(fmt::format("{}: {}", nodes_[at]->name(), fmt::format(sentence, std::forward<Args>(args)...)));
+  void require(bool condition, node_index index, fmt::format_string<Args...> message_format, Args&&... args) {
+    if (!condition && violation_.empty()) {
+      on_violation(
+          fmt::format("{}: {}", nodes_[index]->name(), fmt::format(message_format, std::forward<Args>(args)...)));
     }
   }
 
-  void check_extension(node_index at, const replication::history& before, const replication::history& now,
+  void check_extension(node_index index, const replication::history& before, const replication::history& after,
                        const durable_step& step);
-  void check_replacement(node_index at, const replication::history& before, const replication::history& now,
+  void check_replacement(node_index index, const replication::history& before, const replication::history& after,
                          const durable_step& step);
-  void check_saved_tail(node_index at, const replication::history& before, std::uint64_t fork);
-  void check_position(node_index at);
+  void check_saved_tail(node_index index, const replication::history& before, std::uint64_t fork);
+  void check_position(node_index index);
   /// Whether the call had no effect, because the state after change `number` already contained the requested change.
-  [[nodiscard]] bool had_no_effect(node_index at, const call& asked, replication::serial number) const;
-  void check_success(node_index at, const call& asked, replication::serial number);
+  [[nodiscard]] bool had_no_effect(node_index index, const call& request, replication::serial number) const;
+  void check_success(node_index index, const call& request, replication::serial number);
   /// Returns the number of active slaves.
-  [[nodiscard]] std::size_t check_active_slaves_hold(node_index at, const replication::history& held,
+  [[nodiscard]] std::size_t check_active_slaves_hold(node_index index, const replication::history& master_history,
                                                      std::uint64_t number);
-  void check_log_bound(node_index at, const durable_step& step);
-  [[nodiscard]] static bool covers(const replication::history& holder, const replication::history& held,
+  void check_log_bound(node_index index, const durable_step& step);
+  [[nodiscard]] static bool covers(const replication::history& holder, const replication::history& reference,
                                    std::uint64_t number);
 
   const nodes& nodes_;

@@ -29,7 +29,7 @@ cluster::cluster(const scenario& settings, sabotage defect, prng& random, trace&
              .random = random,
              .observer = *this},
       checker_{nodes_, settings_, clock_},
-      work_{random, settings.names, settings.invalid_percent},
+      workload_{random, settings.names, settings.invalid_percent},
       desired_(settings.nodes) {
   net_.links().set_quality(settings.quality);
   for (node_index index = 0; index < settings.nodes; ++index) {
@@ -41,10 +41,10 @@ cluster::~cluster() = default;
 
 void cluster::start_now(node_index index) {
   if (nodes_[index]->is_running()) return;
-  desired_state& wanted = desired_[index];
-  const start_options options = wanted.options;
-  wanted.options.force = false;
-  wanted.options.copy_from.reset();
+  desired_state& state = desired_[index];
+  const start_options options = state.options;
+  state.options.force = false;
+  state.options.copy_from.reset();
   nodes_[index]->start(options);
 }
 
@@ -56,9 +56,9 @@ void cluster::start_later(node_index index, duration delay) {
 
 void cluster::on_ended(node_index index, bool refused_to_start) {
   checker_.on_ended(index);
-  if (refused_to_start && refused_start_) {
+  if (refused_to_start && on_refused_start_) {
     // Delay the callback, because the code of the ending process is still on the stack.
-    clock_.after(milliseconds{1}, [this, index] { refused_start_(index); });
+    clock_.after(milliseconds{1}, [this, index] { on_refused_start_(index); });
   }
   start_later(index, milliseconds{100 + static_cast<std::int64_t>(random_.below(3000))});
 }
@@ -72,39 +72,41 @@ void cluster::on_completion(node_index index, ticket id, const result<replicatio
 
 void cluster::on_event(node_index, const replication::event& event) {
   const auto kind = static_cast<std::size_t>(event.kind);
-  if (events_.size() <= kind) events_.resize(kind + 1);
-  ++events_[kind];
+  if (event_counts_.size() <= kind) event_counts_.resize(kind + 1);
+  ++event_counts_[kind];
 }
 
 ticket cluster::call(node_index index) {
-  const ticket id{++tickets_};
-  const generated_change wanted = work_.next();
-  log_.line(clock_.now(), nodes_[index]->name(), "call {}: {}", id, wanted.description);
-  checker_.on_proposal(index, id, wanted);
-  nodes_[index]->propose(id, wanted.encoded);
+  const ticket id{++last_ticket_};
+  const generated_change change = workload_.next();
+  log_.line(clock_.now(), nodes_[index]->name(), "call {}: {}", id, change.description);
+  checker_.on_proposal(index, id, change);
+  nodes_[index]->propose(id, change.encoded);
   return id;
 }
 
 void cluster::begin_calls() {
-  calling_ = true;
-  call_again();
+  is_calling_ = true;
+  schedule_calls();
 }
 
-void cluster::call_again() {
-  const auto about = static_cast<std::uint64_t>(settings_.change_interval.count());
-  clock_.after(duration{static_cast<duration::rep>(about / 4 + random_.below(about * 3 / 2))}, [this] {
-    if (!calling_) return;
-    call_again();
+void cluster::schedule_calls() {
+  const auto mean_interval = static_cast<std::uint64_t>(settings_.change_interval.count());
+  clock_.after(duration{static_cast<duration::rep>(mean_interval / 4 + random_.below(mean_interval * 3 / 2))}, [this] {
+    if (!is_calling_) return;
+    schedule_calls();
     std::vector<node_index> targets;
-    const bool misdirected = random_.chance(settings_.misdirected_percent, 100);
+    const bool is_misdirected = random_.chance(settings_.misdirected_percent, 100);
     for (const auto& node : nodes_) {
-      if (node->is_running() && (misdirected || node->replica()->accepts_changes())) targets.push_back(node->index());
+      if (node->is_running() && (is_misdirected || node->replica()->accepts_changes()))
+        targets.push_back(node->index());
     }
     if (targets.empty()) return;
     const node_index target = targets[random_.below(targets.size())];
-    for (std::size_t left = 1 + random_.below(settings_.burst_max); left > 0 && nodes_[target]->is_running(); --left) {
+    for (std::size_t remaining = 1 + random_.below(settings_.burst_max); remaining > 0 && nodes_[target]->is_running();
+         --remaining) {
       if (random_.chance(settings_.barrier_percent, 100)) {
-        const ticket id{++tickets_};
+        const ticket id{++last_ticket_};
         checker_.on_barrier(target, id);
         nodes_[target]->barrier(id);
       } else {

@@ -40,20 +40,20 @@ class cluster final : private network::receiver, private node_observer {
   };
   [[nodiscard]] desired_state& desired(node_index index) { return desired_[index]; }
   /// After `delay`, starts the process as `desired`, unless it is already running. Options that apply to one start
-  /// only (--force, --initdb-from-replica) are then removed from the intention.
+  /// only (--force, --initdb-from-replica) are then removed from the desired state.
   void start_later(node_index index, duration delay);
   void start_now(node_index index);
 
   /// Sets a callback for processes that refused to start. It runs after the process has ended.
-  void on_refused_start(std::function<void(node_index)> callback) { refused_start_ = std::move(callback); }
+  void on_refused_start(std::function<void(node_index)> callback) { on_refused_start_ = std::move(callback); }
 
   /// Lets callers propose changes at the scenario's average rate, until `end_calls`.
   void begin_calls();
-  void end_calls() noexcept { calling_ = false; }
+  void end_calls() noexcept { is_calling_ = false; }
   /// Proposes one change on a machine, and returns its ticket.
   ticket call(node_index index);
   /// The number of events of each kind (replication::event_kind).
-  [[nodiscard]] const std::vector<std::uint64_t>& events() const noexcept { return events_; }
+  [[nodiscard]] const std::vector<std::uint64_t>& events() const noexcept { return event_counts_; }
   /// Whether this call has succeeded.
   [[nodiscard]] bool succeeded(ticket id) const { return succeeded_.contains(id); }
 
@@ -72,9 +72,9 @@ class cluster final : private network::receiver, private node_observer {
   void on_resumed(node_index index) override { checker_.on_resumed(index); }
   void on_turn(node_index index) override { checker_.on_turn(index); }
   void on_ended(node_index index, bool refused_to_start) override;
-  void on_violation(std::string sentence) override { checker_.on_violation(std::move(sentence)); }
+  void on_violation(std::string message) override { checker_.on_violation(std::move(message)); }
 
-  void call_again();
+  void schedule_calls();
 
   scenario settings_;
   prng& random_;
@@ -84,13 +84,13 @@ class cluster final : private network::receiver, private node_observer {
   world world_;
   std::vector<std::unique_ptr<node>> nodes_;
   checker checker_;
-  workload work_;
+  workload workload_;
   std::vector<desired_state> desired_;
-  std::function<void(node_index)> refused_start_;
-  bool calling_{false};
-  std::uint64_t tickets_{0};
+  std::function<void(node_index)> on_refused_start_;
+  bool is_calling_{false};
+  std::uint64_t last_ticket_{0};
   std::set<ticket> succeeded_;
-  std::vector<std::uint64_t> events_;
+  std::vector<std::uint64_t> event_counts_;
 };
 
 }  // namespace muster::sim::replicas

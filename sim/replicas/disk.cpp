@@ -27,24 +27,25 @@ void disk_image::write(const replication::row_write& row) {
   rows_digest += digest_of_row(row.table, row.key, *row.value);
 }
 
-void disk::complain(std::string complaint) {
-  if (broken_contract_.empty()) broken_contract_ = std::move(complaint);
+void disk::report_violation(std::string message) {
+  if (contract_violation_.empty()) contract_violation_ = std::move(message);
 }
 
 void disk::check(const replication::commit& step) {
   if (step.operation != kind::changes) {
-    if (!replacement_ && !step.replacement_begins) complain("a step continues a replacement that was never begun");
+    if (!replacement_ && !step.replacement_begins)
+      report_violation("a step continues a replacement that was never begun");
     if (step.operation == kind::replacement_rows && !step.log_append.empty()) {
-      complain("a step that only adds rows to a replacement carries log entries");
+      report_violation("a step that only adds rows to a replacement carries log entries");
     }
   }
   if (step.operation != kind::replacement_rows && step.meta.empty()) {
-    complain("a step that becomes durable carries no meta");
+    report_violation("a step that becomes durable carries no meta");
   }
   std::uint64_t last = durable_.log.empty() || step.operation != kind::changes ? 0 : durable_.log.rbegin()->first;
   for (const replication::log_entry& entry : step.log_append) {
     if (last != 0 && entry.number.value() != last + 1) {
-      complain(fmt::format("log entry {} follows log entry {}", entry.number, last));
+      report_violation(fmt::format("log entry {} follows log entry {}", entry.number, last));
     }
     last = entry.number.value();
   }
@@ -110,12 +111,12 @@ bool disk::crash(prng& random) {
 
 result<void> disk::load(replication::load_visitor& visitor) {
   if (durable_.meta.empty()) return {};
-  if (auto taken = visitor.meta(durable_.meta); !taken) return taken;
+  if (auto visited = visitor.meta(durable_.meta); !visited) return visited;
   for (const auto& [key, value] : durable_.rows) {
-    if (auto taken = visitor.row(key.first, key.second, value); !taken) return taken;
+    if (auto visited = visitor.row(key.first, key.second, value); !visited) return visited;
   }
   for (const auto& [number, change] : durable_.log) {
-    if (auto taken = visitor.log(replication::serial{number}, change.view()); !taken) return taken;
+    if (auto visited = visitor.log(replication::serial{number}, change.view()); !visited) return visited;
   }
   return {};
 }

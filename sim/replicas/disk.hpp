@@ -55,17 +55,17 @@ class disk final : public replication::store {
 
   [[nodiscard]] const disk_image& durable() const noexcept { return durable_; }
   /// Describes the first step that broke the contract of `store`; empty if there is none.
-  [[nodiscard]] const std::string& contract_violation() const noexcept { return broken_contract_; }
+  [[nodiscard]] const std::string& contract_violation() const noexcept { return contract_violation_; }
 
  private:
   void check(const replication::commit& step);
-  void complain(std::string complaint);
+  void report_violation(std::string message);
 
   disk_image durable_;
   std::optional<disk_image> replacement_;
   std::optional<replication::commit> pending_;
   fault fault_{fault::none};
-  std::string broken_contract_;
+  std::string contract_violation_;
 };
 
 }  // namespace muster::sim::replicas

@@ -37,7 +37,7 @@ TEST(disk, a_commit_that_was_made_durable_survives_the_loss_of_power) {
 }
 
 TEST(disk, a_commit_that_is_not_yet_durable_survives_the_loss_of_power_completely_or_not_at_all) {
-  std::set<bool> seen;
+  std::set<bool> outcomes;
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
     disk storage;
     prng random{seed};
@@ -46,9 +46,9 @@ TEST(disk, a_commit_that_is_not_yet_durable_survives_the_loss_of_power_completel
     EXPECT_EQ(storage.durable().rows.size(), survived ? 1U : 0U);
     EXPECT_EQ(storage.durable().log.size(), survived ? 1U : 0U);
     EXPECT_EQ(storage.durable().meta.empty(), !survived);
-    seen.insert(survived);
+    outcomes.insert(survived);
   }
-  EXPECT_EQ(seen.size(), 2U) << "both outcomes must come up";
+  EXPECT_EQ(outcomes.size(), 2U) << "both outcomes must come up";
 }
 
 TEST(disk, a_full_disk_refuses_a_step_and_keeps_its_content) {

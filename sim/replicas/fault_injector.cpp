@@ -15,11 +15,11 @@ using std::chrono::seconds;
 
 fault_injector::fault_injector(cluster& simulation, sabotage defect)
     : cluster_{simulation}, defect_{defect}, backups_(simulation.size()) {
-  cluster_.on_refused_start([this](node_index index) { refused_start(index); });
+  cluster_.on_refused_start([this](node_index index) { handle_refused_start(index); });
 }
 
 void fault_injector::begin() {
-  active_ = true;
+  is_active_ = true;
   schedule_next();
 }
 
@@ -27,11 +27,11 @@ duration fault_injector::random_length() {
   return fault_length(cluster_.random(), cluster_.settings().fault_length_max);
 }
 
-void fault_injector::note(node_index index, std::string_view text) {
+void fault_injector::log_fault(node_index index, std::string_view text) {
   cluster_.log().line(cluster_.clock().now(), cluster_.at(index).name(), "** {}", text);
 }
 
-node_index fault_injector::intended_master() {
+node_index fault_injector::desired_master() {
   for (node_index i = 0; i < cluster_.size(); ++i) {
     if (cluster_.desired(i).options.role == role::master) return i;
   }
@@ -40,7 +40,7 @@ node_index fault_injector::intended_master() {
 
 void fault_injector::schedule_next() {
   cluster_.clock().after(until_next_fault(cluster_.random(), cluster_.settings().fault_interval), [this] {
-    if (!active_) return;
+    if (!is_active_) return;
     inject();
     schedule_next();
   });
@@ -53,23 +53,23 @@ void fault_injector::inject() {
   }
   const fault_weights& frequencies = cluster_.settings().faults;
   if (frequencies.total() == 0) return;
-  const bool careful = cluster_.settings().policy == operator_policy::careful;
+  const bool is_careful = cluster_.settings().policy == operator_policy::careful;
   const std::array<std::pair<std::uint32_t, void (*)(fault_injector&)>, 14> choices{{
-      {frequencies.kill, [](fault_injector& self) { self.kill_some(); }},
+      {frequencies.kill, [](fault_injector& self) { self.kill_one(); }},
       {frequencies.kill_all, [](fault_injector& self) { self.kill_all(); }},
-      {frequencies.stop, [](fault_injector& self) { self.stop_some(); }},
-      {frequencies.pause, [](fault_injector& self) { self.pause_some(); }},
+      {frequencies.stop, [](fault_injector& self) { self.stop_one(); }},
+      {frequencies.pause, [](fault_injector& self) { self.pause_one(); }},
       {frequencies.partition, [](fault_injector& self) { self.partition_network(); }},
       {frequencies.reset_connection, [](fault_injector& self) { self.cluster_.net().break_random_connection(); }},
-      {careful ? frequencies.promote : 0, [](fault_injector& self) { self.promote_carefully(); }},
-      {careful ? 0 : frequencies.promote, [](fault_injector& self) { self.promote_recklessly(); }},
+      {is_careful ? frequencies.promote : 0, [](fault_injector& self) { self.promote_carefully(); }},
+      {is_careful ? 0 : frequencies.promote, [](fault_injector& self) { self.promote_recklessly(); }},
       {frequencies.disk_full, [](fault_injector& self) { self.fill_disk(); }},
       {frequencies.disk_broken, [](fault_injector& self) { self.break_disk(); }},
       {frequencies.disk_slow, [](fault_injector& self) { self.slow_disk(); }},
       {frequencies.stage_fails + frequencies.new_endpoints,
        [](fault_injector& self) {
          const auto& weights = self.cluster_.settings().faults;
-         const node_index index = self.any();
+         const node_index index = self.random_node();
          if (self.cluster_.random().below(weights.stage_fails + weights.new_endpoints) < weights.stage_fails) {
            self.cluster_.at(index).fail_next_stage();
          } else {
@@ -77,21 +77,21 @@ void fault_injector::inject() {
          }
        }},
       {frequencies.copy_database, [](fault_injector& self) { self.order_copy(); }},
-      {frequencies.restore_backup, [](fault_injector& self) { self.restore_some(); }},
+      {frequencies.restore_backup, [](fault_injector& self) { self.back_up_or_restore(); }},
   }};
   run_random_action(choices, frequencies.total(), cluster_.random(), *this);
 }
 
-void fault_injector::kill_some() { cluster_.at(any()).kill(); }
+void fault_injector::kill_one() { cluster_.at(random_node()).kill(); }
 
 void fault_injector::kill_all() {
   for (node_index i = 0; i < cluster_.size(); ++i) cluster_.at(i).kill();
 }
 
-void fault_injector::stop_some() { cluster_.at(any()).stop(); }
+void fault_injector::stop_one() { cluster_.at(random_node()).stop(); }
 
-void fault_injector::pause_some() {
-  const node_index index = any();
+void fault_injector::pause_one() {
+  const node_index index = random_node();
   cluster_.at(index).pause();
   cluster_.clock().after(random_length(), [this, index] { cluster_.at(index).resume(); });
 }
@@ -100,14 +100,14 @@ void fault_injector::partition_network() {
   const std::size_t machines = cluster_.size();
   // Puts each machine on one of two sides, and cuts the network between the sides in one direction or both.
   const std::uint64_t sides = 1 + cluster_.random().below((std::uint64_t{1} << machines) - 2);
-  const bool one_way = cluster_.random().chance(1, 4);
+  const bool is_one_way = cluster_.random().chance(1, 4);
   cluster_.log().line(cluster_.clock().now(), "net", "** is partitioned: sides {:b}{}", sides,
-                      one_way ? ", one way" : "");
+                      is_one_way ? ", one way" : "");
   for (node_index from = 0; from < machines; ++from) {
     for (node_index to = 0; to < machines; ++to) {
-      const bool from_one = ((sides >> from) & 1U) != 0;
-      const bool to_one = ((sides >> to) & 1U) != 0;
-      if (from_one != to_one && (from_one || !one_way)) cluster_.net().links().set_cut(from, to, true);
+      const bool from_side = ((sides >> from) & 1U) != 0;
+      const bool to_side = ((sides >> to) & 1U) != 0;
+      if (from_side != to_side && (from_side || !is_one_way)) cluster_.net().links().set_cut(from, to, true);
     }
   }
   cluster_.clock().after(random_length(), [this] {
@@ -117,34 +117,34 @@ void fault_injector::partition_network() {
 }
 
 void fault_injector::promote_carefully() {
-  const node_index old = intended_master();
+  const node_index old_master = desired_master();
   // The old master must be down first. Until then it may acknowledge more changes.
-  cluster_.desired(old).restarts = false;
-  cluster_.at(old).kill();
+  cluster_.desired(old_master).restarts = false;
+  cluster_.at(old_master).kill();
   std::vector<node_index> candidates;
   for (node_index i = 0; i < cluster_.size(); ++i) {
-    if (i != old && cluster_.checks().durable_history(i).has_copy() && cluster_.checks().holds_all_answered(i)) {
+    if (i != old_master && cluster_.checks().durable_history(i).has_copy() && cluster_.checks().holds_all_answered(i)) {
       candidates.push_back(i);
     }
   }
-  cluster_.desired(old).restarts = true;
+  cluster_.desired(old_master).restarts = true;
   if (candidates.empty()) return;  // The old master restarts as master.
-  const node_index chosen = candidates[cluster_.random().below(candidates.size())];
-  note(chosen, "is promoted");
-  cluster_.desired(old).options = {.role = role::slave, .force = false, .copy_from = std::nullopt};
-  cluster_.desired(chosen).options = {.role = role::master, .force = false, .copy_from = std::nullopt};
-  cluster_.at(chosen).kill();
-  cluster_.start_later(chosen, milliseconds{10 + static_cast<std::int64_t>(cluster_.random().below(500))});
+  const node_index new_master = candidates[cluster_.random().below(candidates.size())];
+  log_fault(new_master, "is promoted");
+  cluster_.desired(old_master).options = {.role = role::slave, .force = false, .copy_from = std::nullopt};
+  cluster_.desired(new_master).options = {.role = role::master, .force = false, .copy_from = std::nullopt};
+  cluster_.at(new_master).kill();
+  cluster_.start_later(new_master, milliseconds{10 + static_cast<std::int64_t>(cluster_.random().below(500))});
 }
 
 void fault_injector::promote_recklessly() {
-  const node_index index = any();
-  const bool now_master = cluster_.desired(index).options.role == role::slave;
-  note(index, now_master ? "is promoted" : "becomes a slave");
-  cluster_.desired(index).options = {.role = now_master ? role::master : role::slave,
-                                     .force = now_master && cluster_.random().chance(1, 4),
+  const node_index index = random_node();
+  const bool becomes_master = cluster_.desired(index).options.role == role::slave;
+  log_fault(index, becomes_master ? "is promoted" : "becomes a slave");
+  cluster_.desired(index).options = {.role = becomes_master ? role::master : role::slave,
+                                     .force = becomes_master && cluster_.random().chance(1, 4),
                                      .copy_from = std::nullopt};
-  if (now_master && cluster_.random().chance(2, 3)) {
+  if (becomes_master && cluster_.random().chance(2, 3)) {
     // The other masters become slaves when they next start; until then there are several.
     for (node_index i = 0; i < cluster_.size(); ++i) {
       if (i == index) continue;
@@ -159,10 +159,10 @@ void fault_injector::promote_recklessly() {
   }
 }
 
-void fault_injector::refused_start(node_index index) {
-  if (!active_) return;
-  const bool careful = cluster_.settings().policy == operator_policy::careful;
-  if (!careful && cluster_.random().chance(1, 2)) {
+void fault_injector::handle_refused_start(node_index index) {
+  if (!is_active_) return;
+  const bool is_careful = cluster_.settings().policy == operator_policy::careful;
+  if (!is_careful && cluster_.random().chance(1, 2)) {
     cluster_.desired(index).options.force = true;
     return;
   }
@@ -170,20 +170,20 @@ void fault_injector::refused_start(node_index index) {
   // This replica was refused as master, because another replica has more changes or a higher term. So the simulated
   // operator chooses the master again. A careful operator never gives up an acknowledged change. A reckless one chooses
   // the replica with the highest term.
-  const auto standing = [&](node_index i) {
-    const auto& held = cluster_.checks().durable_history(i);
-    return std::tuple{careful && cluster_.checks().holds_all_answered(i), held.terms.current().number, held.last,
-                      i == index};
+  const auto rank = [&](node_index i) {
+    const auto& history = cluster_.checks().durable_history(i);
+    return std::tuple{is_careful && cluster_.checks().holds_all_answered(i), history.terms.current().number,
+                      history.last, i == index};
   };
   node_index best = index;
   for (node_index i = 0; i < cluster_.size(); ++i) {
-    if (standing(i) > standing(best)) best = i;
+    if (rank(i) > rank(best)) best = i;
   }
-  cluster_.desired(best).options.force = careful;
+  cluster_.desired(best).options.force = is_careful;
   // The chosen replica's data is needed, so cancel any order to replace it with a copy of another replica.
   cluster_.desired(best).options.copy_from.reset();
   if (best == index) return;
-  note(index, fmt::format("is refused as a master; the operator chooses {}", cluster_.at(best).name()));
+  log_fault(index, fmt::format("is refused as a master; the operator chooses {}", cluster_.at(best).name()));
   cluster_.desired(index).options.role = role::slave;
   cluster_.at(index).stop();  // it may have restarted as master in the meantime
   if (cluster_.desired(best).options.role == role::slave) {
@@ -193,57 +193,57 @@ void fault_injector::refused_start(node_index index) {
 }
 
 void fault_injector::fill_disk() {
-  const node_index index = any();
-  note(index, "has a full disk");
+  const node_index index = random_node();
+  log_fault(index, "has a full disk");
   cluster_.at(index).storage().set_fault(disk::fault::full);
   cluster_.clock().after(random_length(), [this, index] {
-    note(index, "has free disk space again");
+    log_fault(index, "has free disk space again");
     cluster_.at(index).storage().set_fault(disk::fault::none);
   });
 }
 
 void fault_injector::break_disk() {
-  const node_index index = any();
-  note(index, "has a disk that fails once");
+  const node_index index = random_node();
+  log_fault(index, "has a disk that fails once");
   cluster_.at(index).storage().set_fault(disk::fault::broken);
 }
 
 void fault_injector::slow_disk() {
-  const node_index index = any();
-  note(index, "has a slow disk");
+  const node_index index = random_node();
+  log_fault(index, "has a slow disk");
   cluster_.at(index).set_commit_time(seconds{1});
   cluster_.clock().after(random_length(), [this, index] {
-    if (!active_) return;
-    note(index, "has a fast disk again");
+    if (!is_active_) return;
+    log_fault(index, "has a fast disk again");
     cluster_.at(index).set_commit_time(cluster_.settings().commit_time_max);
   });
 }
 
 void fault_injector::order_copy() {
-  const node_index index = any();
+  const node_index index = random_node();
   if (cluster_.settings().policy == operator_policy::careful && cluster_.desired(index).options.role == role::master) {
     return;
   }
-  node_index from = any();
+  node_index from = random_node();
   if (from == index) return;
-  note(index, fmt::format("will become a copy of {}", cluster_.at(from).name()));
+  log_fault(index, fmt::format("will become a copy of {}", cluster_.at(from).name()));
   cluster_.desired(index).options.copy_from = cluster_.at(from).name();
   cluster_.at(index).kill();
 }
 
-void fault_injector::restore_some() {
-  const node_index index = any();
+void fault_injector::back_up_or_restore() {
+  const node_index index = random_node();
   auto& backup = backups_[index];
   if (!backup) {
     if (!cluster_.checks().durable_history(index).has_copy()) return;
-    note(index, "is backed up");
+    log_fault(index, "is backed up");
     backup = cluster_.at(index).storage().durable();
     return;
   }
   if (cluster_.settings().policy == operator_policy::careful && cluster_.desired(index).options.role == role::master) {
     return;
   }
-  note(index, "gets its backup restored");
+  log_fault(index, "gets its backup restored");
   cluster_.at(index).kill();
   disk_image restored = *std::exchange(backup, std::nullopt);
   auto meta = replication::mark_restored(restored.meta);
@@ -257,10 +257,10 @@ void fault_injector::restore_some() {
 }
 
 void fault_injector::clone_master() {
-  const node_index from = intended_master();
-  const node_index to = any();
+  const node_index from = desired_master();
+  const node_index to = random_node();
   if (from == to) return;
-  note(to, fmt::format("gets a clone of the disk of {}", cluster_.at(from).name()));
+  log_fault(to, fmt::format("gets a clone of the disk of {}", cluster_.at(from).name()));
   cluster_.at(to).kill();
   cluster_.at(to).storage().overwrite(cluster_.at(from).storage().durable());
   cluster_.checks().on_overwritten(to);

@@ -16,17 +16,17 @@ class fault_injector {
 
   void begin();
   /// Stops injecting new faults. The class `recovery` ends the faults that are still active.
-  void end() noexcept { active_ = false; }
+  void end() noexcept { is_active_ = false; }
 
  private:
   void schedule_next();
   void inject();
-  void refused_start(node_index index);
+  void handle_refused_start(node_index index);
 
-  void kill_some();
+  void kill_one();
   void kill_all();
-  void stop_some();
-  void pause_some();
+  void stop_one();
+  void pause_one();
   void partition_network();
   void promote_carefully();
   void promote_recklessly();
@@ -34,18 +34,18 @@ class fault_injector {
   void break_disk();
   void slow_disk();
   void order_copy();
-  void restore_some();
+  void back_up_or_restore();
   void clone_master();
 
-  [[nodiscard]] node_index any() { return cluster_.random().below(cluster_.size()); }
+  [[nodiscard]] node_index random_node() { return cluster_.random().below(cluster_.size()); }
   [[nodiscard]] duration random_length();
   /// The replica that the operator wants as master; the first one if there are several.
-  [[nodiscard]] node_index intended_master();
-  void note(node_index index, std::string_view text);
+  [[nodiscard]] node_index desired_master();
+  void log_fault(node_index index, std::string_view text);
 
   cluster& cluster_;
   sabotage defect_;
-  bool active_{false};
+  bool is_active_{false};
   std::vector<std::optional<disk_image>> backups_;
 };
 

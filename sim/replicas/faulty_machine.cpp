@@ -8,7 +8,7 @@ std::optional<result<void>> faulty_machine::fault_at(replication::serial number)
   if (std::exchange(fails_next_, false)) {
     return result<void>{fail(errc::conflict, "the simulated state machine rejects change {}", number)};
   }
-  if (skip_draws_ != nullptr && skip_draws_->chance(1, 30)) return result<void>{};
+  if (skip_random_ != nullptr && skip_random_->chance(1, 30)) return result<void>{};
   return std::nullopt;
 }
 

@@ -19,7 +19,7 @@ class faulty_machine final : public replication::state_machine {
 
   void fail_next_stage() noexcept { fails_next_ = true; }
   /// From now on, accepts about one change in thirty without applying it.
-  void skip_changes(prng& random) noexcept { skip_draws_ = &random; }
+  void skip_changes(prng& random) noexcept { skip_random_ = &random; }
 
   [[nodiscard]] result<void> stage(replication::serial number, byte_view change,
                                    std::vector<replication::row_write>& rows) override;
@@ -39,7 +39,7 @@ class faulty_machine final : public replication::state_machine {
 
   registry::catalog_machine catalog_;
   bool fails_next_{false};
-  prng* skip_draws_{nullptr};
+  prng* skip_random_{nullptr};
 };
 
 }  // namespace muster::sim::replicas

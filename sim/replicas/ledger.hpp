@@ -34,16 +34,16 @@ class ledger {
     bool answered{false};  ///< a caller was told that this change has succeeded
   };
 
-  /// The position of change `number`. The history `held` tells in which term that change was written.
-  [[nodiscard]] static position position_of(const replication::history& held, std::uint64_t number) {
-    return {held.terms.term_of(replication::serial{number}).id, number};
+  /// The position of change `number`. `history` tells in which term that change was written.
+  [[nodiscard]] static position position_of(const replication::history& history, std::uint64_t number) {
+    return {history.terms.term_of(replication::serial{number}).id, number};
   }
 
-  [[nodiscard]] record* find(const position& where);
-  [[nodiscard]] const record* find(const position& where) const;
+  [[nodiscard]] record* find(const position& key);
+  [[nodiscard]] const record* find(const position& key) const;
 
   /// Records change `number`, which `writer` is the first to hold. Returns a description of the error, if any.
-  [[nodiscard]] std::string add(node_index writer, const replication::history& held, std::uint64_t number,
+  [[nodiscard]] std::string add(node_index writer, const replication::history& history, std::uint64_t number,
                                 const replication::shared_bytes& change, instant now);
 
   /// Records the machine that serves as master of a term. False if another machine already does.
@@ -55,7 +55,7 @@ class ledger {
  private:
   std::map<position, record> records_;
   std::map<uuid, node_index> masters_;
-  std::set<std::uint64_t> changes_;  ///< digests
+  std::set<std::uint64_t> change_digests_;
 };
 
 }  // namespace muster::sim::replicas

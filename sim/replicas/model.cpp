@@ -73,10 +73,10 @@ void model::apply(const catalog::change& change) {
 }
 
 std::string model::compare(const catalog::state& actual) const {
-  std::size_t deployed = 0;
+  std::size_t deployed_objects = 0;
   for (const auto& [name, objects] : applications_) {
     if (actual.find_application(name) == nullptr) return fmt::format("application \"{}\" is missing", name);
-    deployed += objects.size();
+    deployed_objects += objects.size();
     for (const auto& [object, category] : objects) {
       if (actual.find_object({object, category}) == nullptr) {
         return fmt::format("object \"{}\" of application \"{}\" is missing", object, name);
@@ -97,8 +97,8 @@ std::string model::compare(const catalog::state& actual) const {
     }
   }
   // All expected entries exist, so equal numbers mean that there are no others.
-  if (actual.objects().size() != objects_.size() + deployed) {
-    return fmt::format("{} objects, but {} are expected", actual.objects().size(), objects_.size() + deployed);
+  if (actual.objects().size() != objects_.size() + deployed_objects) {
+    return fmt::format("{} objects, but {} are expected", actual.objects().size(), objects_.size() + deployed_objects);
   }
   if (actual.adapters().size() != adapters_.size()) {
     return fmt::format("{} adapters, but {} are expected", actual.adapters().size(), adapters_.size());

@@ -9,26 +9,26 @@ namespace {
 constexpr duration stall_check_interval = std::chrono::milliseconds{200};
 }
 
-network::network(const options& settings, scheduler& clock, prng& random, trace& log, receiver& to)
+network::network(const options& settings, scheduler& clock, prng& random, trace& log, receiver& message_receiver)
     : options_{settings},
       clock_{clock},
       random_{random},
       log_{log},
-      receiver_{to},
+      receiver_{message_receiver},
       links_{settings.nodes, random},
-      lives_(settings.nodes, 0) {}
+      process_ids_(settings.nodes, 0) {}
 
 network::endpoint network::endpoint_of(peer_id peer) noexcept {
   return {static_cast<std::size_t>((peer.value() - 1) / 2), static_cast<std::size_t>((peer.value() - 1) % 2)};
 }
 
-void network::process_started(node_index at) { lives_[at] = ++lives_given_; }
+void network::process_started(node_index machine) { process_ids_[machine] = ++last_process_id_; }
 
-void network::process_ended(node_index at) {
-  const std::uint64_t life = std::exchange(lives_[at], 0);
+void network::process_ended(node_index machine) {
+  const std::uint64_t process_id = std::exchange(process_ids_[machine], 0);
   for (std::size_t index = 0; index < connections_.size(); ++index) {
     for (end& end : connections_[index].ends) {
-      if (end.life == life) {
+      if (end.process_id == process_id) {
         end.knows_broken = true;
         break_connection(index);
       }
@@ -37,15 +37,15 @@ void network::process_ended(node_index at) {
 }
 
 peer_id network::connect(node_index from, node_index to) {
-  connection made;
-  made.ends[0].node = from;
-  made.ends[0].life = lives_[from];
-  made.ends[1].node = to;
-  connections_.push_back(std::move(made));
-  return id_at({connections_.size() - 1, 0});
+  connection new_connection;
+  new_connection.ends[0].node = from;
+  new_connection.ends[0].process_id = process_ids_[from];
+  new_connection.ends[1].node = to;
+  connections_.push_back(std::move(new_connection));
+  return peer_id_of({connections_.size() - 1, 0});
 }
 
-bool network::is_open(peer_id peer) const { return !connections_[endpoint_of(peer).index].broken; }
+bool network::is_open(peer_id peer) const { return !connections_[endpoint_of(peer).index].is_broken; }
 
 node_index network::far_end(peer_id peer) const {
   const endpoint near = endpoint_of(peer);
@@ -55,86 +55,86 @@ node_index network::far_end(peer_id peer) const {
 void network::send(peer_id to, bytes content) {
   const endpoint near = endpoint_of(to);
   const endpoint far{near.index, 1 - near.side};
-  connection& used = connections_[near.index];
-  if (used.broken) return;
+  connection& link = connections_[near.index];
+  if (link.is_broken) return;
   if (options_.style == style::streams) {
-    end& receiving = used.ends[far.side];
-    receiving.arriving.push_back(std::move(content));
+    end& receiving = link.ends[far.side];
+    receiving.in_flight.push_back(std::move(content));
     receiving.last_arrival = std::max(receiving.last_arrival, clock_.now() + links_.delay());
-    clock_.at(receiving.last_arrival, [this, far] { stream_arrives(far); });
+    clock_.at(receiving.last_arrival, [this, far] { deliver_from_stream(far); });
     return;
   }
-  const bool cut = links_.is_cut(used.ends[near.side].node, used.ends[far.side].node);
-  if (cut || links_.should_drop()) return;
+  const bool is_cut = links_.is_cut(link.ends[near.side].node, link.ends[far.side].node);
+  if (is_cut || links_.should_drop()) return;
   if (links_.should_duplicate()) {
-    clock_.after(links_.delay(), [this, far, copy = content]() mutable { arrive(far, std::move(copy)); });
+    clock_.after(links_.delay(), [this, far, copy = content]() mutable { deliver(far, std::move(copy)); });
   }
-  clock_.after(links_.delay(), [this, far, copy = std::move(content)]() mutable { arrive(far, std::move(copy)); });
+  clock_.after(links_.delay(), [this, far, copy = std::move(content)]() mutable { deliver(far, std::move(copy)); });
 }
 
-void network::stream_arrives(const endpoint& to) {
+void network::deliver_from_stream(const endpoint& to) {
   end& receiving = connections_[to.index].ends[to.side];
   const end& sending = connections_[to.index].ends[1 - to.side];
-  if (receiving.knows_broken || receiving.arriving.empty()) return;
+  if (receiving.knows_broken || receiving.in_flight.empty()) return;
   if (links_.is_cut(sending.node, receiving.node)) {
     if (receiving.stalled_since == instant_never) {
       receiving.stalled_since = clock_.now();
     } else if (clock_.now() - receiving.stalled_since >= options_.stalled_stream_timeout) {
-      receiving.arriving.clear();
+      receiving.in_flight.clear();
       break_connection(to.index);
       return;
     }
-    clock_.after(stall_check_interval, [this, to] { stream_arrives(to); });
+    clock_.after(stall_check_interval, [this, to] { deliver_from_stream(to); });
     return;
   }
   receiving.stalled_since = instant_never;
-  bytes content = std::move(receiving.arriving.front());
-  receiving.arriving.pop_front();
-  arrive(to, std::move(content));
+  bytes content = std::move(receiving.in_flight.front());
+  receiving.in_flight.pop_front();
+  deliver(to, std::move(content));
 }
 
-void network::arrive(const endpoint& to, bytes content) {
+void network::deliver(const endpoint& to, bytes content) {
   end& receiving = connections_[to.index].ends[to.side];
   if (receiving.knows_broken) return;
-  const std::uint64_t life = lives_[receiving.node];
-  if (receiving.life == 0) {
-    if (life == 0) {
+  const std::uint64_t process_id = process_ids_[receiving.node];
+  if (receiving.process_id == 0) {
+    if (process_id == 0) {
       receiving.knows_broken = true;  // Connection refused.
       break_connection(to.index);
       return;
     }
-    receiving.life = life;
+    receiving.process_id = process_id;
   }
-  receiver_.deliver(receiving.node, id_at(to), std::move(content));
+  receiver_.deliver(receiving.node, peer_id_of(to), std::move(content));
 }
 
 void network::break_connection(std::size_t index) {
-  if (std::exchange(connections_[index].broken, true)) return;
+  if (std::exchange(connections_[index].is_broken, true)) return;
   for (std::size_t side = 0; side < 2; ++side) {
     const end& end = connections_[index].ends[side];
-    if (end.knows_broken || end.life == 0 || !random_.chance(options_.ends_noticed_percent, 100)) continue;
-    clock_.after(links_.delay(), [this, receiver_end = endpoint{index, side}] { tell_gone(receiver_end, 0); });
+    if (end.knows_broken || end.process_id == 0 || !random_.chance(options_.ends_noticed_percent, 100)) continue;
+    clock_.after(links_.delay(), [this, receiver_end = endpoint{index, side}] { report_disconnect(receiver_end, 0); });
   }
 }
 
-void network::tell_gone(const endpoint& receiver_end, int attempts) {
+void network::report_disconnect(const endpoint& receiver_end, int attempts) {
   end& end = connections_[receiver_end.index].ends[receiver_end.side];
-  if (end.knows_broken || end.life == 0 || end.life != lives_[end.node]) return;
+  if (end.knows_broken || end.process_id == 0 || end.process_id != process_ids_[end.node]) return;
   // While the network is cut, this end cannot learn that the connection has broken. It learns that when the cut heals,
   // or when the connection times out after 20 attempts.
   if (links_.is_cut(connections_[receiver_end.index].ends[1 - receiver_end.side].node, end.node) && attempts < 20) {
     clock_.after(std::chrono::milliseconds{500},
-                 [this, receiver_end, attempts] { tell_gone(receiver_end, attempts + 1); });
+                 [this, receiver_end, attempts] { report_disconnect(receiver_end, attempts + 1); });
     return;
   }
   end.knows_broken = true;
-  receiver_.peer_gone(end.node, id_at(receiver_end));
+  receiver_.peer_gone(end.node, peer_id_of(receiver_end));
 }
 
 void network::break_random_connection() {
   std::vector<std::size_t> open;
   for (std::size_t index = 0; index < connections_.size(); ++index) {
-    if (!connections_[index].broken && connections_[index].ends[1].life != 0) open.push_back(index);
+    if (!connections_[index].is_broken && connections_[index].ends[1].process_id != 0) open.push_back(index);
   }
   if (!open.empty()) break_connection(open[random_.below(open.size())]);
 }
@@ -143,8 +143,9 @@ void network::always_report_disconnects() {
   options_.ends_noticed_percent = 100;
   for (std::size_t index = 0; index < connections_.size(); ++index) {
     for (std::size_t side = 0; side < 2; ++side) {
-      if (connections_[index].broken && !connections_[index].ends[side].knows_broken) {
-        clock_.after(links_.delay(), [this, receiver_end = endpoint{index, side}] { tell_gone(receiver_end, 0); });
+      if (connections_[index].is_broken && !connections_[index].ends[side].knows_broken) {
+        clock_.after(links_.delay(),
+                     [this, receiver_end = endpoint{index, side}] { report_disconnect(receiver_end, 0); });
       }
     }
   }

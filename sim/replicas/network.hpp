@@ -24,8 +24,8 @@ class network {
   class receiver {
    public:
     virtual ~receiver() = default;
-    virtual void deliver(node_index at, peer_id from, bytes content) = 0;
-    virtual void peer_gone(node_index at, peer_id peer) = 0;
+    virtual void deliver(node_index machine, peer_id from, bytes content) = 0;
+    virtual void peer_gone(node_index machine, peer_id peer) = 0;
   };
 
   enum class style : std::uint8_t {
@@ -42,10 +42,10 @@ class network {
     duration stalled_stream_timeout{std::chrono::seconds{8}};
   };
 
-  network(const options& settings, scheduler& clock, prng& random, trace& log, receiver& to);
+  network(const options& settings, scheduler& clock, prng& random, trace& log, receiver& message_receiver);
 
-  void process_started(node_index at);
-  void process_ended(node_index at);
+  void process_started(node_index machine);
+  void process_ended(node_index machine);
 
   /// Opens a connection from the process at `from` to the machine `to`. When the first message arrives there, the
   /// process that is then running accepts the connection. If no process runs there, the connection breaks.
@@ -64,16 +64,16 @@ class network {
  private:
   struct end {
     node_index node{0};
-    std::uint64_t life{0};       ///< the process's number (see `lives_`); 0 until a process accepts the connection
-    bool knows_broken{false};    ///< this end knows that the connection is broken, and receives nothing any more
-    std::deque<bytes> arriving;  ///< streams: the messages in flight to this end
+    std::uint64_t process_id{0};  ///< 0 until a process accepts the connection
+    bool knows_broken{false};     ///< this end knows that the connection is broken, and receives nothing any more
+    std::deque<bytes> in_flight;  ///< streams: the messages in flight to this end
     instant last_arrival{};
     instant stalled_since{instant_never};
   };
   /// `ends[0]` opened the connection. At `ends[i]`, the connection's `peer_id` is 2 * index + i + 1.
   struct connection {
     end ends[2];
-    bool broken{false};
+    bool is_broken{false};
   };
 
   struct endpoint {
@@ -81,14 +81,14 @@ class network {
     std::size_t side;
   };
   [[nodiscard]] static endpoint endpoint_of(peer_id peer) noexcept;
-  [[nodiscard]] static peer_id id_at(const endpoint& where) noexcept {
-    return peer_id{2 * where.index + where.side + 1};
+  [[nodiscard]] static peer_id peer_id_of(const endpoint& point) noexcept {
+    return peer_id{2 * point.index + point.side + 1};
   }
   /// `to` is the receiving end.
-  void arrive(const endpoint& to, bytes content);
-  void stream_arrives(const endpoint& to);
+  void deliver(const endpoint& to, bytes content);
+  void deliver_from_stream(const endpoint& to);
   void break_connection(std::size_t index);
-  void tell_gone(const endpoint& receiver_end, int attempts);
+  void report_disconnect(const endpoint& receiver_end, int attempts);
 
   options options_;
   scheduler& clock_;
@@ -97,8 +97,8 @@ class network {
   receiver& receiver_;
   sim::links links_;
   std::vector<connection> connections_;
-  std::vector<std::uint64_t> lives_;  ///< for each machine, the number of its running process; 0 if there is none
-  std::uint64_t lives_given_{0};
+  std::vector<std::uint64_t> process_ids_;  ///< for each machine, the id of its running process; 0 if there is none
+  std::uint64_t last_process_id_{0};
 };
 
 }  // namespace muster::sim::replicas

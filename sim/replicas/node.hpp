@@ -40,19 +40,19 @@ struct durable_step {
 class node_observer {
  public:
   virtual ~node_observer() = default;
-  virtual void on_started(node_index at) = 0;
-  virtual void on_durable(node_index at, const durable_step& step) = 0;
+  virtual void on_started(node_index index) = 0;
+  virtual void on_durable(node_index index, const durable_step& step) = 0;
   /// The effects of one `poll_ready`. Called before `on_completion` and `on_event` for the same effects.
-  virtual void on_effects(node_index at, const replication::ready& effects) = 0;
-  virtual void on_completion(node_index at, ticket id, const result<replication::serial>& outcome) = 0;
-  virtual void on_event(node_index at, const replication::event& event) = 0;
-  virtual void on_resumed(node_index at) = 0;
+  virtual void on_effects(node_index index, const replication::ready& effects) = 0;
+  virtual void on_completion(node_index index, ticket id, const result<replication::serial>& outcome) = 0;
+  virtual void on_event(node_index index, const replication::event& event) = 0;
+  virtual void on_resumed(node_index index) = 0;
   /// Called after each *turn*, in which the process handles its waiting inputs and performs all their effects.
-  virtual void on_turn(node_index at) = 0;
+  virtual void on_turn(node_index index) = 0;
   /// The process has ended. `refused_to_start`: it ended itself in phase `start_refused`.
-  virtual void on_ended(node_index at, bool refused_to_start) = 0;
-  /// The node has detected a bug, such as an unreadable message. `sentence` describes it.
-  virtual void on_violation(std::string sentence) = 0;
+  virtual void on_ended(node_index index, bool refused_to_start) = 0;
+  /// The node has detected a bug, such as an unreadable message.
+  virtual void on_violation(std::string message) = 0;
 };
 
 /// The parts of a run that all machines share.
@@ -71,7 +71,7 @@ struct world {
 /// and runs slightly too fast or too slow.
 class node {
  public:
-  node(node_index index, world& around);
+  node(node_index index, world& environment);
   ~node();
   node(const node&) = delete;
   node& operator=(const node&) = delete;
@@ -98,10 +98,10 @@ class node {
   void resume();
   /// The maximum duration of a commit.
   [[nodiscard]] duration commit_time_max() const noexcept { return commit_time_max_; }
-  void set_commit_time(duration at_most) noexcept { commit_time_max_ = at_most; }
+  void set_commit_time(duration limit) noexcept { commit_time_max_ = limit; }
   [[nodiscard]] std::uint64_t endpoints_version() const noexcept { return endpoints_version_; }
   /// Sets whether writing files beside the database fails now and then.
-  void set_files_fail(bool now_and_then) noexcept { files_fail_ = now_and_then; }
+  void set_files_fail(bool fails) noexcept { files_fail_ = fails; }
   void fail_next_stage();
   void change_endpoints();
 
@@ -115,21 +115,21 @@ class node {
 
   [[nodiscard]] instant local_now() const;
   /// Runs `action` in the next turn of the process. That turn starts immediately, or when a pause or commit has ended.
-  void input(std::function<void(process&)> action);
-  void turn();
-  void pump();
-  void plan_tick();
+  void post(std::function<void(process&)> action);
+  void run_turn();
+  void perform_effects();
+  void schedule_tick();
   void begin_commit(replication::commit&& step);
   void end_commit();
   void settle();
   void save_tail(replication::save_tail&& tail);
-  void ask(const replication::discover& request);
-  void answered(peer_id peer, std::uint64_t round);
+  void begin_discovery(const replication::discover& request);
+  void handle_discovery_answer(peer_id peer, std::uint64_t round);
   void check_discovery();
-  void handle(peer_id from, replication::message message);
+  void handle_message(peer_id from, replication::message message);
   void send(peer_id to, const replication::message& message, std::uint8_t version);
   void end_process(bool refused_to_start);
-  [[nodiscard]] bool sabotaged(sabotage by) const noexcept { return world_.defect == by; }
+  [[nodiscard]] bool has_defect(sabotage defect) const noexcept { return world_.defect == defect; }
   [[nodiscard]] bool intercept(peer_id from, const replication::message& message);
 
   node_index index_;
@@ -141,7 +141,7 @@ class node {
   bool paused_{false};
   bool files_fail_{false};
   duration commit_time_max_;
-  std::uint64_t lives_{0};
+  std::uint64_t last_process_id_{0};
   std::uint64_t endpoints_version_{0};
   std::unique_ptr<process> process_;
 };

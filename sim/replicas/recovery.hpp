@@ -13,7 +13,7 @@ namespace muster::sim::replicas {
 /// It is a violation if a slave is refused without a reason, or is not active in time.
 class recovery {
  public:
-  explicit recovery(cluster& on) : cluster_{on} {}
+  explicit recovery(cluster& simulation) : cluster_{simulation} {}
 
   /// Runs until the phase ends or the checker finds a violation.
   void run();
@@ -22,22 +22,22 @@ class recovery {
   void heal();
   [[nodiscard]] node_index choose_master();
   void assign_roles();
-  void refused_start(node_index index);
-  /// Runs events until `holds` returns true, for at most `bound`. Calls `holds` every 20 ms.
+  void handle_refused_start(node_index index);
+  /// Runs events until `condition` returns true, for at most `timeout`. Calls `condition` every 20 ms.
   template <typename Condition>
-  bool wait_until(Condition holds, duration bound);
-  /// Whether this replica lists all replicas with their present endpoints, and lists the master first.
-  [[nodiscard]] bool knows_all(node_index index);
-  [[nodiscard]] bool converged();
+  bool wait_until(Condition condition, duration timeout);
+  /// Whether this replica lists all replicas with their current endpoints, and lists the master first.
+  [[nodiscard]] bool knows_all_replicas(node_index index);
+  [[nodiscard]] bool has_converged();
   /// Does what the replicas' error messages advise. A rightly refused slave restarts with a copy of the master's
   /// database. A master that has stepped down restarts with --force.
   void follow_refusal_advice();
-  void check_change_goes_through();
-  [[nodiscard]] std::string describe_all();
+  void check_change_succeeds();
+  [[nodiscard]] std::string describe_replicas();
 
   cluster& cluster_;
   node_index master_{0};
-  std::size_t forced_{0};
+  std::size_t forced_starts_{0};
 };
 
 }  // namespace muster::sim::replicas

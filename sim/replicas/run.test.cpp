@@ -13,10 +13,10 @@ namespace {
 
 TEST(simulation, the_same_seed_gives_the_same_trace) {
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
-    const auto once = run_seed(seed, {});
-    const auto again = run_seed(seed, {});
-    EXPECT_EQ(once.trace_hash, again.trace_hash) << "seed " << seed;
-    EXPECT_EQ(once.events, again.events) << "seed " << seed;
+    const auto first = run_seed(seed, {});
+    const auto second = run_seed(seed, {});
+    EXPECT_EQ(first.trace_hash, second.trace_hash) << "seed " << seed;
+    EXPECT_EQ(first.events, second.events) << "seed " << seed;
   }
 }
 
@@ -33,14 +33,14 @@ TEST(simulation, commits_many_changes_despite_faults) {
 }
 
 TEST(simulation, produces_every_kind_of_replication_event) {
-  std::vector<std::uint64_t> seen(static_cast<std::size_t>(replication::event_kind::storage_failed) + 1);
+  std::vector<std::uint64_t> counts(static_cast<std::size_t>(replication::event_kind::storage_failed) + 1);
   // The rarest event occurs only once in a few hundred seeds.
-  for (std::uint64_t seed = 1; seed <= 2000 && std::ranges::count(seen, 0U) != 0; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 2000 && std::ranges::count(counts, 0U) != 0; ++seed) {
     const auto out = run_seed(seed, {});
-    for (std::size_t kind = 0; kind < out.events_of_kind.size(); ++kind) seen.at(kind) += out.events_of_kind[kind];
+    for (std::size_t kind = 0; kind < out.events_of_kind.size(); ++kind) counts.at(kind) += out.events_of_kind[kind];
   }
-  for (std::size_t kind = 0; kind < seen.size(); ++kind) {
-    EXPECT_GT(seen[kind], 0U) << to_string(static_cast<replication::event_kind>(kind));
+  for (std::size_t kind = 0; kind < counts.size(); ++kind) {
+    EXPECT_GT(counts[kind], 0U) << to_string(static_cast<replication::event_kind>(kind));
   }
 }
 

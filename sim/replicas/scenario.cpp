@@ -13,8 +13,8 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 /// A weight from 1 to 4 with the given probability, otherwise 0.
-std::uint32_t weight(prng& random, std::uint64_t chosen_percent) {
-  return random.chance(chosen_percent, 100) ? 1 + static_cast<std::uint32_t>(random.below(4)) : 0;
+std::uint32_t draw_weight(prng& random, std::uint64_t nonzero_percent) {
+  return random.chance(nonzero_percent, 100) ? 1 + static_cast<std::uint32_t>(random.below(4)) : 0;
 }
 
 template <typename T, std::size_t N>
@@ -24,20 +24,20 @@ T one_of(prng& random, const std::array<T, N>& values) {
 
 fault_weights draw_faults(prng& random) {
   fault_weights out;
-  out.kill = weight(random, 60);
-  out.kill_all = weight(random, 20);
-  out.stop = weight(random, 25);
-  out.pause = weight(random, 40);
-  out.partition = weight(random, 45);
-  out.reset_connection = weight(random, 30);
-  out.promote = weight(random, 55);
-  out.disk_full = weight(random, 25);
-  out.disk_broken = weight(random, 20);
-  out.disk_slow = weight(random, 20);
-  out.stage_fails = weight(random, 20);
-  out.copy_database = weight(random, 15);
-  out.new_endpoints = weight(random, 15);
-  out.restore_backup = weight(random, 10);
+  out.kill = draw_weight(random, 60);
+  out.kill_all = draw_weight(random, 20);
+  out.stop = draw_weight(random, 25);
+  out.pause = draw_weight(random, 40);
+  out.partition = draw_weight(random, 45);
+  out.reset_connection = draw_weight(random, 30);
+  out.promote = draw_weight(random, 55);
+  out.disk_full = draw_weight(random, 25);
+  out.disk_broken = draw_weight(random, 20);
+  out.disk_slow = draw_weight(random, 20);
+  out.stage_fails = draw_weight(random, 20);
+  out.copy_database = draw_weight(random, 15);
+  out.new_endpoints = draw_weight(random, 15);
+  out.restore_backup = draw_weight(random, 10);
   return out;
 }
 

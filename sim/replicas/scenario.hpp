@@ -30,7 +30,7 @@ inline constexpr std::size_t sabotages = 10;
 /// The relative frequency of each kind of fault; 0 excludes it from this seed.
 struct fault_weights {
   std::uint32_t kill{0};       ///< kill -9 or a power cut, and a restart in the same role
-  std::uint32_t kill_all{0};   ///< a power failure of the whole site
+  std::uint32_t kill_all{0};   ///< a power failure of all machines
   std::uint32_t stop{0};       ///< a clean shutdown, and a restart
   std::uint32_t pause{0};      ///< SIGSTOP, and SIGCONT
   std::uint32_t partition{0};  ///< two halves, or one machine alone, or one direction only

@@ -49,12 +49,12 @@ std::shared_ptr<const IceGrid::ApplicationDescriptor> small_application(std::siz
 }  // namespace
 
 std::string workload::unique_text() {
-  unique_ = true;
-  return fmt::format("u{}", ++made_);
+  is_unique_ = true;
+  return fmt::format("u{}", ++text_counter_);
 }
 
 generated_change workload::next() {
-  unique_ = false;
+  is_unique_ = false;
   generated_change out;
   if (random_.chance(invalid_percent_, 100)) {
     out.encoded = next_invalid();
@@ -65,7 +65,7 @@ generated_change workload::next() {
     out.description = decoded ? catalog::describe(*decoded) : decoded.error().message;
     if (out.description.size() > 60) out.description.resize(60);
   }
-  out.unique = unique_;
+  out.unique = is_unique_;
   return out;
 }
 
@@ -99,12 +99,12 @@ bytes workload::next_valid() {
           random_.chance(1, 3) ? odd_name("group", number % 4) : odd_name("adapter", number % (names_ / 2 + 1))}});
     case 12: {
       const std::size_t application = number % (names_ / 4 + 1);
-      auto described = small_application(application, unique_text(), random_.below(3), names_);
-      const catalog::edit_stamp by{static_cast<std::int64_t>(made_), "sim"};
+      auto descriptor = small_application(application, unique_text(), random_.below(3), names_);
+      const catalog::edit_stamp stamp{static_cast<std::int64_t>(text_counter_), "sim"};
       if (random_.chance(1, 2)) {
-        return encode(change{catalog::add_application{unique_text(), by, std::move(described)}});
+        return encode(change{catalog::add_application{unique_text(), stamp, std::move(descriptor)}});
       }
-      return encode(change{catalog::sync_application{by, std::move(described)}});
+      return encode(change{catalog::sync_application{stamp, std::move(descriptor)}});
     }
     default: return encode(change{catalog::remove_application{odd_name("application", number % (names_ / 4 + 1))}});
   }
@@ -121,10 +121,10 @@ bytes workload::next_invalid() {
       return noise;
     }
     default: {
-      bytes cut_short = next_valid();
-      unique_ = false;
-      cut_short.resize(random_.below(cut_short.size()));
-      return cut_short;
+      bytes truncated = next_valid();
+      is_unique_ = false;
+      truncated.resize(random_.below(truncated.size()));
+      return truncated;
     }
   }
 }

@@ -35,8 +35,8 @@ class workload {
   prng& random_;
   std::size_t names_;
   std::uint32_t invalid_percent_;
-  std::uint64_t made_{0};
-  bool unique_{false};
+  std::uint64_t text_counter_{0};
+  bool is_unique_{false};
 };
 
 }  // namespace muster::sim::replicas
