@@ -5,8 +5,8 @@
 # Slice allows only one list of metadata before a definition. If the line above already has one, "amd" is added to it.
 
 function flush() {
-    if (held != "") print held
-    held = ""
+    if (pending_metadata != "") print pending_metadata
+    pending_metadata = ""
 }
 
 # Inside a comment block nothing is a definition.
@@ -14,7 +14,7 @@ function flush() {
 
 !in_comment && /^[ \t]*\["[^]]*\][ \t]*$/ {
     flush()
-    held = $0
+    pending_metadata = $0
     next
 }
 
@@ -24,8 +24,8 @@ function flush() {
         if (line !~ /"amd"/) sub(/\["/, "[\"amd\", \"", line)
         flush()
         print line
-    } else if (held != "") {
-        if (held !~ /"amd"/) sub(/\["/, "[\"amd\", \"", held)
+    } else if (pending_metadata != "") {
+        if (pending_metadata !~ /"amd"/) sub(/\["/, "[\"amd\", \"", pending_metadata)
         flush()
         print line
     } else {

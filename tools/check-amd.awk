@@ -3,6 +3,6 @@
 /^ *virtual .*const ::Ice::Current& current[^)]*\)( const)? = 0;/ && !/(Async|_async)\(/ {
     printf "%s:%d: this operation is dispatched synchronously; tools/add-amd.awk has missed its interface: %s\n",
         FILENAME, FNR, $0 > "/dev/stderr"
-    bad = 1
+    failed = 1
 }
-END { exit bad }
+END { exit failed }

@@ -1,9 +1,9 @@
 # Checks the house rules in one pass over many sources. Called by tools/tidy, which explains them.
-# Prints "file:line: sentence" for each violation and exits with 1 if there was one.
+# Prints "file:line: message" for each violation and exits with 1 if there was one.
 
-function words(list, into, i, n, part) {
+function add_words(list, set, i, n, part) {
     n = split(list, part, " ")
-    for (i = 1; i <= n; ++i) into[part[i]] = 1
+    for (i = 1; i <= n; ++i) set[part[i]] = 1
 }
 
 # Records which folders a folder may include (the arrows of docs/architecture.md). Arrows are transitive: a folder may
@@ -13,9 +13,9 @@ function arrow(folder, targets, i, n, part, target) {
     n = split(targets, part, " ")
     for (i = 1; i <= n; ++i) {
         arrows[folder, part[i]] = 1
-        for (target in known) if ((part[i], target) in arrows) arrows[folder, target] = 1
+        for (target in declared_folders) if ((part[i], target) in arrows) arrows[folder, target] = 1
     }
-    known[folder] = 1
+    declared_folders[folder] = 1
 }
 
 # The folder of muster/ that contains a path, with its subfolder if any: "ice/base" for muster/ice/base/a.hpp.
@@ -66,16 +66,16 @@ BEGIN {
     # Folders outside muster/. The simulator may include only code without threads, clocks or I/O. Programs and tests
     # may include everything.
     arrow("sim", "registry grid_node cluster receptionist placement routing")
-    words("apps bench fuzz tests examples", wiring)
+    add_words("apps bench fuzz tests examples", program_folders)
 
     # Folders that may use the operating system or Ice's run time.
-    words("os apps bench fuzz tests examples", system_folders)
-    words("os ice runtime metrics apps bench fuzz tests", lock_folders)
-    words("ice apps bench fuzz tests", runtime_folders)
+    add_words("os apps bench fuzz tests examples", system_folders)
+    add_words("os ice runtime metrics apps bench fuzz tests", lock_folders)
+    add_words("ice apps bench fuzz tests", runtime_folders)
     # These folders may include Ice's headers, mostly because the registry's data types are generated from Slice.
-    words("descriptor catalog transfer locator session deployment observation registry sim ice apps bench fuzz tests message", slice_folders)
-    words("metrics os apps bench fuzz tests", metric_folders)
-    words("os ice apps bench fuzz tests", crypto_folders)
+    add_words("descriptor catalog transfer locator session deployment observation registry sim ice apps bench fuzz tests message", slice_folders)
+    add_words("metrics os apps bench fuzz tests", metric_folders)
+    add_words("os ice apps bench fuzz tests", crypto_folders)
 
     length_max = 600
     ratchet = ENVIRON["TIDY_RATCHET"]
@@ -89,22 +89,22 @@ BEGIN {
     }
 }
 
-function report(line, sentence) {
-    if (held_exception != "" && held_line >= line - 1) return
-    printf "%s:%d: %s\n", file, line, sentence
-    bad = 1
+function report(line, message) {
+    if (exemption != "" && exemption_line >= line - 1) return
+    printf "%s:%d: %s\n", file, line, message
+    failed = 1
 }
 
 function end_of_file() {
     if (file == "") return
-    held_exception = ""
+    exemption = ""
     if (file in allowed_length) {
-        if (lines > allowed_length[file])
-            report(lines, "the file has grown beyond the " allowed_length[file] " lines that tools/tidy.ratchet grants it; split it.")
-        else if (lines < allowed_length[file])
-            report(lines, "the file has shrunk: lower its number in tools/tidy.ratchet to " lines (lines <= length_max ? ", or better remove its entry." : "."))
-    } else if (lines > length_max) {
-        report(lines, "the file has " lines " lines, but at most " length_max " are allowed; split it by subject.")
+        if (line_count > allowed_length[file])
+            report(line_count, "the file has grown beyond the " allowed_length[file] " lines that tools/tidy.ratchet grants it; split it.")
+        else if (line_count < allowed_length[file])
+            report(line_count, "the file has shrunk: lower its number in tools/tidy.ratchet to " line_count (line_count <= length_max ? ", or better remove its entry." : "."))
+    } else if (line_count > length_max) {
+        report(line_count, "the file has " line_count " lines, but at most " length_max " are allowed; split it by subject.")
     }
     if (is_header && !has_pragma) report(1, "a header must begin with #pragma once.")
 }
@@ -117,8 +117,8 @@ FNR == 1 {
     is_test = file ~ /\.test\.[ch]pp$/ || file ~ /^tests\//
     has_pragma = 0
     in_comment = 0
-    asserted = ""
-    held_exception = ""
+    assertion = ""
+    exemption = ""
     n = split(file, part, "/")
     folder = part[1] == "muster" ? part[2] : part[1]
     library = part[1] == "muster" ? library_of(file) : folder
@@ -131,13 +131,13 @@ FNR == 1 {
     check_name(stem, 1, "file")
 }
 
-{ lines = FNR }
+{ line_count = FNR }
 
 /^#pragma once/ { has_pragma = 1 }
 
 # A line is exempt from the rules if it, or the line above, has the comment "// tidy: allow, because ...".
-/\/\/ tidy: allow, because [^ ]/ { held_exception = $0; held_line = FNR }
-held_exception != "" && held_line < FNR - 1 { held_exception = "" }
+/\/\/ tidy: allow, because [^ ]/ { exemption = $0; exemption_line = FNR }
+exemption != "" && exemption_line < FNR - 1 { exemption = "" }
 
 /(^|[^A-Za-z0-9_])(TODO|FIXME|XXX)([^A-Za-z0-9_]|$)/ { report(FNR, "do not mark unfinished work in the code: finish it, or file an issue.") }
 /GTEST_SKIP|DISABLED_/ { report(FNR, "do not skip or disable a test.") }
@@ -167,14 +167,14 @@ held_exception != "" && held_line < FNR - 1 { held_exception = "" }
     sub(/".*/, "", target)
     n = split(target, part, "/")
     if (target == "muster/muster.hpp") {
-        if (!(folder in wiring) && folder != "runtime")
+        if (!(folder in program_folders) && folder != "runtime")
             report(FNR, "muster/muster.hpp is for programs: the library includes what it needs.")
     } else if (part[1] == "muster" && n >= 3) {
-        to = library_of(target)
-        if (!(folder in wiring) && !((library, to) in arrows))
-            report(FNR, "the folder " library " may not include muster/" to ": docs/architecture.md does not allow this dependency.")
+        target_library = library_of(target)
+        if (!(folder in program_folders) && !((library, target_library) in arrows))
+            report(FNR, "the folder " library " may not include muster/" target_library ": docs/architecture.md does not allow this dependency.")
     } else if (part[1] == "apps" || part[1] == "sim" || part[1] == "bench" || part[1] == "fuzz" || part[1] == "tests" || part[1] == "examples") {
-        if (part[1] != folder && !(folder in wiring) && !(is_test && part[1] == "tests"))
+        if (part[1] != folder && !(folder in program_folders) && !(is_test && part[1] == "tests"))
             report(FNR, "the folder " folder " may not include " part[1] "/: the library must not depend on its programs and tests.")
     } else {
         report(FNR, "include a header of this project by its path from the root of the repository, such as \"muster/base/result.hpp\".")
@@ -262,35 +262,35 @@ code ~ /^ *if (constexpr )?\(.*\)$/ && gsub(/\(/, "(", code) == gsub(/\)/, ")", 
 
 # RapidCheck overloads the operators in these macros to show the values, so || and && do not short-circuit.
 # The condition is collected from the macro's name on until its parentheses are closed, which may be some lines later.
-asserted != "" { asserted = asserted " " code }
-asserted == "" && match(code, /(^|[^A-Za-z0-9_])RC_(ASSERT|ASSERT_FALSE|PRE|SUCCEED_IF)[ \t]*\(/) {
-    asserted = substr(code, RSTART)
-    asserted_line = FNR
+assertion != "" { assertion = assertion " " code }
+assertion == "" && match(code, /(^|[^A-Za-z0-9_])RC_(ASSERT|ASSERT_FALSE|PRE|SUCCEED_IF)[ \t]*\(/) {
+    assertion = substr(code, RSTART)
+    assertion_line = FNR
 }
-asserted != "" { look_into_assertion() }
+assertion != "" { check_assertion() }
 
-function look_into_assertion(i, depth, letter, both, text) {
-    text = asserted
+function check_assertion(i, depth, character, pair, text) {
+    text = assertion
     gsub(/'([^'\\]|\\.)'/, "' '", text)
     for (i = 1; i <= length(text); ++i) {
-        letter = substr(text, i, 1)
-        if (letter ~ /[({[]/) ++depth
-        else if (letter ~ /[)}\]]/ && --depth == 0) break
-        both = substr(text, i, 2)
-        if (depth == 1 && (both == "||" || both == "&&")) {
-            report(asserted_line, "RapidCheck evaluates both sides of a " both " at the top level of RC_ASSERT or RC_PRE: put the expression in extra parentheses.")
-            asserted = ""
+        character = substr(text, i, 1)
+        if (character ~ /[({[]/) ++depth
+        else if (character ~ /[)}\]]/ && --depth == 0) break
+        pair = substr(text, i, 2)
+        if (depth == 1 && (pair == "||" || pair == "&&")) {
+            report(assertion_line, "RapidCheck evaluates both sides of a " pair " at the top level of RC_ASSERT or RC_PRE: put the expression in extra parentheses.")
+            assertion = ""
             return
         }
     }
-    if (i <= length(text)) asserted = ""
+    if (i <= length(text)) assertion = ""
 }
 
 END {
     end_of_file()
     for (path in allowed_length) if (!(path in seen_files) && (getline line < path) < 0) {
         printf "tools/tidy.ratchet:1: %s is listed and does not exist.\n", path
-        bad = 1
+        failed = 1
     }
-    exit bad
+    exit failed
 }
