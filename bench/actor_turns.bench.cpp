@@ -14,27 +14,27 @@
 namespace muster::bench {
 namespace {
 
-std::shared_ptr<os::actor_pool> pool_of(benchmark::State& state) {
+std::shared_ptr<os::actor_pool> make_pool(benchmark::State& state) {
   return os::actor_pool::make({.threads = static_cast<std::size_t>(state.range(0))}).value();
 }
 
 /// Two actors exchange messages; one iteration is a round trip.
 void ping_pong(benchmark::State& state) {
-  constexpr int rallies = 20'000;
-  actor_system system{"bench", {.runs_on = pool_of(state)}};
+  constexpr int round_trips = 20'000;
+  actor_system system{"bench", {.runs_on = make_pool(state)}};
   std::binary_semaphore done{0};
   actor_ref<int> ping;
-  const auto pong = system.spawn<int>("pong", [&ping](int left) { ping.tell(left); });
-  ping = system.spawn<int>("ping", [&](int left) { left == 0 ? done.release() : pong.tell(left - 1); });
-  while (state.KeepRunningBatch(rallies)) {
-    ping.tell(rallies);
+  const auto pong = system.spawn<int>("pong", [&ping](int remaining) { ping.tell(remaining); });
+  ping = system.spawn<int>("ping", [&](int remaining) { remaining == 0 ? done.release() : pong.tell(remaining - 1); });
+  while (state.KeepRunningBatch(round_trips)) {
+    ping.tell(round_trips);
     done.acquire();
   }
 }
 
 /// A thread sends to an idle actor and waits for the answer.
 void wake(benchmark::State& state) {
-  actor_system system{"bench", {.runs_on = pool_of(state)}};
+  actor_system system{"bench", {.runs_on = make_pool(state)}};
   std::binary_semaphore done{0};
   const auto sleeper = system.spawn<int>("sleeper", [&done](int) { done.release(); });
   for (auto _ : state) {
@@ -47,18 +47,18 @@ void wake(benchmark::State& state) {
 void crowd(benchmark::State& state) {
   constexpr std::size_t actors = 64;
   constexpr int hops = 1'000;
-  actor_system system{"bench", {.runs_on = pool_of(state)}};
+  actor_system system{"bench", {.runs_on = make_pool(state)}};
   std::binary_semaphore done{0};
-  std::atomic<std::size_t> ended{0};
+  std::atomic<std::size_t> finished_count{0};
   std::vector<actor_ref<int>> ring(actors);
   for (std::size_t i = 0; i < actors; ++i) {
-    ring[i] = system.spawn<int>("", [&, next = (i + 1) % actors](int left) {
-      if (left != 0) return ring[next].tell(left - 1);
-      if (ended.fetch_add(1) + 1 == actors) done.release();
+    ring[i] = system.spawn<int>("", [&, next = (i + 1) % actors](int remaining) {
+      if (remaining != 0) return ring[next].tell(remaining - 1);
+      if (finished_count.fetch_add(1) + 1 == actors) done.release();
     });
   }
   while (state.KeepRunningBatch(actors * hops)) {
-    ended = 0;
+    finished_count = 0;
     for (const auto& actor : ring) actor.tell(hops);
     done.acquire();
   }

@@ -9,7 +9,7 @@ namespace muster::bench {
 
 namespace {
 
-constexpr std::size_t digits = 7;
+constexpr std::size_t digit_count = 7;
 
 std::string_view prefix_of(located_kind kind) {
   switch (kind) {
@@ -20,8 +20,8 @@ std::string_view prefix_of(located_kind kind) {
   return {};
 }
 
-std::string numbered(located_kind kind, std::uint64_t number) {
-  return fmt::format("{}{:0{}}", prefix_of(kind), number, digits);
+std::string numbered_name(located_kind kind, std::uint64_t number) {
+  return fmt::format("{}{:0{}}", prefix_of(kind), number, digit_count);
 }
 
 // The parameters of findObjectById or findAdapterById, as an encapsulation in encoding 1.1. Only the digits change from
@@ -29,7 +29,7 @@ std::string numbered(located_kind kind, std::uint64_t number) {
 class locate_request {
  public:
   explicit locate_request(located_kind kind) {
-    const auto name = numbered(kind, 0);
+    const auto name = numbered_name(kind, 0);
     const auto size = 4 + 2 + 1 + name.size() + (kind == located_kind::object ? 1U : 0U);
     bytes_ = {static_cast<Ice::Byte>(size), 0, 0, 0, 1, 1, static_cast<Ice::Byte>(name.size())};
     for (const char character : name) bytes_.push_back(static_cast<Ice::Byte>(character));
@@ -37,9 +37,9 @@ class locate_request {
     if (kind == located_kind::object) bytes_.push_back(0);  // no category
   }
 
-  const std::vector<Ice::Byte>& with(std::uint64_t number) {
-    for (std::size_t at = digits_end_; at > digits_end_ - digits; number /= 10) {
-      bytes_[--at] = static_cast<Ice::Byte>('0' + number % 10);
+  const std::vector<Ice::Byte>& encode(std::uint64_t number) {
+    for (std::size_t index = digits_end_; index > digits_end_ - digit_count; number /= 10) {
+      bytes_[--index] = static_cast<Ice::Byte>('0' + number % 10);
     }
     return bytes_;
   }
@@ -60,9 +60,9 @@ std::shared_ptr<Ice::ObjectPrx> direct_proxy(const Ice::CommunicatorPtr& client,
 
 }  // namespace
 
-std::string object_name(std::uint64_t number) { return numbered(located_kind::object, number); }
-std::string adapter_name(std::uint64_t number) { return numbered(located_kind::adapter, number); }
-std::string group_name(std::uint64_t number) { return numbered(located_kind::group, number); }
+std::string object_name(std::uint64_t number) { return numbered_name(located_kind::object, number); }
+std::string adapter_name(std::uint64_t number) { return numbered_name(located_kind::adapter, number); }
+std::string group_name(std::uint64_t number) { return numbered_name(located_kind::group, number); }
 
 start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& proxies, located_kind kind,
                         std::uint64_t count) {
@@ -70,51 +70,52 @@ start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& pro
   // A lane makes one call at a time (see load.hpp). One buffer per lane is enough, because Ice copies the buffer before
   // `ice_invokeAsync` returns.
   auto requests = std::make_shared<std::vector<locate_request>>(lanes_max, locate_request{kind});
-  return [proxies, count, operation, requests](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
-    constexpr std::uint64_t stride = 7919;  // a prime, so that every name is visited
-    const auto& params = (*requests)[lane].with(number * stride % count);
-    using view = std::pair<const Ice::Byte*, const Ice::Byte*>;
-    proxies[lane % proxies.size()]->ice_invokeAsync(
-        operation, Ice::OperationMode::Nonmutating, view{params.data(), params.data() + params.size()},
-        [answered = std::move(answered), failed](bool is_reply, view reply) {
-          if (is_reply && reply.second - reply.first > null_proxy_bytes) {
-            answered();
-          } else {
-            failed(std::make_exception_ptr(std::runtime_error{"a name is unknown or has no endpoints"}));
-          }
-        },
-        failed);
-  };
+  return
+      [proxies, count, operation, requests](std::size_t lane, std::uint64_t number, auto on_success, auto on_failure) {
+        constexpr std::uint64_t stride = 7919;  // a prime, so that every name is visited
+        const auto& params = (*requests)[lane].encode(number * stride % count);
+        using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
+        proxies[lane % proxies.size()]->ice_invokeAsync(
+            operation, Ice::OperationMode::Nonmutating, byte_range{params.data(), params.data() + params.size()},
+            [on_success = std::move(on_success), on_failure](bool is_reply, byte_range reply) {
+              if (is_reply && reply.second - reply.first > null_proxy_bytes) {
+                on_success();
+              } else {
+                on_failure(std::make_exception_ptr(std::runtime_error{"a name is unknown or has no endpoints"}));
+              }
+            },
+            on_failure);
+      };
 }
 
 start_call add_object_calls(const std::vector<std::shared_ptr<IceGrid::AdminPrx>>& proxies) {
-  return [proxies](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
+  return [proxies](std::size_t lane, std::uint64_t number, auto on_success, auto on_failure) {
     const auto& admin = proxies[lane % proxies.size()];
     admin->addObjectWithTypeAsync(
         direct_proxy(admin->ice_getCommunicator(), object_name(number), 10'000 + number % 1000), "::Bench::Hello",
-        std::move(answered), std::move(failed));
+        std::move(on_success), std::move(on_failure));
   };
 }
 
 start_call register_adapter_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& proxies,
                                   std::uint64_t count) {
-  return [proxies, count](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
+  return [proxies, count](std::size_t lane, std::uint64_t number, auto on_success, auto on_failure) {
     const auto& registry = proxies[lane % proxies.size()];
     const auto adapter = number % count;
     registry->setAdapterDirectProxyAsync(
         adapter_name(adapter), direct_proxy(registry->ice_getCommunicator(), "dummy", 10'000 + adapter % 1000),
-        std::move(answered), std::move(failed));
+        std::move(on_success), std::move(on_failure));
   };
 }
 
 start_call register_member_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& proxies) {
-  return [proxies](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
+  return [proxies](std::size_t lane, std::uint64_t number, auto on_success, auto on_failure) {
     const auto& registry = proxies[lane % proxies.size()];
     const auto group = group_name(number / 3);
     registry->setReplicatedAdapterDirectProxyAsync(
         fmt::format("{}-{}", group, number % 3), group,
-        direct_proxy(registry->ice_getCommunicator(), "dummy", 20'000 + number % 3000), std::move(answered),
-        std::move(failed));
+        direct_proxy(registry->ice_getCommunicator(), "dummy", 20'000 + number % 3000), std::move(on_success),
+        std::move(on_failure));
   };
 }
 

@@ -10,7 +10,7 @@ namespace muster::bench {
 
 namespace {
 
-std::filesystem::path own_path() { return std::filesystem::read_symlink("/proc/self/exe"); }
+std::filesystem::path executable_path() { return std::filesystem::read_symlink("/proc/self/exe"); }
 
 // Prefers the build folder, because the temporary folder may not be on a real disk.
 std::filesystem::path default_directory() {
@@ -19,25 +19,26 @@ std::filesystem::path default_directory() {
 }
 
 std::string default_muster() {
-  if (const char* given = std::getenv("MUSTER_BINARY"); given != nullptr && *given != '\0') return given;
-  return (own_path().parent_path() / "muster").string();
+  if (const char* path = std::getenv("MUSTER_BINARY"); path != nullptr && *path != '\0') return path;
+  return (executable_path().parent_path() / "muster").string();
 }
 
-std::string known_measurements() {
+std::string measurement_names() {
   std::string text;
   for (const auto& entry : all_measurements()) text += fmt::format("{}{}", text.empty() ? "" : ", ", entry.name);
   return text;
 }
 
-std::string is_known(const std::string& name) {
-  const auto& all = all_measurements();
-  const bool known = std::any_of(all.begin(), all.end(), [&](const auto& item) { return item.name == name; });
-  return known ? "" : fmt::format("there is no measurement \"{}\"; choose one of: {}", name, known_measurements());
+std::string validate_name(const std::string& name) {
+  const auto& measurements = all_measurements();
+  const bool is_known =
+      std::any_of(measurements.begin(), measurements.end(), [&](const auto& item) { return item.name == name; });
+  return is_known ? "" : fmt::format("there is no measurement \"{}\"; choose one of: {}", name, measurement_names());
 }
 
-void make_quick(command_line& line, bool pairs_given) {
-  auto& run = line.run;
-  if (!pairs_given) run.pairs = 2;
+void make_quick(command_line& args, bool has_pairs_option) {
+  auto& run = args.run;
+  if (!has_pairs_option) run.pairs = 2;
   run.warm_up = std::chrono::milliseconds{100};
   run.length = std::chrono::milliseconds{300};
   run.many_objects = 10'000;
@@ -47,52 +48,52 @@ void make_quick(command_line& line, bool pairs_given) {
 
 }  // namespace
 
-std::optional<int> read_command_line(int argc, char** argv, command_line& into) {
+std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
   CLI::App app{"Measures Muster and stock IceGrid alternately, and prints a table of ratios.", "muster-bench"};
-  std::vector<std::string> products;
+  std::vector<std::string> product_names;
   std::uint16_t constant_port = 0;
-  into.run.programs.own_program = own_path().string();
-  into.run.programs.muster = default_muster();
-  into.run.programs.server = (own_path().parent_path() / "bench-server").string();
-  into.directory = default_directory();
+  out.run.programs.own_program = executable_path().string();
+  out.run.programs.muster = default_muster();
+  out.run.programs.server = (executable_path().parent_path() / "bench-server").string();
+  out.directory = default_directory();
 
-  app.add_option("--only", into.only, "Only these measurements (may be repeated); see --list")
-      ->check(CLI::Validator{[](const std::string& name) { return is_known(name); }, "NAME"});
-  auto* nodes = app.add_flag("--nodes")->description("Only the measurements with nodes: node-* (about 3 minutes)");
-  app.add_flag("--list", into.list_only, "List the measurements and exit");
-  app.add_flag("--large", into.large, "Also run the measurement with 1,000,000 objects (a few minutes)");
-  app.add_flag("--quick", into.run.quick, "Use short runs and little data, only to check that everything works");
-  auto* pairs = app.add_option("--pairs", into.run.pairs, "How many times to measure stock and muster in turn")
-                    ->check(CLI::Range(1, 1000))
-                    ->capture_default_str();
-  app.add_option("--json", into.json, "Where to write all figures (default: ./build/bench/TIME.json)");
-  app.add_option("--directory", into.directory,
+  app.add_option("--only", out.only, "Only these measurements (may be repeated); see --list")
+      ->check(CLI::Validator{[](const std::string& name) { return validate_name(name); }, "NAME"});
+  auto* nodes_flag = app.add_flag("--nodes")->description("Only the measurements with nodes: node-* (about 3 minutes)");
+  app.add_flag("--list", out.list_only, "List the measurements and exit");
+  app.add_flag("--large", out.large, "Also run the measurement with 1,000,000 objects (a few minutes)");
+  app.add_flag("--quick", out.run.quick, "Use short runs and little data, only to check that everything works");
+  auto* pairs_option = app.add_option("--pairs", out.run.pairs, "How many times to measure stock and muster in turn")
+                           ->check(CLI::Range(1, 1000))
+                           ->capture_default_str();
+  app.add_option("--json", out.json, "Where to write all figures (default: ./build/bench/TIME.json)");
+  app.add_option("--directory", out.directory,
                  "The folder for the databases; use a real disk, so that commits have their real cost")
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();
-  app.add_option("--products", products, "Measure only stock, or only muster")
+  app.add_option("--products", product_names, "Measure only stock, or only muster")
       ->check(CLI::IsMember({"stock", "muster"}))
       ->delimiter(',');
-  app.add_option("--muster", into.run.programs.muster, "The program muster (or the variable MUSTER_BINARY)")
+  app.add_option("--muster", out.run.programs.muster, "The program muster (or the variable MUSTER_BINARY)")
       ->capture_default_str();
-  app.add_option("--stock", into.run.programs.stock, "The program icegridregistry")->capture_default_str();
-  app.add_option("--stock-node", into.run.programs.stock_node, "The program icegridnode")->capture_default_str();
-  auto* constant = app.add_option("--constant-servant", constant_port)->group("");
+  app.add_option("--stock", out.run.programs.stock, "The program icegridregistry")->capture_default_str();
+  app.add_option("--stock-node", out.run.programs.stock_node, "The program icegridnode")->capture_default_str();
+  auto* constant_option = app.add_option("--constant-servant", constant_port)->group("");
   try {
     app.parse(argc, argv);
-  } catch (const CLI::ParseError& why) {
-    const int code = app.exit(why);
+  } catch (const CLI::ParseError& error) {
+    const int code = app.exit(error);
     return code == 0 ? 0 : 2;
   }
-  if (constant->count() > 0) into.constant_servant = constant_port;
+  if (constant_option->count() > 0) out.constant_servant = constant_port;
   for (const auto& entry : all_measurements()) {
-    if (nodes->count() > 0 && entry.name.starts_with("node-")) into.only.emplace_back(entry.name);
+    if (nodes_flag->count() > 0 && entry.name.starts_with("node-")) out.only.emplace_back(entry.name);
   }
-  if (into.run.quick) make_quick(into, pairs->count() > 0);
-  if (!products.empty()) {
-    into.run.products.clear();
-    for (const auto& name : products) {
-      into.run.products.push_back(name == "stock" ? product::stock : product::muster);
+  if (out.run.quick) make_quick(out, pairs_option->count() > 0);
+  if (!product_names.empty()) {
+    out.run.products.clear();
+    for (const auto& name : product_names) {
+      out.run.products.push_back(name == "stock" ? product::stock : product::muster);
     }
   }
   return std::nullopt;

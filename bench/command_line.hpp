@@ -21,6 +21,6 @@ struct command_line {
 };
 
 /// Reads the arguments. Returns an exit code if the program should exit immediately (after help, or a bad argument).
-[[nodiscard]] std::optional<int> read_command_line(int argc, char** argv, command_line& into);
+[[nodiscard]] std::optional<int> read_command_line(int argc, char** argv, command_line& out);
 
 }  // namespace muster::bench

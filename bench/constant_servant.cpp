@@ -25,7 +25,7 @@ class constant_servant : public Ice::BlobjectArray {
   const std::vector<Ice::Byte> reply_;
 };
 
-std::vector<Ice::Byte> reply_of(const Ice::CommunicatorPtr& communicator) {
+std::vector<Ice::Byte> make_reply(const Ice::CommunicatorPtr& communicator) {
   Ice::OutputStream out{communicator};
   out.startEncapsulation();
   out.write(communicator->stringToProxy("object-0000000:tcp -h 127.0.0.1 -p 10000"));
@@ -38,13 +38,13 @@ std::vector<Ice::Byte> reply_of(const Ice::CommunicatorPtr& communicator) {
 }  // namespace
 
 int serve_constant(std::uint16_t port) {
-  Ice::InitializationData start;
-  start.properties = Ice::createProperties();
-  start.properties->setProperty("Constant.Endpoints", fmt::format("tcp -h 127.0.0.1 -p {}", port));
-  start.properties->setProperty("Constant.ThreadPool.Size", "1");
-  const Ice::CommunicatorHolder communicator{Ice::initialize(start)};
+  Ice::InitializationData init_data;
+  init_data.properties = Ice::createProperties();
+  init_data.properties->setProperty("Constant.Endpoints", fmt::format("tcp -h 127.0.0.1 -p {}", port));
+  init_data.properties->setProperty("Constant.ThreadPool.Size", "1");
+  const Ice::CommunicatorHolder communicator{Ice::initialize(init_data)};
   const auto adapter = communicator->createObjectAdapter("Constant");
-  adapter->add(std::make_shared<constant_servant>(reply_of(communicator.communicator())), {"Locator", "Bench"});
+  adapter->add(std::make_shared<constant_servant>(make_reply(communicator.communicator())), {"Locator", "Bench"});
   adapter->activate();
   communicator->waitForShutdown();
   return 0;

@@ -13,8 +13,8 @@ namespace muster::bench {
 
 /// Starts the asynchronous call `number` in `lane`. A lane is a slot that has one call in flight at a time. Exactly one
 /// of the two callbacks is called when the call ends.
-using start_call = std::function<void(std::size_t lane, std::uint64_t number, std::function<void()> answered,
-                                      std::function<void(std::exception_ptr)> failed)>;
+using start_call = std::function<void(std::size_t lane, std::uint64_t number, std::function<void()> on_success,
+                                      std::function<void(std::exception_ptr)> on_failure)>;
 
 struct load_result {
   double per_second = 0;

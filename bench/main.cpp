@@ -15,10 +15,10 @@
 namespace muster::bench {
 namespace {
 
-bool is_wanted(const measurement& entry, const command_line& line) {
-  const auto named = std::find(line.only.begin(), line.only.end(), entry.name) != line.only.end();
-  if (!line.only.empty()) return named;
-  return !entry.only_if_large || line.large;
+bool is_selected(const measurement& entry, const command_line& args) {
+  const auto is_named = std::find(args.only.begin(), args.only.end(), entry.name) != args.only.end();
+  if (!args.only.empty()) return is_named;
+  return !entry.only_if_large || args.large;
 }
 
 // Reports a missing program before any measurement starts.
@@ -33,25 +33,25 @@ bool programs_exist(const run_settings& settings) {
   return true;
 }
 
-int measure(const command_line& line, const std::string& command) {
-  if (!programs_exist(line.run)) return 1;
-  work_directory folder{line.directory};
+int measure(const command_line& args, const std::string& command) {
+  if (!programs_exist(args.run)) return 1;
+  work_directory folder{args.directory};
   std::vector<row> rows;
-  context env{line.run, folder, rows};
-  suite all{.program = "muster-bench", .command = command, .json = line.json, .pairs = line.run.pairs};
+  context env{args.run, folder, rows};
+  suite plan{.program = "muster-bench", .command = command, .json = args.json, .pairs = args.run.pairs};
   for (const auto& entry : all_measurements()) {
-    if (is_wanted(entry, line)) {
-      all.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
+    if (is_selected(entry, args)) {
+      plan.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
     }
   }
-  return measure(all, rows);
+  return measure(plan, rows);
 }
 
 int run(int argc, char** argv) {
-  command_line line;
-  if (const auto code = read_command_line(argc, argv, line)) return *code;
-  if (line.constant_servant) return serve_constant(*line.constant_servant);
-  if (line.list_only) {
+  command_line args;
+  if (const auto code = read_command_line(argc, argv, args)) return *code;
+  if (args.constant_servant) return serve_constant(*args.constant_servant);
+  if (args.list_only) {
     for (const auto& entry : all_measurements()) {
       fmt::print("{:16}{}{}\n", entry.name, entry.description, entry.only_if_large ? " (with --large)" : "");
     }
@@ -59,7 +59,7 @@ int run(int argc, char** argv) {
   }
   std::string command = "muster-bench";
   for (int n = 1; n < argc; ++n) command += fmt::format(" {}", argv[n]);
-  return measure(line, command);
+  return measure(args, command);
 }
 
 }  // namespace
@@ -68,8 +68,8 @@ int run(int argc, char** argv) {
 int main(int argc, char** argv) {
   try {
     return muster::bench::run(argc, argv);
-  } catch (const std::exception& why) {
-    fmt::print(stderr, "muster-bench: {}\n", why.what());
+  } catch (const std::exception& error) {
+    fmt::print(stderr, "muster-bench: {}\n", error.what());
     return 1;
   }
 }

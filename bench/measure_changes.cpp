@@ -9,33 +9,33 @@ namespace muster::bench {
 
 namespace {
 
-struct changed {
+struct grid_with_admins {
   grid replicas;
   std::vector<std::shared_ptr<IceGrid::AdminPrx>> admins{};
-  std::uint64_t next = 0;
+  std::uint64_t next_number = 0;
 };
 
-void measure_add(context& env, int slaves, std::string_view text,
+void measure_add(context& env, int slaves, std::string_view variant,
                  const std::map<std::size_t, std::vector<target>>& targets) {
   const Ice::CommunicatorHolder client{make_client()};
-  std::vector<changed> all;
+  std::vector<grid_with_admins> subjects;
   for (const auto contender : env.settings.products) {
-    changed subject{.replicas = start_grid(env.settings.programs, contender, env.folder, slaves)};
+    grid_with_admins subject{.replicas = start_grid(env.settings.programs, contender, env.folder, slaves)};
     subject.admins = admins(client.communicator(), *subject.replicas.master, client_connections);
-    all.push_back(std::move(subject));
+    subjects.push_back(std::move(subject));
   }
   for (const auto& target : targets) {
     const auto in_flight = target.first;
     row rate{.measurement = "add",
-             .label = fmt::format("addObjectWithType, {}, {} in flight", text, in_flight),
+             .label = fmt::format("addObjectWithType, {}, {} in flight", variant, in_flight),
              .unit = "1/s",
              .targets = target.second};
     row latency{.measurement = "add",
-                .label = fmt::format("addObjectWithType, {}, {} in flight, p50", text, in_flight),
+                .label = fmt::format("addObjectWithType, {}, {} in flight, p50", variant, in_flight),
                 .unit = "µs"};
-    interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
-      auto& subject = all[n];
-      const auto result = run_window(env.window_of(in_flight), subject.next, add_object_calls(subject.admins));
+    interleaved(env.settings.pairs, subjects.size(), [&](std::size_t n) {
+      auto& subject = subjects[n];
+      const auto result = run_window(env.window_of(in_flight), subject.next_number, add_object_calls(subject.admins));
       column(rate, subject.replicas.master->contender()).push_back(result.per_second);
       column(latency, subject.replicas.master->contender()).push_back(quantile(result.latencies_us, 0.5));
     });
@@ -56,38 +56,38 @@ void measure_add_with_slaves(context& env) {
 
 void measure_registering_again(context& env) {
   constexpr std::uint64_t adapters = 1000;
-  struct registered {
+  struct grid_with_registries {
     grid replicas;
     std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>> registries{};
-    std::uint64_t next = 0;
+    std::uint64_t next_number = 0;
   };
   const Ice::CommunicatorHolder client{make_client()};
-  std::vector<registered> all;
+  std::vector<grid_with_registries> subjects;
   for (const auto contender : env.settings.products) {
-    registered subject{.replicas = start_grid(env.settings.programs, contender, env.folder, 0)};
+    grid_with_registries subject{.replicas = start_grid(env.settings.programs, contender, env.folder, 0)};
     fill_adapters(*subject.replicas.master, adapters);
     subject.registries = locator_registries(client.communicator(), *subject.replicas.master, client_connections);
-    all.push_back(std::move(subject));
+    subjects.push_back(std::move(subject));
   }
   row rate{.measurement = "register-again",
            .label = "an adapter registers the same proxy again",
            .unit = "1/s",
            .targets = {at_least(4)}};
-  row written{.measurement = "register-again",
-              .label = "the registry wrote to its database meanwhile (1: yes)",
-              .unit = "",
-              .targets = {at_most(0, target::kind::absolute)}};
-  interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
-    auto& subject = all[n];
+  row database_written{.measurement = "register-again",
+                       .label = "the registry wrote to its database meanwhile (1: yes)",
+                       .unit = "",
+                       .targets = {at_most(0, target::kind::absolute)}};
+  interleaved(env.settings.pairs, subjects.size(), [&](std::size_t n) {
+    auto& subject = subjects[n];
     const auto& master = *subject.replicas.master;
     const auto before = master.written_at();
     const auto result =
-        run_window(env.window_of(128), subject.next, register_adapter_calls(subject.registries, adapters));
+        run_window(env.window_of(128), subject.next_number, register_adapter_calls(subject.registries, adapters));
     column(rate, master.contender()).push_back(result.per_second);
-    column(written, master.contender()).push_back(master.written_at() == before ? 0 : 1);
+    column(database_written, master.contender()).push_back(master.written_at() == before ? 0 : 1);
   });
   env.rows.push_back(std::move(rate));
-  env.rows.push_back(std::move(written));
+  env.rows.push_back(std::move(database_written));
 }
 
 }  // namespace muster::bench

@@ -10,67 +10,68 @@ namespace muster::bench {
 // Measures a registry with very many objects, and compares its rate of locate requests with the rate at 1,000 objects.
 // Only Muster is measured, because filling the stock registry would take minutes.
 void measure_very_many(context& env) {
-  const auto many = env.settings.very_many_objects;
-  const auto named = [&](std::string_view text, std::string_view unit) {
+  const auto count = env.settings.very_many_objects;
+  const auto make_row = [&](std::string_view text, std::string_view unit) {
     return row{
-        .measurement = "very-many", .label = fmt::format("{} objects: {}", many, text), .unit = std::string{unit}};
+        .measurement = "very-many", .label = fmt::format("{} objects: {}", count, text), .unit = std::string{unit}};
   };
-  auto fill_rate = named("rate of adding them", "1/s");
-  auto memory = named("anonymous memory after a restart", "MiB");
-  auto start = named("time until a restarted registry answers", "ms");
-  auto fresh = named("time until a new slave serves all objects", "ms");
-  auto few_rate = named("locate a well-known object among 1,000, for comparison", "1/s");
-  auto many_rate = named("locate a well-known object", "1/s");
-  auto kept = named("that rate divided by the rate with 1,000 objects", "ratio");
-  kept.targets = {at_least(0.85, target::kind::absolute)};
+  auto fill_rate = make_row("rate of adding them", "1/s");
+  auto memory = make_row("anonymous memory after a restart", "MiB");
+  auto restart_time = make_row("time until a restarted registry answers", "ms");
+  auto new_slave_time = make_row("time until a new slave serves all objects", "ms");
+  auto small_rate = make_row("locate a well-known object among 1,000, for comparison", "1/s");
+  auto large_rate = make_row("locate a well-known object", "1/s");
+  auto rate_ratio = make_row("that rate divided by the rate with 1,000 objects", "ratio");
+  rate_ratio.targets = {at_least(0.85, target::kind::absolute)};
 
-  const auto full = start_grid(env.settings.programs, product::muster, env.folder, 0).master;
-  auto began = clock::now();
-  fill_objects(*full, many);
-  const auto took = [&] { return std::chrono::duration<double>{clock::now() - began}.count(); };
-  fill_rate.muster.push_back(static_cast<double>(many) / took());
+  const auto large_master = start_grid(env.settings.programs, product::muster, env.folder, 0).master;
+  auto start_time = clock::now();
+  fill_objects(*large_master, count);
+  const auto elapsed_seconds = [&] { return std::chrono::duration<double>{clock::now() - start_time}.count(); };
+  fill_rate.muster.push_back(static_cast<double>(count) / elapsed_seconds());
 
-  full->stop();
-  began = clock::now();
-  full->start();
-  full->wait_for_object(object_name(many - 1));
-  start.muster.push_back(took() * 1000);
-  memory.muster.push_back(static_cast<double>(full->child().memory().anonymous_bytes) / mebibyte);
+  large_master->stop();
+  start_time = clock::now();
+  large_master->start();
+  large_master->wait_for_object(object_name(count - 1));
+  restart_time.muster.push_back(elapsed_seconds() * 1000);
+  memory.muster.push_back(static_cast<double>(large_master->child().memory().anonymous_bytes) / mebibyte);
   {
     registry slave{env.settings.programs,
                    product::muster,
                    env.folder.make("slave"),
-                   {.replica = "Slave1", .locator = full->locator_text(), .database_from = {}}};
-    began = clock::now();
+                   {.replica = "Slave1", .locator = large_master->locator_text(), .database_from = {}}};
+    start_time = clock::now();
     slave.start();
     slave.wait_for_object(object_name(0));
-    slave.wait_for_object(object_name(many - 1));
-    fresh.muster.push_back(took() * 1000);
+    slave.wait_for_object(object_name(count - 1));
+    new_slave_time.muster.push_back(elapsed_seconds() * 1000);
     slave.stop();
   }
 
-  const auto small = start_grid(env.settings.programs, product::muster, env.folder, 0).master;
-  fill_objects(*small, 1000);
+  const auto small_master = start_grid(env.settings.programs, product::muster, env.folder, 0).master;
+  fill_objects(*small_master, 1000);
   const Ice::CommunicatorHolder client{make_client()};
   struct locate_load {
     start_call calls;
     row& rates;
-    std::uint64_t next = 0;
+    std::uint64_t next_number = 0;
   };
-  std::array all{
-      locate_load{locate_calls(locators(client.communicator(), *small, client_connections), located_kind::object, 1000),
-                  few_rate},
-      locate_load{locate_calls(locators(client.communicator(), *full, client_connections), located_kind::object, many),
-                  many_rate}};
-  interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
-    auto& subject = all[n];
-    subject.rates.muster.push_back(run_window(env.window_of(128), subject.next, subject.calls).per_second);
+  std::array loads{locate_load{locate_calls(locators(client.communicator(), *small_master, client_connections),
+                                            located_kind::object, 1000),
+                               small_rate},
+                   locate_load{locate_calls(locators(client.communicator(), *large_master, client_connections),
+                                            located_kind::object, count),
+                               large_rate}};
+  interleaved(env.settings.pairs, loads.size(), [&](std::size_t n) {
+    auto& load = loads[n];
+    load.rates.muster.push_back(run_window(env.window_of(128), load.next_number, load.calls).per_second);
   });
-  for (std::size_t n = 0; n < few_rate.muster.size(); ++n) {
-    kept.muster.push_back(many_rate.muster[n] / few_rate.muster[n]);
+  for (std::size_t n = 0; n < small_rate.muster.size(); ++n) {
+    rate_ratio.muster.push_back(large_rate.muster[n] / small_rate.muster[n]);
   }
-  for (auto* finished : {&fill_rate, &memory, &start, &fresh, &few_rate, &many_rate, &kept}) {
-    env.rows.push_back(std::move(*finished));
+  for (auto* line : {&fill_rate, &memory, &restart_time, &new_slave_time, &small_rate, &large_rate, &rate_ratio}) {
+    env.rows.push_back(std::move(*line));
   }
 }
 

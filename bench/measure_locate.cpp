@@ -22,7 +22,7 @@ struct locate_service {
   std::vector<std::unique_ptr<process>> nodes;
   std::vector<double> processor_us;  // the processor time of the answering process per request
   std::vector<std::shared_ptr<Ice::LocatorPrx>> proxies;
-  std::uint64_t next = 0;
+  std::uint64_t next_number = 0;
 
   [[nodiscard]] process& child() { return replica ? replica->child() : *constant; }
   [[nodiscard]] std::vector<double>& samples(row& line) const {
@@ -44,21 +44,21 @@ void fill(const registry& master, located_kind kind) {
 }
 
 locate_service start_constant(context& env, const Ice::CommunicatorPtr& client) {
-  locate_service made;
+  locate_service service;
   const auto port = free_port();
-  made.constant = std::make_unique<process>(
+  service.constant = std::make_unique<process>(
       std::vector<std::string>{env.settings.programs.own_program, "--constant-servant", fmt::to_string(port)},
       env.folder.make("constant") / "log");
   for (int n = 0; n < client_connections; ++n) {
-    const auto text = fmt::format("Bench/Locator:tcp -h 127.0.0.1 -p {}", port);
-    made.proxies.push_back(Ice::uncheckedCast<Ice::LocatorPrx>(
-        client->stringToProxy(text)->ice_connectionId(fmt::format("constant-{}", n))));
+    const auto proxy_text = fmt::format("Bench/Locator:tcp -h 127.0.0.1 -p {}", port);
+    service.proxies.push_back(Ice::uncheckedCast<Ice::LocatorPrx>(
+        client->stringToProxy(proxy_text)->ice_connectionId(fmt::format("constant-{}", n))));
   }
   const auto deadline = clock::now() + std::chrono::seconds{20};
   for (;;) {
     try {
-      made.proxies.front()->ice_ping();
-      return made;
+      service.proxies.front()->ice_ping();
+      return service;
     } catch (const Ice::Exception&) {
       if (clock::now() > deadline) throw;
     }
@@ -66,57 +66,57 @@ locate_service start_constant(context& env, const Ice::CommunicatorPtr& client) 
 }
 
 std::vector<locate_service> start_locate_services(context& env, const Ice::CommunicatorPtr& client, located_kind kind,
-                                                  bool wants_constant) {
-  std::vector<locate_service> made;
+                                                  bool with_constant) {
+  std::vector<locate_service> services;
   for (const auto contender : env.settings.products) {
     auto grid = start_grid(env.settings.programs, contender, env.folder, 0);
     fill(*grid.master, kind);
-    locate_service subject;
-    subject.replica = std::move(grid.master);
-    subject.proxies = locators(client, *subject.replica, client_connections);
-    made.push_back(std::move(subject));
+    locate_service service;
+    service.replica = std::move(grid.master);
+    service.proxies = locators(client, *service.replica, client_connections);
+    services.push_back(std::move(service));
   }
-  if (wants_constant) made.push_back(start_constant(env, client));
-  return made;
+  if (with_constant) services.push_back(start_constant(env, client));
+  return services;
 }
 
 std::vector<locate_service> start_deployed(context& env, const Ice::CommunicatorPtr& client,
                                            const application_shape& shape) {
-  std::vector<locate_service> made;
+  std::vector<locate_service> services;
   for (const auto contender : env.settings.products) {
-    auto running = start_servers(env.settings.programs, contender, env.folder, shape);
-    auto& subject = made.emplace_back();
-    subject.replica = std::move(running.master);
-    subject.nodes = std::move(running.nodes);
-    subject.proxies = locators(client, *subject.replica, client_connections);
+    auto deployment = start_servers(env.settings.programs, contender, env.folder, shape);
+    auto& service = services.emplace_back();
+    service.replica = std::move(deployment.master);
+    service.nodes = std::move(deployment.nodes);
+    service.proxies = locators(client, *service.replica, client_connections);
   }
-  made.push_back(start_constant(env, client));
-  return made;
+  services.push_back(start_constant(env, client));
+  return services;
 }
 
-void compare_rates(context& env, std::vector<locate_service>& all, located_kind kind, std::uint64_t count,
-                   std::string_view text, std::vector<target> targets) {
-  row line{
-      .measurement = "locate", .label = fmt::format("locate {}", text), .unit = "1/s", .targets = std::move(targets)};
-  interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
-    auto& subject = all[n];
-    const auto first = subject.next;
-    const auto before = subject.child().processor_time();
-    const auto result = run_window(env.window_of(128), subject.next, locate_calls(subject.proxies, kind, count));
-    const std::chrono::duration<double, std::micro> spent = subject.child().processor_time() - before;
-    subject.samples(line).push_back(result.per_second);
-    subject.processor_us.push_back(spent.count() / static_cast<double>(subject.next - first));
+void compare_rates(context& env, std::vector<locate_service>& services, located_kind kind, std::uint64_t count,
+                   std::string_view label, std::vector<target> targets) {
+  row rate{
+      .measurement = "locate", .label = fmt::format("locate {}", label), .unit = "1/s", .targets = std::move(targets)};
+  interleaved(env.settings.pairs, services.size(), [&](std::size_t n) {
+    auto& service = services[n];
+    const auto first_number = service.next_number;
+    const auto before = service.child().processor_time();
+    const auto result = run_window(env.window_of(128), service.next_number, locate_calls(service.proxies, kind, count));
+    const std::chrono::duration<double, std::micro> processor_time = service.child().processor_time() - before;
+    service.samples(rate).push_back(result.per_second);
+    service.processor_us.push_back(processor_time.count() / static_cast<double>(service.next_number - first_number));
   });
-  row cost{.measurement = "locate", .label = fmt::format("processor time to locate {}", text), .unit = "µs"};
-  for (auto& subject : all) subject.samples(cost) = subject.processor_us;
-  env.rows.push_back(std::move(line));
+  row cost{.measurement = "locate", .label = fmt::format("processor time to locate {}", label), .unit = "µs"};
+  for (auto& service : services) service.samples(cost) = service.processor_us;
+  env.rows.push_back(std::move(rate));
   env.rows.push_back(std::move(cost));
 }
 
-void measure_rate(context& env, located_kind kind, std::string_view text, std::vector<target> targets) {
+void measure_rate(context& env, located_kind kind, std::string_view label, std::vector<target> targets) {
   const Ice::CommunicatorHolder client{make_client()};
-  auto all = start_locate_services(env, client.communicator(), kind, true);
-  compare_rates(env, all, kind, name_count, text, std::move(targets));
+  auto services = start_locate_services(env, client.communicator(), kind, true);
+  compare_rates(env, services, kind, name_count, label, std::move(targets));
 }
 
 }  // namespace
@@ -138,28 +138,29 @@ void measure_locate_group(context& env) {
 void measure_locate_running(context& env) {
   const application_shape shape{.servers = 20, .adapters = 200};
   const Ice::CommunicatorHolder client{make_client()};
-  auto all = start_deployed(env, client.communicator(), shape);
-  compare_rates(env, all, located_kind::adapter, shape.adapters, "an adapter of a running server",
+  auto services = start_deployed(env, client.communicator(), shape);
+  compare_rates(env, services, located_kind::adapter, shape.adapters, "an adapter of a running server",
                 {at_least(4), at_least(0.85, target::kind::of_constant)});
-  row line{.measurement = "latency",
-           .label = "locate an adapter of a running server, 1 in flight, p50",
-           .unit = "µs",
-           .targets = {at_most(0.5)}};
-  interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
-    auto& subject = all[n];
-    const auto calls = locate_calls(subject.proxies, located_kind::adapter, shape.adapters);
-    subject.samples(line).push_back(quantile(run_window(env.window_of(1), subject.next, calls).latencies_us, 0.5));
+  row latency{.measurement = "latency",
+              .label = "locate an adapter of a running server, 1 in flight, p50",
+              .unit = "µs",
+              .targets = {at_most(0.5)}};
+  interleaved(env.settings.pairs, services.size(), [&](std::size_t n) {
+    auto& service = services[n];
+    const auto calls = locate_calls(service.proxies, located_kind::adapter, shape.adapters);
+    service.samples(latency).push_back(
+        quantile(run_window(env.window_of(1), service.next_number, calls).latencies_us, 0.5));
   });
-  env.rows.push_back(std::move(line));
+  env.rows.push_back(std::move(latency));
 }
 
 void measure_locate_balanced(context& env) {
-  const auto measure = [&](std::string_view text, const std::shared_ptr<IceGrid::LoadBalancingPolicy>& policy) {
+  const auto measure = [&](std::string_view label, const std::shared_ptr<IceGrid::LoadBalancingPolicy>& policy) {
     constexpr std::uint64_t groups = 60;
     const Ice::CommunicatorHolder client{make_client()};
-    auto all = start_deployed(env, client.communicator(),
-                              {.nodes = 3, .servers = 3, .adapters = 3 * groups, .policy = policy});
-    compare_rates(env, all, located_kind::group, groups, text, {at_least(2.5)});
+    auto services = start_deployed(env, client.communicator(),
+                                   {.nodes = 3, .servers = 3, .adapters = 3 * groups, .policy = policy});
+    compare_rates(env, services, located_kind::group, groups, label, {at_least(2.5)});
   };
   measure("a round-robin group of 3", std::make_shared<IceGrid::RoundRobinLoadBalancingPolicy>("1"));
   measure("an adaptive group of 3", std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("1", "1"));
@@ -167,33 +168,34 @@ void measure_locate_balanced(context& env) {
 
 void measure_latency(context& env) {
   const Ice::CommunicatorHolder client{make_client()};
-  auto all = start_locate_services(env, client.communicator(), located_kind::object, true);
-  struct level {
+  auto services = start_locate_services(env, client.communicator(), located_kind::object, true);
+  struct latency_rows {
     std::size_t in_flight;
     row p50, p99, p999;
   };
-  const auto make = [](std::size_t in_flight) {
-    const auto named = [&](std::string_view text) {
-      return row{
-          .measurement = "latency", .label = fmt::format("locate, {} in flight, {}", in_flight, text), .unit = "µs"};
+  const auto make_level = [](std::size_t in_flight) {
+    const auto make_row = [&](std::string_view percentile) {
+      return row{.measurement = "latency",
+                 .label = fmt::format("locate, {} in flight, {}", in_flight, percentile),
+                 .unit = "µs"};
     };
-    return level{in_flight, named("p50"), named("p99"), named("p99.9")};
+    return latency_rows{in_flight, make_row("p50"), make_row("p99"), make_row("p99.9")};
   };
-  std::array levels{make(1), make(16), make(256)};
+  std::array levels{make_level(1), make_level(16), make_level(256)};
   levels.front().p50.targets = {at_most(0.85)};
-  for (auto& at : levels) {
-    interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
-      auto& subject = all[n];
-      const auto result = run_window(env.window_of(at.in_flight), subject.next,
-                                     locate_calls(subject.proxies, located_kind::object, name_count));
-      const auto add = [&](row& to, double part) {
-        subject.samples(to).push_back(quantile(result.latencies_us, part));
+  for (auto& level : levels) {
+    interleaved(env.settings.pairs, services.size(), [&](std::size_t n) {
+      auto& service = services[n];
+      const auto result = run_window(env.window_of(level.in_flight), service.next_number,
+                                     locate_calls(service.proxies, located_kind::object, name_count));
+      const auto add = [&](row& line, double fraction) {
+        service.samples(line).push_back(quantile(result.latencies_us, fraction));
       };
-      add(at.p50, 0.5);
-      add(at.p99, 0.99);
-      add(at.p999, 0.999);
+      add(level.p50, 0.5);
+      add(level.p99, 0.99);
+      add(level.p999, 0.999);
     });
-    for (auto* finished : {&at.p50, &at.p99, &at.p999}) env.rows.push_back(std::move(*finished));
+    for (auto* line : {&level.p50, &level.p99, &level.p999}) env.rows.push_back(std::move(*line));
   }
 }
 

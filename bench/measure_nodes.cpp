@@ -12,13 +12,13 @@ namespace muster::bench {
 namespace {
 
 double duration_ms(const std::function<void()>& work) {
-  const auto began = clock::now();
+  const auto start_time = clock::now();
   work();
-  return std::chrono::duration<double, std::milli>{clock::now() - began}.count();
+  return std::chrono::duration<double, std::milli>{clock::now() - start_time}.count();
 }
 
-row duration_row(std::string measurement, std::string text, target goal) {
-  return {.measurement = std::move(measurement), .label = std::move(text), .unit = "ms", .targets = {goal}};
+row duration_row(std::string measurement, std::string label, target goal) {
+  return {.measurement = std::move(measurement), .label = std::move(label), .unit = "ms", .targets = {goal}};
 }
 
 void locate_adapter(Ice::LocatorPrx& locator, std::uint64_t number) {
@@ -48,20 +48,21 @@ class idle_rows {
     memory_.targets = threads_.targets = {at_most(1.1)};
   }
 
-  void begin(product contender, const process& idle) { column(time_, contender).push_back(-processor_ms(idle)); }
+  void begin(product contender, const process& child) { column(time_, contender).push_back(-processor_ms(child)); }
 
-  void end(product contender, const process& idle) {
-    column(time_, contender).back() += processor_ms(idle);
-    const auto use = idle.memory();
-    column(memory_, contender).push_back(static_cast<double>(use.anonymous_bytes + use.mapped_bytes) / (1024 * 1024));
-    column(threads_, contender).push_back(static_cast<double>(idle.thread_count()));
+  void end(product contender, const process& child) {
+    column(time_, contender).back() += processor_ms(child);
+    const auto usage = child.memory();
+    column(memory_, contender)
+        .push_back(static_cast<double>(usage.anonymous_bytes + usage.mapped_bytes) / (1024 * 1024));
+    column(threads_, contender).push_back(static_cast<double>(child.thread_count()));
   }
 
   void append_to(std::vector<row>& rows) const { rows.insert(rows.end(), {memory_, threads_, time_}); }
 
  private:
-  static double processor_ms(const process& idle) {
-    return std::chrono::duration<double, std::milli>{idle.processor_time()}.count();
+  static double processor_ms(const process& child) {
+    return std::chrono::duration<double, std::milli>{child.processor_time()}.count();
   }
 
   row memory_;
@@ -104,8 +105,8 @@ void measure_stalled_node(context& env) {
 
 void measure_activation(context& env) {
   const std::uint64_t count = env.settings.quick ? 20 : 200;
-  auto single = duration_row("node-activate", "activate a server on demand", at_most(1.1));
-  auto together = duration_row("node-activate", fmt::format("activate {} servers at once", count), at_most(0.7));
+  auto one_server = duration_row("node-activate", "activate a server on demand", at_most(1.1));
+  auto all_servers = duration_row("node-activate", fmt::format("activate {} servers at once", count), at_most(0.7));
   interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
@@ -113,56 +114,56 @@ void measure_activation(context& env) {
     const auto admin = admins(client.communicator(), *deployment.master, 1).front();
     const auto proxies = locators(client.communicator(), *deployment.master, 4);
     admin->addApplication(make_application(env.settings.programs, {.servers = count, .adapters = count}));
-    std::vector<double> singles(count / 10);
-    for (std::size_t server = 0; server < singles.size(); ++server) {
-      singles[server] = duration_ms([&] { locate_adapter(*proxies.front(), server); });
+    std::vector<double> times_ms(count / 10);
+    for (std::size_t server = 0; server < times_ms.size(); ++server) {
+      times_ms[server] = duration_ms([&] { locate_adapter(*proxies.front(), server); });
       admin->stopServer(server_name(server));
     }
-    column(single, contender).push_back(median(singles));
+    column(one_server, contender).push_back(median(times_ms));
     const auto calls = locate_calls(proxies, located_kind::adapter, count);
-    column(together, contender).push_back(duration_ms([&] { run_all(count, count, calls); }));
+    column(all_servers, contender).push_back(duration_ms([&] { run_all(count, count, calls); }));
     deployment.nodes.front()->stop();  // so that no exiting server disturbs the next measurement
   });
-  env.rows.insert(env.rows.end(), {single, together});
+  env.rows.insert(env.rows.end(), {one_server, all_servers});
 }
 
 void measure_deployment(context& env) {
   const std::uint64_t count = env.settings.quick ? 100 : 1000;
   const auto application = make_application(env.settings.programs, {.servers = count, .adapters = count});
   const auto update = make_update(env.settings.programs, count / 10);
-  auto added = duration_row("node-deploy", fmt::format("deploy {} servers", count), at_most(1.1));
-  auto updated = duration_row("node-deploy", fmt::format("update {} of these servers", count / 10), at_most(1.1));
-  auto started =
+  auto deploy_time = duration_row("node-deploy", fmt::format("deploy {} servers", count), at_most(1.1));
+  auto update_time = duration_row("node-deploy", fmt::format("update {} of these servers", count / 10), at_most(1.1));
+  auto restart_time =
       duration_row("node-deploy", "time until a restarted registry with these servers answers", at_most(1.1));
   interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
     const auto deployment = start_nodes(env.settings.programs, contender, env.folder, 1);
     const auto admin = admins(client.communicator(), *deployment.master, 1).front();
-    column(added, contender).push_back(duration_ms([&] { admin->addApplication(application); }));
-    column(updated, contender).push_back(duration_ms([&] { admin->updateApplication(update); }));
+    column(deploy_time, contender).push_back(duration_ms([&] { admin->addApplication(application); }));
+    column(update_time, contender).push_back(duration_ms([&] { admin->updateApplication(update); }));
     deployment.master->stop();
-    column(started, contender).push_back(duration_ms([&] { deployment.master->start_and_wait(); }));
+    column(restart_time, contender).push_back(duration_ms([&] { deployment.master->start_and_wait(); }));
   });
-  env.rows.insert(env.rows.end(), {added, updated, started});
+  env.rows.insert(env.rows.end(), {deploy_time, update_time, restart_time});
 }
 
 void measure_idle(context& env) {
   const std::chrono::seconds length{env.settings.quick ? 1 : 20};
   idle_rows registries{"registry", length};
   idle_rows nodes{"node", length};
-  std::vector<node_grid> all;
-  all.reserve(env.settings.products.size());
+  std::vector<node_grid> deployments;
+  deployments.reserve(env.settings.products.size());
   for (const auto contender : env.settings.products)
-    all.push_back(start_servers(env.settings.programs, contender, env.folder, {}));
-  for (const auto& subject : all) {
-    registries.begin(subject.master->contender(), subject.master->child());
-    nodes.begin(subject.master->contender(), *subject.nodes.front());
+    deployments.push_back(start_servers(env.settings.programs, contender, env.folder, {}));
+  for (const auto& deployment : deployments) {
+    registries.begin(deployment.master->contender(), deployment.master->child());
+    nodes.begin(deployment.master->contender(), *deployment.nodes.front());
   }
   std::this_thread::sleep_for(length);  // tidy: allow, because idle time is measured
-  for (const auto& subject : all) {
-    registries.end(subject.master->contender(), subject.master->child());
-    nodes.end(subject.master->contender(), *subject.nodes.front());
+  for (const auto& deployment : deployments) {
+    registries.end(deployment.master->contender(), deployment.master->child());
+    nodes.end(deployment.master->contender(), *deployment.nodes.front());
   }
   registries.append_to(env.rows);
   nodes.append_to(env.rows);

@@ -12,7 +12,7 @@ constexpr std::size_t fill_in_flight = 256;
 }  // namespace
 
 const std::vector<measurement>& all_measurements() {
-  static const std::vector<measurement> all{
+  static const std::vector<measurement> measurements{
       {"locate-object", "rate of locating 1,000 well-known objects", measure_locate_object},
       {"locate-adapter", "rate of locating 1,000 dynamically registered adapters", measure_locate_adapter},
       {"locate-group", "rate of locating 1,000 dynamic replica groups of 3", measure_locate_group},
@@ -37,7 +37,7 @@ const std::vector<measurement>& all_measurements() {
       {"node-idle", "memory, threads and processor time of an idle registry and node", measure_idle},
       {"very-many", "1,000,000 objects: restart, new slave, rate of locating", measure_very_many, true},
   };
-  return all;
+  return measurements;
 }
 
 void fill_objects(const registry& master, std::uint64_t count) {

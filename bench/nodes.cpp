@@ -37,13 +37,13 @@ std::shared_ptr<IceGrid::ServerDescriptor> make_server(const program_paths& prog
 
 std::unique_ptr<process> start_node(const program_paths& programs, const registry& master, const std::string& name,
                                     const std::filesystem::path& folder) {
-  const auto data = std::filesystem::absolute(folder / "data");
-  std::filesystem::create_directory(data);
+  const auto data_folder = std::filesystem::absolute(folder / "data");
+  std::filesystem::create_directory(data_folder);
   auto command = master.contender() == product::stock ? std::vector<std::string>{programs.stock_node}
                                                       : std::vector<std::string>{programs.muster, "node"};
   command.insert(command.end(),
                  {"--nowarn", "--Ice.Default.Locator=" + master.locator_text(), "--IceGrid.Node.Name=" + name,
-                  "--IceGrid.Node.Data=" + data.string(), "--IceGrid.Node.Endpoints=tcp -h 127.0.0.1",
+                  "--IceGrid.Node.Data=" + data_folder.string(), "--IceGrid.Node.Endpoints=tcp -h 127.0.0.1",
                   "--IceGrid.Node.AllowRunningServersAsRoot=1"});
   return std::make_unique<process>(command, folder / "log");
 }
@@ -51,8 +51,8 @@ std::unique_ptr<process> start_node(const program_paths& programs, const registr
 void wait_for_node(IceGrid::AdminPrx& admin, const std::string& name, process& node) {
   const auto deadline = clock::now() + std::chrono::minutes{2};
   while (node.is_running() && clock::now() < deadline) {
-    const auto known = admin.getAllNodeNames();
-    if (std::find(known.begin(), known.end(), name) != known.end() && admin.pingNode(name)) return;
+    const auto names = admin.getAllNodeNames();
+    if (std::find(names.begin(), names.end(), name) != names.end() && admin.pingNode(name)) return;
     std::this_thread::sleep_for(std::chrono::milliseconds{5});  // tidy: allow, because it polls another process
   }
   throw std::runtime_error{fmt::format("{} does not register; its log ends with\n{}", name, node.log_tail())};
@@ -78,25 +78,25 @@ IceGrid::ApplicationDescriptor make_application(const program_paths& programs, c
 }
 
 node_grid start_nodes(const program_paths& programs, product contender, work_directory& folder, std::uint64_t count) {
-  node_grid made{start_grid(programs, contender, folder, 0).master, {}};
+  node_grid deployment{start_grid(programs, contender, folder, 0).master, {}};
   const Ice::CommunicatorHolder client{make_client()};
-  const auto admin = admins(client.communicator(), *made.master, 1).front();
+  const auto admin = admins(client.communicator(), *deployment.master, 1).front();
   for (std::uint64_t n = 0; n < count; ++n) {
     const auto name = node_name(n);
-    made.nodes.push_back(start_node(programs, *made.master, name, folder.make(name)));
-    wait_for_node(*admin, name, *made.nodes.back());
+    deployment.nodes.push_back(start_node(programs, *deployment.master, name, folder.make(name)));
+    wait_for_node(*admin, name, *deployment.nodes.back());
   }
-  return made;
+  return deployment;
 }
 
 node_grid start_servers(const program_paths& programs, product contender, work_directory& folder,
                         const application_shape& shape) {
-  auto made = start_nodes(programs, contender, folder, shape.nodes);
+  auto deployment = start_nodes(programs, contender, folder, shape.nodes);
   const Ice::CommunicatorHolder client{make_client()};
-  const auto admin = admins(client.communicator(), *made.master, 1).front();
+  const auto admin = admins(client.communicator(), *deployment.master, 1).front();
   admin->addApplication(make_application(programs, shape));
   for (std::uint64_t n = 0; n < shape.servers; ++n) admin->startServer(server_name(n));
-  return made;
+  return deployment;
 }
 
 }  // namespace muster::bench

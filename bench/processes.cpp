@@ -42,13 +42,13 @@ work_directory::~work_directory() {
 }
 
 std::filesystem::path work_directory::make(const std::string& name) {
-  auto path = path_ / fmt::format("{:03}-{}", ++made_, name);
+  auto path = path_ / fmt::format("{:03}-{}", ++folder_count_, name);
   std::filesystem::create_directories(path);
   return path;
 }
 
 std::uint16_t free_port() {
-  static std::set<std::uint16_t> given;
+  static std::set<std::uint16_t> used_ports;
   for (;;) {
     const int probe = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (probe < 0) throw std::system_error{errno, std::generic_category(), "cannot create a socket"};
@@ -56,13 +56,13 @@ std::uint16_t free_port() {
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof address;
-    const bool bound = ::bind(probe, reinterpret_cast<const sockaddr*>(&address), size) == 0 &&
-                       ::getsockname(probe, reinterpret_cast<sockaddr*>(&address), &size) == 0;
-    const int cause = errno;
+    const bool is_bound = ::bind(probe, reinterpret_cast<const sockaddr*>(&address), size) == 0 &&
+                          ::getsockname(probe, reinterpret_cast<sockaddr*>(&address), &size) == 0;
+    const int error_number = errno;
     ::close(probe);
-    if (!bound) throw std::system_error{cause, std::generic_category(), "cannot bind a port on 127.0.0.1"};
+    if (!is_bound) throw std::system_error{error_number, std::generic_category(), "cannot bind a port on 127.0.0.1"};
     const auto port = ntohs(address.sin_port);
-    if (given.insert(port).second) return port;
+    if (used_ports.insert(port).second) return port;
   }
 }
 
@@ -74,57 +74,57 @@ process::process(const std::vector<std::string>& command, std::filesystem::path 
   arguments.push_back(nullptr);
 
   const auto parent = ::getpid();
-  const int out = ::open(log_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (out < 0) throw std::system_error{errno, std::generic_category(), log_.string()};
+  const int log_fd = ::open(log_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+  if (log_fd < 0) throw std::system_error{errno, std::generic_category(), log_.string()};
   pid_ = ::fork();
   if (pid_ < 0) throw std::system_error{errno, std::generic_category(), "fork"};
   if (pid_ == 0) {
     // Only async-signal-safe calls are allowed between fork and exec.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (::getppid() != parent) ::_exit(126);
-    const int in = streams.in >= 0 ? streams.in : ::open("/dev/null", O_RDONLY);
-    ::dup2(in, STDIN_FILENO);
-    ::dup2(streams.out >= 0 ? streams.out : out, STDOUT_FILENO);
-    ::dup2(out, STDERR_FILENO);
+    const int input_fd = streams.in >= 0 ? streams.in : ::open("/dev/null", O_RDONLY);
+    ::dup2(input_fd, STDIN_FILENO);
+    ::dup2(streams.out >= 0 ? streams.out : log_fd, STDOUT_FILENO);
+    ::dup2(log_fd, STDERR_FILENO);
     ::execvp(arguments.front(), arguments.data());
-    const char* cause = std::strerror(errno);
-    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, cause, std::strlen(cause));
+    const char* reason = std::strerror(errno);
+    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, reason, std::strlen(reason));
     ::_exit(127);
   }
-  ::close(out);
+  ::close(log_fd);
 }
 
 process::~process() { kill(); }
 
-void process::reap(bool waits) {
+void process::reap(bool should_wait) {
   int status = 0;
-  pid_t got = 0;
+  pid_t reaped_pid = 0;
   do {
-    got = ::waitpid(pid_, &status, waits ? 0 : WNOHANG);
-  } while (got < 0 && errno == EINTR);
-  if (got != 0) ended_ = true;
+    reaped_pid = ::waitpid(pid_, &status, should_wait ? 0 : WNOHANG);
+  } while (reaped_pid < 0 && errno == EINTR);
+  if (reaped_pid != 0) has_ended_ = true;
 }
 
 bool process::is_running() {
-  if (!ended_) reap(false);
-  return !ended_;
+  if (!has_ended_) reap(false);
+  return !has_ended_;
 }
 
 std::string process::log_tail() const {
   std::ifstream file{log_};
   std::string text{std::istreambuf_iterator<char>{file}, {}};
-  constexpr std::size_t enough = 2000;
-  return text.size() > enough ? text.substr(text.size() - enough) : text;
+  constexpr std::size_t tail_bytes = 2000;
+  return text.size() > tail_bytes ? text.substr(text.size() - tail_bytes) : text;
 }
 
 void process::kill() {
-  if (ended_) return;
+  if (has_ended_) return;
   ::kill(pid_, SIGKILL);
   reap(true);
 }
 
 void process::stop() {
-  if (ended_) return;
+  if (has_ended_) return;
   ::kill(pid_, SIGTERM);
   const auto deadline = clock::now() + 20s;
   while (is_running() && clock::now() < deadline) {
@@ -135,20 +135,20 @@ void process::stop() {
 
 void process::suspend() {
   ::kill(pid_, SIGSTOP);
-  siginfo_t stopped{};
-  ::waitid(P_PID, static_cast<id_t>(pid_), &stopped, WSTOPPED | WEXITED | WNOWAIT);
+  siginfo_t info{};
+  ::waitid(P_PID, static_cast<id_t>(pid_), &info, WSTOPPED | WEXITED | WNOWAIT);
 }
 
 memory_use process::memory() const {
   std::ifstream status{fmt::format("/proc/{}/status", pid_)};
-  memory_use use;
+  memory_use usage;
   std::string word;
   while (status >> word) {
     std::uint64_t kibibytes = 0;
-    if (word == "RssAnon:" && status >> kibibytes) use.anonymous_bytes = kibibytes * 1024;
-    if (word == "RssFile:" && status >> kibibytes) use.mapped_bytes = kibibytes * 1024;
+    if (word == "RssAnon:" && status >> kibibytes) usage.anonymous_bytes = kibibytes * 1024;
+    if (word == "RssFile:" && status >> kibibytes) usage.mapped_bytes = kibibytes * 1024;
   }
-  return use;
+  return usage;
 }
 
 std::ptrdiff_t process::thread_count() const {
@@ -158,9 +158,9 @@ std::ptrdiff_t process::thread_count() const {
 std::chrono::nanoseconds process::processor_time() const {
   // This clock also counts threads that have ended.
   clockid_t id{};
-  timespec spent{};
-  if (::clock_getcpuclockid(pid_, &id) != 0 || ::clock_gettime(id, &spent) != 0) return {};
-  return std::chrono::seconds{spent.tv_sec} + std::chrono::nanoseconds{spent.tv_nsec};
+  timespec cpu_time{};
+  if (::clock_getcpuclockid(pid_, &id) != 0 || ::clock_gettime(id, &cpu_time) != 0) return {};
+  return std::chrono::seconds{cpu_time.tv_sec} + std::chrono::nanoseconds{cpu_time.tv_nsec};
 }
 
 }  // namespace muster::bench

@@ -25,7 +25,7 @@ class work_directory {
 
  private:
   std::filesystem::path path_;
-  int made_ = 0;
+  int folder_count_ = 0;
 };
 
 /// An unused TCP port on 127.0.0.1. No port is returned twice.
@@ -69,10 +69,10 @@ class process {
   [[nodiscard]] std::chrono::nanoseconds processor_time() const;
 
  private:
-  void reap(bool waits);
+  void reap(bool should_wait);
 
   pid_t pid_ = -1;
-  bool ended_ = false;
+  bool has_ended_ = false;
   std::filesystem::path log_;
 };
 

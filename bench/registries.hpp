@@ -43,14 +43,14 @@ class registry {
     std::filesystem::path database_from;
   };
 
-  registry(const program_paths& programs, product contender, std::filesystem::path folder, options chosen);
+  registry(const program_paths& programs, product contender, std::filesystem::path folder, options settings);
 
   void start();  ///< Starts the process and does not wait.
   void start_and_wait();
   [[nodiscard]] process& child() { return *process_; }
   void stop() { process_->stop(); }
 
-  [[nodiscard]] product contender() const noexcept { return which_; }
+  [[nodiscard]] product contender() const noexcept { return contender_; }
   [[nodiscard]] bool is_slave() const noexcept { return !options_.locator.empty(); }
   [[nodiscard]] std::string client_endpoint() const;
   /// The proxy of its locator, in the form that clients use for `Ice.Default.Locator`.
@@ -70,10 +70,10 @@ class registry {
  private:
   void write_configuration() const;
   [[nodiscard]] std::vector<std::filesystem::path> database_files() const;
-  void wait_for_identity(const Ice::Identity& id, std::string_view text);
+  void wait_for_identity(const Ice::Identity& id, std::string_view failure_text);
 
-  program_paths where_;
-  product which_;
+  program_paths programs_;
+  product contender_;
   std::filesystem::path folder_;
   std::filesystem::path database_;
   options options_;

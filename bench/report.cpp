@@ -20,20 +20,20 @@ namespace muster::bench {
 
 namespace {
 
-std::string number(double value) {
-  const auto size = std::abs(value);
-  if (size >= 1000) return fmt::format("{:.0f}", value);
-  if (size >= 100) return fmt::format("{:.1f}", value);
-  if (size >= 1) return fmt::format("{:.2f}", value);
+std::string format_number(double value) {
+  const auto magnitude = std::abs(value);
+  if (magnitude >= 1000) return fmt::format("{:.0f}", value);
+  if (magnitude >= 100) return fmt::format("{:.1f}", value);
+  if (magnitude >= 1) return fmt::format("{:.2f}", value);
   return fmt::format("{:.3g}", value);
 }
 
 std::string number_or_dash(const std::vector<double>& samples) {
-  return samples.empty() ? "–" : number(median(samples));
+  return samples.empty() ? "–" : format_number(median(samples));
 }
 
-std::string ratio_or_dash(const std::vector<double>& samples, const std::vector<double>& to) {
-  const auto value = ratio(samples, to);
+std::string ratio_or_dash(const std::vector<double>& samples, const std::vector<double>& baseline) {
+  const auto value = ratio(samples, baseline);
   return value ? fmt::format("{:.2f}", *value) : "–";
 }
 
@@ -67,7 +67,7 @@ boost::json::object machine() {
           {"ice", ICE_STRING_VERSION}};
 }
 
-boost::json::value samples_of(const std::vector<double>& samples) {
+boost::json::value samples_to_json(const std::vector<double>& samples) {
   if (samples.empty()) return nullptr;
   return boost::json::object{{"median", median(samples)},
                              {"samples", boost::json::array(samples.begin(), samples.end())}};
@@ -77,9 +77,9 @@ boost::json::object to_json(const row& line, const side_names& names) {
   boost::json::object out{{"measurement", line.measurement},
                           {"what", line.label},
                           {"unit", line.unit},
-                          {names.stock, samples_of(line.stock)},
-                          {"muster", samples_of(line.muster)},
-                          {names.constant, samples_of(line.constant)}};
+                          {names.stock, samples_to_json(line.stock)},
+                          {"muster", samples_to_json(line.muster)},
+                          {names.constant, samples_to_json(line.constant)}};
   if (const auto value = ratio(line.muster, line.stock)) out["ratio_to_" + names.stock] = *value;
   if (const auto value = ratio(line.muster, line.constant)) out["ratio_to_" + names.constant] = *value;
   if (!line.remark.empty()) out["remark"] = line.remark;
@@ -101,23 +101,23 @@ double median(std::vector<double> samples) {
   return samples.size() % 2 == 1 ? samples[half] : (samples[half - 1] + samples[half]) / 2;
 }
 
-double quantile(std::vector<double> samples, double part) {
+double quantile(std::vector<double> samples, double fraction) {
   if (samples.empty()) throw std::runtime_error{"no call was answered during the measurement"};
-  const auto rank = std::max(std::ceil(part * static_cast<double>(samples.size())), 1.0);
-  const auto at = samples.begin() + static_cast<std::ptrdiff_t>(rank) - 1;
-  std::nth_element(samples.begin(), at, samples.end());
-  return *at;
+  const auto rank = std::max(std::ceil(fraction * static_cast<double>(samples.size())), 1.0);
+  const auto it = samples.begin() + static_cast<std::ptrdiff_t>(rank) - 1;
+  std::nth_element(samples.begin(), it, samples.end());
+  return *it;
 }
 
-std::optional<double> ratio(const std::vector<double>& samples, const std::vector<double>& to) {
-  if (samples.empty() || to.empty()) return std::nullopt;
-  if (samples.size() != to.size()) {
-    const auto below = median(to);
-    return below > 0 ? std::optional{median(samples) / below} : std::nullopt;
+std::optional<double> ratio(const std::vector<double>& samples, const std::vector<double>& baseline) {
+  if (samples.empty() || baseline.empty()) return std::nullopt;
+  if (samples.size() != baseline.size()) {
+    const auto baseline_median = median(baseline);
+    return baseline_median > 0 ? std::optional{median(samples) / baseline_median} : std::nullopt;
   }
   std::vector<double> quotients;
   for (std::size_t n = 0; n < samples.size(); ++n) {
-    if (to[n] > 0) quotients.push_back(samples[n] / to[n]);
+    if (baseline[n] > 0) quotients.push_back(samples[n] / baseline[n]);
   }
   return quotients.empty() ? std::nullopt : std::optional{median(std::move(quotients))};
 }
@@ -138,7 +138,7 @@ std::optional<bool> is_met(const row& line, const target& goal) {
 std::string as_line(const row& line, const side_names& names) {
   std::string text = fmt::format("{}:", line.label);
   const auto add = [&](std::string_view name, const std::vector<double>& samples) {
-    if (!samples.empty()) text += fmt::format(" {} {}", name, number(median(samples)));
+    if (!samples.empty()) text += fmt::format(" {} {}", name, format_number(median(samples)));
   };
   add(names.stock, line.stock);
   add("muster", line.muster);
@@ -153,29 +153,29 @@ std::string as_table(const std::vector<row>& rows, const side_names& names) {
       names.stock, names.constant);
   for (const auto& line : rows) {
     std::string goals;
-    std::string holds;
+    std::string verdicts;
     for (const auto& goal : line.targets) {
       const auto met = is_met(line, goal);
       goals += (goals.empty() ? "" : ", ") + to_text(goal, line.unit, names);
-      holds += (holds.empty() ? "" : ", ") + std::string{!met ? "–" : *met ? "yes" : "**no**"};
+      verdicts += (verdicts.empty() ? "" : ", ") + std::string{!met ? "–" : *met ? "yes" : "**no**"};
     }
     text += fmt::format("| {}{} | {} | {} | {} | {} | {} | {} | {} | {} |\n", line.label,
                         line.remark.empty() ? "" : fmt::format(" ({})", line.remark), line.unit,
                         number_or_dash(line.stock), number_or_dash(line.muster), ratio_or_dash(line.muster, line.stock),
-                        number_or_dash(line.constant), ratio_or_dash(line.muster, line.constant), goals, holds);
+                        number_or_dash(line.constant), ratio_or_dash(line.muster, line.constant), goals, verdicts);
   }
   return text;
 }
 
 std::string as_json(const std::vector<row>& rows, const std::string& command, int pairs, const side_names& names) {
-  boost::json::array lines;
-  for (const auto& line : rows) lines.push_back(to_json(line, names));
+  boost::json::array json_rows;
+  for (const auto& line : rows) json_rows.push_back(to_json(line, names));
   const auto now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
   const boost::json::object out{{"command", command},
                                 {"at", fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(now))},
                                 {"pairs", pairs},
                                 {"machine", machine()},
-                                {"rows", std::move(lines)}};
+                                {"rows", std::move(json_rows)}};
   return boost::json::serialize(out) + "\n";
 }
 

@@ -8,9 +8,8 @@
 namespace muster::bench {
 
 [[nodiscard]] double median(std::vector<double> samples);
-/// The smallest sample x such that at least the fraction `part` of all samples is at or below x. `part` is above 0 and
-/// at most 1.
-[[nodiscard]] double quantile(std::vector<double> samples, double part);
+/// The smallest sample x such that at least `fraction` of all samples are at or below x. `fraction` is in (0, 1].
+[[nodiscard]] double quantile(std::vector<double> samples, double fraction);
 
 /// The column names of the two baselines.
 struct side_names {
@@ -47,8 +46,8 @@ struct row {
   std::string remark{};
 };
 
-/// The median of the ratios `samples[n] / to[n]`. If the two lists differ in length, the ratio of their medians.
-[[nodiscard]] std::optional<double> ratio(const std::vector<double>& samples, const std::vector<double>& to);
+/// The median of the ratios `samples[n] / baseline[n]`. If the two lists differ in length, the ratio of their medians.
+[[nodiscard]] std::optional<double> ratio(const std::vector<double>& samples, const std::vector<double>& baseline);
 /// Whether the target is met. Empty if a required column was not measured.
 [[nodiscard]] std::optional<bool> is_met(const row& line, const target& goal);
 

@@ -37,8 +37,8 @@ int main(int argc, char** argv) {
     }
     communicator->waitForShutdown();
     return 0;
-  } catch (const std::exception& cause) {
-    std::fprintf(stderr, "bench-server: %s\n", cause.what());
+  } catch (const std::exception& error) {
+    std::fprintf(stderr, "bench-server: %s\n", error.what());
     return 1;
   }
 }

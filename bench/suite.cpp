@@ -22,21 +22,21 @@ std::filesystem::path default_json(const std::string& file_name) {
 }  // namespace
 
 int measure(const suite& plan, const std::vector<row>& rows) {
-  bool failed = false;
+  bool has_failed = false;
   for (const auto& entry : plan.tasks) {
     print_progress(fmt::format("== {}: {}", entry.name, entry.description));
-    const auto began = std::chrono::steady_clock::now();
+    const auto start_time = std::chrono::steady_clock::now();
     const auto rows_before = rows.size();
     try {
       entry.run();
-    } catch (const std::exception& why) {
+    } catch (const std::exception& error) {
       // Continue, because the other measurements are still useful.
-      fmt::print(stderr, "{}: {} failed: {}\n", plan.program, entry.name, why.what());
-      failed = true;
+      fmt::print(stderr, "{}: {} failed: {}\n", plan.program, entry.name, error.what());
+      has_failed = true;
     }
     for (auto n = rows_before; n < rows.size(); ++n) print_progress("  " + as_line(rows[n], plan.names));
-    print_progress(
-        fmt::format("  {:.0f} s", std::chrono::duration<double>{std::chrono::steady_clock::now() - began}.count()));
+    print_progress(fmt::format("  {:.0f} s",
+                               std::chrono::duration<double>{std::chrono::steady_clock::now() - start_time}.count()));
   }
   fmt::print("{}", as_table(rows, plan.names));
   std::fflush(stdout);  // keeps the order if stdout and stderr go to one file
@@ -48,7 +48,7 @@ int measure(const suite& plan, const std::vector<row>& rows) {
     return 1;
   }
   print_progress(fmt::format("All figures: {}", path.string()));
-  return failed ? 1 : 0;
+  return has_failed ? 1 : 0;
 }
 
 }  // namespace muster::bench

@@ -44,13 +44,13 @@ struct counting_cluster {
   template <typename Target>
   double time_messages(const Target& destination, std::size_t bursts) {
     constexpr std::size_t burst_size = 5000;
-    const auto begin = std::chrono::steady_clock::now();
+    const auto start_time = std::chrono::steady_clock::now();
     for (std::size_t burst = 0; burst < bursts; ++burst) {
       received = 0;
       for (std::size_t i = 0; i < burst_size; ++i) destination.tell(work{i});
       poll_until([&] { return received == burst_size; });
     }
-    const std::chrono::duration<double, std::nano> elapsed = std::chrono::steady_clock::now() - begin;
+    const std::chrono::duration<double, std::nano> elapsed = std::chrono::steady_clock::now() - start_time;
     return elapsed.count() / static_cast<double>(bursts * burst_size);
   }
 

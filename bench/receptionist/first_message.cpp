@@ -25,16 +25,16 @@ struct clock_request {
 constexpr std::string_view clock_key = "clock";
 
 actor_ref<clock_request> await_clock(muster_node& node) {
-  const auto found = std::make_shared<std::promise<actor_ref<clock_request>>>();
-  auto clock = found->get_future();
+  const auto promise = std::make_shared<std::promise<actor_ref<clock_request>>>();
+  auto future = promise->get_future();
   const auto subscriber =
-      node.system().spawn<listing<clock_request>>("", [found](auto& self, const listing<clock_request>& now) {
-        if (now.refs.empty()) return;
-        found->set_value(now.refs[0]);
+      node.system().spawn<listing<clock_request>>("", [promise](auto& self, const listing<clock_request>& current) {
+        if (current.refs.empty()) return;
+        promise->set_value(current.refs[0]);
         self.stop();
       });
   node.services().tell(receptionist::subscribe{service_key<clock_request>{clock_key}, subscriber});
-  return clock.get();
+  return future.get();
 }
 
 }  // namespace
@@ -52,14 +52,14 @@ message_times time_messages(muster_node& node) {
   std::vector<double> one_way;
   std::vector<double> round_trip;
   for (int i = 0; i < messages; ++i) {
-    const auto begin = now_ns();
+    const auto start_ns = now_ns();
     const auto answer = node.system().ask<arrival>(clock, make_request, std::chrono::seconds{30}).get();
     if (!answer) throw std::runtime_error{answer.error().message};
-    round_trip.push_back(static_cast<double>(now_ns() - begin));
-    one_way.push_back(static_cast<double>(answer->time_ns - begin));
+    round_trip.push_back(static_cast<double>(now_ns() - start_ns));
+    one_way.push_back(static_cast<double>(answer->time_ns - start_ns));
   }
-  const auto median_of_later = [](const std::vector<double>& all) {
-    return static_cast<std::int64_t>(median({all.begin() + 1, all.end()}));
+  const auto median_of_later = [](const std::vector<double>& samples) {
+    return static_cast<std::int64_t>(median({samples.begin() + 1, samples.end()}));
   };
   return {static_cast<std::int64_t>(one_way.front()), median_of_later(one_way), median_of_later(round_trip)};
 }

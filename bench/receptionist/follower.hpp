@@ -21,10 +21,10 @@ namespace muster::bench {
 /// Thread-safe.
 class followed_keys {
  public:
-  void put(std::string_view key, std::size_t size, std::int64_t time) {
+  void put(std::string_view key, std::size_t size, std::int64_t arrival_ns) {
     {
       const std::lock_guard lock{mutex_};
-      last_.insert_or_assign(std::string{key}, std::pair{size, time});
+      latest_.insert_or_assign(std::string{key}, std::pair{size, arrival_ns});
     }
     changed_.notify_all();
   }
@@ -32,16 +32,16 @@ class followed_keys {
   [[nodiscard]] std::int64_t await(const std::string& key, std::size_t size) {
     std::unique_lock lock{mutex_};
     changed_.wait(lock, [&] {
-      const auto found = last_.find(key);
-      return found != last_.end() && found->second.first == size;
+      const auto found = latest_.find(key);
+      return found != latest_.end() && found->second.first == size;
     });
-    return last_.at(key).second;
+    return latest_.at(key).second;
   }
 
  private:
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::map<std::string, std::pair<std::size_t, std::int64_t>, std::less<>> last_;
+  std::map<std::string, std::pair<std::size_t, std::int64_t>, std::less<>> latest_;
 };
 
 }  // namespace muster::bench

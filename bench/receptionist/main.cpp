@@ -21,7 +21,7 @@
 namespace muster::bench {
 
 const std::vector<receptionist_measurement>& all_receptionist_measurements() {
-  static const std::vector<receptionist_measurement> all{
+  static const std::vector<receptionist_measurement> measurements{
       {"one-change", "register -> listing at a remote subscriber, one change at a time", measure_one_change},
       {"many-changes", "100,000 registrations under different keys -> all visible at a remote node",
        measure_many_changes},
@@ -38,14 +38,14 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"singleton", "kill -9 of a singleton's node -> it answers again", measure_singleton},
       {"turns", "the longest turn while a node joins or leaves with 200,000 registrations", measure_turns},
   };
-  return all;
+  return measurements;
 }
 
 namespace {
 
 struct arguments {
   std::vector<std::string> only;
-  bool lists = false;
+  bool list_only = false;
   bool quick = false;
   int pairs = 5;
   std::filesystem::path json;
@@ -56,85 +56,85 @@ struct arguments {
   bool is_raw_peer = false;
 };
 
-std::optional<int> read(int argc, char** argv, arguments& into) {
+std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
   CLI::App app{"Measures Muster's receptionist and Erlang's pg alternately, and prints a table of ratios.",
                "bench-receptionist"};
-  const auto is_known = [](const std::string& name) {
-    std::string known;
+  const auto validate_name = [](const std::string& name) {
+    std::string names;
     for (const auto& entry : all_receptionist_measurements()) {
       if (entry.name == name) return std::string{};
-      known += fmt::format("{}{}", known.empty() ? "" : ", ", entry.name);
+      names += fmt::format("{}{}", names.empty() ? "" : ", ", entry.name);
     }
-    return fmt::format("there is no measurement \"{}\"; choose one of: {}", name, known);
+    return fmt::format("there is no measurement \"{}\"; choose one of: {}", name, names);
   };
-  app.add_option("--only", into.only, "Only these measurements (may be repeated); see --list")
-      ->check(CLI::Validator{is_known, "NAME"});
-  app.add_flag("--list", into.lists, "List the measurements and exit");
-  app.add_flag("--quick", into.quick, "Use a tenth of the data, to check that everything works");
-  app.add_option("--pairs", into.pairs, "How many times each measurement is repeated")
+  app.add_option("--only", out.only, "Only these measurements (may be repeated); see --list")
+      ->check(CLI::Validator{validate_name, "NAME"});
+  app.add_flag("--list", out.list_only, "List the measurements and exit");
+  app.add_flag("--quick", out.quick, "Use a tenth of the data, to check that everything works");
+  app.add_option("--pairs", out.pairs, "How many times each measurement is repeated")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  app.add_option("--json", into.json, "Where to write all figures (default: ./build/bench/receptionist-TIME.json)");
-  app.add_option("--directory", into.directory, "The folder for the nodes' temporary logs")
+  app.add_option("--json", out.json, "Where to write all figures (default: ./build/bench/receptionist-TIME.json)");
+  app.add_option("--directory", out.directory, "The folder for the nodes' temporary logs")
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();
-  app.add_option("--products", into.products, "Measure only pg, or only muster")
+  app.add_option("--products", out.products, "Measure only pg, or only muster")
       ->check(CLI::IsMember({"pg", "muster"}))
       ->delimiter(',');
-  app.add_option("--pg-source", into.pg_source, "The source file of the Erlang nodes")
+  app.add_option("--pg-source", out.pg_source, "The source file of the Erlang nodes")
       ->check(CLI::ExistingFile)
       ->capture_default_str();
   // Hidden options for child processes.
-  app.add_option("--peer", into.peer.name)->group("");
-  app.add_option("--listen", into.peer.listen)->group("");
-  app.add_option("--seed", into.peer.seeds)->group("");
-  app.add_flag("--keep-majority", into.peer.keep_majority)->group("");
-  app.add_flag("--spin", into.peer.spins)->group("");
-  app.add_flag("--raw-peer", into.is_raw_peer)->group("");
+  app.add_option("--peer", out.peer.name)->group("");
+  app.add_option("--listen", out.peer.listen)->group("");
+  app.add_option("--seed", out.peer.seeds)->group("");
+  app.add_flag("--keep-majority", out.peer.keep_majority)->group("");
+  app.add_flag("--spin", out.peer.spins)->group("");
+  app.add_flag("--raw-peer", out.is_raw_peer)->group("");
   try {
     app.parse(argc, argv);
-  } catch (const CLI::ParseError& why) {
-    return app.exit(why) == 0 ? 0 : 2;
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error) == 0 ? 0 : 2;
   }
   return std::nullopt;
 }
 
-int measure(const arguments& line, const std::string& command) {
-  work_directory folder{line.directory};
-  receptionist_context env{.pairs = line.pairs,
-                           .quick = line.quick,
+int measure(const arguments& args, const std::string& command) {
+  work_directory folder{args.directory};
+  receptionist_context env{.pairs = args.pairs,
+                           .quick = args.quick,
                            .own_program = std::filesystem::read_symlink("/proc/self/exe").string(),
-                           .pg_source = line.pg_source,
+                           .pg_source = args.pg_source,
                            .folder = folder};
   env.sides.clear();
-  for (const auto& name : line.products) env.sides.push_back(name == "pg" ? side::pg : side::muster);
-  suite all{.program = "bench-receptionist",
-            .command = command,
-            .file_name = "receptionist-",
-            .json = line.json,
-            .pairs = line.pairs,
-            .names = names_of_sides()};
+  for (const auto& name : args.products) env.sides.push_back(name == "pg" ? side::pg : side::muster);
+  suite plan{.program = "bench-receptionist",
+             .command = command,
+             .file_name = "receptionist-",
+             .json = args.json,
+             .pairs = args.pairs,
+             .names = names_of_sides()};
   for (const auto& entry : all_receptionist_measurements()) {
-    const bool is_named = std::find(line.only.begin(), line.only.end(), entry.name) != line.only.end();
-    if (!line.only.empty() && !is_named) continue;
-    all.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
+    const bool is_named = std::find(args.only.begin(), args.only.end(), entry.name) != args.only.end();
+    if (!args.only.empty() && !is_named) continue;
+    plan.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
   }
-  return measure(all, env.rows);
+  return measure(plan, env.rows);
 }
 
 int run(int argc, char** argv) {
-  arguments line;
-  if (const auto code = read(argc, argv, line)) return *code;
-  if (line.is_raw_peer) return serve_as_raw_peer();
-  if (!line.peer.name.empty()) return serve_as_muster_peer(line.peer);
-  if (line.lists) {
+  arguments args;
+  if (const auto code = read_arguments(argc, argv, args)) return *code;
+  if (args.is_raw_peer) return serve_as_raw_peer();
+  if (!args.peer.name.empty()) return serve_as_muster_peer(args.peer);
+  if (args.list_only) {
     for (const auto& entry : all_receptionist_measurements()) fmt::print("{:16}{}\n", entry.name, entry.description);
     return 0;
   }
   ::signal(SIGPIPE, SIG_IGN);  // writing to a dead node should report an error
   std::string command = "bench-receptionist";
   for (int n = 1; n < argc; ++n) command += fmt::format(" {}", argv[n]);
-  return measure(line, command);
+  return measure(args, command);
 }
 
 }  // namespace
@@ -143,8 +143,8 @@ int run(int argc, char** argv) {
 int main(int argc, char** argv) {
   try {
     return muster::bench::run(argc, argv);
-  } catch (const std::exception& why) {
-    fmt::print(stderr, "bench-receptionist: {}\n", why.what());
+  } catch (const std::exception& error) {
+    fmt::print(stderr, "bench-receptionist: {}\n", error.what());
     return 1;
   }
 }

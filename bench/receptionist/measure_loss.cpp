@@ -13,16 +13,16 @@ constexpr std::size_t sampled_keys = 100;
 
 // Kills one node, and returns the milliseconds until a surviving node lists none of its registrations as reachable. The
 // survivor measures this by subscribing to a sample of the keys. Afterwards it checks all keys.
-double lose_a_node(receptionist_context& env, side contender, std::size_t count) {
+double time_node_loss(receptionist_context& env, side contender, std::size_t count) {
   peer_group nodes{env, contender};
-  auto& lost = nodes[2];
+  auto& victim = nodes[2];
   auto& survivor = nodes[1];
-  lost.ask(fmt::format("fill lost- {}", count));
+  victim.ask(fmt::format("fill lost- {}", count));
   survivor.ask(fmt::format("sample lost- {} {}", count, sampled_keys));
   survivor.send_line(fmt::format("gone lost- {}", count));
-  const auto begin = now_ns();
-  lost.child().kill();
-  return static_cast<double>(survivor.read_answer().at(0) - begin) / 1e6;
+  const auto start_ns = now_ns();
+  victim.child().kill();
+  return static_cast<double>(survivor.read_answer().at(0) - start_ns) / 1e6;
 }
 
 }  // namespace
@@ -33,7 +33,8 @@ void measure_loss(receptionist_context& env) {
                    .label = fmt::format("kill -9 of a node with {} registrations → all gone at a remote node", count),
                    .unit = "ms",
                    .targets = {at_most(2), at_most(1'000, target::kind::absolute)}};
-    measure_interleaved(env, {line}, [&](side contender) { return std::vector{lose_a_node(env, contender, count)}; });
+    measure_interleaved(env, {line},
+                        [&](side contender) { return std::vector{time_node_loss(env, contender, count)}; });
   }
 }
 

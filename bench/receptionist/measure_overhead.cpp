@@ -28,16 +28,16 @@ std::vector<double> traffic_of(peer_process& node, std::chrono::seconds window) 
   return {rate(1), rate(2)};
 }
 
-double bytes_each(std::int64_t before, std::int64_t after, std::size_t count) {
+double bytes_per_registration(std::int64_t before, std::int64_t after, std::size_t count) {
   return static_cast<double>(after - before) / static_cast<double>(count);
 }
 
-struct held {
+struct memory_sample {
   std::int64_t resident;
   std::int64_t in_use;
 };
 
-held memory_of(peer_process& node) {
+memory_sample memory_of(peer_process& node) {
   node.ask("settle");
   const auto in_use = node.ask("heap").at(0);
   return {static_cast<std::int64_t>(node.child().memory().anonymous_bytes), in_use};
@@ -47,21 +47,21 @@ held memory_of(peer_process& node) {
 
 void measure_idle_traffic(receptionist_context& env) {
   const auto window = env.quick ? 2s : 20s;
-  const auto few = std::size_t{1'000};
-  const auto many = env.scaled(100'000);
+  const auto small_count = std::size_t{1'000};
+  const auto large_count = env.scaled(100'000);
   // The baseline here is the same cluster with few registrations.
   std::vector<row> rows;
-  for (const auto* which : {"all frames", "gossip alone"}) {
+  for (const auto* scope : {"all frames", "gossip alone"}) {
     rows.push_back(
         {.measurement = "idle",
-         .label = fmt::format("idle traffic per node and round (1 s) with {} registrations, {}", many, which),
+         .label = fmt::format("idle traffic per node and round (1 s) with {} registrations, {}", large_count, scope),
          .unit = "bytes",
          .targets = {at_most(500, target::kind::absolute), at_most(1.15, target::kind::of_constant)},
-         .remark = fmt::format("limit: the same with {} registrations", few)});
+         .remark = fmt::format("limit: the same with {} registrations", small_count)});
   }
   interleaved(env.pairs, 2, [&](std::size_t n) {
     peer_group nodes{env, side::muster};
-    const auto count = n == 0 ? many : few;
+    const auto count = n == 0 ? large_count : small_count;
     nodes[0].ask(fmt::format("fill idle- {}", count));
     for (std::size_t i = 1; i < nodes.size(); ++i) nodes[i].ask(fmt::format("sample idle- {} 1", count));
     const auto rates = traffic_of(nodes[1], window);
@@ -75,13 +75,13 @@ void measure_memory(receptionist_context& env) {
   for (const bool has_own_actor : {false, true}) {
     const auto* layout = has_own_actor ? "one actor per key" : "one actor for all keys";
     std::vector<row> rows;
-    for (const auto* where : {"local", "remote"}) {
+    for (const auto* location : {"local", "remote"}) {
       rows.push_back({.measurement = "memory",
-                      .label = fmt::format("memory per registration, {}, {}: resident", where, layout),
+                      .label = fmt::format("memory per registration, {}, {}: resident", location, layout),
                       .unit = "bytes",
                       .targets = {at_most(0.5)}});
       rows.push_back({.measurement = "memory",
-                      .label = fmt::format("memory per registration, {}, {}: allocated", where, layout),
+                      .label = fmt::format("memory per registration, {}, {}: allocated", location, layout),
                       .unit = "bytes"});
     }
     measure_interleaved(env, rows, [&](side contender) {
@@ -96,9 +96,10 @@ void measure_memory(receptionist_context& env) {
       b.ask(fmt::format("sample memory- {} 1", count));
       const auto a_after = memory_of(a);
       const auto b_after = memory_of(b);
-      return std::vector{
-          bytes_each(a_before.resident, a_after.resident, count), bytes_each(a_before.in_use, a_after.in_use, count),
-          bytes_each(b_before.resident, b_after.resident, count), bytes_each(b_before.in_use, b_after.in_use, count)};
+      return std::vector{bytes_per_registration(a_before.resident, a_after.resident, count),
+                         bytes_per_registration(a_before.in_use, a_after.in_use, count),
+                         bytes_per_registration(b_before.resident, b_after.resident, count),
+                         bytes_per_registration(b_before.in_use, b_after.in_use, count)};
     });
   }
 }

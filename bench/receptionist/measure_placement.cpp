@@ -21,7 +21,7 @@ class counting_entity final : public actor<work> {
 };
 
 /// Sends to an entity by its key, so that the time of each message includes the lookup of the key.
-struct by_key {
+struct keyed_sender {
   entities<work> carts;
   void tell(work item) const { carts.tell("4711", item); }
 };
@@ -43,8 +43,8 @@ entities<work> start_carts(counting_cluster& group) {
 
 double bytes_per_entity(std::size_t count) {
   const auto heap_bytes = [] {
-    const auto use = ::mallinfo2();
-    return static_cast<double>(use.uordblks + use.hblkhd);
+    const auto info = ::mallinfo2();
+    return static_cast<double>(info.uordblks + info.hblkhd);
   };
   counting_cluster group{4};
   const auto carts = start_carts(group);
@@ -69,9 +69,9 @@ double failover_ms(receptionist_context& env, bool keep_majority) {
   // tidy: allow, because the cluster must be older than `majority_delay` at the kill, and no event reports that
   if (keep_majority) std::this_thread::sleep_for(muster_node_options::majority_delay);
   nodes[2].ask("singleton a");
-  const auto begin = now_ns();
+  const auto start_ns = now_ns();
   nodes[0].child().kill();
-  return static_cast<double>(nodes[2].ask("singleton b").at(0) - begin) / 1e6;
+  return static_cast<double>(nodes[2].ask("singleton b").at(0) - start_ns) / 1e6;
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ void measure_entities(receptionist_context& env) {
   const auto direct =
       message::remote_ref_of<work>(group.nodes[0].system().kernel(), group.spawn_counter(1, "counter").address());
   group.compare(env, {.measurement = "entities", .label = "a message to an entity on another node", .unit = "ns"},
-                by_key{start_carts(group)}, direct);
+                keyed_sender{start_carts(group)}, direct);
 }
 
 void measure_singleton(receptionist_context& env) {

@@ -13,9 +13,9 @@ namespace muster::bench {
 
 namespace {
 
-constexpr int warm_up = 100;
-constexpr double per_ms = 1e6;
-constexpr double per_us = 1e3;
+constexpr int warm_up_count = 100;
+constexpr double ns_per_ms = 1e6;
+constexpr double ns_per_us = 1e3;
 
 std::vector<double> p50_and_p99(const std::vector<double>& samples) {
   return {quantile(samples, 0.5), quantile(samples, 0.99)};
@@ -31,11 +31,11 @@ std::vector<double> one_change_at_a_time(receptionist_context& env, side contend
   b.ask("follow one-change-key-0");
   std::vector<double> samples;
   const int count = static_cast<int>(env.scaled(1'000));
-  for (int i = -warm_up; i < count; ++i) {
+  for (int i = -warm_up_count; i < count; ++i) {
     b.send_line("await one-change-key-0 1");
-    const auto begin = a.ask("register one-change-key-0").at(0);
-    const auto end = b.read_answer().at(0);
-    if (i >= 0) samples.push_back(static_cast<double>(end - begin) / per_us);
+    const auto start_ns = a.ask("register one-change-key-0").at(0);
+    const auto arrival_ns = b.read_answer().at(0);
+    if (i >= 0) samples.push_back(static_cast<double>(arrival_ns - start_ns) / ns_per_us);
     a.ask("deregister one-change-key-0");
     b.ask("await one-change-key-0 0");
   }
@@ -50,20 +50,20 @@ std::vector<double> raw_one_way(receptionist_context& env) {
   const auto send_command = "send " + b.ask_text("address");
   std::vector<double> samples;
   const int count = static_cast<int>(env.scaled(1'000));
-  for (int i = -warm_up; i < count; ++i) {
-    b.send_line(fmt::format("await {}", i + warm_up + 1));
-    const auto begin = a.ask(send_command).at(0);
-    const auto end = b.read_answer().at(0);
-    if (i >= 0) samples.push_back(static_cast<double>(end - begin) / per_us);
+  for (int i = -warm_up_count; i < count; ++i) {
+    b.send_line(fmt::format("await {}", i + warm_up_count + 1));
+    const auto start_ns = a.ask(send_command).at(0);
+    const auto arrival_ns = b.read_answer().at(0);
+    if (i >= 0) samples.push_back(static_cast<double>(arrival_ns - start_ns) / ns_per_us);
   }
   return p50_and_p99(samples);
 }
 
 std::vector<row> variant_rows(std::string_view variant) {
   std::vector<row> rows;
-  for (const auto* part : {"p50", "p99"}) {
+  for (const auto* percentile : {"p50", "p99"}) {
     rows.push_back({.measurement = "one-change",
-                    .label = fmt::format("register → listing with {}, {}", variant, part),
+                    .label = fmt::format("register → listing with {}, {}", variant, percentile),
                     .unit = "µs"});
   }
   return rows;
@@ -73,9 +73,9 @@ std::vector<row> variant_rows(std::string_view variant) {
 
 void measure_one_change(receptionist_context& env) {
   std::vector<row> rows;
-  for (const auto* part : {"p50", "p99"}) {
+  for (const auto* percentile : {"p50", "p99"}) {
     rows.push_back({.measurement = "one-change",
-                    .label = fmt::format("register → listing at a remote subscriber, {}", part),
+                    .label = fmt::format("register → listing at a remote subscriber, {}", percentile),
                     .unit = "µs",
                     .targets = {at_most(1), at_most(3, target::kind::of_constant)}});
   }
@@ -106,17 +106,17 @@ void measure_first_message(receptionist_context& env) {
   for (int pair = 0; pair < env.pairs; ++pair) {
     peer_group nodes{env, side::muster};
     nodes[2].ask("clock");
-    const auto took = nodes.add_node(env).ask("first");
-    first.muster.push_back(static_cast<double>(took.at(0)) / per_us);
-    first.constant.push_back(static_cast<double>(took.at(1) + took.at(2)) / per_us);
-    later.muster.push_back(static_cast<double>(took.at(1)) / per_us);
+    const auto times = nodes.add_node(env).ask("first");
+    first.muster.push_back(static_cast<double>(times.at(0)) / ns_per_us);
+    first.constant.push_back(static_cast<double>(times.at(1) + times.at(2)) / ns_per_us);
+    later.muster.push_back(static_cast<double>(times.at(1)) / ns_per_us);
   }
   env.rows.insert(env.rows.end(), {first, later});
 }
 
 void measure_many_changes(receptionist_context& env) {
   const auto count = env.scaled(100'000);
-  const auto last = fmt::format("fill-{:011}", count - 1);
+  const auto last_key = fmt::format("fill-{:011}", count - 1);
   const row remote{.measurement = "many-changes",
                    .label = fmt::format("{} registrations under different keys → all visible at a remote node", count),
                    .unit = "ms",
@@ -128,18 +128,18 @@ void measure_many_changes(receptionist_context& env) {
     peer_group nodes{env, contender};
     auto& a = nodes[0];
     auto& b = nodes[1];
-    b.ask("follow " + last);
-    b.send_line(fmt::format("await {} 1", last));
-    const auto took = a.ask(fmt::format("fill fill- {}", count));
-    const auto end = b.read_answer().at(0);
+    b.ask("follow " + last_key);
+    b.send_line(fmt::format("await {} 1", last_key));
+    const auto times = a.ask(fmt::format("fill fill- {}", count));
+    const auto arrival_ns = b.read_answer().at(0);
     // A node's changes become visible in the order in which it made them, so all are visible when the last one is.
-    const auto seen = b.ask(fmt::format("count fill- {}", count)).at(0);
-    if (seen != static_cast<std::int64_t>(count)) {
+    const auto visible_count = b.ask(fmt::format("count fill- {}", count)).at(0);
+    if (visible_count != static_cast<std::int64_t>(count)) {
       throw std::runtime_error{fmt::format("{}: the last key was visible before {} others", to_text(contender),
-                                           static_cast<std::int64_t>(count) - seen)};
+                                           static_cast<std::int64_t>(count) - visible_count)};
     }
-    return std::vector{static_cast<double>(end - took.at(0)) / per_ms,
-                       static_cast<double>(took.at(1) - took.at(0)) / per_ms};
+    return std::vector{static_cast<double>(arrival_ns - times.at(0)) / ns_per_ms,
+                       static_cast<double>(times.at(1) - times.at(0)) / ns_per_ms};
   });
 }
 

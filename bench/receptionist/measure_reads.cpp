@@ -9,10 +9,10 @@ namespace muster::bench {
 
 namespace {
 
-constexpr int members = 100;
+constexpr int member_count = 100;
 
-double per_second(std::size_t count, std::int64_t took_ns) {
-  return static_cast<double>(count) / (static_cast<double>(took_ns) / 1e9);
+double per_second(std::size_t count, std::int64_t elapsed_ns) {
+  return static_cast<double>(count) / (static_cast<double>(elapsed_ns) / 1e9);
 }
 
 }  // namespace
@@ -29,32 +29,32 @@ void measure_reads(receptionist_context& env) {
     auto& a = nodes[0];
     auto& b = nodes[1];
     b.ask("follow crowd");
-    a.ask(fmt::format("spawn {}", members));
+    a.ask(fmt::format("spawn {}", member_count));
     a.ask("crowd crowd");
-    b.ask(fmt::format("await crowd {}", members));
+    b.ask(fmt::format("await crowd {}", member_count));
     const auto lookups = env.scaled(contender == side::pg ? 200'000 : 5'000'000);
     const auto finds = env.scaled(100'000);
-    const auto looked = b.ask(fmt::format("lookup crowd {}", lookups));
-    if (looked.at(1) != members) throw std::runtime_error{"a lookup has missed some members"};
-    const auto found = b.ask(fmt::format("find crowd {}", finds));
-    return std::vector{per_second(lookups, looked.at(0)), per_second(finds, found.at(0))};
+    const auto lookup_reply = b.ask(fmt::format("lookup crowd {}", lookups));
+    if (lookup_reply.at(1) != member_count) throw std::runtime_error{"a lookup has missed some members"};
+    const auto find_reply = b.ask(fmt::format("find crowd {}", finds));
+    return std::vector{per_second(lookups, lookup_reply.at(0)), per_second(finds, find_reply.at(0))};
   });
 }
 
 void measure_throughput(receptionist_context& env) {
   const auto count = env.scaled(100'000);
-  for (const std::size_t nodes : {std::size_t{3}, std::size_t{1}}) {
+  for (const std::size_t node_count : {std::size_t{3}, std::size_t{1}}) {
     const row rate{.measurement = "throughput",
                    .label = fmt::format("register and deregister on {}, acknowledged, 64 outstanding (pg: "
                                         "synchronous)",
-                                        nodes == 1 ? "a single node" : "one of three nodes"),
+                                        node_count == 1 ? "a single node" : "one of three nodes"),
                    .unit = "1/s",
                    .targets = {at_least(3)}};
     measure_interleaved(env, {rate}, [&](side contender) {
-      peer_group these{env, contender, nodes};
-      these[0].ask(fmt::format("churn {} 64", count / 10));  // to warm up
-      const auto took = these[0].ask(fmt::format("churn {} 64", count)).at(0);
-      return std::vector{per_second(2 * count, took)};
+      peer_group nodes{env, contender, node_count};
+      nodes[0].ask(fmt::format("churn {} 64", count / 10));  // to warm up
+      const auto elapsed_ns = nodes[0].ask(fmt::format("churn {} 64", count)).at(0);
+      return std::vector{per_second(2 * count, elapsed_ns)};
     });
   }
 }

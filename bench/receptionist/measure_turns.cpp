@@ -24,98 +24,99 @@ using muster::receptionist::directory_update;
 using muster::receptionist::reachability;
 
 /// Tracks the longest turn, in milliseconds.
-class longest {
+class turn_timer {
  public:
   template <typename Turn>
   auto time(Turn&& turn) {
     const struct stop_watch {
       ~stop_watch() {
-        const std::chrono::duration<double, std::milli> took = std::chrono::steady_clock::now() - began;
-        owner.most_ms_ = std::max(owner.most_ms_, took.count());
+        const std::chrono::duration<double, std::milli> elapsed = std::chrono::steady_clock::now() - start_time;
+        owner.longest_ms_ = std::max(owner.longest_ms_, elapsed.count());
       }
-      longest& owner;
-      std::chrono::steady_clock::time_point began;
+      turn_timer& owner;
+      std::chrono::steady_clock::time_point start_time;
     } watch{*this, std::chrono::steady_clock::now()};
     return std::forward<Turn>(turn)();
   }
-  [[nodiscard]] double ms() const noexcept { return most_ms_; }
+  [[nodiscard]] double longest_ms() const noexcept { return longest_ms_; }
 
  private:
-  double most_ms_{0};
+  double longest_ms_{0};
 };
 
 std::string key_of(std::size_t number) { return fmt::format("lost-{:011}", number); }
 
-gossip::entry some_actor() { return {gossip::shared_text{"/user/a"}, 7, gossip::shared_text{"t"}}; }
+gossip::entry actor_entry() { return {gossip::shared_text{"/user/a"}, 7, gossip::shared_text{"t"}}; }
 
-double longest_turn_with(muster::receptionist::listing_table& table, directory_update news) {
+double longest_turn_ms(muster::receptionist::listing_table& table, directory_update update) {
   constexpr std::size_t turn_changes_max = 1024;  // the same as in receptionist_actor.cpp
-  muster::receptionist::listing_table::pending_update work{std::move(news)};
-  longest turns;
+  muster::receptionist::listing_table::pending_update pending{std::move(update)};
+  turn_timer timer;
   for (bool is_done = false; !is_done || table.has_changes();) {
-    turns.time([&] {
-      is_done = is_done || table.handle_some(work, turn_changes_max);
+    timer.time([&] {
+      is_done = is_done || table.handle_some(pending, turn_changes_max);
       (void)table.poll_notices();
     });
   }
-  return turns.ms();
+  return timer.longest_ms();
 }
 
-std::vector<double> turns_of_a_receptionist(std::size_t count) {
-  const auto lost = gossip::make_origin("n2", 1);
+std::vector<double> time_receptionist_turns(std::size_t count) {
+  const auto leaver_origin = gossip::make_origin("n2", 1);
   muster::receptionist::listing_table table{
       {}, std::make_shared<muster::receptionist::snapshot_table>(), gossip::node_id{"n1"}, {}};
   for (std::size_t i = 0; i < 100; ++i) {
     (void)table.subscribe(any_key{key_of(i * count / 100)}, muster::receptionist::subscriber_id{1});
   }
-  std::vector<gossip::change> all;
-  for (std::size_t i = 0; i < count; ++i) all.push_back({gossip::shared_text{key_of(i)}, lost, some_actor(), false});
-  std::vector<double> out{longest_turn_with(table, {.changes = all})};
-  out.push_back(longest_turn_with(table, {.reachability_changes = {{lost, reachability::state::unreachable}}}));
-  for (auto& subject : all) subject.vanished = true;
-  out.push_back(longest_turn_with(
-      table, {.changes = std::move(all), .reachability_changes = {{lost, reachability::state::gone}}}));
+  std::vector<gossip::change> changes;
+  for (std::size_t i = 0; i < count; ++i)
+    changes.push_back({gossip::shared_text{key_of(i)}, leaver_origin, actor_entry(), false});
+  std::vector<double> out{longest_turn_ms(table, {.changes = changes})};
+  out.push_back(longest_turn_ms(table, {.reachability_changes = {{leaver_origin, reachability::state::unreachable}}}));
+  for (auto& change : changes) change.vanished = true;
+  out.push_back(longest_turn_ms(
+      table, {.changes = std::move(changes), .reachability_changes = {{leaver_origin, reachability::state::gone}}}));
   return out;
 }
 
-std::vector<double> turns_of_gossip(std::size_t count) {
+std::vector<double> time_gossip_turns(std::size_t count) {
   prng random{1};
-  const auto lost = gossip::make_origin("n2", 1);
-  const auto left = *gossip::replicator::make({}, gossip::make_origin("n1", 1), random, instant{});
-  const auto gone = *gossip::replicator::make({}, lost, random, instant{});
-  for (std::size_t i = 0; i < count; ++i) (void)gone->add(key_of(i), some_actor());
-  (void)gone->poll_ready();
+  const auto leaver_origin = gossip::make_origin("n2", 1);
+  const auto survivor = *gossip::replicator::make({}, gossip::make_origin("n1", 1), random, instant{});
+  const auto leaver = *gossip::replicator::make({}, leaver_origin, random, instant{});
+  for (std::size_t i = 0; i < count; ++i) (void)leaver->add(key_of(i), actor_entry());
+  (void)leaver->poll_ready();
   instant now{};
-  left->handle_member_up(lost, now);
-  gone->handle_member_up(left->self(), now);
-  longest taking;
+  survivor->handle_member_up(leaver_origin, now);
+  leaver->handle_member_up(survivor->self(), now);
+  turn_timer receive_timer;
   const auto deliver = [&](gossip::replicator& from, gossip::replicator& to) {
     const auto effects = from.poll_ready();
     for (const auto& effect : effects.messages) {
-      taking.time([&] { to.handle_message(from.self(), effect.message, now); });
+      receive_timer.time([&] { to.handle_message(from.self(), effect.message, now); });
     }
     return !effects.messages.empty();
   };
-  while (left->registration_count() < count) {
+  while (survivor->registration_count() < count) {
     now += std::chrono::seconds{1};
-    left->handle_tick(now);
-    gone->handle_tick(now);
+    survivor->handle_tick(now);
+    leaver->handle_tick(now);
     for (bool has_traffic = true; has_traffic;) {
-      const bool has_sent = deliver(*left, *gone);
-      has_traffic = deliver(*gone, *left) || has_sent;
+      const bool has_sent = deliver(*survivor, *leaver);
+      has_traffic = deliver(*leaver, *survivor) || has_sent;
     }
   }
-  longest forgetting;
-  forgetting.time([&] {
-    left->forget(lost, now);
-    (void)left->poll_ready();
+  turn_timer forget_timer;
+  forget_timer.time([&] {
+    survivor->forget(leaver_origin, now);
+    (void)survivor->poll_ready();
   });
-  longest renaming;
-  renaming.time([&] {
-    (void)gone->reincarnate(gossip::incarnation{2});
-    (void)gone->poll_ready();
+  turn_timer reincarnate_timer;
+  reincarnate_timer.time([&] {
+    (void)leaver->reincarnate(gossip::incarnation{2});
+    (void)leaver->poll_ready();
   });
-  return {taking.ms(), forgetting.ms(), renaming.ms()};
+  return {receive_timer.longest_ms(), forget_timer.longest_ms(), reincarnate_timer.longest_ms()};
 }
 
 }  // namespace
@@ -131,9 +132,9 @@ void measure_turns(receptionist_context& env) {
                     .unit = "ms"});
   }
   for (int i = 0; i < env.pairs; ++i) {
-    auto all = turns_of_a_receptionist(count);
-    std::ranges::move(turns_of_gossip(count), std::back_inserter(all));
-    for (std::size_t n = 0; n < rows.size(); ++n) rows[n].muster.push_back(all.at(n));
+    auto times_ms = time_receptionist_turns(count);
+    std::ranges::move(time_gossip_turns(count), std::back_inserter(times_ms));
+    for (std::size_t n = 0; n < rows.size(); ++n) rows[n].muster.push_back(times_ms.at(n));
   }
   for (auto& line : rows) env.rows.push_back(std::move(line));
 }

@@ -53,15 +53,16 @@ struct muster_node::parts {
         node{join(system, settings)},
         services{receptionist::start(system, node)} {
     if (!node) return;
-    node->subscribe(system.spawn<cluster::member_news>("members", [seen = seen](const cluster::member_news& news) {
-      std::size_t count = 0;
-      for (const auto& member : news.now->members) count += member.is_reachable ? 1 : 0;
-      seen->put(count);
-    }));
+    node->subscribe(
+        system.spawn<cluster::member_news>("members", [reachable = reachable](const cluster::member_news& news) {
+          std::size_t count = 0;
+          for (const auto& member : news.now->members) count += member.is_reachable ? 1 : 0;
+          reachable->put(count);
+        }));
   }
 
   actor_system system;
-  std::shared_ptr<reachable_count> seen = std::make_shared<reachable_count>();
+  std::shared_ptr<reachable_count> reachable = std::make_shared<reachable_count>();
   std::shared_ptr<cluster::node> node;
   receptionist::handle services;
 };
@@ -73,18 +74,19 @@ actor_system& muster_node::system() noexcept { return parts_->system; }
 const std::shared_ptr<cluster::node>& muster_node::node() const noexcept { return parts_->node; }
 const receptionist::handle& muster_node::services() const noexcept { return parts_->services; }
 void muster_node::await_members(std::size_t count) {
-  if (parts_->node) parts_->seen->await(count);
+  if (parts_->node) parts_->reachable->await(count);
 }
 
 traffic muster_node::sent() const {
   if (!parts_->node) return {};
-  std::promise<traffic> counted;
+  std::promise<traffic> promise;
   parts_->node->inspect([&](const cluster::node_core& core) {
-    const auto all = core.counters();
-    counted.set_value(
-        {.frames_sent = all.frames_sent, .bytes_sent = all.bytes_sent, .gossip_bytes_sent = all.gossip_bytes_sent});
+    const auto counters = core.counters();
+    promise.set_value({.frames_sent = counters.frames_sent,
+                       .bytes_sent = counters.bytes_sent,
+                       .gossip_bytes_sent = counters.gossip_bytes_sent});
   });
-  return counted.get_future().get();
+  return promise.get_future().get();
 }
 
 }  // namespace muster::bench

@@ -40,7 +40,7 @@ namespace muster::bench {
 ///     singleton NODE     waits until that singleton answers from NODE; returns that time (muster only)
 class muster_peer {
  public:
-  explicit muster_peer(muster_node& at);
+  explicit muster_peer(muster_node& node);
 
   /// Returns "ok NUMBER..." or "error REASON".
   [[nodiscard]] std::string answer(const std::string& line);
@@ -54,22 +54,22 @@ class muster_peer {
   numbers register_one(const std::string& key);
   numbers deregister_one(const std::string& key);
   numbers fill(const std::string& prefix, std::size_t count);
-  numbers crowd(const std::string& key);
-  numbers sample(const std::string& prefix, std::size_t count, std::size_t samples);
-  numbers gone(const std::string& prefix, std::size_t count);
+  numbers register_all(const std::string& key);
+  numbers sample(const std::string& prefix, std::size_t count, std::size_t sample_count);
+  numbers await_no_actors(const std::string& prefix, std::size_t count);
   numbers lookup(const std::string& key, std::size_t count);
   numbers find(const std::string& key, std::size_t count);
   numbers churn(std::size_t count, std::size_t outstanding);
-  numbers heap();
+  numbers heap_bytes();
 
-  [[nodiscard]] std::vector<service_key<work>> remaining(const std::string& prefix, std::size_t count) const;
+  [[nodiscard]] std::vector<service_key<work>> keys_with_actors(const std::string& prefix, std::size_t count) const;
 
   muster_node& node_;
   std::map<std::string, std::function<numbers(const words&)>, std::less<>> commands_;
   std::vector<actor_ref<work>> actors_;
   std::shared_ptr<followed_keys> followed_;
   actor_ref<listing<work>> follower_;
-  std::vector<std::string> samples_;
+  std::vector<std::string> sampled_keys_;
   actor_ref<name_request> singleton_;
 };
 

@@ -21,12 +21,12 @@ using namespace std::chrono_literals;
 
 constexpr auto reply_timeout = 60s;
 
-[[noreturn]] void fail_by_errno(const char* text) { throw std::system_error{errno, std::generic_category(), text}; }
+[[noreturn]] void throw_errno(const char* text) { throw std::system_error{errno, std::generic_category(), text}; }
 
 }  // namespace
 
 peer_process::pipes::pipes() {
-  if (::pipe2(to_child, O_CLOEXEC) != 0 || ::pipe2(from_child, O_CLOEXEC) != 0) fail_by_errno("pipe");
+  if (::pipe2(to_child, O_CLOEXEC) != 0 || ::pipe2(from_child, O_CLOEXEC) != 0) throw_errno("pipe");
 }
 
 peer_process::peer_process(std::string name, const std::vector<std::string>& command, const std::filesystem::path& log)
@@ -42,12 +42,12 @@ peer_process::~peer_process() {
 
 void peer_process::send_line(std::string_view line) {
   last_command_ = line;
-  const std::string all = last_command_ + '\n';
-  for (std::size_t done = 0; done < all.size();) {
-    const auto written = ::write(pipes_.to_child[1], all.data() + done, all.size() - done);
+  const std::string text = last_command_ + '\n';
+  for (std::size_t offset = 0; offset < text.size();) {
+    const auto written = ::write(pipes_.to_child[1], text.data() + offset, text.size() - offset);
     if (written < 0 && errno == EINTR) continue;
     if (written < 0) throw_error("accepts no more commands");
-    done += static_cast<std::size_t>(written);
+    offset += static_cast<std::size_t>(written);
   }
 }
 
@@ -84,17 +84,17 @@ std::string peer_process::read_line() {
       unread_.erase(0, end + 1);
       return line;
     }
-    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - clock::now());
-    pollfd from{.fd = pipes_.from_child[0], .events = POLLIN, .revents = 0};
-    const int ready = ::poll(&from, 1, static_cast<int>(std::max(left, 0ms).count()));
-    if (ready < 0 && errno != EINTR) fail_by_errno("poll");
+    const auto time_left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - clock::now());
+    pollfd poll_entry{.fd = pipes_.from_child[0], .events = POLLIN, .revents = 0};
+    const int ready = ::poll(&poll_entry, 1, static_cast<int>(std::max(time_left, 0ms).count()));
+    if (ready < 0 && errno != EINTR) throw_errno("poll");
     if (ready == 0) throw_error("does not answer");
     if (ready < 0) continue;
     char buffer[4096];
-    const auto got = ::read(pipes_.from_child[0], buffer, sizeof buffer);
-    if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) throw_error("has ended");
-    unread_.append(buffer, static_cast<std::size_t>(got));
+    const auto bytes_read = ::read(pipes_.from_child[0], buffer, sizeof buffer);
+    if (bytes_read < 0 && errno == EINTR) continue;
+    if (bytes_read <= 0) throw_error("has ended");
+    unread_.append(buffer, static_cast<std::size_t>(bytes_read));
   }
 }
 

@@ -29,7 +29,7 @@ class frame_counter final : public cluster::transport_receiver {
     {
       const std::lock_guard lock{mutex_};
       ++count_;
-      last_ = time;
+      last_arrival_ns_ = time;
     }
     changed_.notify_all();
   }
@@ -39,17 +39,17 @@ class frame_counter final : public cluster::transport_receiver {
   [[nodiscard]] std::int64_t await(std::uint64_t count) {
     std::unique_lock lock{mutex_};
     changed_.wait(lock, [&] { return count_ >= count; });
-    return last_;
+    return last_arrival_ns_;
   }
 
  private:
   std::mutex mutex_;
   std::condition_variable changed_;
   std::uint64_t count_{0};
-  std::int64_t last_{0};
+  std::int64_t last_arrival_ns_{0};
 };
 
-class silent final : public event_log {
+class silent_log final : public event_log {
  public:
   [[nodiscard]] bool wants(severity) const noexcept override { return false; }
   void write(const event&) override {}
@@ -58,12 +58,12 @@ class silent final : public event_log {
 }  // namespace
 
 int serve_as_raw_peer() {
-  silent log;
+  silent_log log;
   ice::cluster_transport_options options;
   options.now = [] { return os::now(); };
-  const auto over = ice::cluster_transport::make(options, log).value();
-  const auto here = std::make_shared<frame_counter>();
-  const auto address = over->start(here).value();
+  const auto transport = ice::cluster_transport::make(options, log).value();
+  const auto counter = std::make_shared<frame_counter>();
+  const auto address = transport->start(counter).value();
   const auto frame = std::make_shared<const bytes>(frame_bytes);
   std::string line;
   while (std::getline(std::cin, line)) {
@@ -72,15 +72,15 @@ int serve_as_raw_peer() {
     } else if (line.starts_with("send ")) {
       const auto to = line.substr(5);
       const auto time = now_ns();
-      const bool sent = over->send(to, cluster::channel::gossip, frame) == cluster::send_outcome::accepted;
-      std::cout << (sent ? fmt::format("ok {}", time) : "error refused") << std::endl;
+      const bool is_sent = transport->send(to, cluster::channel::gossip, frame) == cluster::send_outcome::accepted;
+      std::cout << (is_sent ? fmt::format("ok {}", time) : "error refused") << std::endl;
     } else if (line.starts_with("await ")) {
-      std::cout << fmt::format("ok {}", here->await(std::stoull(line.substr(6)))) << std::endl;
+      std::cout << fmt::format("ok {}", counter->await(std::stoull(line.substr(6)))) << std::endl;
     } else {
       std::cout << "error there is no such command" << std::endl;
     }
   }
-  over->stop();
+  transport->stop();
   return 0;
 }
 

@@ -20,19 +20,19 @@ std::string free_address() { return fmt::format("tcp -h 127.0.0.1 -p {}", free_p
 std::string pg_name(std::string_view name) { return fmt::format("{}@127.0.0.1", name); }
 
 std::filesystem::path compile(work_directory& folder, const std::filesystem::path& source) {
-  auto into = folder.make("pg");
-  const auto command =
-      fmt::format("erlc -o '{}' '{}' >'{}' 2>&1", into.string(), source.string(), (into / "log").string());
+  auto output_folder = folder.make("pg");
+  const auto command = fmt::format("erlc -o '{}' '{}' >'{}' 2>&1", output_folder.string(), source.string(),
+                                   (output_folder / "log").string());
   if (std::system(command.c_str()) != 0) {  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
-    throw std::runtime_error{
-        fmt::format("{} does not compile (see {}/log); is erlang-base installed?", source.string(), into.string())};
+    throw std::runtime_error{fmt::format("{} does not compile (see {}/log); is erlang-base installed?", source.string(),
+                                         output_folder.string())};
   }
-  return into;
+  return output_folder;
 }
 
-std::vector<std::string> muster_command(const std::string& own, std::string_view name, const std::string& listen,
+std::vector<std::string> muster_command(const std::string& program, std::string_view name, const std::string& listen,
                                         const std::vector<std::string>& seeds) {
-  std::vector<std::string> command{own, "--peer", std::string{name}};
+  std::vector<std::string> command{program, "--peer", std::string{name}};
   if (!listen.empty()) command.insert(command.end(), {"--listen", listen});
   for (const auto& seed : seeds) command.insert(command.end(), {"--seed", seed});
   return command;
@@ -45,18 +45,18 @@ std::string_view to_text(side contender) noexcept { return contender == side::pg
 side_names names_of_sides() { return {.stock = "pg", .constant = "limit"}; }
 
 pg_environment::pg_environment(work_directory& folder, const std::filesystem::path& source)
-    : compiled_{compile(folder, source)},
-      port_{free_port()},
-      mapper_{{"epmd", "-address", "127.0.0.1", "-port", std::to_string(port_)}, compiled_ / "epmd.log"} {}
+    : beam_folder_{compile(folder, source)},
+      epmd_port_{free_port()},
+      epmd_{{"epmd", "-address", "127.0.0.1", "-port", std::to_string(epmd_port_)}, beam_folder_ / "epmd.log"} {}
 
 std::vector<std::string> pg_environment::command(const std::string& name,
                                                  const std::vector<std::string>& others) const {
   // Erlang's log is switched off, because it would mix with the answers on standard output.
-  std::vector<std::string> command{"env", fmt::format("ERL_EPMD_PORT={}", port_), "erl", "-noinput"};
+  std::vector<std::string> command{"env", fmt::format("ERL_EPMD_PORT={}", epmd_port_), "erl", "-noinput"};
   const auto add = [&](std::initializer_list<std::string> words) { command.insert(command.end(), words); };
   add({"-name", pg_name(name), "-setcookie", cookie, "-start_epmd", "false"});
   add({"-kernel", "inet_dist_use_interface", "{127,0,0,1}", "-kernel", "logger_level", "none"});
-  add({"-pa", compiled_.string(), "-s", "pg_peer", "main", "-extra"});
+  add({"-pa", beam_folder_.string(), "-s", "pg_peer", "main", "-extra"});
   for (const auto& other : others) command.push_back(pg_name(other));
   return command;
 }

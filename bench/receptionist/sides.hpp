@@ -34,9 +34,9 @@ class pg_environment {
   [[nodiscard]] std::vector<std::string> command(const std::string& name, const std::vector<std::string>& others) const;
 
  private:
-  std::filesystem::path compiled_;
-  std::uint16_t port_;
-  process mapper_;
+  std::filesystem::path beam_folder_;
+  std::uint16_t epmd_port_;
+  process epmd_;
 };
 
 /// The inputs and outputs of a measurement.

@@ -6,7 +6,7 @@
 namespace muster::bench {
 namespace {
 
-class name_teller final : public actor<name_request> {
+class name_responder final : public actor<name_request> {
  public:
   void receive(context& self, name_request request) override { request.reply_to.tell(self.self().address().node.name); }
 };
@@ -14,9 +14,9 @@ class name_teller final : public actor<name_request> {
 }  // namespace
 
 actor_ref<name_request> host_singleton(muster_node& node) {
-  const cluster::singleton teller{node.system(), node.node(), node.services(), service_key<name_request>{"teller"}};
-  teller.host<name_teller>();
-  return teller.ref();
+  const cluster::singleton responder{node.system(), node.node(), node.services(), service_key<name_request>{"teller"}};
+  responder.host<name_responder>();
+  return responder.ref();
 }
 
 std::int64_t await_singleton(muster_node& node, const actor_ref<name_request>& singleton, const std::string& host) {
