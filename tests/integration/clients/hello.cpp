@@ -32,22 +32,22 @@ int serve(const Ice::CommunicatorPtr& communicator, const std::string& identity,
   return 0;
 }
 
-int ping(const Ice::CommunicatorPtr& communicator, const std::string& text) {
-  const auto proxy = communicator->stringToProxy(text)->ice_locatorCacheTimeout(0);
+int ping(const Ice::CommunicatorPtr& communicator, const std::string& proxy_text) {
+  const auto proxy = communicator->stringToProxy(proxy_text)->ice_locatorCacheTimeout(0);
   for (int count = 0; std::cin >> count;) {
     int succeeded = 0;
     int failed = 0;
     std::chrono::steady_clock::duration slowest{};
-    for (int done = 0; done < count; ++done) {
-      const auto began = std::chrono::steady_clock::now();
+    for (int i = 0; i < count; ++i) {
+      const auto start_time = std::chrono::steady_clock::now();
       try {
         proxy->ice_ping();
         ++succeeded;
-      } catch (const Ice::Exception& cause) {
-        std::cerr << cause << '\n';
+      } catch (const Ice::Exception& error) {
+        std::cerr << error << '\n';
         ++failed;
       }
-      slowest = std::max(slowest, std::chrono::steady_clock::now() - began);
+      slowest = std::max(slowest, std::chrono::steady_clock::now() - start_time);
     }
     std::cout << succeeded << ' ' << failed << ' '
               << std::chrono::duration_cast<std::chrono::milliseconds>(slowest).count() << std::endl;
@@ -61,16 +61,16 @@ int main(int argc, char* argv[]) {
   try {
     // The handler must exist before any thread, because threads inherit the signals that it blocks.
     Ice::CtrlCHandler interrupts;
-    Ice::InitializationData start;
-    start.properties = Ice::createProperties(argc, argv);
-    const auto arguments = start.properties->parseCommandLineOptions("Hello", Ice::argsToStringSeq(argc, argv));
-    const Ice::CommunicatorHolder holder{start};
-    const std::string verb = arguments.size() == 3 ? arguments[1] : "";
-    if (verb == "serve") return serve(holder.communicator(), arguments[2], interrupts);
-    if (verb == "ping") return ping(holder.communicator(), arguments[2]);
+    Ice::InitializationData init_data;
+    init_data.properties = Ice::createProperties(argc, argv);
+    const auto arguments = init_data.properties->parseCommandLineOptions("Hello", Ice::argsToStringSeq(argc, argv));
+    const Ice::CommunicatorHolder holder{init_data};
+    const std::string command = arguments.size() == 3 ? arguments[1] : "";
+    if (command == "serve") return serve(holder.communicator(), arguments[2], interrupts);
+    if (command == "ping") return ping(holder.communicator(), arguments[2]);
     std::cerr << "usage: hello_client serve IDENTITY | ping PROXY\n";
-  } catch (const std::exception& cause) {
-    std::cerr << cause.what() << '\n';
+  } catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
   }
   return 1;
 }

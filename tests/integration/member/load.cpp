@@ -9,7 +9,7 @@
 namespace muster::tests {
 namespace {
 
-struct load {
+struct load_generator {
   actor_kernel::guarded<std::map<std::string, std::size_t>> outcomes;
   std::vector<std::jthread> threads;
 
@@ -28,17 +28,17 @@ struct load {
 }  // namespace
 
 void add_load_commands(member& self) {
-  const auto running = std::make_shared<load>();
-  self.commands["load"] = [&self, running](const std::string& name) {
-    for (int i = 0; i < 2; ++i) running->start(self.requests.at(name));
+  const auto generator = std::make_shared<load_generator>();
+  self.commands["load"] = [&self, generator](const std::string& name) {
+    for (int i = 0; i < 2; ++i) generator->start(self.requests.at(name));
     return "null";
   };
-  self.commands["rest"] = [running](const std::string&) {
-    running->threads.clear();
+  self.commands["rest"] = [generator](const std::string&) {
+    generator->threads.clear();
     return "null";
   };
-  self.commands["tally"] = [running](const std::string&) {
-    return to_json(running->outcomes.with([](auto& counts) { return std::exchange(counts, {}); }));
+  self.commands["tally"] = [generator](const std::string&) {
+    return to_json(generator->outcomes.with([](auto& counts) { return std::exchange(counts, {}); }));
   };
 }
 

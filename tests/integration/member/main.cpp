@@ -71,8 +71,8 @@ int main(int argc, char** argv) {
   try {
     muster::tests::serve({argv + 1, argv + argc});
     return 0;
-  } catch (const std::exception& thrown) {
-    fmt::print(stderr, "test_member: {}\n", thrown.what());
+  } catch (const std::exception& exception) {
+    fmt::print(stderr, "test_member: {}\n", exception.what());
     return 1;
   }
 }

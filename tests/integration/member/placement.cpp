@@ -21,10 +21,10 @@ class journal_writer final : public actor<placed_job> {
   journal_writer(std::string key, std::string kind) : key_{std::move(key)}, kind_{std::move(kind)} {}
 
   void receive(context& self, placed_job job) override {
-    const actor_address own = self.self().address();
-    if (identity_.empty()) identity_ = fmt::format("{}@{}", own, own.node.incarnation);
+    const actor_address address = self.self().address();
+    if (identity_.empty()) identity_ = fmt::format("{}@{}", address, address.node.incarnation);
     journal_ << key_ << ' ' << identity_ << '\n' << std::flush;
-    job.reply_to.tell(fmt::format("{} on {}", kind_, own.node.name));
+    job.reply_to.tell(fmt::format("{} on {}", kind_, address.node.name));
   }
 
  private:

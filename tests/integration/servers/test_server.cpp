@@ -37,12 +37,12 @@ int serve(const Ice::PropertiesPtr& properties, Ice::CtrlCHandler& interrupts) {
   record(journal, "started");
   if (const int code = properties->getPropertyAsIntWithDefault("Test.ExitCode", -1); code >= 0) return code;
 
-  Ice::InitializationData start;
-  start.properties = properties;
-  const Ice::CommunicatorHolder holder{start};
-  interrupts.setCallback([communicator = holder.communicator(), journal](int number) {
-    record(journal, "signal " + std::to_string(number));
-    if (number != SIGHUP) communicator->shutdown();
+  Ice::InitializationData init_data;
+  init_data.properties = properties;
+  const Ice::CommunicatorHolder holder{init_data};
+  interrupts.setCallback([communicator = holder.communicator(), journal](int signal_number) {
+    record(journal, "signal " + std::to_string(signal_number));
+    if (signal_number != SIGHUP) communicator->shutdown();
   });
   while (is_closed(properties->getProperty("Test.StartGate")) && !holder->isShutdown()) pause_briefly();
   const auto is_wanted = [&](const std::string& name) { return name != properties->getProperty("Test.SkipAdapter"); };
@@ -62,8 +62,8 @@ int main(int argc, char* argv[]) {
     // The handler must exist before any thread, because threads inherit the signals that it blocks.
     Ice::CtrlCHandler interrupts;
     return serve(Ice::createProperties(argc, argv), interrupts);
-  } catch (const std::exception& cause) {
-    std::cerr << cause.what() << '\n';
+  } catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
     return 1;
   }
 }
