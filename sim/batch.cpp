@@ -24,8 +24,8 @@ namespace muster::sim {
 
 namespace {
 
-constexpr std::size_t sentence_bytes_max = 2000;
-constexpr std::size_t failures_kept_max = 256;
+constexpr std::size_t violation_bytes_max = 2000;
+constexpr std::size_t stored_failures_max = 256;
 constexpr unsigned jobs_max = 256;
 
 /// Lives in shared memory, so it holds only plain values and atomics.
@@ -33,20 +33,20 @@ struct shared_results {
   struct failure {
     std::atomic<bool> is_complete;
     std::uint64_t seed;
-    std::array<char, sentence_bytes_max> violation;
+    std::array<char, violation_bytes_max> violation;
   };
   struct worker {
     std::atomic<std::uint64_t> seed;  ///< the seed being run
-    std::atomic<std::uint64_t> done;
+    std::atomic<std::uint64_t> seeds_run;
     std::atomic<std::uint64_t> events;
     std::atomic<std::uint64_t> work_done;
     std::atomic<std::uint64_t> virtual_ms;
     std::atomic<std::uint64_t> slowest_us;
-    std::atomic<std::uint64_t> slowest;
+    std::atomic<std::uint64_t> slowest_seed;
   };
-  std::atomic<std::uint64_t> next;
-  std::atomic<std::uint64_t> failed;
-  std::array<failure, failures_kept_max> failures;
+  std::atomic<std::uint64_t> next_seed;
+  std::atomic<std::uint64_t> failure_count;
+  std::array<failure, stored_failures_max> failures;
   std::array<worker, jobs_max> workers;
 };
 
@@ -57,42 +57,42 @@ std::uint64_t cpu_us() {
 }
 
 void report(shared_results& shared, std::uint64_t seed, std::string_view text) {
-  const std::uint64_t slot = shared.failed.fetch_add(1);
-  if (slot >= failures_kept_max) return;
-  auto& place = shared.failures[slot];
-  place.seed = seed;
-  const std::size_t length = std::min(text.size(), sentence_bytes_max - 1);
-  std::copy_n(text.data(), length, place.violation.data());
-  place.violation[length] = '\0';
-  place.is_complete.store(true);
+  const std::uint64_t slot = shared.failure_count.fetch_add(1);
+  if (slot >= stored_failures_max) return;
+  auto& failure = shared.failures[slot];
+  failure.seed = seed;
+  const std::size_t length = std::min(text.size(), violation_bytes_max - 1);
+  std::copy_n(text.data(), length, failure.violation.data());
+  failure.violation[length] = '\0';
+  failure.is_complete.store(true);
 }
 
 void work(shared_results& shared, shared_results::worker& worker, const batch_options& options) {
   const std::uint64_t end = options.first + options.seeds;
-  while (shared.failed.load() < options.failures_max) {
-    const std::uint64_t seed = shared.next.fetch_add(1);
+  while (shared.failure_count.load() < options.failures_max) {
+    const std::uint64_t seed = shared.next_seed.fetch_add(1);
     if (seed >= end) return;
     if (options.shows_progress && seed > options.first && (seed - options.first) % 1000 == 0) {
       fmt::print(stderr, "{} of {} seeds\n", seed - options.first, options.seeds);
     }
     worker.seed.store(seed);
-    const std::uint64_t before = cpu_us();
+    const std::uint64_t start_us = cpu_us();
     const run_outcome out = options.run(seed);
-    const std::uint64_t took = cpu_us() - before;
-    if (took > worker.slowest_us.load()) {
-      worker.slowest_us.store(took);
-      worker.slowest.store(seed);
+    const std::uint64_t elapsed_us = cpu_us() - start_us;
+    if (elapsed_us > worker.slowest_us.load()) {
+      worker.slowest_us.store(elapsed_us);
+      worker.slowest_seed.store(seed);
     }
     worker.events.fetch_add(out.events);
     worker.work_done.fetch_add(out.work_done);
     worker.virtual_ms.fetch_add(
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(out.virtual_time).count()));
-    worker.done.fetch_add(1);
+    worker.seeds_run.fetch_add(1);
     if (!out.violation.empty()) report(shared, seed, out.violation);
   }
 }
 
-pid_t begin_worker(shared_results& shared, unsigned index, const batch_options& options) {
+pid_t start_worker(shared_results& shared, unsigned index, const batch_options& options) {
   std::fflush(nullptr);
   const pid_t child = fork();
   MUSTER_INVARIANT(child >= 0, "fork() succeeds for each job");
@@ -108,14 +108,14 @@ pid_t begin_worker(shared_results& shared, unsigned index, const batch_options& 
 batch_outcome collect(const shared_results& shared) {
   batch_outcome out;
   for (const auto& worker : shared.workers) {
-    out.seeds_run += worker.done.load();
+    out.seeds_run += worker.seeds_run.load();
     out.events += worker.events.load();
     out.work_done += worker.work_done.load();
     out.virtual_seconds += static_cast<double>(worker.virtual_ms.load()) / 1000;
-    const double slowest = static_cast<double>(worker.slowest_us.load()) / 1'000'000;
-    if (slowest > out.cpu_seconds_max) {
-      out.cpu_seconds_max = slowest;
-      out.slowest = worker.slowest.load();
+    const double slowest_seconds = static_cast<double>(worker.slowest_us.load()) / 1'000'000;
+    if (slowest_seconds > out.cpu_seconds_max) {
+      out.cpu_seconds_max = slowest_seconds;
+      out.slowest = worker.slowest_seed.load();
     }
   }
   for (const auto& failure : shared.failures) {
@@ -131,30 +131,30 @@ batch_outcome run_batch(const batch_options& options) {
   void* memory = mmap(nullptr, sizeof(shared_results), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   MUSTER_INVARIANT(memory != MAP_FAILED, "mmap() provides the shared memory");
   auto& shared = *::new (memory) shared_results{};
-  shared.next.store(options.first);
+  shared.next_seed.store(options.first);
 
-  std::map<pid_t, unsigned> running;
+  std::map<pid_t, unsigned> worker_indexes;
   const unsigned jobs = std::clamp(options.jobs, 1U, jobs_max);
-  for (unsigned index = 0; index < jobs; ++index) running.emplace(begin_worker(shared, index, options), index);
-  while (!running.empty()) {
+  for (unsigned index = 0; index < jobs; ++index) worker_indexes.emplace(start_worker(shared, index, options), index);
+  while (!worker_indexes.empty()) {
     int status = 0;
-    const pid_t ended = waitpid(-1, &status, 0);
-    if (ended < 0) {
+    const pid_t child = waitpid(-1, &status, 0);
+    if (child < 0) {
       if (errno == EINTR) continue;
       break;
     }
-    const auto found = running.find(ended);
-    if (found == running.end()) continue;
+    const auto found = worker_indexes.find(child);
+    if (found == worker_indexes.end()) continue;
     const unsigned index = found->second;
-    running.erase(found);
+    worker_indexes.erase(found);
     if (WIFSIGNALED(status) || WEXITSTATUS(status) != 0) {
       shared_results::worker& worker = shared.workers[index];
       report(shared, worker.seed.load(),
              WIFSIGNALED(status)
                  ? fmt::format("the process was ended by signal {} ({})", WTERMSIG(status), strsignal(WTERMSIG(status)))
                  : fmt::format("the process ended with exit code {}", WEXITSTATUS(status)));
-      worker.done.fetch_add(1);
-      running.emplace(begin_worker(shared, index, options), index);
+      worker.seeds_run.fetch_add(1);
+      worker_indexes.emplace(start_worker(shared, index, options), index);
     }
   }
   batch_outcome out = collect(shared);

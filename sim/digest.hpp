@@ -40,19 +40,19 @@ class digest {
 };
 
 [[nodiscard]] inline std::uint64_t digest_of(byte_view content) noexcept {
-  digest sum;
-  sum.add(content);
-  return sum.value();
+  digest hasher;
+  hasher.add(content);
+  return hasher.value();
 }
 
 /// The hash of one row. The digest of a set of rows is the sum of their hashes, so a write updates it in constant time,
 /// and the order of the writes does not matter.
 [[nodiscard]] inline std::uint64_t digest_of_row(std::uint8_t table, std::uint64_t key, byte_view value) noexcept {
-  digest sum;
-  sum.add(table);
-  sum.add(key);
-  sum.add(value);
-  return sum.value();
+  digest hasher;
+  hasher.add(table);
+  hasher.add(key);
+  hasher.add(value);
+  return hasher.value();
 }
 
 }  // namespace muster::sim

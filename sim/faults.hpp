@@ -14,39 +14,39 @@ namespace muster::sim {
          duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(extra_max.count())))};
 }
 
-/// A random delay until the next fault, with mean `about`.
-[[nodiscard]] inline duration until_next_fault(prng& random, duration about) {
-  const auto mean = static_cast<std::uint64_t>(about.count());
-  return duration{static_cast<duration::rep>(mean / 4 + random.below(mean * 3 / 2))};
+/// A random delay until the next fault, `mean` on average.
+[[nodiscard]] inline duration until_next_fault(prng& random, duration mean) {
+  const auto mean_ticks = static_cast<std::uint64_t>(mean.count());
+  return duration{static_cast<duration::rep>(mean_ticks / 4 + random.below(mean_ticks * 3 / 2))};
 }
 
 /// Calls a random action with `injector`. `choices` are (weight, action) pairs whose weights add up to `total`.
 template <typename Choices, typename Injector>
 void run_random_action(const Choices& choices, std::uint64_t total, prng& random, Injector& injector) {
-  auto drawn = random.below(total);
+  auto roll = random.below(total);
   for (const auto& [weight, action] : choices) {
-    if (drawn < weight) {
+    if (roll < weight) {
       action(injector);
       return;
     }
-    drawn -= weight;
+    roll -= weight;
   }
 }
 
-/// Runs a world until the condition holds, checking every `interval`. Returns false if the time `bound` passes first,
-/// or if the world's checker finds a violation.
+/// Runs a world until the condition holds, checking every `interval`. Returns false if `timeout` passes first, or
+/// if the world's checker finds a violation.
 template <typename World, typename Condition>
-[[nodiscard]] bool step_until(World& simulation, const Condition& holds, duration bound, duration interval) {
-  const instant end = simulation.clock().now() + bound;
+[[nodiscard]] bool step_until(World& simulation, const Condition& condition, duration timeout, duration interval) {
+  const instant end = simulation.clock().now() + timeout;
   instant next_check = simulation.clock().now();
   while (simulation.clock().now() < end) {
     if (!simulation.step()) return false;
     if (simulation.clock().now() >= next_check) {
-      if (holds()) return true;
+      if (condition()) return true;
       next_check = simulation.clock().now() + interval;
     }
   }
-  return holds();
+  return condition();
 }
 
 }  // namespace muster::sim

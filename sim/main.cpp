@@ -40,13 +40,13 @@ struct arguments {
 };
 
 /// The command that replays one seed.
-std::string replay_command(std::uint64_t seed, const world& simulated, const arguments& given) {
-  return fmt::format("./dev sim --world {} --seed {}{}{}", simulated.name, seed, given.is_long ? " --long" : "",
-                     given.sabotage_name == "none" ? "" : " --sabotage " + given.sabotage_name);
+std::string replay_command(std::uint64_t seed, const world& simulated, const arguments& args) {
+  return fmt::format("./dev sim --world {} --seed {}{}{}", simulated.name, seed, args.is_long ? " --long" : "",
+                     args.sabotage_name == "none" ? "" : " --sabotage " + args.sabotage_name);
 }
 
-bool run_one(const world& simulated, std::size_t defect, const arguments& given) {
-  const auto out = simulated.run(given.seed, {defect, given.is_long, given.quiet ? nullptr : stdout});
+bool run_one(const world& simulated, std::size_t defect, const arguments& args) {
+  const auto out = simulated.run(args.seed, {defect, args.is_long, args.quiet ? nullptr : stdout});
   fmt::print("{} seed {}: {} events, {} {}, {} s of virtual time, trace {:016x}\n", simulated.name, out.seed,
              out.events, out.work_done, simulated.work_unit,
              std::chrono::duration_cast<std::chrono::seconds>(out.virtual_time).count(), out.trace_hash);
@@ -55,69 +55,70 @@ bool run_one(const world& simulated, std::size_t defect, const arguments& given)
   return false;
 }
 
-bool run_many(const world& simulated, std::size_t defect, const arguments& given) {
-  const auto out = muster::sim::run_batch({.first = given.first,
-                                           .seeds = given.seeds,
-                                           .jobs = given.jobs,
-                                           .failures_max = given.failures_max,
-                                           .shows_progress = !given.quiet,
+bool run_many(const world& simulated, std::size_t defect, const arguments& args) {
+  const auto out = muster::sim::run_batch({.first = args.first,
+                                           .seeds = args.seeds,
+                                           .jobs = args.jobs,
+                                           .failures_max = args.failures_max,
+                                           .shows_progress = !args.quiet,
                                            .run = [&](std::uint64_t seed) {
-                                             return simulated.run(seed, {defect, given.is_long, nullptr});
+                                             return simulated.run(seed, {defect, args.is_long, nullptr});
                                            }});
   fmt::print("{}: {} seeds, {} events, {} {}, {:.0f} s of virtual time, slowest seed {} with {:.2f} s\n",
              simulated.name, out.seeds_run, out.events, out.work_done, simulated.work_unit, out.virtual_seconds,
              out.slowest, out.cpu_seconds_max);
   for (const auto& failure : out.failures) {
     fmt::print(stderr, "FAILED {} seed {} {}\n  replay it: {}\n", simulated.name, failure.seed, failure.violation,
-               replay_command(failure.seed, simulated, given));
+               replay_command(failure.seed, simulated, args));
   }
   return out.failures.empty();
 }
 
 /// The index of the defect that `--sabotage` names, among those that this simulated system can inject. Nothing if it
 /// has no defect of that name.
-std::optional<std::size_t> find_defect(const world& simulated, const arguments& given) {
-  const auto found = std::ranges::find(simulated.sabotages, std::string_view{given.sabotage_name});
+std::optional<std::size_t> find_defect(const world& simulated, const arguments& args) {
+  const auto found = std::ranges::find(simulated.sabotages, std::string_view{args.sabotage_name});
   if (found == simulated.sabotages.end()) return std::nullopt;
   return static_cast<std::size_t>(found - simulated.sabotages.begin());
 }
 
-bool check_defect(const std::vector<const world*>& chosen, const arguments& given) {
-  if (std::ranges::any_of(chosen, [&](const world* candidate) { return find_defect(*candidate, given).has_value(); })) {
+bool check_defect(const std::vector<const world*>& selected, const arguments& args) {
+  if (std::ranges::any_of(selected,
+                          [&](const world* candidate) { return find_defect(*candidate, args).has_value(); })) {
     return true;
   }
   fmt::print(stderr, "--sabotage takes one of");
-  for (const world* candidate : chosen) {
+  for (const world* candidate : selected) {
     for (const auto name : candidate->sabotages) fmt::print(stderr, " {}", name);
   }
-  fmt::print(stderr, ", not \"{}\"\n", given.sabotage_name);
+  fmt::print(stderr, ", not \"{}\"\n", args.sabotage_name);
   return false;
 }
 
 /// The resources that this process has used so far.
 std::string processor_time_and_memory() {
-  rusage used{};
-  if (::getrusage(RUSAGE_SELF, &used) != 0) return "unknown";
-  const double kilobytes = static_cast<double>(used.ru_maxrss) * 1024 / 1000;
+  rusage usage{};
+  if (::getrusage(RUSAGE_SELF, &usage) != 0) return "unknown";
+  const double kilobytes = static_cast<double>(usage.ru_maxrss) * 1024 / 1000;
   return fmt::format("{} s of processor time, {:.0f} MB of memory at the peak",
-                     used.ru_utime.tv_sec + used.ru_stime.tv_sec, kilobytes / 1000);
+                     usage.ru_utime.tv_sec + usage.ru_stime.tv_sec, kilobytes / 1000);
 }
 
 /// Runs large clusters one after another, and prints a table for each.
-bool run_scales(const arguments& given) {
-  std::vector<muster::sim::peers::scale_report> all;
+bool run_scales(const arguments& args) {
+  std::vector<muster::sim::peers::scale_report> reports;
   bool all_converged = true;
-  for (const std::size_t nodes : given.scales) {
-    all.push_back(muster::sim::peers::run_scale({.nodes = nodes, .seed = given.first}));
-    fmt::print("{}\nSo far: {}.\n\n", markdown_table(all.back()), processor_time_and_memory());
+  for (const std::size_t nodes : args.scales) {
+    reports.push_back(muster::sim::peers::run_scale({.nodes = nodes, .seed = args.first}));
+    fmt::print("{}\nSo far: {}.\n\n", markdown_table(reports.back()), processor_time_and_memory());
     std::fflush(stdout);
-    for (const auto& phase : all.back().phases) all_converged = all_converged && phase.has_converged;
+    for (const auto& phase : reports.back().phases) all_converged = all_converged && phase.has_converged;
   }
-  if (given.plot.empty()) return all_converged;
-  std::ofstream out{given.plot};
-  out << plot_spread(all);
+  if (args.plot.empty()) return all_converged;
+  std::ofstream out{args.plot};
+  out << plot_spread(reports);
   if (!out.flush()) {
-    fmt::print(stderr, "--plot: the file {} cannot be written\n", given.plot);
+    fmt::print(stderr, "--plot: the file {} cannot be written\n", args.plot);
     return false;
   }
   return all_converged;
@@ -126,54 +127,54 @@ bool run_scales(const arguments& given) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  arguments given;
+  arguments args;
   CLI::App app{
       "Runs Muster's logic on a simulated network, disk and clock with random faults.\n"
       "After every step it checks promises such as these: a registry loses no acknowledged change,\n"
       "a cluster lists exactly the registered actors, and a grid's nodes run the deployed servers.\n"
       "When the faults stop, all replicas or nodes must converge."};
   app.name("muster-sim");
-  auto* seed_option = app.add_option("--seed", given.seed, "Run this seed alone and show its trace");
-  app.add_option("--seeds", given.seeds, "How many seeds to run")->capture_default_str()->check(CLI::PositiveNumber);
-  app.add_option("--first", given.first, "The first seed")->capture_default_str();
-  app.add_option("--jobs", given.jobs, "Parallel processes")->capture_default_str()->check(CLI::Range(1U, 256U));
-  app.add_option("--failures", given.failures_max, "Stop after this many failures")
+  auto* seed_option = app.add_option("--seed", args.seed, "Run this seed alone and show its trace");
+  app.add_option("--seeds", args.seeds, "How many seeds to run")->capture_default_str()->check(CLI::PositiveNumber);
+  app.add_option("--first", args.first, "The first seed")->capture_default_str();
+  app.add_option("--jobs", args.jobs, "Parallel processes")->capture_default_str()->check(CLI::Range(1U, 256U));
+  app.add_option("--failures", args.failures_max, "Stop after this many failures")
       ->capture_default_str()
       ->check(CLI::Range(1, 256));
-  app.add_option("--world", given.world_name,
+  app.add_option("--world", args.world_name,
                  "replicas (of a registry), peers (of a cluster), nodes (of a grid), allocations (of sessions), "
                  "placement (of singletons and entities), routing (to paths and topics), or all")
       ->capture_default_str()
       ->transform(CLI::IsMember({"replicas", "peers", "nodes", "allocations", "placement", "routing", "all"}))
       ->transform([](const std::string& name) { return name == "both" ? "all" : name; });
-  auto* nightly = app.add_flag("--nightly", given.nightly, "A long run: 200,000 seeds, each six times as long");
-  nightly->excludes(seed_option);
-  app.add_flag("--long", given.is_long, "Make the fault phase of each seed six times as long");
-  app.add_flag("--quiet", given.quiet, "No trace and no progress");
-  app.add_option("--sabotage", given.sabotage_name, "Inject this defect to test the checker (docs/simulation.md)");
-  auto* scale =
-      app.add_option("--scale", given.scales,
+  auto* nightly_flag = app.add_flag("--nightly", args.nightly, "A long run: 200,000 seeds, each six times as long");
+  nightly_flag->excludes(seed_option);
+  app.add_flag("--long", args.is_long, "Make the fault phase of each seed six times as long");
+  app.add_flag("--quiet", args.quiet, "No trace and no progress");
+  app.add_option("--sabotage", args.sabotage_name, "Inject this defect to test the checker (docs/simulation.md)");
+  auto* scale_option =
+      app.add_option("--scale", args.scales,
                      "Instead of running seeds, measure the spread and cost of changes in clusters of these sizes")
           ->check(CLI::Range(20, 20'000))
           ->excludes(seed_option);
-  app.add_option("--plot", given.plot, "Write a picture of the scale run (SVG) to this file")->needs(scale);
+  app.add_option("--plot", args.plot, "Write a picture of the scale run (SVG) to this file")->needs(scale_option);
   CLI11_PARSE(app, argc, argv);
 
-  if (!given.scales.empty()) return run_scales(given) ? 0 : 1;
-  std::vector<const world*> chosen;
+  if (!args.scales.empty()) return run_scales(args) ? 0 : 1;
+  std::vector<const world*> selected;
   for (const world& simulated : muster::sim::worlds()) {
-    if (given.world_name == "all" || given.world_name == simulated.name) chosen.push_back(&simulated);
+    if (args.world_name == "all" || args.world_name == simulated.name) selected.push_back(&simulated);
   }
-  if (!check_defect(chosen, given)) return 1;
-  if (given.nightly) {
-    given.is_long = true;
-    if (app.get_option("--seeds")->count() == 0) given.seeds = 200'000;
+  if (!check_defect(selected, args)) return 1;
+  if (args.nightly) {
+    args.is_long = true;
+    if (app.get_option("--seeds")->count() == 0) args.seeds = 200'000;
   }
   bool passed = true;
-  for (const world* simulated : chosen) {
-    const auto defect = find_defect(*simulated, given);
+  for (const world* simulated : selected) {
+    const auto defect = find_defect(*simulated, args);
     if (!defect) continue;
-    passed = (seed_option->count() != 0 ? run_one(*simulated, *defect, given) : run_many(*simulated, *defect, given)) &&
+    passed = (seed_option->count() != 0 ? run_one(*simulated, *defect, args) : run_many(*simulated, *defect, args)) &&
              passed;
   }
   return passed ? 0 : 1;

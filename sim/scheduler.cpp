@@ -5,17 +5,17 @@
 
 namespace muster::sim {
 
-void scheduler::at(instant when, task action) {
-  queue_.push_back({std::max(when, now_), planned_++, std::move(action)});
-  std::push_heap(queue_.begin(), queue_.end(), later{});
+void scheduler::at(instant due, task action) {
+  queue_.push_back({std::max(due, now_), next_order_++, std::move(action)});
+  std::push_heap(queue_.begin(), queue_.end(), runs_later{});
 }
 
 bool scheduler::run_one() {
   if (queue_.empty()) return false;
-  std::pop_heap(queue_.begin(), queue_.end(), later{});
+  std::pop_heap(queue_.begin(), queue_.end(), runs_later{});
   entry next = std::move(queue_.back());
   queue_.pop_back();
-  now_ = next.when;
+  now_ = next.due;
   ++events_run_;
   next.action();
   return true;

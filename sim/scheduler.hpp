@@ -17,7 +17,7 @@ class scheduler {
   [[nodiscard]] bool empty() const noexcept { return queue_.empty(); }
 
   /// An instant in the past means now. An event cannot be cancelled, so it must check whether it is still wanted.
-  void at(instant when, task action);
+  void at(instant due, task action);
   void after(duration delay, task action) { at(now_ + delay, std::move(action)); }
 
   /// Runs the earliest event; false if there is none.
@@ -25,20 +25,20 @@ class scheduler {
 
  private:
   struct entry {
-    instant when;
+    instant due;
     std::uint64_t order;
     task action;
   };
-  struct later {
+  struct runs_later {
     bool operator()(const entry& left, const entry& right) const noexcept {
-      return left.when != right.when ? left.when > right.when : left.order > right.order;
+      return left.due != right.due ? left.due > right.due : left.order > right.order;
     }
   };
 
   instant now_{};
-  std::uint64_t planned_{0};
+  std::uint64_t next_order_{0};
   std::uint64_t events_run_{0};
-  std::vector<entry> queue_;  // a heap by `later`
+  std::vector<entry> queue_;  // a heap by `runs_later`
 };
 
 }  // namespace muster::sim

@@ -3,7 +3,7 @@
 namespace muster::sim {
 
 void trace::finish_line() {
-  sum_.add(std::string_view{buffer_.data(), buffer_.size()});
+  digest_.add(std::string_view{buffer_.data(), buffer_.size()});
   ++lines_;
   if (out_ != nullptr) {
     // Flush every line, because a broken invariant aborts the program.

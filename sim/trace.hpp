@@ -28,7 +28,7 @@ class trace {
     finish_line();
   }
 
-  [[nodiscard]] std::uint64_t hash() const noexcept { return sum_.value(); }
+  [[nodiscard]] std::uint64_t hash() const noexcept { return digest_.value(); }
   [[nodiscard]] std::uint64_t lines() const noexcept { return lines_; }
 
  private:
@@ -36,7 +36,7 @@ class trace {
 
   std::FILE* out_;
   fmt::memory_buffer buffer_;
-  digest sum_;
+  digest digest_;
   std::uint64_t lines_{0};
 };
 

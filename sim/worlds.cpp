@@ -18,29 +18,29 @@ std::vector<std::string_view> names_of(std::size_t count) {
   return out;
 }
 
-run_outcome run_replicas(std::uint64_t seed, const seed_options& style) {
-  return replicas::run_seed(seed, {static_cast<replicas::sabotage>(style.defect), style.is_long, style.trace});
+run_outcome run_replicas(std::uint64_t seed, const seed_options& options) {
+  return replicas::run_seed(seed, {static_cast<replicas::sabotage>(options.defect), options.is_long, options.trace});
 }
 
-run_outcome run_peers(std::uint64_t seed, const seed_options& style) {
-  return peers::run_seed(seed, {static_cast<peers::sabotage>(style.defect), style.is_long, style.trace});
+run_outcome run_peers(std::uint64_t seed, const seed_options& options) {
+  return peers::run_seed(seed, {static_cast<peers::sabotage>(options.defect), options.is_long, options.trace});
 }
 
-run_outcome run_nodes(std::uint64_t seed, const seed_options& style) {
-  return nodes::run_seed(seed, {static_cast<nodes::sabotage>(style.defect), style.is_long, style.trace});
+run_outcome run_nodes(std::uint64_t seed, const seed_options& options) {
+  return nodes::run_seed(seed, {static_cast<nodes::sabotage>(options.defect), options.is_long, options.trace});
 }
 
 }  // namespace
 
 const std::vector<world>& worlds() {
-  static const std::vector<world> all{
+  static const std::vector<world> all_worlds{
       {"replicas", "changes answered", names_of<replicas::sabotage>(replicas::sabotages), &run_replicas},
       {"peers", "listings sent", names_of<peers::sabotage>(peers::sabotages), &run_peers},
       {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotages), &run_nodes},
       {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},
       {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},
       {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed}};
-  return all;
+  return all_worlds;
 }
 
 }  // namespace muster::sim

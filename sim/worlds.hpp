@@ -22,7 +22,7 @@ struct world {
   std::string_view name;
   std::string_view work_unit;               ///< the unit of `run_outcome::work_done`, in the plural
   std::vector<std::string_view> sabotages;  ///< the names of its deliberate defects; the first is "none"
-  run_outcome (*run)(std::uint64_t seed, const seed_options& style){nullptr};
+  run_outcome (*run)(std::uint64_t seed, const seed_options& options){nullptr};
 };
 
 /// All worlds. docs/simulation.md describes each of them.
