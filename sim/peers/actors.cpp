@@ -38,10 +38,10 @@ class bare_endpoint : public endpoint {
 
 class watcher final : public bare_endpoint {
  public:
-  watcher(watch_number number, std::shared_ptr<std::vector<watch_number>> heard)
+  watcher(watch_number number, std::shared_ptr<std::vector<watch_number>> inbox)
       : bare_endpoint{{{}, "/user/watcher", actor_incarnation{number}}},
         number_{number},
-        terminated_{std::move(heard)} {}
+        terminated_{std::move(inbox)} {}
 
   void handle_terminated(const endpoint_ptr&) override { terminated_->push_back(number_); }
 
@@ -55,32 +55,32 @@ std::string path_of(std::size_t index) { return fmt::format("/user/watched-{}", 
 }  // namespace
 
 actors::actors(std::size_t watchable)
-    : present_(watchable, 1), terminated_{std::make_shared<std::vector<watch_number>>()} {}
+    : incarnations_(watchable, 1), terminated_{std::make_shared<std::vector<watch_number>>()} {}
 
-cluster::actor_key actors::current(std::size_t index) const { return {path_of(index), present_[index]}; }
+cluster::actor_key actors::current(std::size_t index) const { return {path_of(index), incarnations_[index]}; }
 
 cluster::actor_key actors::stop(std::size_t index) {
   cluster::actor_key out = current(index);
-  ++present_[index];
+  ++incarnations_[index];
   return out;
 }
 
 bool actors::set_watch(const cluster::local_watch& request) {
   if (!request.is_wanted) {
-    followed_.erase(request.target);
+    watched_.erase(request.target);
     return false;
   }
-  followed_.insert(request.target);
-  for (std::size_t index = 0; index < present_.size(); ++index) {
+  watched_.insert(request.target);
+  for (std::size_t index = 0; index < incarnations_.size(); ++index) {
     if (request.target == current(index)) return false;
   }
   return true;
 }
 
 death_watch actors::begin_watch(watch_number number, const actor_address& target) {
-  death_watch made{endpoint_ptr{new bare_endpoint{target}}, endpoint_ptr{new watcher{number, terminated_}}};
-  watches_.emplace(number, made);
-  return made;
+  death_watch watch{endpoint_ptr{new bare_endpoint{target}}, endpoint_ptr{new watcher{number, terminated_}}};
+  watches_.emplace(number, watch);
+  return watch;
 }
 
 std::vector<watch_number> actors::take_terminated() { return std::exchange(*terminated_, {}); }

@@ -23,7 +23,7 @@ class actors {
 
   // --- watchable actors ---
 
-  [[nodiscard]] std::size_t watchable() const noexcept { return present_.size(); }
+  [[nodiscard]] std::size_t watchable() const noexcept { return incarnations_.size(); }
   /// The actor that currently has the path of watchable actor number `index`.
   [[nodiscard]] cluster::actor_key current(std::size_t index) const;
   /// Stops the actor and returns its key.
@@ -32,9 +32,9 @@ class actors {
   /// Starts or stops a watch that this process's cluster node keeps on a local actor. Returns true if the watch starts
   /// on an actor that has ended.
   [[nodiscard]] bool set_watch(const cluster::local_watch& request);
-  [[nodiscard]] bool is_watched(const cluster::actor_key& key) const { return followed_.contains(key); }
+  [[nodiscard]] bool is_watched(const cluster::actor_key& key) const { return watched_.contains(key); }
   /// Returns whether the node still watches this ended actor, and removes the watch.
-  [[nodiscard]] bool take_watch(const cluster::actor_key& key) { return followed_.erase(key) != 0; }
+  [[nodiscard]] bool take_watch(const cluster::actor_key& key) { return watched_.erase(key) != 0; }
 
   // --- watchers ---
 
@@ -45,8 +45,8 @@ class actors {
   [[nodiscard]] std::vector<watch_number> take_terminated();
 
  private:
-  std::vector<std::uint64_t> present_;  ///< the current incarnation of each watchable actor
-  std::set<cluster::actor_key> followed_;
+  std::vector<std::uint64_t> incarnations_;  ///< the current incarnation of each watchable actor
+  std::set<cluster::actor_key> watched_;
   std::map<watch_number, death_watch> watches_;
   std::shared_ptr<std::vector<watch_number>> terminated_;
 };

@@ -22,24 +22,24 @@ constexpr std::array<std::string_view, 10> actor_kinds{"tell",          "undeliv
                                                        "ended_heard",   "stop_request"};
 
 template <std::size_t N>
-std::string_view kind(const std::array<std::string_view, N>& names, byte_view payload) {
+std::string_view kind_name(const std::array<std::string_view, N>& names, byte_view payload) {
   return payload.size() > 1 && payload[1] < N ? names[payload[1]] : "?";
 }
 
 }  // namespace
 
 std::string brief(const bytes& frame) {
-  const auto read = cluster::decode_frame(frame);
-  if (!read) return fmt::format("{} bytes that are not a valid frame", frame.size());
+  const auto decoded = cluster::decode_frame(frame);
+  if (!decoded) return fmt::format("{} bytes that are not a valid frame", frame.size());
   std::string_view text = "?";
-  if (read->header.layer == cluster::channel::actors) {
-    const auto envelope = cluster::decode_actor_envelope(read->payload);
+  if (decoded->header.layer == cluster::channel::actors) {
+    const auto envelope = cluster::decode_actor_envelope(decoded->payload);
     if (envelope) text = actor_kinds.at(envelope->message.index());
   }
-  if (read->header.layer == cluster::channel::membership) text = kind(membership_kinds, read->payload);
-  if (read->header.layer == cluster::channel::gossip) text = kind(gossip_kinds, read->payload);
-  return fmt::format("{} {} of {}#{}, {} B", to_string(read->header.layer), text, read->header.name,
-                     read->header.incarnation, frame.size());
+  if (decoded->header.layer == cluster::channel::membership) text = kind_name(membership_kinds, decoded->payload);
+  if (decoded->header.layer == cluster::channel::gossip) text = kind_name(gossip_kinds, decoded->payload);
+  return fmt::format("{} {} of {}#{}, {} B", to_string(decoded->header.layer), text, decoded->header.name,
+                     decoded->header.incarnation, frame.size());
 }
 
 }  // namespace muster::sim::peers

@@ -40,46 +40,48 @@ std::string_view to_string(checker::situation kind) noexcept {
 
 // --- inputs ---
 
-void checker::on_started(node_index at, const cluster::node_core& core) {
-  view& state = views_[at];
+void checker::on_started(node_index index, const cluster::node_core& core) {
+  view& state = views_[index];
   state = view{};
   state.name = core.self().name;
   state.self = core.self();
-  state.root = core.registrations().root_hash();
+  state.root_hash = core.registrations().root_hash();
   addresses_[state.self] = core.address();
-  watches_.on_started(at, state.self);
-  state.listings = std::make_unique<listing_checker>(
-      settings_, gossip::node_id{state.name}, [this, at](std::string text) { on_violation(at, std::move(text)); });
+  watches_.on_started(index, state.self);
+  state.listings =
+      std::make_unique<listing_checker>(settings_, gossip::node_id{state.name},
+                                        [this, index](std::string text) { on_violation(index, std::move(text)); });
 }
 
-void checker::on_operation(node_index at, const cluster::node_core& core, const gossip::registration& registration,
+void checker::on_operation(node_index index, const cluster::node_core& core, const gossip::registration& registration,
                            bool removes) {
   const auto& self = core.registrations().self();
   const auto status = core.registrations().status_of(self.node);
-  const std::string wrong = ledger_.record(self, status ? status->version : gossip::version{0}, registration, removes);
-  require(wrong.empty(), views_[at], "{}", wrong);
+  const std::string problem =
+      ledger_.record(self, status ? status->version : gossip::version{0}, registration, removes);
+  require(problem.empty(), views_[index], "{}", problem);
 }
 
-void checker::on_turn(node_index at, const cluster::node_core& core, const ready& effects) {
-  view& state = views_[at];
+void checker::on_turn(node_index index, const cluster::node_core& core, const ready& effects) {
+  view& state = views_[index];
   state.just_gone.clear();
-  state.just_met.clear();
-  note_verdicts(at, core, effects);
+  state.just_up.clear();
+  report_verdicts(index, core, effects);
   // A rejoin comes after the deliveries of its turn, so check them before `check_name` changes `state.self`.
   check_deliveries(state, effects);
   check_name(state, core, effects);
   if (effects.renamed) {
     addresses_[state.self] = core.address();
-    watches_.on_renamed(at, state.self);
+    watches_.on_renamed(index, state.self);
   }
   check_members(state, core, effects);
-  check_reach(state, core, effects);
+  check_reachability(state, core, effects);
   check_changes(state, core, effects.news);
   check_frames(state, effects);
   check_bounds(state, core);
-  count(state, core, effects);
+  record_coverage(state, core, effects);
   messages_.check();
-  if (!effects.news.empty()) state.listings->expect(state.others_sum);
+  if (!effects.news.empty()) state.listings->expect(state.remote_sum);
 }
 
 bool checker::has_successor_at_address(const actor_node& node) const {
@@ -89,25 +91,27 @@ bool checker::has_successor_at_address(const actor_node& node) const {
          });
 }
 
-void checker::on_terminated(node_index at, const cluster::node_core& core, watch_number number) {
+void checker::on_terminated(node_index index, const cluster::node_core& core, watch_number number) {
   using node_state = watch_checker::node_state;
-  const view& state = views_[at];
-  const actor_node& node = watches_.node_of(at, number);
-  const auto known = state.members.find(node.name);
-  const bool is_member = known != state.members.end() && known->second.life == node.incarnation.value();
-  const auto old = state.old.find(node.name);
-  const bool is_old = old != state.old.end() && old->second == node.incarnation.value();
-  node_state now = is_member ? node_state::member : node_state::unknown;
+  const view& state = views_[index];
+  const actor_node& node = watches_.node_of(index, number);
+  const auto found = state.members.find(node.name);
+  const bool is_member = found != state.members.end() && found->second.incarnation == node.incarnation.value();
+  const auto earlier = state.before_rejoin.find(node.name);
+  const bool is_from_before_rejoin =
+      earlier != state.before_rejoin.end() && earlier->second == node.incarnation.value();
+  node_state target_state = is_member ? node_state::member : node_state::unknown;
   // A peer may have told the watching node that the watched actor's node is gone. That can happen before the two nodes
   // have ever met, or after the watching node has rejoined.
-  if (state.just_met.contains(node)) now = node_state::unknown;
+  if (state.just_up.contains(node)) target_state = node_state::unknown;
   if (state.just_gone.contains(node) || core.phase() == phase::ended ||
-      ((!is_member || is_old) && (watches_.has_later_incarnation(node) || ledger_.gone_since(to_origin(node)) ||
-                                  has_successor_at_address(node)))) {
-    now = node_state::gone;
+      ((!is_member || is_from_before_rejoin) &&
+       (watches_.has_later_incarnation(node) || ledger_.gone_since(to_origin(node)) ||
+        has_successor_at_address(node)))) {
+    target_state = node_state::gone;
   }
   using cause = watch_checker::cause;
-  switch (watches_.on_terminated(at, number, now)) {
+  switch (watches_.on_terminated(index, number, target_state)) {
     case cause::stopped: record(situation::actor_ended); return;
     case cause::node_gone: record(situation::actor_lost); return;
     case cause::given_up: record(situation::watch_given_up); return;
@@ -121,24 +125,24 @@ std::uint64_t checker::on_tell(const cluster::node_core& from, const actor_node&
   return receivers.size();
 }
 
-void checker::on_tell_by_listing(node_index at, std::uint64_t number, const actor_address& to) {
-  const view& state = views_[at];
-  const auto known = state.members.find(to.node.name);
+void checker::on_tell_by_listing(node_index index, std::uint64_t number, const actor_address& to) {
+  const view& state = views_[index];
+  const auto found = state.members.find(to.node.name);
   // The receptionist may lag behind its node.
-  if (known == state.members.end() || known->second.life != to.node.incarnation.value()) return;
-  if (!known->second.is_reachable) return;
-  if (messages_.on_sent(at, state.self, number, to, known->second.since)) record(situation::told_by_listing);
+  if (found == state.members.end() || found->second.incarnation != to.node.incarnation.value()) return;
+  if (!found->second.is_reachable) return;
+  if (messages_.on_sent(index, state.self, number, to, found->second.since)) record(situation::told_by_listing);
 }
 
-void checker::on_ended(node_index at) {
-  messages_.on_ended(at);
-  watches_.on_ended(at);
-  if (views_[at].listings) listings_sent_ += views_[at].listings->listings_sent();
-  views_[at].listings.reset();
+void checker::on_ended(node_index index) {
+  messages_.on_ended(index);
+  watches_.on_ended(index);
+  if (views_[index].listings) listings_sent_ += views_[index].listings->listings_sent();
+  views_[index].listings.reset();
 }
 
-void checker::on_violation(node_index at, std::string text) {
-  if (violation_.empty()) violation_ = fmt::format("{}: {}", name_of(at), text);
+void checker::on_violation(node_index index, std::string text) {
+  if (violation_.empty()) violation_ = fmt::format("{}: {}", name_of(index), text);
 }
 
 std::uint64_t checker::listings_sent() const noexcept {
@@ -163,59 +167,61 @@ void checker::check_name(view& state, const cluster::node_core& core, const read
   const auto& self = core.registrations().self();
   core.registrations().for_each_registration(
       self.node, [&](const gossip::shared_text& key, const gossip::entry& entry) {
-        const std::string wrong = ledger_.record(self, gossip::version{++number}, {key, entry}, false);
-        require(wrong.empty(), state, "{}", wrong);
+        const std::string problem = ledger_.record(self, gossip::version{++number}, {key, entry}, false);
+        require(problem.empty(), state, "{}", problem);
       });
 }
 
 // --- members ---
 
-bool checker::is_past_horizon(const std::string& name, std::uint64_t life) const {
-  const auto since = ledger_.gone_since(gossip::make_origin(name, life));
-  return since && clock_.now() - *since >= settings_.node_options.membership.removed_horizon / 2;
+bool checker::is_past_horizon(const std::string& name, std::uint64_t incarnation) const {
+  const auto departed_at = ledger_.gone_since(gossip::make_origin(name, incarnation));
+  return departed_at && clock_.now() - *departed_at >= settings_.node_options.membership.removed_horizon / 2;
 }
 
-void checker::follow(view& state, const cluster::member_event& event) {
-  const std::uint64_t life = event.node.incarnation.value();
-  const auto known = state.members.find(event.node.name);
-  const bool is_this = known != state.members.end() && known->second.life == life;
-  const auto lived = addresses_.find(event.node);
-  require(lived != addresses_.end() && lived->second == event.address, state,
-          "{}#{} is reported at {}, which was never its address", event.node.name, life, event.address);
+void checker::apply_event(view& state, const cluster::member_event& event) {
+  const std::uint64_t incarnation = event.node.incarnation.value();
+  const auto found = state.members.find(event.node.name);
+  const bool is_member = found != state.members.end() && found->second.incarnation == incarnation;
+  const auto address = addresses_.find(event.node);
+  require(address != addresses_.end() && address->second == event.address, state,
+          "{}#{} is reported at {}, which was never its address", event.node.name, incarnation, event.address);
   switch (event.kind) {
     case member_event_kind::up: {
-      require(known == state.members.end(), state, "{}#{} is up although incarnation {} has not departed",
-              event.node.name, life, known == state.members.end() ? 0 : known->second.life);
-      const auto gone = state.gone.find(event.node.name);
-      require(gone == state.gone.end() || !gone->second.contains(life) || is_past_horizon(event.node.name, life), state,
-              "{}#{} is up again after it was gone", event.node.name, life);
+      require(found == state.members.end(), state, "{}#{} is up although incarnation {} has not departed",
+              event.node.name, incarnation, found == state.members.end() ? 0 : found->second.incarnation);
+      const auto departed = state.gone.find(event.node.name);
+      require(departed == state.gone.end() || !departed->second.contains(incarnation) ||
+                  is_past_horizon(event.node.name, incarnation),
+              state, "{}#{} is up again after it was gone", event.node.name, incarnation);
       require(event.node.name != state.self.name, state, "it lists itself as a peer");
-      state.members[event.node.name] = {life, true, clock_.now()};
-      state.just_met.insert(event.node);
+      state.members[event.node.name] = {incarnation, true, clock_.now()};
+      state.just_up.insert(event.node);
       record(situation::up);
       return;
     }
     case member_event_kind::unreachable:
     case member_event_kind::reachable: {
-      const bool now = event.kind == member_event_kind::reachable;
-      require(is_this && known->second.is_reachable != now, state, "{}#{} is reported {} twice, or is not a member",
-              event.node.name, life, to_string(event.kind));
-      if (is_this) known->second = {life, now, clock_.now()};
-      record(now ? situation::reachable : situation::unreachable);
+      const bool is_reachable = event.kind == member_event_kind::reachable;
+      require(is_member && found->second.is_reachable != is_reachable, state,
+              "{}#{} is reported {} twice, or is not a member", event.node.name, incarnation, to_string(event.kind));
+      if (is_member) found->second = {incarnation, is_reachable, clock_.now()};
+      record(is_reachable ? situation::reachable : situation::unreachable);
       return;
     }
     case member_event_kind::left:
     case member_event_kind::removed: {
-      require(is_this, state, "{}#{} is reported as {} but is not a member", event.node.name, life,
+      require(is_member, state, "{}#{} is reported as {} but is not a member", event.node.name, incarnation,
               to_string(event.kind));
-      if (is_this) state.members.erase(known);
+      if (is_member) state.members.erase(found);
       state.just_gone.insert(event.node);
-      if (const auto old = state.old.find(event.node.name); old != state.old.end() && old->second == life) {
-        state.old.erase(old);
+      if (const auto earlier = state.before_rejoin.find(event.node.name);
+          earlier != state.before_rejoin.end() && earlier->second == incarnation) {
+        state.before_rejoin.erase(earlier);
       } else {
-        state.gone[event.node.name].insert(life);
+        state.gone[event.node.name].insert(incarnation);
       }
-      ledger_.record_gone(gossip::make_origin(event.node.name, life), clock_.now());
+      ledger_.record_gone(gossip::make_origin(event.node.name, incarnation), clock_.now());
       record(event.kind == member_event_kind::left ? situation::left : situation::removed);
       return;
     }
@@ -223,32 +229,33 @@ void checker::follow(view& state, const cluster::member_event& event) {
 }
 
 void checker::check_members(view& state, const cluster::node_core& core, const ready& effects) {
-  for (const auto& event : effects.events) follow(state, event);
+  for (const auto& event : effects.events) apply_event(state, event);
   if (effects.renamed) {
     // This turn's member events happened before the rejoin.
     state.gone.clear();
-    state.old.clear();
-    for (const auto& [name, member] : state.members) state.old[name] = member.life;
+    state.before_rejoin.clear();
+    for (const auto& [name, member] : state.members) state.before_rejoin[name] = member.incarnation;
   }
   require(effects.events.empty() || effects.members_changed, state,
           "it reports member events without setting members_changed");
   if (!effects.members_changed) return;
-  const auto made = core.members();
-  const auto& list = *made;
+  const auto members = core.members();
+  const auto& list = *members;
   require(list.self == core.self() && list.members.size() == state.members.size() + 1, state,
           "its list has {} members but its events imply {}", list.members.size(), state.members.size() + 1);
-  const std::string* before = nullptr;
+  const std::string* previous_name = nullptr;
   for (const auto& member : list.members) {
-    require(before == nullptr || *before < member.node.name, state, "its list of members is not sorted by name");
-    before = &member.node.name;
-    const auto lived = addresses_.find(member.node);
-    require(lived != addresses_.end() && lived->second == member.address, state,
+    require(previous_name == nullptr || *previous_name < member.node.name, state,
+            "its list of members is not sorted by name");
+    previous_name = &member.node.name;
+    const auto address = addresses_.find(member.node);
+    require(address != addresses_.end() && address->second == member.address, state,
             "its list has {}#{} at {}, which was never its address", member.node.name, member.node.incarnation,
             member.address);
     if (member.node == core.self()) continue;
-    const auto known = state.members.find(member.node.name);
-    require(known != state.members.end() && known->second.life == member.node.incarnation.value() &&
-                known->second.is_reachable == member.is_reachable,
+    const auto found = state.members.find(member.node.name);
+    require(found != state.members.end() && found->second.incarnation == member.node.incarnation.value() &&
+                found->second.is_reachable == member.is_reachable,
             state, "its list shows {}#{} as {}reachable, but its events say the opposite", member.node.name,
             member.node.incarnation, member.is_reachable ? "" : "un");
   }
@@ -260,43 +267,45 @@ void checker::check_members(view& state, const cluster::node_core& core, const r
   require(state.phase != phase::ended || state.members.empty(), state, "it has ended but still has members");
 }
 
-void checker::note_verdicts(node_index at, const cluster::node_core& core, const ready& effects) {
-  const view& state = views_[at];
-  if (core.self() != state.self) messages_.on_declared_down(at, at);
+void checker::report_verdicts(node_index index, const cluster::node_core& core, const ready& effects) {
+  const view& state = views_[index];
+  if (core.self() != state.self) messages_.on_declared_down(index, index);
   if (core.phase() == phase::ended) {
     if (state.phase == phase::ended) return;
-    return core.members()->why_ended.empty() ? messages_.on_left(at) : messages_.on_declared_down(at, at);
+    return core.members()->why_ended.empty() ? messages_.on_left(index) : messages_.on_declared_down(index, index);
   }
   for (const auto& event : effects.events) {
     if (event.kind != member_event_kind::unreachable && event.kind != member_event_kind::removed) continue;
-    if (const auto about = index_of_name(event.node.name)) messages_.on_declared_down(at, *about);
+    if (const auto subject = index_of_name(event.node.name)) messages_.on_declared_down(index, *subject);
   }
 }
 
-void checker::check_reach(view& state, const cluster::node_core& core, const ready& effects) {
+void checker::check_reachability(view& state, const cluster::node_core& core, const ready& effects) {
   using reach = registration_news::reach;
   const registration_news& news = effects.news;
-  std::map<std::string, reach> last;
+  std::map<std::string, reach> last_reach;
   for (const auto& node_entry : news.nodes)
-    last[fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation)] = node_entry.state;
+    last_reach[fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation)] = node_entry.state;
   // A member may depart and return in one turn, as during a rejoin. It then counts as reachable.
-  std::set<std::string> met;
+  std::set<std::string> came_up;
   for (const auto& event : effects.events) {
     const std::string name = fmt::format("{}#{}", event.node.name, event.node.incarnation);
-    if (event.kind == member_event_kind::up) met.insert(name);
-    if (event.kind == member_event_kind::left || event.kind == member_event_kind::removed) met.erase(name);
+    if (event.kind == member_event_kind::up) came_up.insert(name);
+    if (event.kind == member_event_kind::left || event.kind == member_event_kind::removed) came_up.erase(name);
   }
   for (const auto& node_entry : news.nodes) {
-    const auto known = state.members.find(node_entry.node.name);
-    const bool is_member = known != state.members.end() && known->second.life == node_entry.node.incarnation.value();
+    const auto found = state.members.find(node_entry.node.name);
+    const bool is_member =
+        found != state.members.end() && found->second.incarnation == node_entry.node.incarnation.value();
     const std::string name = fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation);
-    const reach now = last.at(name) == reach::gone && met.contains(name) ? reach::reachable : last.at(name);
-    require(is_member == (now != reach::gone) &&
-                (!is_member || core.hidden().contains(node_entry.node) == (now != reach::reachable)),
+    const reach latest =
+        last_reach.at(name) == reach::gone && came_up.contains(name) ? reach::reachable : last_reach.at(name);
+    require(is_member == (latest != reach::gone) &&
+                (!is_member || core.hidden().contains(node_entry.node) == (latest != reach::reachable)),
             state, "its news and its events disagree about {}#{}", node_entry.node.name, node_entry.node.incarnation);
   }
   for (const auto& [name, member] : state.members) {
-    const bool is_hidden = core.hidden().contains({name, node_incarnation{member.life}});
+    const bool is_hidden = core.hidden().contains({name, node_incarnation{member.incarnation}});
     // With keep_majority the listings keep showing an unreachable member until it has certainly stopped serving.
     require(is_hidden ? !core.serves() || !member.is_reachable
                       : core.serves() && (member.is_reachable || settings_.node_options.membership.keep_majority),
@@ -307,91 +316,92 @@ void checker::check_reach(view& state, const cluster::node_core& core, const rea
 
 // --- registrations ---
 
-void checker::show(view& state, const gossip::change& change) {
+void checker::apply_change(view& state, const gossip::change& change) {
   const gossip::registration registration{change.key, change.entry};
   origin_view& origin = state.origins[change.origin];
-  const bool is_shown = origin.shown.contains(registration);
-  require(is_shown == change.vanished, state, "{} of {} under '{}' {}", change.entry.path, change.origin, change.key,
+  const bool is_visible = origin.visible.contains(registration);
+  require(is_visible == change.vanished, state, "{} of {} under '{}' {}", change.entry.path, change.origin, change.key,
           change.vanished ? "vanishes but was not visible" : "appears but was already visible");
-  if (is_shown != change.vanished) return;
+  if (is_visible != change.vanished) return;
   const bool is_own = change.origin.node.view() == state.name;
   const std::uint64_t hash = hash_of_registration(registration);
   const std::uint64_t row_hash = is_own ? 0 : hash_of_row(change.key.view(), {change.origin, change.entry});
   if (change.vanished) {
-    origin.shown.erase(registration);
+    origin.visible.erase(registration);
     origin.sum -= hash;
-    state.others_sum -= row_hash;
-    origin.vanished[registration] = origin.at;
+    state.remote_sum -= row_hash;
+    origin.vanished[registration] = origin.version;
     return;
   }
-  origin.shown.insert(registration);
+  origin.visible.insert(registration);
   origin.sum += hash;
-  state.others_sum += row_hash;
+  state.remote_sum += row_hash;
   require(ledger_.ever_registered(change.origin, registration), state,
           "{} under '{}' is visible, but {} never registered it", change.entry.path, change.key, change.origin);
-  const auto gone = state.gone.find(std::string{change.origin.node.view()});
-  require(gone == state.gone.end() || change.origin.incarnation.value() > *gone->second.rbegin() ||
-              is_past_horizon(gone->first, *gone->second.rbegin()),
+  const auto departed = state.gone.find(std::string{change.origin.node.view()});
+  require(departed == state.gone.end() || change.origin.incarnation.value() > *departed->second.rbegin() ||
+              is_past_horizon(departed->first, *departed->second.rbegin()),
           state, "{} of {} under '{}' is visible again after that incarnation was gone", change.entry.path,
           change.origin, change.key);
 }
 
 void checker::check_changes(view& state, const cluster::node_core& core, const registration_news& news) {
-  for (const auto& change : news.changes) show(state, change);
+  for (const auto& change : news.changes) apply_change(state, change);
   const auto& registrations = core.registrations();
   // An *origin* is a node incarnation that registers actors. An unchanged root hash means that this node has the same
   // version of each origin's registrations as before.
-  const bool is_same = registrations.root_hash() == state.root;
-  state.root = registrations.root_hash();
-  if (is_same && news.changes.empty() && news.nodes.empty()) return;
+  const bool is_root_unchanged = registrations.root_hash() == state.root_hash;
+  state.root_hash = registrations.root_hash();
+  if (is_root_unchanged && news.changes.empty() && news.nodes.empty()) return;
   check_origins(state, core);
   check_reappearances(state, news);
 }
 
 void checker::check_origins(view& state, const cluster::node_core& core) {
-  std::size_t visible = 0;
+  std::size_t actual_count = 0;
   core.registrations().for_each_origin([&](const gossip::origin_status& status) {
     check_origin(state, core, status);
-    visible += status.registrations;
+    actual_count += status.registrations;
   });
-  std::size_t shown = 0;
+  std::size_t implied_count = 0;
   for (auto item = state.origins.begin(); item != state.origins.end();) {
     const auto status = core.registrations().status_of(item->first.node);
-    shown += item->second.shown.size();
+    implied_count += item->second.visible.size();
     if (status && status->origin == item->first) {
       ++item;
       continue;
     }
-    require(item->second.shown.empty(), state, "{} registrations of {} are visible, but that origin is unknown",
-            item->second.shown.size(), item->first);
+    require(item->second.visible.empty(), state, "{} registrations of {} are visible, but that origin is unknown",
+            item->second.visible.size(), item->first);
     item = state.origins.erase(item);
   }
-  require(visible == shown, state, "{} registrations are visible but its news implies {}", visible, shown);
+  require(actual_count == implied_count, state, "{} registrations are visible but its news implies {}", actual_count,
+          implied_count);
 }
 
 void checker::check_origin(view& state, const cluster::node_core& core, const gossip::origin_status& status) {
-  origin_view& seen = state.origins[status.origin];
+  origin_view& origin = state.origins[status.origin];
   require(status.origin == core.registrations().self() || core.is_member(to_node(status.origin)), state,
           "it has registrations of {}, which is not a member", status.origin);
-  require(status.version >= seen.at, state, "{} goes back from version {} to {}", status.origin, seen.at,
+  require(status.version >= origin.version, state, "{} goes back from version {} to {}", status.origin, origin.version,
           status.version);
   const auto latest = ledger_.latest(status.origin);
   require(status.version <= latest, state, "it has version {} of {}, whose latest version is {}", status.version,
           status.origin, latest);
   if (!violation_.empty()) return;
   const ledger::summary truth = ledger_.at(status.origin, status.version);
-  require(status.registrations == seen.shown.size(), state, "{} has {} registrations but the news implies {}",
-          status.origin, status.registrations, seen.shown.size());
+  require(status.registrations == origin.visible.size(), state, "{} has {} registrations but the news implies {}",
+          status.origin, status.registrations, origin.visible.size());
   if (status.complete) {
-    require(truth.count == seen.shown.size() && truth.sum == seen.sum, state,
+    require(truth.count == origin.visible.size() && truth.sum == origin.sum, state,
             "the visible state of {} at version {} ({} registrations) differs from the true one ({})", status.origin,
-            status.version, seen.shown.size(), truth.count);
+            status.version, origin.visible.size(), truth.count);
   } else {
     require(settings_.has_tight_bounds(), state, "{} is incomplete although the bounds are generous", status.origin);
-    require(seen.shown.size() <= truth.count, state, "{} has fewer registrations than are visible", status.origin);
+    require(origin.visible.size() <= truth.count, state, "{} has fewer registrations than are visible", status.origin);
     record(situation::left_out);
   }
-  seen.at = status.version;
+  origin.version = status.version;
 }
 
 void checker::check_reappearances(view& state, const registration_news& news) {
@@ -400,17 +410,17 @@ void checker::check_reappearances(view& state, const registration_news& news) {
     const gossip::registration registration{change.key, change.entry};
     const auto origin = state.origins.find(change.origin);
     if (origin == state.origins.end()) continue;
-    auto& [at, sum, shown, vanished] = origin->second;
-    const auto before = vanished.find(registration);
-    if (before == vanished.end()) continue;
-    if (!shown.contains(registration)) {
-      before->second = at;  // It was visible until now.
+    auto& [version, sum, visible, vanished] = origin->second;
+    const auto last_visible = vanished.find(registration);
+    if (last_visible == vanished.end()) continue;
+    if (!visible.contains(registration)) {
+      last_visible->second = version;  // It was visible until now.
       continue;
     }
-    require(ledger_.added_between(change.origin, registration, before->second, at), state,
+    require(ledger_.added_between(change.origin, registration, last_visible->second, version), state,
             "{} of {} under '{}' has vanished at version {} and is back at {} without having been registered again",
-            change.entry.path, change.origin, change.key, before->second, at);
-    vanished.erase(before);
+            change.entry.path, change.origin, change.key, last_visible->second, version);
+    vanished.erase(last_visible);
   }
 }
 
@@ -435,10 +445,10 @@ void checker::check_deliveries(view& state, const ready& effects) {
   for (const auto& delivery : effects.deliveries) {
     std::uint64_t number = 0;
     for (const std::uint8_t octet : delivery.message.content) number = number << 8U | octet;
-    auto& last = state.delivered[delivery.from];
-    require(number > last, state, "message {} of {}#{} is delivered after message {}", number, delivery.from.name,
-            delivery.from.incarnation, last);
-    last = number;
+    auto& last_number = state.delivered[delivery.from];
+    require(number > last_number, state, "message {} of {}#{} is delivered after message {}", number,
+            delivery.from.name, delivery.from.incarnation, last_number);
+    last_number = number;
     messages_.on_delivered(delivery.from, number);
     const auto& receivers = receivers_[delivery.from];
     const bool was_sent = number >= 1 && number <= receivers.size();
@@ -467,11 +477,11 @@ void checker::check_bounds(view& state, const cluster::node_core& core) {
           registrations.key_count(), gossip.keys_max);
 }
 
-void checker::count(view& state, const cluster::node_core& core, const ready& effects) {
-  const auto counted = core.registrations().counters();
-  if (counted.full_copies_installed > state.counted.full_copies_installed) record(situation::whole_installed);
-  if (counted.gaps_seen > state.counted.gaps_seen) record(situation::gap);
-  state.counted = counted;
+void checker::record_coverage(view& state, const cluster::node_core& core, const ready& effects) {
+  const auto counters = core.registrations().counters();
+  if (counters.full_copies_installed > state.counters.full_copies_installed) record(situation::whole_installed);
+  if (counters.gaps_seen > state.counters.gaps_seen) record(situation::gap);
+  state.counters = counters;
   constexpr std::uint8_t kind_chunk = 6;  // docs/protocols/gossip.md
   for (const auto& outgoing : effects.frames) {
     if (outgoing.channel != cluster::channel::gossip) continue;

@@ -42,34 +42,35 @@ class checker {
   checker(const scenario& settings, const scheduler& clock)
       : settings_{settings},
         clock_{clock},
-        watches_{settings, clock, [this](node_index at, std::string text) { on_violation(at, std::move(text)); }},
-        messages_{settings, clock, [this](node_index at, std::string text) { on_violation(at, std::move(text)); }},
+        watches_{settings, clock, [this](node_index index, std::string text) { on_violation(index, std::move(text)); }},
+        messages_{settings, clock,
+                  [this](node_index index, std::string text) { on_violation(index, std::move(text)); }},
         views_(settings.nodes) {}
   checker(const checker&) = delete;
   checker& operator=(const checker&) = delete;
   ~checker() = default;
 
-  void on_started(node_index at, const cluster::node_core& core);
+  void on_started(node_index index, const cluster::node_core& core);
   /// The node has just added or removed one of its own registrations.
-  void on_operation(node_index at, const cluster::node_core& core, const gossip::registration& registration,
+  void on_operation(node_index index, const cluster::node_core& core, const gossip::registration& registration,
                     bool removes);
-  void on_turn(node_index at, const cluster::node_core& core, const cluster::ready& effects);
+  void on_turn(node_index index, const cluster::node_core& core, const cluster::ready& effects);
   /// A watch got `terminated` in the last reported turn.
-  void on_terminated(node_index at, const cluster::node_core& core, watch_number number);
-  void on_ended(node_index at);
+  void on_terminated(node_index index, const cluster::node_core& core, watch_number number);
+  void on_ended(node_index index);
   /// Records that `from` sends its next message to an actor of `to`. Returns the number for that message.
   [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from, const actor_node& to);
   /// Tracks a message that travels over lossless links to an actor which the sender's receptionist lists as reachable.
-  void on_tell_by_listing(node_index at, std::uint64_t number, const actor_address& to);
-  void on_violation(node_index at, std::string text);
+  void on_tell_by_listing(node_index index, std::uint64_t number, const actor_address& to);
+  void on_violation(node_index index, std::string text);
 
   /// Describes the first violation; empty if there is none.
   [[nodiscard]] const std::string& violation() const noexcept { return violation_; }
-  /// The listing checker of the process on the simulated machine `at`.
-  [[nodiscard]] listing_checker& listings(node_index at) { return *views_[at].listings; }
+  /// The listing checker of the process on the simulated machine `index`.
+  [[nodiscard]] listing_checker& listings(node_index index) { return *views_[index].listings; }
   [[nodiscard]] std::uint64_t listings_sent() const noexcept;
   /// The address of a current or past incarnation.
-  [[nodiscard]] const std::string& address_of(const actor_node& life) const { return addresses_.at(life); }
+  [[nodiscard]] const std::string& address_of(const actor_node& node) const { return addresses_.at(node); }
   [[nodiscard]] watch_checker& watches() noexcept { return watches_; }
   [[nodiscard]] message_checker& messages() noexcept { return messages_; }
   /// The number of occurrences of each `situation`.
@@ -99,14 +100,14 @@ class checker {
 
  private:
   struct member_view {
-    std::uint64_t life{0};
+    std::uint64_t incarnation{0};
     bool is_reachable{true};
     instant since{};  ///< the time of the last change
   };
   struct origin_view {
-    gossip::version at;
+    gossip::version version;
     std::uint64_t sum{0};
-    std::set<gossip::registration> shown;
+    std::set<gossip::registration> visible;
     std::map<gossip::registration, gossip::version> vanished;
   };
   /// The state of one process, derived from its effects.
@@ -119,46 +120,46 @@ class checker {
     std::map<std::string, std::set<std::uint64_t>> gone;
     /// The members that this node had when it last rejoined. Despite rule 2, each of them may be dropped once and then
     /// return.
-    std::map<std::string, std::uint64_t> old;
+    std::map<std::string, std::uint64_t> before_rejoin;
     std::set<actor_node> just_gone;  ///< the members that departed in this turn
     /// The members that came up in this turn. A watch on an actor of such a member may have timed out earlier in the
     /// turn, while the member was still unknown.
-    std::set<actor_node> just_met;
+    std::set<actor_node> just_up;
     std::map<gossip::origin_id, origin_view> origins;
-    std::uint64_t root{0};
-    std::uint64_t others_sum{0};
+    std::uint64_t root_hash{0};
+    std::uint64_t remote_sum{0};
     std::map<actor_node, std::uint64_t> delivered;  ///< the number of each sender's last delivered message
-    gossip::counters counted;
+    gossip::counters counters;
     std::unique_ptr<listing_checker> listings;
   };
 
   template <typename... Args>
-  void require(bool holds, const view& state, fmt::format_string<Args...> sentence, Args&&... args) {
-    if (!holds && violation_.empty()) {
-      violation_ = fmt::format("{}: {}", state.name, fmt::format(sentence, std::forward<Args>(args)...));
+  void require(bool condition, const view& state, fmt::format_string<Args...> format, Args&&... args) {
+    if (!condition && violation_.empty()) {
+      violation_ = fmt::format("{}: {}", state.name, fmt::format(format, std::forward<Args>(args)...));
     }
   }
 
   void check_name(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_members(view& state, const cluster::node_core& core, const cluster::ready& effects);
-  void follow(view& state, const cluster::member_event& event);
+  void apply_event(view& state, const cluster::member_event& event);
   /// Tells `message_checker` which nodes were declared unreachable or removed. If the run has had a fault, the messages
   /// of these nodes may then be lost without a violation.
-  void note_verdicts(node_index at, const cluster::node_core& core, const cluster::ready& effects);
-  void check_reach(view& state, const cluster::node_core& core, const cluster::ready& effects);
+  void report_verdicts(node_index index, const cluster::node_core& core, const cluster::ready& effects);
+  void check_reachability(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_changes(view& state, const cluster::node_core& core, const cluster::registration_news& news);
-  void show(view& state, const gossip::change& change);
+  void apply_change(view& state, const gossip::change& change);
   void check_origins(view& state, const cluster::node_core& core);
   void check_origin(view& state, const cluster::node_core& core, const gossip::origin_status& status);
   void check_reappearances(view& state, const cluster::registration_news& news);
   void check_frames(view& state, const cluster::ready& effects);
   void check_deliveries(view& state, const cluster::ready& effects);
   void check_bounds(view& state, const cluster::node_core& core);
-  void count(view& state, const cluster::node_core& core, const cluster::ready& effects);
+  void record_coverage(view& state, const cluster::node_core& core, const cluster::ready& effects);
   /// Whether a higher incarnation has used the address of this node, and therefore counts as its successor.
   [[nodiscard]] bool has_successor_at_address(const actor_node& node) const;
   /// Whether this incarnation departed so long ago that it may return.
-  [[nodiscard]] bool is_past_horizon(const std::string& name, std::uint64_t life) const;
+  [[nodiscard]] bool is_past_horizon(const std::string& name, std::uint64_t incarnation) const;
 
   const scenario& settings_;
   const scheduler& clock_;

@@ -9,37 +9,37 @@ namespace muster::sim::peers {
 /// Causes the faults of the scenario. Each fault schedules its own end.
 class fault_injector {
  public:
-  explicit fault_injector(run_state& simulated_site) : site_{simulated_site} {}
+  explicit fault_injector(run_state& simulation) : run_{simulation} {}
 
   void begin();
   /// Stops injecting new faults. The class `recovery` ends the faults that are still active.
-  void end() noexcept { active_ = false; }
+  void end() noexcept { is_active_ = false; }
 
  private:
   void schedule_next();
   void inject();
 
-  void kill_some();
+  void kill_one();
   void lose_host();
   void kill_many();
-  void let_leave();
-  void pause_some(bool clock_stands);
+  void ask_to_leave();
+  void pause_one(bool stops_clock);
   void partition_network();
   void cut_link();
   void reset_connection();
   void degrade_network();
-  void set_clock();
-  void move_some();
-  void swap_some();
+  void shift_clock();
+  void move_one();
+  void swap_two();
 
-  [[nodiscard]] node_index any() { return site_.random().below(site_.size()); }
+  [[nodiscard]] node_index random_node() { return run_.random().below(run_.size()); }
   [[nodiscard]] duration random_length();
   /// Informs the checker that both nodes may lose messages.
-  void touch(node_index first, node_index other);
-  void note(std::string_view source, std::string_view text);
+  void excuse_losses(node_index first, node_index second);
+  void log_fault(std::string_view source, std::string_view text);
 
-  run_state& site_;
-  bool active_{false};
+  run_state& run_;
+  bool is_active_{false};
 };
 
 }  // namespace muster::sim::peers

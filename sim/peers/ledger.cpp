@@ -9,20 +9,20 @@
 namespace muster::sim::peers {
 
 std::uint64_t hash_of_registration(const gossip::registration& registration) {
-  digest sum;
+  digest hasher;
   for (const auto text : {registration.key.view(), registration.entry.path.view(), registration.entry.type.view()}) {
-    sum.add(std::uint64_t{text.size()});
-    sum.add(text);
+    hasher.add(std::uint64_t{text.size()});
+    hasher.add(text);
   }
-  sum.add(registration.entry.incarnation);
-  return sum.value();
+  hasher.add(registration.entry.incarnation);
+  return hasher.value();
 }
 
-std::string ledger::record(const gossip::origin_id& by, gossip::version number,
+std::string ledger::record(const gossip::origin_id& origin, gossip::version number,
                            const gossip::registration& registration, bool removes) {
-  origin_history& history = lives_[by];
+  origin_history& history = histories_[origin];
   if (number.value() != history.versions.size()) {
-    return fmt::format("{} jumps to version {} from version {}", by, number, history.versions.size() - 1);
+    return fmt::format("{} jumps to version {} from version {}", origin, number, history.versions.size() - 1);
   }
   summary next = history.versions.back();
   next.sum += removes ? 0 - hash_of_registration(registration) : hash_of_registration(registration);
@@ -33,24 +33,24 @@ std::string ledger::record(const gossip::origin_id& by, gossip::version number,
 }
 
 gossip::version ledger::latest(const gossip::origin_id& origin) const {
-  const auto found = lives_.find(origin);
-  return gossip::version{found == lives_.end() ? 0 : found->second.versions.size() - 1};
+  const auto found = histories_.find(origin);
+  return gossip::version{found == histories_.end() ? 0 : found->second.versions.size() - 1};
 }
 
 ledger::summary ledger::at(const gossip::origin_id& origin, gossip::version number) const {
-  const auto found = lives_.find(origin);
-  return found == lives_.end() ? summary{} : found->second.versions.at(number.value());
+  const auto found = histories_.find(origin);
+  return found == histories_.end() ? summary{} : found->second.versions.at(number.value());
 }
 
 bool ledger::ever_registered(const gossip::origin_id& origin, const gossip::registration& registration) const {
-  const auto found = lives_.find(origin);
-  return found != lives_.end() && found->second.added.contains(registration);
+  const auto found = histories_.find(origin);
+  return found != histories_.end() && found->second.added.contains(registration);
 }
 
 bool ledger::added_between(const gossip::origin_id& origin, const gossip::registration& registration,
                            gossip::version after, gossip::version until) const {
-  const auto found = lives_.find(origin);
-  if (found == lives_.end()) return false;
+  const auto found = histories_.find(origin);
+  if (found == histories_.end()) return false;
   const auto added = found->second.added.find(registration);
   if (added == found->second.added.end()) return false;
   const auto next = std::ranges::upper_bound(added->second, after);
@@ -58,8 +58,8 @@ bool ledger::added_between(const gossip::origin_id& origin, const gossip::regist
 }
 
 std::optional<instant> ledger::gone_since(const gossip::origin_id& origin) const {
-  const auto found = gone_.find(origin);
-  return found == gone_.end() ? std::nullopt : std::optional{found->second};
+  const auto found = gone_since_.find(origin);
+  return found == gone_since_.end() ? std::nullopt : std::optional{found->second};
 }
 
 }  // namespace muster::sim::peers

@@ -26,7 +26,7 @@ class ledger {
 
   /// Records the origin's next operation. Returns an error text if `number` is not the next version, or else an empty
   /// string.
-  [[nodiscard]] std::string record(const gossip::origin_id& by, gossip::version number,
+  [[nodiscard]] std::string record(const gossip::origin_id& origin, gossip::version number,
                                    const gossip::registration& registration, bool removes);
 
   /// The origin's highest version, or 0 if it has never registered anything.
@@ -39,7 +39,7 @@ class ledger {
                                    gossip::version after, gossip::version until) const;
 
   /// Records the first time that any node saw this incarnation depart.
-  void record_gone(const gossip::origin_id& origin, instant now) { gone_.try_emplace(origin, now); }
+  void record_gone(const gossip::origin_id& origin, instant now) { gone_since_.try_emplace(origin, now); }
   [[nodiscard]] std::optional<instant> gone_since(const gossip::origin_id& origin) const;
 
  private:
@@ -48,8 +48,8 @@ class ledger {
     std::map<gossip::registration, std::vector<gossip::version>> added;
   };
 
-  std::map<gossip::origin_id, origin_history> lives_;
-  std::map<gossip::origin_id, instant> gone_;
+  std::map<gossip::origin_id, origin_history> histories_;
+  std::map<gossip::origin_id, instant> gone_since_;
 };
 
 }  // namespace muster::sim::peers

@@ -12,29 +12,29 @@ using receptionist::snapshot_ptr;
 
 std::uint64_t hash_of_row(std::string_view key, const listing_checker::row_id& id) {
   const auto& [origin, entry] = id;
-  digest sum;
-  sum.add(origin.node.view());
-  sum.add(origin.incarnation.value());
-  sum.add(hash_of_registration({gossip::shared_text{key}, entry}));
-  return sum.value();
+  digest hasher;
+  hasher.add(origin.node.view());
+  hasher.add(origin.incarnation.value());
+  hasher.add(hash_of_registration({gossip::shared_text{key}, entry}));
+  return hasher.value();
 }
 
 namespace {
 
 /// Returns what a row adds to the checksum of a listing. That is the row's hash, altered if the row's node is
 /// unreachable.
-std::uint64_t listed(std::uint64_t hash, bool is_reachable) { return is_reachable ? hash : hash * 3; }
+std::uint64_t row_checksum(std::uint64_t hash, bool is_reachable) { return is_reachable ? hash : hash * 3; }
 
 }  // namespace
 
 // --- inputs ---
 
-void listing_checker::change(const any_key& key, const row_id& id, bool vanished) {
-  wanted_listing& listing = rows_[key];
-  const bool is_there = listing.rows.contains(id);
-  require(is_there == vanished, "{} of {} under '{}' {}", id.second.path, id.first, key,
+void listing_checker::apply_change(const any_key& key, const row_id& id, bool vanished) {
+  expected_listing& listing = listings_[key];
+  const bool is_listed = listing.rows.contains(id);
+  require(is_listed == vanished, "{} of {} under '{}' {}", id.second.path, id.first, key,
           vanished ? "vanishes but was not listed" : "appears but was already listed");
-  if (is_there != vanished) return;
+  if (is_listed != vanished) return;
   const std::uint64_t hash = hash_of_row(key.id(), id);
   listing.sum.reset();
   if (vanished) {
@@ -42,40 +42,42 @@ void listing_checker::change(const any_key& key, const row_id& id, bool vanished
   } else {
     listing.rows.emplace(id, hash);
   }
-  auto& count = rows_of_[id.first];
+  auto& count = row_counts_[id.first];
   count += vanished ? 0 - std::size_t{1} : 1;
-  if (count == 0) rows_of_.erase(id.first);
-  if (id.first != own_) others_sum_ += vanished ? 0 - hash : hash;
-  touched_.insert(key);
+  if (count == 0) row_counts_.erase(id.first);
+  if (id.first != own_) remote_sum_ += vanished ? 0 - hash : hash;
+  changed_keys_.insert(key);
 }
 
-void listing_checker::set_reach(const reachability& reach) {
+void listing_checker::set_reachability(const reachability& reach) {
   const bool is_unreachable = reach.status == reachability::state::unreachable;
-  const bool differs = is_unreachable ? unreachable_.insert(reach.origin).second : unreachable_.erase(reach.origin) > 0;
-  if (!differs) return;
-  for (auto& [key, listing] : rows_) {
+  const bool has_changed =
+      is_unreachable ? unreachable_.insert(reach.origin).second : unreachable_.erase(reach.origin) > 0;
+  if (!has_changed) return;
+  for (auto& [key, listing] : listings_) {
     listing.sum.reset();
-    touched_.insert(key);
+    changed_keys_.insert(key);
   }
 }
 
 void listing_checker::on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn) {
-  change(key, {own_, entry}, is_withdrawn);
+  apply_change(key, {own_, entry}, is_withdrawn);
 }
 
-void listing_checker::on_news(const receptionist::directory_update& news) {
-  for (const gossip::change& item : news.changes) {
-    if (item.origin.node != own_.node) change(any_key{item.key}, {item.origin, item.entry}, item.vanished);
+void listing_checker::on_news(const receptionist::directory_update& update) {
+  for (const gossip::change& item : update.changes) {
+    if (item.origin.node != own_.node) apply_change(any_key{item.key}, {item.origin, item.entry}, item.vanished);
   }
-  for (const reachability& reach : news.reachability_changes) {
-    set_reach(reach);
-    require(reach.status != reachability::state::gone || !rows_of_.contains(reach.origin),
+  for (const reachability& reach : update.reachability_changes) {
+    set_reachability(reach);
+    require(reach.status != reachability::state::gone || !row_counts_.contains(reach.origin),
             "{} is gone, but {} of its registrations are still listed", reach.origin,
-            rows_of_.contains(reach.origin) ? rows_of_.at(reach.origin) : 0);
+            row_counts_.contains(reach.origin) ? row_counts_.at(reach.origin) : 0);
   }
-  if (expected_.empty()) return on_violation_("the receptionist received news that its node did not send");
-  require(expected_.front() == others_sum_, "the receptionist's listings differ from the news that its node has sent");
-  expected_.pop_front();
+  if (expected_sums_.empty()) return on_violation_("the receptionist received news that its node did not send");
+  require(expected_sums_.front() == remote_sum_,
+          "the receptionist's listings differ from the news that its node has sent");
+  expected_sums_.pop_front();
 }
 
 // --- outputs ---
@@ -85,12 +87,12 @@ std::uint64_t listing_checker::sum_of(const snapshot_ptr& rows) {
   if (rows == last_summed_) return last_sum_;
   std::uint64_t sum = 0;
   std::size_t count = 0;
-  const row* before = nullptr;
+  const row* previous = nullptr;
   rows->for_each([&](const row& row) {
     const row_id id{row.origin->is_own ? own_ : row.origin->id, {row.path, row.incarnation, row.type}};
-    sum += listed(hash_of_row(rows->key().view(), id), rows->is_reachable(row));
-    require(before == nullptr || *before < row, "the listing of '{}' is not in order", rows->key());
-    before = &row;
+    sum += row_checksum(hash_of_row(rows->key().view(), id), rows->is_reachable(row));
+    require(previous == nullptr || *previous < row, "the listing of '{}' is not in order", rows->key());
+    previous = &row;
     ++count;
   });
   require(count > 0 && count == rows->size(), "the listing of '{}' reports {} rows but has {}", rows->key(),
@@ -101,12 +103,12 @@ std::uint64_t listing_checker::sum_of(const snapshot_ptr& rows) {
 }
 
 std::uint64_t listing_checker::expected_sum_of(const any_key& key) {
-  const auto found = rows_.find(key);
-  if (found == rows_.end()) return 0;
+  const auto found = listings_.find(key);
+  if (found == listings_.end()) return 0;
   auto& [rows, sum] = found->second;
   if (!sum) {
     sum = 0;
-    for (const auto& [id, hash] : rows) *sum += listed(hash, !unreachable_.contains(id.first));
+    for (const auto& [id, hash] : rows) *sum += row_checksum(hash, !unreachable_.contains(id.first));
   }
   return *sum;
 }
@@ -117,16 +119,16 @@ void listing_checker::on_find(const any_key& key, const snapshot_ptr& rows) {
 
 void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber,
                                     const listing_table::subscribe_result& outcome) {
-  auto& of_key = last_listings_[key];
+  auto& subscribers = last_listings_[key];
   const auto& bounds = settings_.subscribers;
-  const bool over_key = of_key.size() >= bounds.subscribers_per_key_max;
-  const bool over_total_limit = subscriptions_ >= bounds.subscribers_total_max;
+  const bool is_over_key_limit = subscribers.size() >= bounds.subscribers_per_key_max;
+  const bool is_over_total_limit = subscriptions_ >= bounds.subscribers_total_max;
   listing_table::outcome expected = listing_table::outcome::subscribed;
-  if (of_key.contains(subscriber)) {
+  if (subscribers.contains(subscriber)) {
     expected = listing_table::outcome::already_subscribed;
-  } else if (over_key) {
+  } else if (is_over_key_limit) {
     expected = listing_table::outcome::over_key_limit;
-  } else if (over_total_limit) {
+  } else if (is_over_total_limit) {
     expected = listing_table::outcome::over_total_limit;
   }
   require(outcome.status == expected, "subscriber {} of '{}' is answered {} instead of {}", subscriber, key,
@@ -137,7 +139,7 @@ void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber
   }
   subscriptions_ += outcome.status == listing_table::outcome::subscribed ? 1 : 0;
   on_find(key, outcome.rows);
-  of_key[subscriber] = sum_of(outcome.rows);
+  subscribers[subscriber] = sum_of(outcome.rows);
   ++listings_sent_;
 }
 
@@ -159,9 +161,9 @@ void listing_checker::on_listing_sent(const any_key& key, subscriber_id subscrib
   ++listings_sent_;
 }
 
-void listing_checker::on_turn(const receptionist::snapshot_table& shown) {
-  for (const any_key& key : std::exchange(touched_, {})) {
-    const std::uint64_t sum = sum_of(shown.find(key));
+void listing_checker::on_turn(const receptionist::snapshot_table& published) {
+  for (const any_key& key : std::exchange(changed_keys_, {})) {
+    const std::uint64_t sum = sum_of(published.find(key));
     require(sum == expected_sum_of(key), "the published listing of '{}' differs from the registrations", key);
     for (const auto& [subscriber, last_hash] : last_listings_[key]) {
       require(last_hash == sum, "subscriber {} of '{}' has a listing that differs from the published one", subscriber,
@@ -170,9 +172,9 @@ void listing_checker::on_turn(const receptionist::snapshot_table& shown) {
   }
 }
 
-void listing_checker::check_all(const receptionist::snapshot_table& shown) {
-  for (std::size_t i = 0; i < settings_.keys; ++i) touched_.insert(any_key{key_of(i)});
-  on_turn(shown);
+void listing_checker::check_all(const receptionist::snapshot_table& published) {
+  for (std::size_t i = 0; i < settings_.keys; ++i) changed_keys_.insert(any_key{key_of(i)});
+  on_turn(published);
 }
 
 }  // namespace muster::sim::peers

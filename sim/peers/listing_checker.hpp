@@ -30,33 +30,35 @@ class listing_checker {
   /// A *row* is one registration in a listing. In the rows of this node, the node's incarnation is 0.
   using row_id = std::pair<gossip::origin_id, gossip::entry>;
 
-  listing_checker(const scenario& settings, gossip::node_id own, std::function<void(std::string)> on_violation)
-      : settings_{settings}, own_{std::move(own), gossip::incarnation{0}}, on_violation_{std::move(on_violation)} {}
+  listing_checker(const scenario& settings, gossip::node_id own_node, std::function<void(std::string)> on_violation)
+      : settings_{settings},
+        own_{std::move(own_node), gossip::incarnation{0}},
+        on_violation_{std::move(on_violation)} {}
 
   /// Queues the expected sum of the hashes of all remote rows. Each call of `on_news` checks the oldest queued sum.
-  void expect(std::uint64_t sum) { expected_.push_back(sum); }
+  void expect(std::uint64_t sum) { expected_sums_.push_back(sum); }
 
   void on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
-  void on_news(const receptionist::directory_update& news);
+  void on_news(const receptionist::directory_update& update);
   void on_subscribed(const any_key& key, subscriber_id subscriber,
                      const receptionist::listing_table::subscribe_result& outcome);
   void on_unsubscribed(const any_key& key, subscriber_id subscriber);
   void on_find(const any_key& key, const receptionist::snapshot_ptr& rows);
   void on_listing_sent(const any_key& key, subscriber_id subscriber, const receptionist::snapshot_ptr& rows);
   /// Called when the receptionist has handled a batch of inputs and notified its subscribers.
-  void on_turn(const receptionist::snapshot_table& shown);
+  void on_turn(const receptionist::snapshot_table& published);
 
   /// Compares all published listings with the model. Takes O(rows).
-  void check_all(const receptionist::snapshot_table& shown);
+  void check_all(const receptionist::snapshot_table& published);
   [[nodiscard]] std::uint64_t listings_sent() const noexcept { return listings_sent_; }
 
  private:
   template <typename... Args>
-  void require(bool holds, fmt::format_string<Args...> sentence, Args&&... args) {
-    if (!holds) on_violation_(fmt::format(sentence, std::forward<Args>(args)...));
+  void require(bool condition, fmt::format_string<Args...> format, Args&&... args) {
+    if (!condition) on_violation_(fmt::format(format, std::forward<Args>(args)...));
   }
-  void change(const any_key& key, const row_id& id, bool vanished);
-  void set_reach(const receptionist::reachability& reach);
+  void apply_change(const any_key& key, const row_id& id, bool vanished);
+  void set_reachability(const receptionist::reachability& reach);
   /// The hash of a listing's rows and their reachability.
   [[nodiscard]] std::uint64_t sum_of(const receptionist::snapshot_ptr& rows);
   [[nodiscard]] std::uint64_t expected_sum_of(const any_key& key);
@@ -66,18 +68,18 @@ class listing_checker {
   std::function<void(std::string)> on_violation_;
 
   /// The expected rows of a key, each with its hash.
-  struct wanted_listing {
+  struct expected_listing {
     std::map<row_id, std::uint64_t> rows;
     std::optional<std::uint64_t> sum;  ///< of all rows; computed on demand
   };
-  std::map<any_key, wanted_listing> rows_;
+  std::map<any_key, expected_listing> listings_;
   receptionist::snapshot_ptr last_summed_;
   std::uint64_t last_sum_{0};
-  std::map<gossip::origin_id, std::size_t> rows_of_;
+  std::map<gossip::origin_id, std::size_t> row_counts_;
   std::set<gossip::origin_id> unreachable_;
-  std::uint64_t others_sum_{0};
-  std::deque<std::uint64_t> expected_;
-  std::set<any_key> touched_;
+  std::uint64_t remote_sum_{0};
+  std::deque<std::uint64_t> expected_sums_;
+  std::set<any_key> changed_keys_;
   /// The hash of each subscriber's last listing.
   std::map<any_key, std::map<subscriber_id, std::uint64_t>> last_listings_;
   std::size_t subscriptions_{0};

@@ -26,10 +26,10 @@ void message_checker::on_resumed(node_index index) {
   nodes_[index].is_paused = false;
 }
 
-void message_checker::on_declared_down(node_index by, node_index about) {
+void message_checker::on_declared_down(node_index accuser, node_index subject) {
   if (!has_had_fault_) return;
-  on_fault(by);
-  on_fault(about);
+  on_fault(accuser);
+  on_fault(subject);
 }
 
 void message_checker::on_left(node_index index) {
@@ -54,30 +54,30 @@ void message_checker::on_settled() {
 
 // --- messages ---
 
-bool message_checker::on_sent(node_index from, const actor_node& as, std::uint64_t number, const actor_address& to,
-                              instant found_since) {
-  const auto there = index_of_name(to.node.name);
-  if (!there || nodes_[from].is_paused || nodes_[*there].is_paused) return false;
-  tracked_message made{from, *there, to, found_since, clock_.now()};
-  if (is_excused(made)) return false;
-  due_.emplace_back(clock_.now() + delivery_timeout, message_id{as, number});
-  open_.emplace(due_.back().second, std::move(made));
+bool message_checker::on_sent(node_index from, const actor_node& sender, std::uint64_t number, const actor_address& to,
+                              instant reachable_since) {
+  const auto receiver = index_of_name(to.node.name);
+  if (!receiver || nodes_[from].is_paused || nodes_[*receiver].is_paused) return false;
+  tracked_message message{from, *receiver, to, reachable_since, clock_.now()};
+  if (is_excused(message)) return false;
+  deadlines_.emplace_back(clock_.now() + delivery_timeout, message_id{sender, number});
+  in_flight_.emplace(deadlines_.back().second, std::move(message));
   return true;
 }
 
 bool message_checker::is_excused(const tracked_message& message) const {
-  return std::max(nodes_[message.from].last_fault, nodes_[message.to].last_fault) >= message.since;
+  return std::max(nodes_[message.from].last_fault, nodes_[message.to].last_fault) >= message.reachable_since;
 }
 
 void message_checker::check() {
-  while (!due_.empty() && due_.front().first <= clock_.now()) {
-    const auto late = open_.extract(due_.front().second);
-    due_.pop_front();
-    if (late.empty() || is_excused(late.mapped())) continue;
-    const tracked_message& lost = late.mapped();
+  while (!deadlines_.empty() && deadlines_.front().first <= clock_.now()) {
+    const auto overdue = in_flight_.extract(deadlines_.front().second);
+    deadlines_.pop_front();
+    if (overdue.empty() || is_excused(overdue.mapped())) continue;
+    const tracked_message& lost = overdue.mapped();
     const auto ms = [](duration value) { return std::chrono::duration_cast<std::chrono::milliseconds>(value).count(); };
     on_violation_(lost.from, fmt::format("message {} to {}, which it listed as reachable, has not arrived after {} ms",
-                                         late.key().second, lost.target, ms(clock_.now() - lost.sent_at)));
+                                         overdue.key().second, lost.target, ms(clock_.now() - lost.sent_at)));
   }
 }
 

@@ -38,7 +38,7 @@ class message_checker {
   void on_resumed(node_index index);
   /// One node declares another unreachable or removed. After a fault anywhere, this can happen even to a healthy node,
   /// so the declaration then counts as a fault of both nodes.
-  void on_declared_down(node_index by, node_index about);
+  void on_declared_down(node_index accuser, node_index subject);
   /// The node has left gracefully.
   void on_left(node_index index);
   void on_ended(node_index index);
@@ -47,11 +47,11 @@ class message_checker {
 
   // --- messages ---
 
-  /// Tracks a message to a listed actor. `found_since` is when the sending node last marked the receiving node as
-  /// reachable. Returns false if a fault already excuses its loss.
-  bool on_sent(node_index from, const actor_node& as, std::uint64_t number, const actor_address& to,
-               instant found_since);
-  void on_delivered(const actor_node& from, std::uint64_t number) { open_.erase({from, number}); }
+  /// Tracks a message to a listed actor. `reachable_since` is when the sending node last marked the receiving node
+  /// as reachable. Returns false if a fault already excuses its loss.
+  bool on_sent(node_index from, const actor_node& sender, std::uint64_t number, const actor_address& to,
+               instant reachable_since);
+  void on_delivered(const actor_node& from, std::uint64_t number) { in_flight_.erase({from, number}); }
   /// Reports the messages that are overdue.
   void check();
 
@@ -64,7 +64,7 @@ class message_checker {
     node_index from{};
     node_index to{};
     actor_address target;
-    instant since{};
+    instant reachable_since{};
     instant sent_at{};
   };
   struct machine {
@@ -81,8 +81,8 @@ class message_checker {
   std::vector<machine> nodes_;
   bool has_had_fault_{false};  ///< a fault has occurred since the cluster settled
   bool is_settled_{false};
-  std::map<message_id, tracked_message> open_;
-  std::deque<std::pair<instant, message_id>> due_;
+  std::map<message_id, tracked_message> in_flight_;
+  std::deque<std::pair<instant, message_id>> deadlines_;
 };
 
 }  // namespace muster::sim::peers

@@ -4,65 +4,69 @@
 
 namespace muster::sim::peers {
 
-void network::process_started(node_index at) {
-  machines_[at].life = ++lives_given_;
-  machines_[at].answers = true;
+void network::process_started(node_index host) {
+  machines_[host].process_id = ++last_process_id_;
+  machines_[host].is_host_up = true;
 }
 
-void network::process_ended(node_index at, bool host_answers) {
-  machine& here = machines_[at];
-  here.life = 0;
-  here.answers = host_answers;
-  for (machine& machine : machines_) machine.connected.erase(at);
-  for (const node_index other : std::exchange(here.connected, {})) {
-    if (host_answers) tell_lost(other, at);
+void network::process_ended(node_index host, bool host_answers) {
+  machine& ended_machine = machines_[host];
+  ended_machine.process_id = 0;
+  ended_machine.is_host_up = host_answers;
+  for (machine& machine : machines_) machine.connected.erase(host);
+  for (const node_index other : std::exchange(ended_machine.connected, {})) {
+    if (host_answers) report_lost(other, host);
   }
 }
 
-void network::send(node_index from, node_index to, cluster::channel on, cluster::shared_frame frame) {
+void network::send(node_index from, node_index to, cluster::channel channel, cluster::shared_frame frame) {
   if (links_.is_cut(from, to) || links_.should_drop()) return;
-  const std::uint64_t life = options_.keeps_order ? machines_[to].life : 0;
+  const std::uint64_t process_id = options_.keeps_order ? machines_[to].process_id : 0;
   if (options_.keeps_order) {
-    instant& last = last_arrivals_[{from, to, on}];
-    last = std::max(last, clock_.now() + links_.delay());
-    clock_.at(last, [this, from, to, life, sent = std::move(frame)] { arrive(from, to, life, sent); });
+    instant& arrival = last_arrivals_[{from, to, channel}];
+    arrival = std::max(arrival, clock_.now() + links_.delay());
+    clock_.at(arrival,
+              [this, from, to, process_id, in_flight = std::move(frame)] { arrive(from, to, process_id, in_flight); });
     return;
   }
   if (links_.should_duplicate()) {
-    clock_.after(links_.delay(), [this, from, to, life, sent = frame] { arrive(from, to, life, sent); });
+    clock_.after(links_.delay(),
+                 [this, from, to, process_id, in_flight = frame] { arrive(from, to, process_id, in_flight); });
   }
-  clock_.after(links_.delay(), [this, from, to, life, sent = std::move(frame)] { arrive(from, to, life, sent); });
+  clock_.after(links_.delay(),
+               [this, from, to, process_id, in_flight = std::move(frame)] { arrive(from, to, process_id, in_flight); });
 }
 
-void network::arrive(node_index from, node_index to, std::uint64_t life, const cluster::shared_frame& frame) {
-  machine& there = machines_[to];
-  if (there.life == 0) {
-    if (there.answers) tell_refused(from, to);
+void network::arrive(node_index from, node_index to, std::uint64_t process_id, const cluster::shared_frame& frame) {
+  machine& target = machines_[to];
+  if (target.process_id == 0) {
+    if (target.is_host_up) report_refused(from, to);
     return;
   }
-  if (life != 0 && life != there.life) return;  // The frame was lost with the connection to the previous process.
-  if (options_.ends_noticed_percent > 0 && machines_[from].life != 0) there.connected.insert(from);
+  if (process_id != 0 && process_id != target.process_id)
+    return;  // The frame was lost with the connection to the previous process.
+  if (options_.ends_noticed_percent > 0 && machines_[from].process_id != 0) target.connected.insert(from);
   receiver_.deliver(to, frame);
 }
 
 void network::break_connection(node_index from, node_index to) {
-  tell_lost(from, to);
-  tell_lost(to, from);
+  report_lost(from, to);
+  report_lost(to, from);
 }
 
-void network::tell_lost(node_index observer, node_index peer) {
+void network::report_lost(node_index observer, node_index peer) {
   if (!random_.chance(options_.ends_noticed_percent, 100)) return;
-  clock_.after(links_.delay(), [this, observer, peer, life = machines_[observer].life] {
-    if (life == 0 || life != machines_[observer].life || links_.is_cut(peer, observer)) return;
+  clock_.after(links_.delay(), [this, observer, peer, process_id = machines_[observer].process_id] {
+    if (process_id == 0 || process_id != machines_[observer].process_id || links_.is_cut(peer, observer)) return;
     receiver_.connection_lost(observer, peer);
   });
 }
 
-void network::tell_refused(node_index observer, node_index by) {
+void network::report_refused(node_index observer, node_index peer) {
   if (!random_.chance(options_.ends_noticed_percent, 100)) return;
-  clock_.after(links_.delay(), [this, observer, by, life = machines_[observer].life] {
-    if (life == 0 || life != machines_[observer].life || links_.is_cut(by, observer)) return;
-    receiver_.connection_refused(observer, by);
+  clock_.after(links_.delay(), [this, observer, peer, process_id = machines_[observer].process_id] {
+    if (process_id == 0 || process_id != machines_[observer].process_id || links_.is_cut(peer, observer)) return;
+    receiver_.connection_refused(observer, peer);
   });
 }
 

@@ -21,9 +21,9 @@ class network {
   class receiver {
    public:
     virtual ~receiver() = default;
-    virtual void deliver(node_index at, const cluster::shared_frame& frame) = 0;
-    virtual void connection_lost(node_index at, node_index to) = 0;
-    virtual void connection_refused(node_index at, node_index to) = 0;
+    virtual void deliver(node_index host, const cluster::shared_frame& frame) = 0;
+    virtual void connection_lost(node_index host, node_index to) = 0;
+    virtual void connection_refused(node_index host, node_index to) = 0;
   };
 
   struct options {
@@ -34,20 +34,20 @@ class network {
     std::uint32_t ends_noticed_percent{100};  ///< how often a broken or refused connection is reported
   };
 
-  network(const options& settings, scheduler& clock, prng& random, receiver& to)
+  network(const options& settings, scheduler& clock, prng& random, receiver& destination)
       : options_{settings},
         clock_{clock},
         random_{random},
-        receiver_{to},
+        receiver_{destination},
         links_{settings.nodes, random},
         machines_(settings.nodes) {}
 
   [[nodiscard]] links& all_links() noexcept { return links_; }
 
-  void process_started(node_index at);
+  void process_started(node_index host);
   /// If the host is down too, peers see silence instead of broken and refused connections.
-  void process_ended(node_index at, bool host_answers);
-  void send(node_index from, node_index to, cluster::channel on, cluster::shared_frame frame);
+  void process_ended(node_index host, bool host_answers);
+  void send(node_index from, node_index to, cluster::channel channel, cluster::shared_frame frame);
   /// Simulates a connection reset, which both ends may notice.
   void break_connection(node_index from, node_index to);
   /// From now on, broken and refused connections are always reported.
@@ -55,14 +55,14 @@ class network {
 
  private:
   struct machine {
-    std::uint64_t life{0};  ///< the number of the running process; 0 if there is none
-    bool answers{true};
+    std::uint64_t process_id{0};  ///< the number of the running process; 0 if there is none
+    bool is_host_up{true};
     std::set<node_index> connected;  ///< the peers whose frames have reached this process
   };
 
-  void arrive(node_index from, node_index to, std::uint64_t life, const cluster::shared_frame& frame);
-  void tell_lost(node_index observer, node_index peer);
-  void tell_refused(node_index observer, node_index by);
+  void arrive(node_index from, node_index to, std::uint64_t process_id, const cluster::shared_frame& frame);
+  void report_lost(node_index observer, node_index peer);
+  void report_refused(node_index observer, node_index peer);
 
   options options_;
   scheduler& clock_;
@@ -70,7 +70,7 @@ class network {
   receiver& receiver_;
   links links_;
   std::vector<machine> machines_;
-  std::uint64_t lives_given_{0};
+  std::uint64_t last_process_id_{0};
   std::map<std::tuple<node_index, node_index, cluster::channel>, instant> last_arrivals_;
 };
 

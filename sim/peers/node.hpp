@@ -47,7 +47,7 @@ class node {
   [[nodiscard]] node_index host() const noexcept { return host_; }
   void set_host(node_index to) noexcept { host_ = to; }
   [[nodiscard]] bool is_running() const noexcept { return process_ != nullptr; }
-  [[nodiscard]] bool is_paused() const noexcept { return paused_; }
+  [[nodiscard]] bool is_paused() const noexcept { return is_paused_; }
   [[nodiscard]] bool is_leaving() const;
   /// Whether the node has ended its membership while its process still runs.
   [[nodiscard]] bool has_ended() const;
@@ -60,7 +60,7 @@ class node {
   void kill(bool host_goes_down = false);
   /// Leaves gracefully: withdraws the registrations, drains, and then leaves.
   void leave();
-  void pause(bool clock_stands = false);
+  void pause(bool stops_clock = false);
   void resume();
   void set_wall_clock(std::int64_t forward_ms) noexcept { wall_offset_ms_ += forward_ms; }
 
@@ -94,37 +94,37 @@ class node {
   /// order. The function waits while the process is paused, and is dropped if the process ends.
   void post_to_receptionist(std::function<void(process&)> callback);
   void post_to_node(std::function<void(process&)> callback);
-  void post(instant& last, std::function<void(process&)> callback);
-  void plan_turn();
+  void post(instant& last_due, std::function<void(process&)> callback);
+  void schedule_turn();
   void turn();
-  void plan_tick();
+  void schedule_tick();
   void apply_effects(const cluster::ready& effects);
   void apply_watch_effects(const cluster::ready& effects);
   void report_end(const cluster::actor_key& key);
   void tamper(cluster::ready& effects);
   void tamper_with_watches(cluster::ready& effects);
-  [[nodiscard]] bool swallows(const cluster::outgoing& frame) const;
+  [[nodiscard]] bool should_drop(const cluster::outgoing& frame) const;
   /// Whether this is an actor message from a sender that has just become a member, or is not one yet.
-  [[nodiscard]] bool is_of_newcomer(const bytes& frame) const;
+  [[nodiscard]] bool is_from_newcomer(const bytes& frame) const;
   void end_receptionist_turn();
   /// Sends a message to `target`, like a caller that has just found `target` in a listing of the receptionist.
   void tell_listed(const actor_address& target);
-  static void tell(process& by, const actor_address& target, std::uint64_t number);
-  void withdraw_all(process& p);
+  static void tell(process& sender, const actor_address& target, std::uint64_t number);
+  void withdraw_all(process& proc);
   [[nodiscard]] bool has_lossless_link(node_index other_host) const;
-  void take_step(const receptionist_driver::step& step);
+  void apply_step(const receptionist_driver::step& step);
   void end_process(bool host_answers);
-  [[nodiscard]] bool sabotaged(sabotage by) const noexcept { return env_.defect == by; }
-  [[nodiscard]] duration up_to(duration most);
+  [[nodiscard]] bool sabotaged(sabotage defect) const noexcept { return env_.defect == defect; }
+  [[nodiscard]] duration random_delay(duration limit);
 
   node_index index_;
   node_index host_;
   std::string name_;
   environment& env_;
-  bool paused_{false};
-  bool clock_stands_{false};
+  bool is_paused_{false};
+  bool is_clock_stopped_{false};
   instant paused_since_{};
-  std::uint64_t lives_{0};
+  std::uint64_t last_process_id_{0};
   std::int64_t wall_offset_ms_{0};
   std::uint64_t first_wall_clock_ms_{0};
   std::unique_ptr<process> process_;

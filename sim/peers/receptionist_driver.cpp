@@ -17,20 +17,20 @@ actor_address address_of_row(const receptionist::row& row) {
 
 }  // namespace
 
-receptionist_driver::receptionist_driver(const scenario& settings, gossip::node_id own, sabotage defect, prng& random,
-                                         listing_checker& checker)
+receptionist_driver::receptionist_driver(const scenario& settings, gossip::node_id own_node, sabotage defect,
+                                         prng& random, listing_checker& checker)
     : settings_{settings},
       defect_{defect},
       random_{random},
       checker_{checker},
-      shown_{std::make_shared<receptionist::snapshot_table>()},
-      table_{settings.subscribers, shown_, std::move(own), nullptr} {}
+      published_{std::make_shared<receptionist::snapshot_table>()},
+      table_{settings.subscribers, published_, std::move(own_node), nullptr} {}
 
 void receptionist_driver::add(const any_key& key, const gossip::entry& entry) {
   if (table_.has_own(key, entry) || own_.size() >= settings_.node_options.gossip.registrations_per_origin_max) return;
   const gossip::registration registration{key.text(), entry};
-  steps_.push_back({registration, false, ++steps_made_});
-  last_added_[registration] = steps_made_;
+  steps_.push_back({registration, false, ++last_step_number_});
+  last_added_[registration] = last_step_number_;
   own_.insert(registration);
   checker_.on_local_change(key, entry, false);
   (void)table_.add_own(key, entry);
@@ -42,7 +42,7 @@ void receptionist_driver::remove(const any_key& key, const gossip::entry& entry)
   checker_.on_local_change(key, entry, true);
   own_.erase(registration);
   if (defect_ == sabotage::forgets_withdrawals && random_.chance(1, 20)) return;
-  steps_.push_back({registration, true, ++steps_made_});
+  steps_.push_back({registration, true, ++last_step_number_});
 }
 
 void receptionist_driver::refuse(const step& step) {
@@ -75,39 +75,39 @@ void receptionist_driver::forget(subscriber_id subscriber) {
 
 void receptionist_driver::find(const any_key& key) { checker_.on_find(key, table_.current(key)); }
 
-void receptionist_driver::handle(const receptionist::directory_update& news) {
-  checker_.on_news(news);
-  table_.handle(news);
-  for (const receptionist::reachability& reach : news.reachability_changes) {
-    if (reach.status != receptionist::reachability::state::reachable) known_.erase(reach.origin);
+void receptionist_driver::handle(const receptionist::directory_update& update) {
+  checker_.on_news(update);
+  table_.handle(update);
+  for (const receptionist::reachability& reach : update.reachability_changes) {
+    if (reach.status != receptionist::reachability::state::reachable) known_origins_.erase(reach.origin);
   }
-  for (const gossip::change& change : news.changes) {
-    if (!change.vanished && !known_.contains(change.origin)) appeared_.push_back(change);
+  for (const gossip::change& change : update.changes) {
+    if (!change.vanished && !known_origins_.contains(change.origin)) remote_additions_.push_back(change);
   }
 }
 
 std::optional<actor_address> receptionist_driver::pick_reachable(const any_key& key, std::string_view name) {
-  const receptionist::snapshot_ptr rows = shown_->find(key);
-  std::vector<actor_address> all;
+  const receptionist::snapshot_ptr rows = published_->find(key);
+  std::vector<actor_address> candidates;
   if (rows) {
     rows->for_each([&](const receptionist::row& row) {
-      const bool is_meant = name.empty() || row.origin->id.node.view() == name;
-      if (is_meant && !row.origin->is_own && rows->is_reachable(row)) all.push_back(address_of_row(row));
+      const bool matches_name = name.empty() || row.origin->id.node.view() == name;
+      if (matches_name && !row.origin->is_own && rows->is_reachable(row)) candidates.push_back(address_of_row(row));
     });
   }
-  if (all.empty()) return std::nullopt;
-  return all[random_.below(all.size())];
+  if (candidates.empty()) return std::nullopt;
+  return candidates[random_.below(candidates.size())];
 }
 
 std::vector<actor_address> receptionist_driver::take_newcomers() {
   std::vector<actor_address> out;
-  for (const gossip::change& change : std::exchange(appeared_, {})) {
-    if (known_.contains(change.origin)) continue;
-    const receptionist::snapshot_ptr rows = shown_->find(any_key{change.key});
+  for (const gossip::change& change : std::exchange(remote_additions_, {})) {
+    if (known_origins_.contains(change.origin)) continue;
+    const receptionist::snapshot_ptr rows = published_->find(any_key{change.key});
     if (!rows) continue;
     rows->for_each([&](const receptionist::row& row) {
       if (row.origin->is_own || row.origin->id != change.origin || !rows->is_reachable(row)) return;
-      if (known_.insert(change.origin).second) out.push_back(address_of_row(row));
+      if (known_origins_.insert(change.origin).second) out.push_back(address_of_row(row));
     });
   }
   return out;
@@ -123,7 +123,7 @@ std::vector<receptionist_driver::step> receptionist_driver::end_turn() {
       }
     }
   }
-  checker_.on_turn(*shown_);
+  checker_.on_turn(*published_);
   return std::exchange(steps_, {});
 }
 

@@ -20,7 +20,7 @@ namespace muster::sim::peers {
 /// It accepts local registrations and passes them to the cluster node, which may refuse them afterwards.
 class receptionist_driver {
  public:
-  receptionist_driver(const scenario& settings, gossip::node_id own, sabotage defect, prng& random,
+  receptionist_driver(const scenario& settings, gossip::node_id own_node, sabotage defect, prng& random,
                       listing_checker& checker);
 
   /// A change for the node to apply, in order.
@@ -41,7 +41,7 @@ class receptionist_driver {
 
   // --- the node ---
 
-  void handle(const receptionist::directory_update& news);
+  void handle(const receptionist::directory_update& update);
   /// The node has refused a registration because it would exceed a bound.
   void refuse(const step& step);
 
@@ -55,7 +55,7 @@ class receptionist_driver {
   [[nodiscard]] std::vector<step> end_turn();
 
   [[nodiscard]] const std::set<gossip::registration>& own() const noexcept { return own_; }
-  [[nodiscard]] const receptionist::snapshot_table& published() const noexcept { return *shown_; }
+  [[nodiscard]] const receptionist::snapshot_table& published() const noexcept { return *published_; }
   [[nodiscard]] const std::set<std::pair<any_key, subscriber_id>>& subscriptions() const noexcept {
     return subscriptions_;
   }
@@ -65,15 +65,15 @@ class receptionist_driver {
   sabotage defect_;
   prng& random_;
   listing_checker& checker_;
-  const std::shared_ptr<receptionist::snapshot_table> shown_;
+  const std::shared_ptr<receptionist::snapshot_table> published_;
   receptionist::listing_table table_;
   std::set<gossip::registration> own_;
   std::map<gossip::registration, std::uint64_t> last_added_;  ///< the number of the last step that added it
   std::set<std::pair<any_key, subscriber_id>> subscriptions_;
   std::vector<step> steps_;
-  std::uint64_t steps_made_{0};
-  std::set<gossip::origin_id> known_;     ///< nodes already reported as newcomers
-  std::vector<gossip::change> appeared_;  ///< remote registrations added in this turn
+  std::uint64_t last_step_number_{0};
+  std::set<gossip::origin_id> known_origins_;     ///< nodes already reported as newcomers
+  std::vector<gossip::change> remote_additions_;  ///< remote registrations added in this turn
 };
 
 }  // namespace muster::sim::peers

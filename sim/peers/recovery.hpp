@@ -13,16 +13,16 @@ namespace muster::sim::peers {
 /// Finally one node leaves and returns, and no message to a listed actor may be lost.
 class recovery {
  public:
-  recovery(run_state& simulated_site, workload& callers) : site_{simulated_site}, callers_{callers} {}
+  recovery(run_state& simulation, workload& calls) : run_{simulation}, workload_{calls} {}
 
   /// Runs until the phase ends or the checker finds a violation.
   void run();
 
  private:
   void heal();
-  /// Runs events until `holds` returns true, for at most `bound`.
+  /// Runs events until `condition` returns true, for at most `timeout`.
   template <typename Condition>
-  bool wait_until(Condition holds, duration bound);
+  bool wait_until(Condition condition, duration timeout);
   /// Kills the processes that are no longer members, so that they restart.
   void restart_ended();
   [[nodiscard]] bool is_one_cluster();
@@ -31,12 +31,12 @@ class recovery {
   void end_watches();
   /// The nodes send messages to the actors in their listings while one node leaves and returns. Every message must
   /// arrive.
-  void serve_listings();
+  void send_during_leave();
   /// Describes the state of each node, for a failure message.
-  [[nodiscard]] std::string describe_all();
+  [[nodiscard]] std::string describe_nodes();
 
-  run_state& site_;
-  workload& callers_;
+  run_state& run_;
+  workload& workload_;
 };
 
 }  // namespace muster::sim::peers

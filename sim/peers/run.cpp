@@ -20,19 +20,19 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   run_state simulation{settings, options.defect, random, log};
   log.line(simulation.clock().now(), "sim", "seed {}: {}", seed, out.scenario);
   fault_injector faults{simulation};
-  workload callers{simulation};
+  workload calls{simulation};
   for (node_index i = 0; i < simulation.size(); ++i) {
     simulation.start_later(i, milliseconds{random.chance(1, 3) ? static_cast<std::int64_t>(random.below(3000)) : 1});
   }
-  callers.begin();
+  calls.begin();
   faults.begin();
   const instant faults_end = simulation.clock().now() + settings.safety_duration;
   while (simulation.clock().now() < faults_end && simulation.step()) {
   }
   faults.end();
-  callers.end();
-  recovery after{simulation, callers};
-  if (simulation.checks().violation().empty()) after.run();
+  calls.end();
+  recovery final_phase{simulation, calls};
+  if (simulation.checks().violation().empty()) final_phase.run();
   if (simulation.checks().violation().empty()) {
     for (node_index i = 0; i < simulation.size(); ++i) {
       simulation.checks().listings(i).check_all(simulation.at(i).driver()->published());

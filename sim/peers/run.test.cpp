@@ -15,10 +15,10 @@ namespace {
 
 TEST(simulation_of_peers, the_same_seed_gives_the_same_trace) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
-    const auto once = run_seed(seed, {});
-    const auto again = run_seed(seed, {});
-    EXPECT_EQ(once.trace_hash, again.trace_hash) << "seed " << seed;
-    EXPECT_EQ(once.events, again.events) << "seed " << seed;
+    const auto first = run_seed(seed, {});
+    const auto second = run_seed(seed, {});
+    EXPECT_EQ(first.trace_hash, second.trace_hash) << "seed " << seed;
+    EXPECT_EQ(first.events, second.events) << "seed " << seed;
   }
 }
 
@@ -29,19 +29,19 @@ TEST(simulation_of_peers, another_seed_gives_another_trace) {
 }
 
 TEST(simulation_of_peers, delivers_many_listings_despite_faults) {
-  std::uint64_t told = 0;
-  for (std::uint64_t seed = 1; seed <= 6; ++seed) told += run_seed(seed, {}).work_done;
-  EXPECT_GT(told, 200U) << "a simulation in which nothing happens proves nothing";
+  std::uint64_t listings = 0;
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) listings += run_seed(seed, {}).work_done;
+  EXPECT_GT(listings, 200U) << "a simulation in which nothing happens proves nothing";
 }
 
 TEST(simulation_of_peers, covers_every_situation) {
-  std::vector<std::uint64_t> seen(checker::situations);
-  for (std::uint64_t seed = 1; seed <= 300 && std::ranges::count(seen, 0U) != 0; ++seed) {
+  std::vector<std::uint64_t> counts(checker::situations);
+  for (std::uint64_t seed = 1; seed <= 300 && std::ranges::count(counts, 0U) != 0; ++seed) {
     const auto out = run_seed(seed, {});
-    for (std::size_t kind = 0; kind < seen.size(); ++kind) seen[kind] += out.events_of_kind[kind];
+    for (std::size_t kind = 0; kind < counts.size(); ++kind) counts[kind] += out.events_of_kind[kind];
   }
-  for (std::size_t kind = 0; kind < seen.size(); ++kind) {
-    EXPECT_GT(seen[kind], 0U) << to_string(static_cast<checker::situation>(kind));
+  for (std::size_t kind = 0; kind < counts.size(); ++kind) {
+    EXPECT_GT(counts[kind], 0U) << to_string(static_cast<checker::situation>(kind));
   }
 }
 

@@ -31,33 +31,33 @@ run_state::run_state(const scenario& settings, sabotage defect, prng& random, tr
            .checks = checker_,
            .on_ended =
                [this](node_index index) {
-                 const auto most = static_cast<std::uint64_t>(restart_after_max_.count());
-                 start_later(index, duration{static_cast<duration::rep>(random_.below(most + 1))});
+                 const auto ticks_max = static_cast<std::uint64_t>(restart_after_max_.count());
+                 start_later(index, duration{static_cast<duration::rep>(random_.below(ticks_max + 1))});
                }},
       restart_after_max_{settings.restart_after_max},
-      residents_(settings.nodes + settings.spare_addresses) {
+      machines_by_host_(settings.nodes + settings.spare_addresses) {
   net_.all_links().set_quality(settings.quality);
   for (node_index index = 0; index < settings.nodes; ++index) {
     nodes_.push_back(std::make_unique<node>(index, env_));
-    residents_[index] = index;
+    machines_by_host_[index] = index;
   }
 }
 
 run_state::~run_state() = default;
 
 void run_state::move(node_index index, node_index to_host) {
-  MUSTER_INVARIANT(!residents_[to_host], "at most one machine has each address");
-  residents_[at(index).host()].reset();
+  MUSTER_INVARIANT(!machines_by_host_[to_host], "at most one machine has each address");
+  machines_by_host_[at(index).host()].reset();
   at(index).set_host(to_host);
-  residents_[to_host] = index;
+  machines_by_host_[to_host] = index;
 }
 
-void run_state::swap(node_index first, node_index other) {
+void run_state::swap(node_index first, node_index second) {
   const node_index host = at(first).host();
-  at(first).set_host(at(other).host());
-  at(other).set_host(host);
-  residents_[at(first).host()] = first;
-  residents_[at(other).host()] = other;
+  at(first).set_host(at(second).host());
+  at(second).set_host(host);
+  machines_by_host_[at(first).host()] = first;
+  machines_by_host_[at(second).host()] = second;
 }
 
 void run_state::start_later(node_index index, duration delay) {

@@ -36,15 +36,15 @@ class run_state final : private network::receiver {
   [[nodiscard]] node& at(node_index index) { return *nodes_[index]; }
 
   /// The number of addresses on the network. `machine_at` returns the machine at an address, if there is one.
-  [[nodiscard]] std::size_t hosts() const noexcept { return residents_.size(); }
-  [[nodiscard]] std::optional<node_index> machine_at(node_index host) const { return residents_[host]; }
+  [[nodiscard]] std::size_t hosts() const noexcept { return machines_by_host_.size(); }
+  [[nodiscard]] std::optional<node_index> machine_at(node_index host) const { return machines_by_host_[host]; }
   /// Moves a machine without a running process to a free address.
   void move(node_index index, node_index to_host);
   /// Swaps the addresses of two machines without running processes.
-  void swap(node_index first, node_index other);
+  void swap(node_index first, node_index second);
 
   /// Sets the longest delay before an ended process restarts.
-  void set_restart_after(duration at_most) noexcept { restart_after_max_ = at_most; }
+  void set_restart_after(duration delay_max) noexcept { restart_after_max_ = delay_max; }
   /// Starts the machine's process after `delay`, unless one is running by then.
   void start_later(node_index index, duration delay);
 
@@ -52,9 +52,15 @@ class run_state final : private network::receiver {
   bool step();
 
  private:
-  void deliver(node_index at, const cluster::shared_frame& frame) override { nodes_[*residents_[at]]->deliver(frame); }
-  void connection_lost(node_index at, node_index to) override { nodes_[*residents_[at]]->connection_lost(to); }
-  void connection_refused(node_index at, node_index to) override { nodes_[*residents_[at]]->connection_refused(to); }
+  void deliver(node_index host, const cluster::shared_frame& frame) override {
+    nodes_[*machines_by_host_[host]]->deliver(frame);
+  }
+  void connection_lost(node_index host, node_index to) override {
+    nodes_[*machines_by_host_[host]]->connection_lost(to);
+  }
+  void connection_refused(node_index host, node_index to) override {
+    nodes_[*machines_by_host_[host]]->connection_refused(to);
+  }
 
   scenario settings_;
   prng& random_;
@@ -65,7 +71,7 @@ class run_state final : private network::receiver {
   environment env_;
   duration restart_after_max_;
   std::vector<std::unique_ptr<node>> nodes_;
-  std::vector<std::optional<node_index>> residents_;  ///< the machine at each address
+  std::vector<std::optional<node_index>> machines_by_host_;  ///< the machine at each address
 };
 
 }  // namespace muster::sim::peers

@@ -27,14 +27,14 @@ using std::chrono::seconds;
 
 namespace {
 
-constexpr duration sampled_every = milliseconds{100};
-constexpr std::size_t seeds = 3;
+constexpr duration sample_interval = milliseconds{100};
+constexpr std::size_t seed_count = 3;
 
 double in_seconds(duration value) { return std::chrono::duration<double>(value).count(); }
 
 std::size_t heap_bytes_in_use() {
-  const auto all = ::mallinfo2();
-  return all.uordblks + all.hblkhd;
+  const auto info = ::mallinfo2();
+  return info.uordblks + info.hblkhd;
 }
 
 /// A cluster of many nodes that counts their events and traffic. It has no workload, clock drift or network faults.
@@ -46,23 +46,23 @@ class large_cluster final : private network::receiver {
         nodes_(settings.nodes + 1) {
     settings_.membership.pool = &pool_;
     settings_.known_nodes = &known_nodes_;
-    for (node_index i = 0; i < seeds; ++i) settings_.seeds.push_back(address_of(i));
+    for (node_index i = 0; i < seed_count; ++i) settings_.seeds.push_back(address_of(i));
     settings_.cluster = "site";
   }
 
   /// Totals over all nodes.
   struct totals {
     std::uint64_t up{0};
-    std::uint64_t gone{0};
+    std::uint64_t departed{0};
     std::uint64_t lost{0};  ///< dead nodes reported as unreachable
     std::uint64_t false_alarms{0};
-    std::uint64_t shown{0};
+    std::uint64_t additions{0};
     std::uint64_t frames{0};
     std::uint64_t bytes{0};
   };
 
   [[nodiscard]] scheduler& clock() noexcept { return clock_; }
-  [[nodiscard]] const totals& counted() const noexcept { return counted_; }
+  [[nodiscard]] const totals& counts() const noexcept { return counts_; }
   [[nodiscard]] const cluster::options& settings() const noexcept { return settings_; }
 
   void start_later(node_index index, duration delay) {
@@ -72,7 +72,7 @@ class large_cluster final : private network::receiver {
     nodes_[index].core->handle_leave(clock_.now());
     pump(index);
   }
-  void lose(node_index index) {
+  void power_off(node_index index) {
     nodes_[index].core.reset();
     net_.process_ended(index, false);
   }
@@ -82,7 +82,7 @@ class large_cluster final : private network::receiver {
     MUSTER_INVARIANT(added && *added, "a node has room for one registration");
     pump(index);
   }
-  void forget_traffic() {
+  void reset_traffic() {
     for (machine& item : nodes_) item.bytes = 0;
   }
   /// Whether no node has membership news left to send.
@@ -98,73 +98,73 @@ class large_cluster final : private network::receiver {
   struct machine {
     std::unique_ptr<prng> random;
     std::unique_ptr<node_core> core;
-    instant tick_planned{instant_never};
+    instant next_tick{instant_never};
     std::uint64_t bytes{0};
   };
 
   void start(node_index index) {
-    machine& here = nodes_[index];
-    here.random = std::make_unique<prng>(random_());
+    machine& host = nodes_[index];
+    host.random = std::make_unique<prng>(random_());
     cluster::options settings = settings_;
     settings.name = name_of(index);
-    const auto wall_clock = std::chrono::duration_cast<milliseconds>(clock_.now().time_since_epoch()).count();
-    auto made = node_core::make(std::move(settings), address_of(index),
-                                1'767'225'600'000 + static_cast<std::uint64_t>(wall_clock), *here.random, clock_.now());
-    MUSTER_INVARIANT(made, "the options of the scale run are valid");
-    here.core = *std::move(made);
+    const auto elapsed_ms = std::chrono::duration_cast<milliseconds>(clock_.now().time_since_epoch()).count();
+    auto core = node_core::make(std::move(settings), address_of(index),
+                                1'767'225'600'000 + static_cast<std::uint64_t>(elapsed_ms), *host.random, clock_.now());
+    MUSTER_INVARIANT(core, "the options of the scale run are valid");
+    host.core = *std::move(core);
     net_.process_started(index);
     pump(index);
   }
 
-  void deliver(node_index at, const cluster::shared_frame& frame) override {
-    if (!nodes_[at].core) return;
-    nodes_[at].core->handle_frame(*frame, {}, clock_.now());
-    pump(at);
+  void deliver(node_index index, const cluster::shared_frame& frame) override {
+    if (!nodes_[index].core) return;
+    nodes_[index].core->handle_frame(*frame, {}, clock_.now());
+    pump(index);
   }
   void connection_lost(node_index, node_index) override {}
   void connection_refused(node_index, node_index) override {}
 
-  void pump(node_index at) {
-    machine& here = nodes_[at];
-    const ready effects = here.core->poll_ready(clock_.now());
-    for (const auto& item : effects.frames) {
-      here.bytes += item.content->size();
-      counted_.bytes += item.content->size();
-      ++counted_.frames;
-      net_.send(at, index_of_address(item.address), item.channel, item.content);
+  void pump(node_index index) {
+    machine& host = nodes_[index];
+    const ready effects = host.core->poll_ready(clock_.now());
+    for (const auto& frame : effects.frames) {
+      host.bytes += frame.content->size();
+      counts_.bytes += frame.content->size();
+      ++counts_.frames;
+      net_.send(index, index_of_address(frame.address), frame.channel, frame.content);
     }
     // A node that has left reports all its peers as removed; do not count those events.
-    if (here.core->phase() != cluster::phase::ended) {
-      for (const auto& item : effects.events) count(item);
+    if (host.core->phase() != cluster::phase::ended) {
+      for (const auto& event : effects.events) count(event);
     }
-    for (const auto& item : effects.news.changes) counted_.shown += item.vanished ? 0 : 1;
-    plan_tick(at);
+    for (const auto& change : effects.news.changes) counts_.additions += change.vanished ? 0 : 1;
+    schedule_tick(index);
   }
 
   void count(const cluster::member_event& event) {
     switch (event.kind) {
-      case member_event_kind::up: ++counted_.up; return;
+      case member_event_kind::up: ++counts_.up; return;
       case member_event_kind::left:
-      case member_event_kind::removed: ++counted_.gone; return;
+      case member_event_kind::removed: ++counts_.departed; return;
       case member_event_kind::reachable: return;
       case member_event_kind::unreachable:
-        (nodes_[index_of_address(event.address)].core ? counted_.false_alarms : counted_.lost) += 1;
+        (nodes_[index_of_address(event.address)].core ? counts_.false_alarms : counts_.lost) += 1;
         return;
     }
   }
 
-  void plan_tick(node_index at) {
-    machine& here = nodes_[at];
-    const instant due = here.core->next_deadline();
-    if (due == instant_never || due >= here.tick_planned) return;
-    here.tick_planned = due;
-    clock_.at(due, [this, at, due] {
-      machine& ticking = nodes_[at];
-      if (ticking.tick_planned != due) return;
-      ticking.tick_planned = instant_never;
-      if (!ticking.core) return;
-      ticking.core->handle_tick(clock_.now());
-      pump(at);
+  void schedule_tick(node_index index) {
+    machine& host = nodes_[index];
+    const instant due = host.core->next_deadline();
+    if (due == instant_never || due >= host.next_tick) return;
+    host.next_tick = due;
+    clock_.at(due, [this, index, due] {
+      machine& due_host = nodes_[index];
+      if (due_host.next_tick != due) return;
+      due_host.next_tick = instant_never;
+      if (!due_host.core) return;
+      due_host.core->handle_tick(clock_.now());
+      pump(index);
     });
   }
 
@@ -175,42 +175,42 @@ class large_cluster final : private network::receiver {
   cluster::known_node_pool known_nodes_;
   cluster::options settings_;
   std::vector<machine> nodes_;
-  totals counted_;
+  totals counts_;
 };
 
-/// Calls `make_change`, then runs until `counter` has risen by `expected` or `bound` has passed.
-scale_phase spread(large_cluster& simulated, std::string text, const std::function<void()>& make_change,
-                   std::uint64_t large_cluster::totals::*counter, std::uint64_t expected, duration bound) {
+/// Calls `make_change`, then runs until `counter` has risen by `expected` or `timeout` has passed.
+scale_phase measure_spread(large_cluster& simulated, std::string label, const std::function<void()>& make_change,
+                           std::uint64_t large_cluster::totals::*counter, std::uint64_t expected, duration timeout) {
   scale_phase out;
-  out.label = std::move(text);
-  const large_cluster::totals before = simulated.counted();
-  const instant began = simulated.clock().now();
-  instant sample = began;
-  const auto so_far = [&] { return simulated.counted().*counter - before.*counter; };
-  const auto note = [&](instant at) {
-    const double share = expected == 0 ? 0 : static_cast<double>(so_far()) / static_cast<double>(expected);
-    out.spread.push_back({in_seconds(at - began), std::min(share, 1.0)});
+  out.label = std::move(label);
+  const large_cluster::totals before = simulated.counts();
+  const instant start_time = simulated.clock().now();
+  instant next_sample = start_time;
+  const auto progress = [&] { return simulated.counts().*counter - before.*counter; };
+  const auto add_sample = [&](instant sample_time) {
+    const double share = expected == 0 ? 0 : static_cast<double>(progress()) / static_cast<double>(expected);
+    out.spread.push_back({in_seconds(sample_time - start_time), std::min(share, 1.0)});
   };
   make_change();
-  while ((expected == 0 || so_far() < expected) && simulated.clock().now() - began < bound &&
+  while ((expected == 0 || progress() < expected) && simulated.clock().now() - start_time < timeout &&
          simulated.clock().run_one()) {
-    for (; simulated.clock().now() >= sample; sample += sampled_every) note(sample);
+    for (; simulated.clock().now() >= next_sample; next_sample += sample_interval) add_sample(next_sample);
   }
-  note(simulated.clock().now());
-  out.has_converged = expected == 0 || so_far() >= expected;
-  out.elapsed = simulated.clock().now() - began;
-  out.frames = simulated.counted().frames - before.frames;
-  out.bytes = simulated.counted().bytes - before.bytes;
-  out.false_alarms = simulated.counted().false_alarms - before.false_alarms;
+  add_sample(simulated.clock().now());
+  out.has_converged = expected == 0 || progress() >= expected;
+  out.elapsed = simulated.clock().now() - start_time;
+  out.frames = simulated.counts().frames - before.frames;
+  out.bytes = simulated.counts().bytes - before.bytes;
+  out.false_alarms = simulated.counts().false_alarms - before.false_alarms;
   out.bytes_of_busiest = simulated.bytes_of_busiest();
-  simulated.forget_traffic();
+  simulated.reset_traffic();
   return out;
 }
 
 /// Measures the idle traffic.
-scale_phase rest(large_cluster& simulated, duration lasts) {
-  scale_phase out = spread(
-      simulated, "nothing", [] {}, &large_cluster::totals::up, 0, lasts);
+scale_phase measure_idle(large_cluster& simulated, duration length) {
+  scale_phase out = measure_spread(
+      simulated, "nothing", [] {}, &large_cluster::totals::up, 0, length);
   out.spreads = false;
   out.spread.clear();
   return out;
@@ -234,32 +234,32 @@ scale_report run_scale(const scale_options& settings) {
     }
   };
   out.phases.push_back(
-      spread(simulated, "all join within 1 s", all_join, &totals::up, nodes * (nodes - 1), minutes{5}));
+      measure_spread(simulated, "all join within 1 s", all_join, &totals::up, nodes * (nodes - 1), minutes{5}));
   // Wait until the gossip about the joins has ended.
-  static_cast<void>(rest(simulated, seconds{30}));
+  static_cast<void>(measure_idle(simulated, seconds{30}));
   while (!simulated.is_quiet() && simulated.clock().now() - instant{} < minutes{10}) {
-    static_cast<void>(rest(simulated, seconds{1}));
+    static_cast<void>(measure_idle(simulated, seconds{1}));
   }
   out.quiet_after = simulated.clock().now() - instant{};
   out.heap_bytes = heap_bytes_in_use() - heap_before;
-  out.phases.push_back(rest(simulated, seconds{10}));
+  out.phases.push_back(measure_idle(simulated, seconds{10}));
 
-  const auto then = [&](std::string text, const std::function<void()>& make_change, std::uint64_t totals::*counter,
-                        std::uint64_t expected) {
-    out.phases.push_back(spread(simulated, std::move(text), make_change, counter, expected, minutes{2}));
-    static_cast<void>(rest(simulated, seconds{10}));
+  const auto add_phase = [&](std::string label, const std::function<void()>& make_change,
+                             std::uint64_t totals::*counter, std::uint64_t expected) {
+    out.phases.push_back(measure_spread(simulated, std::move(label), make_change, counter, expected, minutes{2}));
+    static_cast<void>(measure_idle(simulated, seconds{10}));
   };
-  then(
-      "one registers", [&] { simulated.add(nodes / 2, "one-service"); }, &totals::shown, nodes);
-  then(
+  add_phase(
+      "one registers", [&] { simulated.add(nodes / 2, "one-service"); }, &totals::additions, nodes);
+  add_phase(
       "one joins", [&] { simulated.start_later(nodes, duration{}); }, &totals::up, 2 * nodes);
-  then(
-      "one leaves", [&] { simulated.leave(nodes); }, &totals::gone, nodes);
-  const std::uint64_t lost = nodes / 10;
+  add_phase(
+      "one leaves", [&] { simulated.leave(nodes); }, &totals::departed, nodes);
+  const std::uint64_t lost_count = nodes / 10;
   const auto lose_a_tenth = [&] {
-    for (node_index i = 0; i < lost; ++i) simulated.lose(nodes - 1 - i * 10);
+    for (node_index i = 0; i < lost_count; ++i) simulated.power_off(nodes - 1 - i * 10);
   };
-  then("a tenth is lost", lose_a_tenth, &totals::lost, lost * (nodes - lost));
+  add_phase("a tenth is lost", lose_a_tenth, &totals::lost, lost_count * (nodes - lost_count));
   out.events = simulated.clock().events_run();
   return out;
 }
@@ -286,22 +286,22 @@ std::string markdown_table(const scale_report& report) {
       report.nodes, report.bytes_per_node_pair(), static_cast<double>(report.heap_bytes) / nodes / 1e6, report.events,
       in_seconds(report.quiet_after));
   for (const scale_phase& phase : report.phases) {
-    const std::string until =
+    const std::string elapsed_text =
         phase.spreads ? fmt::format("{}{:.2f} s", phase.has_converged ? "" : "not in ", in_seconds(phase.elapsed))
                       : fmt::format("({:.0f} s)", in_seconds(phase.elapsed));
     const std::string rounds =
         phase.spreads ? fmt::format("{:.0f}", in_seconds(phase.elapsed) / in_seconds(report.round)) : "";
     out +=
-        fmt::format("| {} | {} | {} | {:.1f} | {} | {} | {} |\n", phase.label, until, rounds,
+        fmt::format("| {} | {} | {} | {:.1f} | {} | {} | {} |\n", phase.label, elapsed_text, rounds,
                     static_cast<double>(phase.frames) / nodes, byte_size_text(static_cast<double>(phase.bytes) / nodes),
                     byte_size_text(static_cast<double>(phase.bytes_of_busiest)), phase.false_alarms);
   }
   return out;
 }
 
-std::string plot_spread(const std::vector<scale_report>& all) {
+std::string plot_spread(const std::vector<scale_report>& reports) {
   std::vector<plot_line> lines;
-  for (const scale_report& report : all) {
+  for (const scale_report& report : reports) {
     for (const scale_phase& phase : report.phases) {
       if (!phase.spreads) continue;
       plot_line line{fmt::format("{} of {} nodes", phase.label, report.nodes), {}};

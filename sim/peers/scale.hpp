@@ -53,6 +53,6 @@ struct scale_report {
 /// A Markdown table with one row per phase.
 [[nodiscard]] std::string markdown_table(const scale_report& report);
 /// Plots how the changes spread, as SVG.
-[[nodiscard]] std::string plot_spread(const std::vector<scale_report>& all);
+[[nodiscard]] std::string plot_spread(const std::vector<scale_report>& reports);
 
 }  // namespace muster::sim::peers

@@ -8,10 +8,10 @@ namespace muster::sim::peers {
 namespace {
 
 TEST(scale_run, spreads_every_change_without_false_alarms) {
-  const scale_report out = run_scale({.nodes = 60, .seed = 3});
-  EXPECT_EQ(out.nodes, 60U);
-  ASSERT_EQ(out.phases.size(), 6U);
-  for (const scale_phase& phase : out.phases) {
+  const scale_report report = run_scale({.nodes = 60, .seed = 3});
+  EXPECT_EQ(report.nodes, 60U);
+  ASSERT_EQ(report.phases.size(), 6U);
+  for (const scale_phase& phase : report.phases) {
     EXPECT_TRUE(phase.has_converged) << phase.label;
     EXPECT_GT(phase.frames, 0U) << phase.label;
     EXPECT_EQ(phase.false_alarms, 0U) << phase.label;
@@ -31,9 +31,9 @@ TEST(scale_run, of_the_same_seed_gives_the_same_figures) {
 }
 
 TEST(scale_run, is_shown_as_a_table_and_a_picture) {
-  const scale_report out = run_scale({.nodes = 20});
-  EXPECT_NE(markdown_table(out).find("| one registers |"), std::string::npos);
-  EXPECT_NE(plot_spread({out}).find("one joins of 20 nodes"), std::string::npos);
+  const scale_report report = run_scale({.nodes = 20});
+  EXPECT_NE(markdown_table(report).find("| one registers |"), std::string::npos);
+  EXPECT_NE(plot_spread({report}).find("one joins of 20 nodes"), std::string::npos);
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ using std::chrono::seconds;
 constexpr std::string_view address_prefix = "tcp -h h";
 
 /// A weight from 1 to 4 with the given probability, otherwise 0.
-std::uint32_t weight(prng& random, std::uint64_t chosen_percent) {
+std::uint32_t draw_weight(prng& random, std::uint64_t chosen_percent) {
   return random.chance(chosen_percent, 100) ? 1 + static_cast<std::uint32_t>(random.below(4)) : 0;
 }
 
@@ -38,19 +38,19 @@ std::size_t draw_nodes(prng& random) {
 
 fault_weights draw_faults(prng& random) {
   fault_weights out;
-  out.kill = weight(random, 60);
-  out.lose_host = weight(random, 25);
-  out.kill_many = weight(random, 15);
-  out.leave = weight(random, 30);
-  out.pause = weight(random, 40);
-  out.suspend = weight(random, 15);
-  out.partition = weight(random, 50);
-  out.cut_link = weight(random, 30);
-  out.reset = weight(random, 25);
-  out.degrade = weight(random, 40);
-  out.clock_jump = weight(random, 20);
-  out.move = weight(random, 20);
-  out.swap = weight(random, 15);
+  out.kill = draw_weight(random, 60);
+  out.lose_host = draw_weight(random, 25);
+  out.kill_many = draw_weight(random, 15);
+  out.leave = draw_weight(random, 30);
+  out.pause = draw_weight(random, 40);
+  out.suspend = draw_weight(random, 15);
+  out.partition = draw_weight(random, 50);
+  out.cut_link = draw_weight(random, 30);
+  out.reset = draw_weight(random, 25);
+  out.degrade = draw_weight(random, 40);
+  out.clock_jump = draw_weight(random, 20);
+  out.move = draw_weight(random, 20);
+  out.swap = draw_weight(random, 15);
   return out;
 }
 
@@ -203,8 +203,8 @@ std::string name_of(node_index index) { return fmt::format("n{}", index); }
 std::optional<node_index> index_of_name(std::string_view name) {
   node_index out = 0;
   if (name.empty() || name.front() != 'n') return std::nullopt;
-  const auto [end, failed] = std::from_chars(name.data() + 1, name.data() + name.size(), out);
-  return failed == std::errc{} && end == name.data() + name.size() ? std::optional{out} : std::nullopt;
+  const auto [end, parse_error] = std::from_chars(name.data() + 1, name.data() + name.size(), out);
+  return parse_error == std::errc{} && end == name.data() + name.size() ? std::optional{out} : std::nullopt;
 }
 
 std::string address_of(node_index host) { return fmt::format("{}{}", address_prefix, host); }
@@ -214,8 +214,8 @@ std::string host_name_of(node_index host) { return fmt::format("h{}", host); }
 node_index index_of_address(std::string_view address) {
   node_index out = 0;
   address.remove_prefix(address_prefix.size());
-  const auto [end, failed] = std::from_chars(address.data(), address.data() + address.size(), out);
-  MUSTER_INVARIANT(failed == std::errc{}, "frames go to addresses of this site");
+  const auto [end, parse_error] = std::from_chars(address.data(), address.data() + address.size(), out);
+  MUSTER_INVARIANT(parse_error == std::errc{}, "frames go to addresses of this site");
   return out;
 }
 

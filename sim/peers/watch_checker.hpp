@@ -48,19 +48,19 @@ class watch_checker {
       : settings_{settings}, clock_{clock}, on_violation_{std::move(on_violation)}, processes_(settings.nodes) {}
 
   /// A process starts or rejoins with this identity.
-  void on_started(node_index at, const actor_node& as);
-  void on_renamed(node_index at, const actor_node& as);
-  void on_ended(node_index at);
-  void on_actor_stopped(node_index at, const cluster::actor_key& key);
+  void on_started(node_index index, const actor_node& identity);
+  void on_renamed(node_index index, const actor_node& identity);
+  void on_ended(node_index index);
+  void on_actor_stopped(node_index index, const cluster::actor_key& key);
 
-  [[nodiscard]] watch_number on_watch(node_index at, const actor_address& target);
-  void on_unwatch(node_index at, watch_number number);
-  cause on_terminated(node_index at, watch_number number, node_state of_node);
+  [[nodiscard]] watch_number on_watch(node_index index, const actor_address& target);
+  void on_unwatch(node_index index, watch_number number);
+  cause on_terminated(node_index index, watch_number number, node_state target_state);
   /// Called at the end of a node's *turn*, in which the node handles a batch of inputs. By then the node has reported
   /// every `terminated` of the turn.
-  void on_turn(node_index at, bool is_member);
+  void on_turn(node_index index, bool is_member);
 
-  [[nodiscard]] const actor_node& node_of(node_index at, watch_number number) const;
+  [[nodiscard]] const actor_node& node_of(node_index index, watch_number number) const;
   /// Whether a node with the same name has had a higher incarnation than `node`.
   [[nodiscard]] bool has_later_incarnation(const actor_node& node) const;
 
@@ -74,17 +74,17 @@ class watch_checker {
     bool is_open{true};
   };
   struct process {
-    std::uint64_t life{0};  ///< unique within a run
+    std::uint64_t id{0};  ///< unique within a run
     actor_node self;
     std::map<watch_number, watch> watches;
-    std::set<watch_number> just_ended;          ///< by `unwatch`, in this turn
-    std::map<actor_node, instant> asked_since;  ///< the time of the first watch on each node
-    std::set<actor_node> just_given_up;         ///< the nodes that timed out in this turn
+    std::set<watch_number> just_cancelled;        ///< in this turn
+    std::map<actor_node, instant> watched_since;  ///< the time of the first watch on each node
+    std::set<actor_node> just_timed_out;          ///< the nodes that timed out in this turn
   };
 
   template <typename... Args>
-  void require(bool holds, node_index at, fmt::format_string<Args...> sentence, Args&&... args) {
-    if (!holds) on_violation_(at, fmt::format(sentence, std::forward<Args>(args)...));
+  void require(bool condition, node_index index, fmt::format_string<Args...> format, Args&&... args) {
+    if (!condition) on_violation_(index, fmt::format(format, std::forward<Args>(args)...));
   }
   [[nodiscard]] bool has_stopped(const actor_address& address) const;
 
@@ -92,11 +92,11 @@ class watch_checker {
   const scheduler& clock_;
   std::function<void(node_index, std::string)> on_violation_;
   std::vector<process> processes_;
-  std::map<actor_node, std::uint64_t> lives_;                       ///< `process::life` of each incarnation
-  std::map<std::string, std::uint64_t> latest_;                     ///< the greatest incarnation of each name
+  std::map<actor_node, std::uint64_t> process_ids_;                 ///< `process::id` of each incarnation
+  std::map<std::string, std::uint64_t> latest_incarnations_;        ///< the greatest incarnation of each name
   std::set<std::pair<std::uint64_t, cluster::actor_key>> stopped_;  ///< the stopped actors of each process
-  std::uint64_t lives_given_{0};
-  watch_number watches_given_{0};
+  std::uint64_t last_process_id_{0};
+  watch_number last_watch_number_{0};
   std::uint64_t ends_reported_{0};
 };
 

@@ -8,68 +8,70 @@
 namespace muster::sim::peers {
 
 void workload::begin() {
-  active_ = true;
+  is_active_ = true;
   schedule_next();
 }
 
 void workload::schedule_next() {
-  const auto about = static_cast<std::uint64_t>(site_.settings().call_interval.count());
-  site_.clock().after(duration{static_cast<duration::rep>(about / 4 + site_.random().below(about * 3 / 2))}, [this] {
-    if (!active_) return;
-    schedule_next();
-    const node_index at = site_.random().below(site_.size());
-    for (std::size_t left = 1 + site_.random().below(site_.settings().burst_max); left > 0; --left) call_some(at);
-  });
+  const auto mean_ticks = static_cast<std::uint64_t>(run_.settings().call_interval.count());
+  run_.clock().after(
+      duration{static_cast<duration::rep>(mean_ticks / 4 + run_.random().below(mean_ticks * 3 / 2))}, [this] {
+        if (!is_active_) return;
+        schedule_next();
+        const node_index index = run_.random().below(run_.size());
+        for (std::size_t calls_left = 1 + run_.random().below(run_.settings().burst_max); calls_left > 0; --calls_left)
+          make_random_call(index);
+      });
 }
 
-any_key workload::some_key() { return any_key{key_of(site_.random().below(site_.settings().keys))}; }
+any_key workload::random_key() { return any_key{key_of(run_.random().below(run_.settings().keys))}; }
 
 gossip::entry workload::entry_of(std::uint64_t actor) {
   std::string path = fmt::format("/user/{}", actor);
-  path.resize(std::max(path.size(), site_.settings().path_bytes), '-');
+  path.resize(std::max(path.size(), run_.settings().path_bytes), '-');
   // Vary the incarnation and the type, so that different entries can have the same path.
-  return {gossip::shared_text{path}, 1 + site_.random().below(2),
-          gossip::shared_text{site_.random().chance(1, 8) ? "sim.other" : "sim.message"}};
+  return {gossip::shared_text{path}, 1 + run_.random().below(2),
+          gossip::shared_text{run_.random().chance(1, 8) ? "sim.other" : "sim.message"}};
 }
 
-void workload::call_some(node_index at) {
-  prng& random = site_.random();
-  const call_weights& weights = site_.settings().calls;
-  const any_key key = some_key();
-  const std::uint64_t actor = random.below(site_.settings().actors);
+void workload::make_random_call(node_index index) {
+  prng& random = run_.random();
+  const call_weights& weights = run_.settings().calls;
+  const any_key key = random_key();
+  const std::uint64_t actor = random.below(run_.settings().actors);
   const subscriber_id subscriber{1 + actor};
-  auto drawn = random.below(weights.total());
-  const auto falls_to = [&](std::uint32_t share) {
-    const bool chosen = drawn < share;
-    drawn -= share;  // May wrap, but only after the choice is made.
-    return chosen;
+  auto roll = random.below(weights.total());
+  const auto is_drawn = [&](std::uint32_t call_weight) {
+    const bool is_chosen = roll < call_weight;
+    roll -= call_weight;  // May wrap, but only after the choice is made.
+    return is_chosen;
   };
-  if (falls_to(weights.add)) {
-    site_.at(at).call([key, entry = entry_of(actor)](receptionist_driver& driver) { driver.add(key, entry); });
-  } else if (falls_to(weights.remove)) {
-    site_.at(at).call([key, entry = entry_of(actor)](receptionist_driver& driver) { driver.remove(key, entry); });
-  } else if (falls_to(weights.stop_actor)) {
-    stop_actor(at, actor);
-  } else if (falls_to(weights.subscribe)) {
-    site_.at(at).call([key, subscriber](receptionist_driver& driver) { driver.subscribe(key, subscriber); });
-  } else if (falls_to(weights.unsubscribe)) {
-    site_.at(at).call([key, subscriber](receptionist_driver& driver) { driver.unsubscribe(key, subscriber); });
-  } else if (falls_to(weights.find)) {
-    site_.at(at).call([key](receptionist_driver& driver) { driver.find(key); });
-  } else if (falls_to(weights.tell)) {
-    tell_random_actor(at);
-  } else if (falls_to(weights.watch)) {
-    watch_random_actor(at);
-  } else if (falls_to(weights.unwatch)) {
-    site_.at(at).unwatch();
+  if (is_drawn(weights.add)) {
+    run_.at(index).call([key, entry = entry_of(actor)](receptionist_driver& driver) { driver.add(key, entry); });
+  } else if (is_drawn(weights.remove)) {
+    run_.at(index).call([key, entry = entry_of(actor)](receptionist_driver& driver) { driver.remove(key, entry); });
+  } else if (is_drawn(weights.stop_actor)) {
+    stop_actor(index, actor);
+  } else if (is_drawn(weights.subscribe)) {
+    run_.at(index).call([key, subscriber](receptionist_driver& driver) { driver.subscribe(key, subscriber); });
+  } else if (is_drawn(weights.unsubscribe)) {
+    run_.at(index).call([key, subscriber](receptionist_driver& driver) { driver.unsubscribe(key, subscriber); });
+  } else if (is_drawn(weights.find)) {
+    run_.at(index).call([key](receptionist_driver& driver) { driver.find(key); });
+  } else if (is_drawn(weights.tell)) {
+    tell_random_actor(index);
+  } else if (is_drawn(weights.watch)) {
+    watch_random_actor(index);
+  } else if (is_drawn(weights.unwatch)) {
+    run_.at(index).unwatch();
   } else {
-    site_.at(at).stop_watchable(random.below(site_.settings().watchable));
+    run_.at(index).stop_watchable(random.below(run_.settings().watchable));
   }
 }
 
-void workload::stop_actor(node_index at, std::uint64_t actor) {
+void workload::stop_actor(node_index index, std::uint64_t actor) {
   const std::string path = fmt::format("/user/{}", actor);
-  site_.at(at).call([path, subscriber = subscriber_id{1 + actor}](receptionist_driver& driver) {
+  run_.at(index).call([path, subscriber = subscriber_id{1 + actor}](receptionist_driver& driver) {
     std::vector<gossip::registration> owned;
     for (const auto& registration : driver.own()) {
       const auto path_text = registration.entry.path.view();
@@ -83,43 +85,43 @@ void workload::stop_actor(node_index at, std::uint64_t actor) {
 }
 
 void workload::tell_random_actor(node_index from) {
-  const node_index to = site_.random().below(site_.size());
-  if (from == to || !site_.at(from).is_running() || !site_.at(to).is_running()) return;
-  if (site_.random().chance(1, 2)) return site_.at(from).tell_by_listing(some_key());
-  site_.at(from).tell(site_.at(to).core()->self());
+  const node_index to = run_.random().below(run_.size());
+  if (from == to || !run_.at(from).is_running() || !run_.at(to).is_running()) return;
+  if (run_.random().chance(1, 2)) return run_.at(from).tell_by_listing(random_key());
+  run_.at(from).tell(run_.at(to).core()->self());
 }
 
 void workload::watch_random_actor(node_index from) {
-  constexpr std::size_t known_max = 64;
-  prng& random = site_.random();
-  if (!known_.empty() && random.chance(1, 4)) {
-    site_.at(from).watch(known_[random.below(known_.size())]);
+  constexpr std::size_t past_targets_max = 64;
+  prng& random = run_.random();
+  if (!past_targets_.empty() && random.chance(1, 4)) {
+    run_.at(from).watch(past_targets_[random.below(past_targets_.size())]);
     return;
   }
-  const node_index to = random.below(site_.size());
-  if (from == to || !site_.at(to).is_running()) return;
-  known_.push_back(site_.at(to).watchable(random.below(site_.settings().watchable)));
-  if (known_.size() > known_max) known_.pop_front();
-  site_.at(from).watch(known_.back());
+  const node_index to = random.below(run_.size());
+  if (from == to || !run_.at(to).is_running()) return;
+  past_targets_.push_back(run_.at(to).watchable(random.below(run_.settings().watchable)));
+  if (past_targets_.size() > past_targets_max) past_targets_.pop_front();
+  run_.at(from).watch(past_targets_.back());
 }
 
 void workload::stop_watched() {
-  for (node_index i = 0; i < site_.size(); ++i) {
-    for (std::size_t index = 0; index < site_.settings().watchable; ++index) site_.at(i).stop_watchable(index);
+  for (node_index i = 0; i < run_.size(); ++i) {
+    for (std::size_t actor = 0; actor < run_.settings().watchable; ++actor) run_.at(i).stop_watchable(actor);
   }
 }
 
-void workload::withdraw_all(node_index at) {
-  site_.at(at).call([](receptionist_driver& driver) {
-    const auto own = driver.own();
-    for (const auto& registration : own) driver.remove(any_key{registration.key}, registration.entry);
+void workload::withdraw_all(node_index index) {
+  run_.at(index).call([](receptionist_driver& driver) {
+    const auto registrations = driver.own();
+    for (const auto& registration : registrations) driver.remove(any_key{registration.key}, registration.entry);
   });
 }
 
 void workload::make_room() {
-  for (node_index i = 0; i < site_.size(); ++i) {
+  for (node_index i = 0; i < run_.size(); ++i) {
     withdraw_all(i);
-    site_.at(i).call([](receptionist_driver& driver) {
+    run_.at(i).call([](receptionist_driver& driver) {
       driver.add(any_key{key_of(0)}, {gossip::shared_text{"/user/0"}, 1, gossip::shared_text{"sim.message"}});
     });
   }

@@ -11,30 +11,30 @@ namespace muster::sim::peers {
 /// uses few keys and actors, so that calls collide.
 class workload {
  public:
-  explicit workload(run_state& on) : site_{on} {}
+  explicit workload(run_state& simulation) : run_{simulation} {}
 
   void begin();
-  void end() noexcept { active_ = false; }
+  void end() noexcept { is_active_ = false; }
   /// Replaces each machine's registrations with a single one, so that nodes with low limits on registrations or keys
   /// can converge.
   void make_room();
   /// Removes all registrations of this machine.
-  void withdraw_all(node_index at);
+  void withdraw_all(node_index index);
   /// Stops every actor that may be watched.
   void stop_watched();
 
  private:
   void schedule_next();
-  void call_some(node_index at);
-  void stop_actor(node_index at, std::uint64_t actor);
+  void make_random_call(node_index index);
+  void stop_actor(node_index index, std::uint64_t actor);
   void tell_random_actor(node_index from);
   void watch_random_actor(node_index from);
-  [[nodiscard]] any_key some_key();
+  [[nodiscard]] any_key random_key();
   [[nodiscard]] gossip::entry entry_of(std::uint64_t actor);
 
-  run_state& site_;
-  bool active_{false};
-  std::deque<actor_address> known_;  ///< actors that were watched before; they may have ended since
+  run_state& run_;
+  bool is_active_{false};
+  std::deque<actor_address> past_targets_;  ///< actors that were watched before; they may have ended since
 };
 
 }  // namespace muster::sim::peers
