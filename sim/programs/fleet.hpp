@@ -32,7 +32,7 @@ class fleet {
   [[nodiscard]] process* start(const std::string& name);
   void join(process& target);
 
-  run_state& site_;
+  run_state& run_;
   workload& workload_;
   cluster::testing::memory_network network_;
   std::vector<std::string> names_;  // also the addresses

@@ -12,13 +12,13 @@ void process_executor::execute(runnable& work) {
   clock_.at(std::max(clock_.now(), paused_until_) + delay, [this, &work] { is_paused() ? execute(work) : work.run(); });
 }
 
-void process_executor::wake_at(instant when, std::shared_ptr<runnable> work) {
-  if (std::exchange(alarms_[work.get()], when) == when || when == instant_never) return;
-  clock_.at(when + lost_, [this, due = std::move(work)] { ring(due); });
+void process_executor::wake_at(instant deadline, std::shared_ptr<runnable> work) {
+  if (std::exchange(alarms_[work.get()], deadline) == deadline || deadline == instant_never) return;
+  clock_.at(deadline + clock_lag_, [this, alarm_work = std::move(work)] { fire_alarm(alarm_work); });
 }
 
-void process_executor::ring(const std::shared_ptr<runnable>& work) {
-  if (is_paused()) return clock_.at(paused_until_, [this, work] { ring(work); });
+void process_executor::fire_alarm(const std::shared_ptr<runnable>& work) {
+  if (is_paused()) return clock_.at(paused_until_, [this, work] { fire_alarm(work); });
   instant& due = alarms_.at(work.get());
   if (due > clock_.now()) return;  // replaced by a later alarm
   due = instant_never;

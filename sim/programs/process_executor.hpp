@@ -20,21 +20,21 @@ class process_executor final : public actor_executor {
   void pause(duration length) noexcept { paused_until_ = clock_.now() + length; }
   [[nodiscard]] bool is_paused() const noexcept { return clock_.now() < paused_until_; }
   /// A deliberate defect, to test the simulation's checker: sets the process's clock back by `length`.
-  void set_clock_back(duration length) noexcept { lost_ += length; }
+  void set_clock_back(duration length) noexcept { clock_lag_ += length; }
 
   void execute(runnable& work) override;
-  [[nodiscard]] instant now() const override { return clock_.now() - lost_; }
-  void wake_at(instant when, std::shared_ptr<runnable> work) override;
+  [[nodiscard]] instant now() const override { return clock_.now() - clock_lag_; }
+  void wake_at(instant deadline, std::shared_ptr<runnable> work) override;
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
   void notify() override {}
 
  private:
-  void ring(const std::shared_ptr<runnable>& work);
+  void fire_alarm(const std::shared_ptr<runnable>& work);
 
   scheduler& clock_;
   prng random_;
   instant paused_until_{};
-  duration lost_{0};
+  duration clock_lag_{0};
   std::map<const runnable*, instant> alarms_;
 };
 

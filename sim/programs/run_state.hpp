@@ -49,8 +49,8 @@ struct run_state {
     return std::ranges::none_of(faults, [&](const auto& fault) { return fault.first <= to && from <= fault.second; });
   }
   template <typename... Args>
-  void violate(fmt::format_string<Args...> sentence, Args&&... args) {
-    if (violation.empty()) violation = fmt::format(sentence, std::forward<Args>(args)...);
+  void violate(fmt::format_string<Args...> format, Args&&... args) {
+    if (violation.empty()) violation = fmt::format(format, std::forward<Args>(args)...);
   }
 };
 
@@ -66,7 +66,7 @@ class workload {
   /// The process has just called `join`.
   virtual void start(process& started) = 0;
   /// One random action of a running process.
-  virtual void act(process& on) = 0;
+  virtual void act(process& host) = 0;
   /// Called for each running process when the faults are over and the cluster is quiet.
   virtual void probe(process& from) = 0;
   /// Called two seconds after the calls of `probe`.
