@@ -4,18 +4,18 @@
 
 namespace muster::sim::placement {
 
-std::size_t checker::handle_start(const std::string& key, const programs::process& on) {
+std::size_t checker::handle_start(const std::string& key, const programs::process& host) {
   const std::size_t number = actors_.size();
-  actors_.push_back({key, &on});
+  actors_.push_back({key, &host});
   if (!actors_.back().is_alive()) return number;
-  const instant now = site_.clock.now();
-  site_.log.line(now, on.name, "starts actor {} for {}", number, key);
+  const instant now = run_.clock.now();
+  run_.log.line(now, host.name, "starts actor {} for {}", number, key);
   const auto [latest, is_first] = latest_actor_.try_emplace(key, number);
   const instance& former = actors_[std::exchange(latest->second, number)];
   // After a fault, the former actor may still exist in a paused process. If `is_exclusive_` is set, that actor must
   // never run again; `handle_turn` checks this.
-  if (!is_first && former.is_alive() && site_.is_fault_free(now, now)) {
-    site_.violate("{} has two actors, on {} and {}", key, former.host->name, on.name);
+  if (!is_first && former.is_alive() && run_.is_fault_free(now, now)) {
+    run_.violate("{} has two actors, on {} and {}", key, former.host->name, host.name);
   }
   return number;
 }
@@ -24,34 +24,34 @@ void checker::handle_turn(std::size_t actor_number) {
   const instance& running = actors_[actor_number];
   if (!is_exclusive_ || !running.is_alive()) return;
   if (const std::size_t latest = latest_actor_.at(running.key); latest != actor_number) {
-    site_.violate("{} runs on {} after its successor has started on {}", running.key, running.host->name,
-                  actors_[latest].host->name);
+    run_.violate("{} runs on {} after its successor has started on {}", running.key, running.host->name,
+                 actors_[latest].host->name);
   }
 }
 
 void checker::handle_end(std::size_t actor_number) {
   instance& ended = actors_[actor_number];
-  if (ended.is_alive()) site_.log.line(site_.clock.now(), ended.host->name, "ends actor {}", actor_number);
+  if (ended.is_alive()) run_.log.line(run_.clock.now(), ended.host->name, "ends actor {}", actor_number);
   ended.has_ended = true;
 }
 
 std::size_t checker::handle_send(const std::string& key, const programs::process& from) {
-  site_.log.line(site_.clock.now(), from.name, "sends message {} to {}", messages_.size(), key);
-  messages_.push_back({key, &from, site_.clock.now()});
+  run_.log.line(run_.clock.now(), from.name, "sends message {} to {}", messages_.size(), key);
+  messages_.push_back({key, &from, run_.clock.now()});
   return messages_.size() - 1;
 }
 
 void checker::handle_receipt(std::size_t actor_number, std::size_t message_number) {
   const instance& receiver = actors_[actor_number];
   if (!receiver.is_alive()) return;
-  site_.log.line(site_.clock.now(), receiver.host->name, "handles message {}", message_number);
-  ++site_.work_done;
+  run_.log.line(run_.clock.now(), receiver.host->name, "handles message {}", message_number);
+  ++run_.work_done;
   sent_message& sent = messages_[message_number];
-  if (sent.key != receiver.key) site_.violate("message {} for {} reaches {}", message_number, sent.key, receiver.key);
-  if (std::exchange(sent.is_handled, true)) site_.violate("message {} is handled twice", message_number);
-  const std::size_t before = std::exchange(latest_handled_[{sent.key, sent.sender}], message_number);
-  if (before > message_number && site_.is_fault_free(sent.sent_at, site_.clock.now())) {
-    site_.violate("message {} overtakes message {}", before, message_number);
+  if (sent.key != receiver.key) run_.violate("message {} for {} reaches {}", message_number, sent.key, receiver.key);
+  if (std::exchange(sent.is_handled, true)) run_.violate("message {} is handled twice", message_number);
+  const std::size_t previous = std::exchange(latest_handled_[{sent.key, sent.sender}], message_number);
+  if (previous > message_number && run_.is_fault_free(sent.sent_at, run_.clock.now())) {
+    run_.violate("message {} overtakes message {}", previous, message_number);
   }
 }
 
@@ -60,13 +60,14 @@ void checker::check_at_end() {
   // even if it was reported as a dead letter.
   for (std::size_t number = 0; number < messages_.size(); ++number) {
     const sent_message& sent = messages_[number];
-    if (!sent.is_handled && site_.is_fault_free(sent.sent_at, sent.sent_at + std::chrono::seconds{1})) {
-      site_.violate("message {} from {} to {} is lost without a fault", number, sent.sender->name, sent.key);
+    if (!sent.is_handled && run_.is_fault_free(sent.sent_at, sent.sent_at + std::chrono::seconds{1})) {
+      run_.violate("message {} from {} to {} is lost without a fault", number, sent.sender->name, sent.key);
     }
   }
   std::set<std::string> keys;
-  for (const instance& last : actors_) {
-    if (last.is_alive() && !keys.insert(last.key).second) site_.violate("{} still has two actors at the end", last.key);
+  for (const instance& entry : actors_) {
+    if (entry.is_alive() && !keys.insert(entry.key).second)
+      run_.violate("{} still has two actors at the end", entry.key);
   }
 }
 

@@ -14,10 +14,10 @@ namespace muster::sim::placement {
 class checker {
  public:
   /// With `is_exclusive`, a key must have at most one running actor even during faults.
-  checker(programs::run_state& run, bool is_exclusive) noexcept : site_{run}, is_exclusive_{is_exclusive} {}
+  checker(programs::run_state& run, bool is_exclusive) noexcept : run_{run}, is_exclusive_{is_exclusive} {}
 
   /// Returns the number of the new actor.
-  [[nodiscard]] std::size_t handle_start(const std::string& key, const programs::process& on);
+  [[nodiscard]] std::size_t handle_start(const std::string& key, const programs::process& host);
   /// Called whenever the actor runs user code.
   void handle_turn(std::size_t actor_number);
   void handle_end(std::size_t actor_number);
@@ -43,7 +43,7 @@ class checker {
     bool is_handled{false};
   };
 
-  programs::run_state& site_;
+  programs::run_state& run_;
   const bool is_exclusive_;
   std::vector<instance> actors_;
   std::vector<sent_message> messages_;

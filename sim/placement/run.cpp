@@ -14,20 +14,20 @@ struct numbered {
   static constexpr std::string_view message_name = "sim.placement.numbered";
   std::uint64_t number{0};
 };
-constexpr std::uint64_t own_timer = UINT64_MAX;
+constexpr std::uint64_t timer_number = UINT64_MAX;
 constexpr std::uint64_t entity_count = 8;
 
 /// An actor that informs the checker of each of its actions.
-class witness final : public actor<numbered> {
+class reporting_actor final : public actor<numbered> {
  public:
-  witness(const std::string& key, checker* judge, const process* host)
-      : checker_{*judge}, number_{judge->handle_start(key, *host)} {}
-  ~witness() override { checker_.handle_end(number_); }
+  reporting_actor(const std::string& key, checker* checks, const process* host)
+      : checker_{*checks}, number_{checks->handle_start(key, *host)} {}
+  ~reporting_actor() override { checker_.handle_end(number_); }
 
-  void on_start(context& self) override { self.every(std::chrono::milliseconds{300}, {own_timer}); }
+  void on_start(context& self) override { self.every(std::chrono::milliseconds{300}, {timer_number}); }
   void receive(context&, numbered received) override {
     checker_.handle_turn(number_);
-    if (received.number != own_timer) checker_.handle_receipt(number_, received.number);
+    if (received.number != timer_number) checker_.handle_receipt(number_, received.number);
   }
   void on_stop(context&) override { checker_.handle_turn(number_); }
 
@@ -36,9 +36,10 @@ class witness final : public actor<numbered> {
   const std::size_t number_;
 };
 
-class senders final : public programs::workload {
+class placement_workload final : public programs::workload {
  public:
-  senders(programs::run_state& run, sabotage defect) : site_{run}, defect_{defect}, checker_{run, run.keeps_majority} {
+  placement_workload(programs::run_state& run, sabotage defect)
+      : run_{run}, defect_{defect}, checker_{run, run.keeps_majority} {
     if (defect == sabotage::ignores_majority) run.keeps_majority = false;
     run.pauses_stop_clocks = defect == sabotage::stops_clocks;
     if (!run.keeps_majority) options_.members_min = run.node_count / 2 + 1;
@@ -47,24 +48,24 @@ class senders final : public programs::workload {
 
   void start(process& started) override {
     // At each start, node E may be chosen to take no part, and node D to send messages but host nothing.
-    if (started.name == "E" && site_.random.chance(1, 3)) return;
+    if (started.name == "E" && run_.random.chance(1, 3)) return;
     const auto services = receptionist::start(*started.system, started.node);
-    const handles made{services,
-                       {*started.system, started.node, services, key_, options_},
-                       {*started.system, started.node, "cart", options_}};
-    handles_.emplace(&started, made);
-    if (started.name == "D" && site_.random.chance(1, 3)) return;
-    made.single.host<witness>(std::string{key_.id()}, &checker_, &started);
-    made.carts.host<witness>(&checker_, &started);
+    const handles new_handles{services,
+                              {*started.system, started.node, services, key_, options_},
+                              {*started.system, started.node, "cart", options_}};
+    handles_.emplace(&started, new_handles);
+    if (started.name == "D" && run_.random.chance(1, 3)) return;
+    new_handles.singleton.host<reporting_actor>(std::string{key_.id()}, &checker_, &started);
+    new_handles.carts.host<reporting_actor>(&checker_, &started);
   }
 
-  void act(process& on) override { send(on, site_.random.below(entity_count + 3)); }
+  void act(process& host) override { send(host, run_.random.below(entity_count + 3)); }
 
   void probe(process& from) override {
     for (std::uint64_t target = 0; target <= entity_count; ++target) send(from, target);
-    const auto own = handles_.find(&from);
-    if (own != handles_.end() && own->second.services.lookup(key_).refs.size() != 1) {
-      site_.violate("{} does not list exactly one singleton", from.name);
+    const auto found = handles_.find(&from);
+    if (found != handles_.end() && found->second.services.lookup(key_).refs.size() != 1) {
+      run_.violate("{} does not list exactly one singleton", from.name);
     }
   }
 
@@ -73,23 +74,23 @@ class senders final : public programs::workload {
  private:
   struct handles {
     receptionist::handle services;
-    cluster::singleton<numbered> single;
+    cluster::singleton<numbered> singleton;
     entities<numbered> carts;
   };
 
   /// A target of `entity_count` or more means the singleton.
   void send(const process& from, std::uint64_t target) {
-    const auto own = handles_.find(&from);
-    if (own == handles_.end()) return;
+    const auto found = handles_.find(&from);
+    if (found == handles_.end()) return;
     const bool is_entity = target < entity_count;
     const std::string key = is_entity ? fmt::format("cart-{}", target) : std::string{key_.id()};
-    const auto to = is_entity ? own->second.carts.ref(key) : own->second.single.ref();
+    const auto to = is_entity ? found->second.carts.ref(key) : found->second.singleton.ref();
     const numbered sent{checker_.handle_send(key, from)};
     if (defect_ != sabotage::drops_messages || sent.number % 100 != 0) to.tell(sent);
     if (defect_ == sabotage::sends_twice) to.tell(sent);
   }
 
-  programs::run_state& site_;
+  programs::run_state& run_;
   const sabotage defect_;
   const service_key<numbered> key_{"singleton"};
   checker checker_;
@@ -103,9 +104,9 @@ std::vector<std::string_view> sabotage_names() {
   return {"none", "ignores_majority", "stops_clocks", "sends_twice", "drops_messages"};
 }
 
-run_outcome run_seed(std::uint64_t seed, const seed_options& style) {
-  return programs::run_cluster(seed, style, [&](programs::run_state& run) {
-    return std::make_unique<senders>(run, static_cast<sabotage>(style.defect));
+run_outcome run_seed(std::uint64_t seed, const seed_options& options) {
+  return programs::run_cluster(seed, options, [&](programs::run_state& run) {
+    return std::make_unique<placement_workload>(run, static_cast<sabotage>(options.defect));
   });
 }
 

@@ -15,6 +15,6 @@ enum class sabotage : std::uint8_t { none, ignores_majority, stops_clocks, sends
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
 /// Runs programs that host a singleton and entities, and send numbered messages to them.
-[[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& style);
+[[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::placement

@@ -7,11 +7,11 @@ namespace muster::sim::placement {
 namespace {
 
 std::string first_violation(sabotage defect) {
-  std::string found;
-  for (std::uint64_t seed = 1; seed <= 100 && found.empty(); ++seed) {
-    found = run_seed(seed, {static_cast<std::size_t>(defect)}).violation;
+  std::string violation;
+  for (std::uint64_t seed = 1; seed <= 100 && violation.empty(); ++seed) {
+    violation = run_seed(seed, {static_cast<std::size_t>(defect)}).violation;
   }
-  return found;
+  return violation;
 }
 
 TEST(simulated_placement, gives_the_same_trace_for_the_same_seed) {
