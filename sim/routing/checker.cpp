@@ -9,24 +9,24 @@ namespace {
 
 using programs::process;
 
-constexpr duration time_to_meet = std::chrono::seconds{3};
-constexpr duration time_to_deliver = std::chrono::milliseconds{500};
+constexpr duration discovery_timeout = std::chrono::seconds{3};
+constexpr duration delivery_timeout = std::chrono::milliseconds{500};
 
 }  // namespace
 
 void checker::handle_start(const process& started, bool has_role) {
-  programs_[&started] = {site_.clock.now(), has_role};
+  programs_[&started] = {run_.clock.now(), has_role};
 }
 
 receiver& checker::add_receiver(const process& host, bool is_worker) {
-  return receivers_.emplace_back(receiver{.host = &host, .is_worker = is_worker, .since = site_.clock.now()});
+  return receivers_.emplace_back(receiver{.host = &host, .is_worker = is_worker, .since = run_.clock.now()});
 }
 
 std::uint64_t checker::handle_job(const process& sender, const any_ref& routee) {
   const std::uint64_t number = messages_.size();
   messages_.push_back({&sender});
-  const instant at = site_.clock.now();
-  site_.log.line(at, sender.name, "sends job {} to {}", number, routee.address());
+  const instant sent_at = run_.clock.now();
+  run_.log.line(sent_at, sender.name, "sends job {} to {}", number, routee.address());
   const auto found =
       std::ranges::find(receivers_, routee.address(), [](const receiver& entry) { return entry.ref.address(); });
   const receiver* const worker = found == receivers_.end() ? nullptr : &*found;
@@ -34,11 +34,11 @@ std::uint64_t checker::handle_job(const process& sender, const any_ref& routee) 
     return sender.system->dead_letters().count() +
            (worker != nullptr ? worker->host->system->dead_letters().count() : 0);
   };
-  site_.clock.at(at + time_to_deliver, [=, this, before = count_dead_letters()] {
-    if (!site_.violation.empty()) return;  // the run is over, and the systems may be gone
-    if (!messages_[number].handled_by.empty() || !site_.is_fault_free(at, site_.clock.now())) return;
-    if (worker != nullptr && worker->is_retired && count_dead_letters() > before) return;
-    site_.violate("job {} is lost without a fault", number);
+  run_.clock.at(sent_at + delivery_timeout, [=, this, dead_letters_before = count_dead_letters()] {
+    if (!run_.violation.empty()) return;  // the run is over, and the systems may be gone
+    if (!messages_[number].handled_by.empty() || !run_.is_fault_free(sent_at, run_.clock.now())) return;
+    if (worker != nullptr && worker->is_retired && count_dead_letters() > dead_letters_before) return;
+    run_.violate("job {} is lost without a fault", number);
   });
   return number;
 }
@@ -46,60 +46,60 @@ std::uint64_t checker::handle_job(const process& sender, const any_ref& routee) 
 std::uint64_t checker::handle_publication(const process& sender) {
   const std::uint64_t number = messages_.size();
   messages_.push_back({&sender});
-  const instant at = site_.clock.now();
-  site_.log.line(at, sender.name, "publishes {}", number);
-  site_.clock.at(at + time_to_deliver, [this, &sender, number, at] {
+  const instant sent_at = run_.clock.now();
+  run_.log.line(sent_at, sender.name, "publishes {}", number);
+  run_.clock.at(sent_at + delivery_timeout, [this, &sender, number, sent_at] {
     for (const receiver& target : receivers_) {
-      if (target.is_worker || !is_established(target, sender, at)) continue;
+      if (target.is_worker || !is_established(target, sender, sent_at)) continue;
       if (std::ranges::count(messages_[number].handled_by, &target) == 0) {
-        site_.violate("{} misses publication {} without a fault", target.ref.address(), number);
+        run_.violate("{} misses publication {} without a fault", target.ref.address(), number);
       }
     }
   });
   return number;
 }
 
-void checker::handle_receipt(receiver& by, std::uint64_t number) {
-  if (by.host->state == process::lifecycle::killed) return;
-  site_.log.line(site_.clock.now(), by.host->name, "{} handles {}", by.ref, number);
-  ++site_.work_done;
+void checker::handle_receipt(receiver& target, std::uint64_t number) {
+  if (target.host->state == process::lifecycle::killed) return;
+  run_.log.line(run_.clock.now(), target.host->name, "{} handles {}", target.ref, number);
+  ++run_.work_done;
   sent_message& sent = messages_.at(number);
-  if (by.is_worker ? !sent.handled_by.empty() : std::ranges::count(sent.handled_by, &by) > 0) {
-    site_.violate("message {} is handled twice", number);
+  if (target.is_worker ? !sent.handled_by.empty() : std::ranges::count(sent.handled_by, &target) > 0) {
+    run_.violate("message {} is handled twice", number);
   }
-  sent.handled_by.push_back(&by);
-  if (by.is_worker && !programs_.at(by.host).has_role) {
-    site_.violate("job {} went to {}, which lacks the role", number, by.host->name);
+  sent.handled_by.push_back(&target);
+  if (target.is_worker && !programs_.at(target.host).has_role) {
+    run_.violate("job {} went to {}, which lacks the role", number, target.host->name);
   }
-  if (const std::uint64_t last = std::exchange(by.last_number_from[sent.sender], number); last > number) {
-    site_.violate("{} gets {} after {}, out of order", by.ref.address(), number, last);
+  if (const std::uint64_t last = std::exchange(target.last_number_from[sent.sender], number); last > number) {
+    run_.violate("{} gets {} after {}, out of order", target.ref.address(), number, last);
   }
 }
 
 void checker::check_routees(const process& owner, std::span<const any_ref> routees) {
   for (const receiver& target : receivers_) {
-    if (!target.is_worker || !is_established(target, owner, site_.clock.now())) continue;
+    if (!target.is_worker || !is_established(target, owner, run_.clock.now())) continue;
     if (std::ranges::count(routees, target.ref.address(), &any_ref::address) != 1) {
-      site_.violate("the router of {} does not list {}", owner.name, target.ref.address());
+      run_.violate("the router of {} does not list {}", owner.name, target.ref.address());
     }
   }
 }
 
 void checker::check_at_quiet(const process& owner, std::size_t routee_count, std::size_t topic_node_count) {
-  std::set<const process*> working;
-  std::set<const process*> subscribing;
+  std::set<const process*> worker_hosts;
+  std::set<const process*> subscriber_hosts;
   for (const receiver& target : receivers_) {
-    if (is_eligible(target)) (target.is_worker ? working : subscribing).insert(target.host);
+    if (is_eligible(target)) (target.is_worker ? worker_hosts : subscriber_hosts).insert(target.host);
   }
-  if (routee_count != working.size() || topic_node_count != subscribing.size()) {
-    site_.violate("in the quiet cluster, {} routes to {} of {} workers and publishes to {} of {} nodes", owner.name,
-                  routee_count, working.size(), topic_node_count, subscribing.size());
+  if (routee_count != worker_hosts.size() || topic_node_count != subscriber_hosts.size()) {
+    run_.violate("in the quiet cluster, {} routes to {} of {} workers and publishes to {} of {} nodes", owner.name,
+                 routee_count, worker_hosts.size(), topic_node_count, subscriber_hosts.size());
   }
 }
 
-bool checker::is_established(const receiver& target, const process& sender, instant at) const {
-  return is_eligible(target) && std::max(target.since, programs_.at(&sender).since) + time_to_meet <= at &&
-         site_.is_fault_free(at, site_.clock.now());
+bool checker::is_established(const receiver& target, const process& sender, instant sent_at) const {
+  return is_eligible(target) && std::max(target.since, programs_.at(&sender).since) + discovery_timeout <= sent_at &&
+         run_.is_fault_free(sent_at, run_.clock.now());
 }
 
 bool checker::is_eligible(const receiver& target) const {

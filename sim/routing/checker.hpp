@@ -32,14 +32,14 @@ struct receiver {
 ///   role, and publications go only to nodes with subscribers.
 class checker {
  public:
-  explicit checker(programs::run_state& run) noexcept : site_{run} {}
+  explicit checker(programs::run_state& run) noexcept : run_{run} {}
 
   void handle_start(const programs::process& started, bool has_role);
   [[nodiscard]] receiver& add_receiver(const programs::process& host, bool is_worker);
   /// These two functions return the number of the new message, and schedule a check of its delivery.
   [[nodiscard]] std::uint64_t handle_job(const programs::process& sender, const any_ref& routee);
   [[nodiscard]] std::uint64_t handle_publication(const programs::process& sender);
-  void handle_receipt(receiver& by, std::uint64_t number);
+  void handle_receipt(receiver& target, std::uint64_t number);
 
   void check_routees(const programs::process& owner, std::span<const any_ref> routees);
   void check_at_quiet(const programs::process& owner, std::size_t routee_count, std::size_t topic_node_count);
@@ -54,12 +54,12 @@ class checker {
     std::vector<const receiver*> handled_by{};
   };
 
-  /// True if the sender must have known the receiver at time `at`, the receiver still runs, and no fault has occurred
-  /// since `at`.
-  [[nodiscard]] bool is_established(const receiver& target, const programs::process& sender, instant at) const;
+  /// True if the sender must have known the receiver at `sent_at`, the receiver still runs, and no fault has occurred
+  /// since then.
+  [[nodiscard]] bool is_established(const receiver& target, const programs::process& sender, instant sent_at) const;
   [[nodiscard]] bool is_eligible(const receiver& target) const;
 
-  programs::run_state& site_;
+  programs::run_state& run_;
   std::map<const programs::process*, program> programs_;
   std::deque<receiver> receivers_;
   std::vector<sent_message> messages_;  // by number

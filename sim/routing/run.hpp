@@ -21,7 +21,7 @@ enum class sabotage : std::uint8_t {
 };
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
-/// Runs programs that route jobs to an actor path and publish news, while their workers and subscribers come and go.
-[[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& style);
+/// Runs programs that route jobs to an actor path and publish to a topic, while workers and subscribers come and go.
+[[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::routing
