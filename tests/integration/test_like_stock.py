@@ -40,7 +40,7 @@ Call = tuple[str, str, tuple]  # the interface, the operation and the arguments
 State = IceGrid.ServerState
 
 
-class Target(str):
+class ProxyText(str):
     """A proxy argument of a call, as text. Each `Registry` converts it to a proxy with its own communicator."""
 
 
@@ -49,33 +49,33 @@ class Registry:
 
     def __init__(self, grid: NodeGrid) -> None:
         master = grid.add("Master", IceGrid__Registry__LMDB__MapSize=100).start()
-        self._names = {f"-p {master.client_port}": "-p Client", f"-p {master.server_port}": "-p Server",
-                       f"-p {master.internal_port}": "-p Internal", grid.directory: "/grid"}
+        self._placeholders = {f"-p {master.client_port}": "-p Client", f"-p {master.server_port}": "-p Server",
+                              f"-p {master.internal_port}": "-p Internal", grid.directory: "/grid"}
         self._client = grid.client()
         self.locator = locator_of(self._client)
         self.registrations = self.locator.getRegistry()
         self.query = IceGrid.QueryPrx.uncheckedCast(self._client.stringToProxy(f"{INSTANCE}/Query"))
         self.admin = grid.admin()
 
-    def answer(self, interface, operation, arguments):
+    def invoke(self, interface, operation, arguments):
         """The result or exception of the call, as plain values that can be compared."""
-        values = [self._client.stringToProxy(value) if isinstance(value, Target) else value for value in arguments]
+        values = [self._client.stringToProxy(value) if isinstance(value, ProxyText) else value for value in arguments]
         try:
-            return self._plain(getattr(getattr(self, interface), operation)(*values))
-        except Ice.UserException as thrown:
-            return type(thrown).__name__, self._plain(vars(thrown))
+            return self._normalize(getattr(getattr(self, interface), operation)(*values))
+        except Ice.UserException as exception:
+            return type(exception).__name__, self._normalize(vars(exception))
 
-    def _plain(self, value):
+    def _normalize(self, value):
         if isinstance(value, (Ice.ObjectPrx, str)):
             text = str(value)
-            for own, name in self._names.items():
-                text = text.replace(own, name)
+            for original, placeholder in self._placeholders.items():
+                text = text.replace(original, placeholder)
             return re.sub(r"-p \d{4,}", "-p Any", text)
         if isinstance(value, (list, tuple)):
-            return sorted(map(self._plain, value), key=repr)
+            return sorted(map(self._normalize, value), key=repr)
         if isinstance(value, dict):
-            return {name: self._plain(field) for name, field in value.items() if name not in NOT_COMPARED}
-        return self._plain(vars(value)) if hasattr(value, "__dict__") else value
+            return {name: self._normalize(field) for name, field in value.items() if name not in NOT_COMPARED}
+        return self._normalize(vars(value)) if hasattr(value, "__dict__") else value
 
 
 class RegistryWithNode(Registry):
@@ -93,23 +93,23 @@ class RegistryWithNode(Registry):
             with contextlib.suppress(IceGrid.ServerNotExistException):  # stock may still list a removed server
                 infos[name] = self.admin.getServerInfo(name)
         self._pids = {name: pid for name, pid in self._pids.items() if name in infos}
-        return {name: self._settled(info.descriptor) for name, info in infos.items() if info.node == "n1"}
+        return {name: self._settled_state(info.descriptor) for name, info in infos.items() if info.node == "n1"}
 
-    def _settled(self, server: IceGrid.ServerDescriptor) -> dict[str, Any]:
+    def _settled_state(self, server: IceGrid.ServerDescriptor) -> dict[str, Any]:
         name = server.id
         is_enabled = self.admin.isServerEnabled(name)
-        final = (State.Active,) if is_enabled and server.activation == "always" else (State.Active, State.Inactive)
-        wait_until(lambda: self.admin.getServerState(name) in final, f"{name} is in one of {final}")
-        before, pid = self._pids.get(name, 0), self.admin.getServerPid(name)
+        stable = (State.Active,) if is_enabled and server.activation == "always" else (State.Active, State.Inactive)
+        wait_until(lambda: self.admin.getServerState(name) in stable, f"{name} is in one of {stable}")
+        old_pid, pid = self._pids.get(name, 0), self.admin.getServerPid(name)
         self._pids[name] = pid
         # A stock node does not rewrite the files of a running server.
-        files = [] if pid and pid == before else (self._node.server_directory(name) / "config").glob("config*")
+        files = [] if pid and pid == old_pid else (self._node.server_directory(name) / "config").glob("config*")
         return {
             "state": str(self.admin.getServerState(name)),
             "is_enabled": is_enabled,
             "has_process": pid != 0,
-            "was_stopped": before not in (0, pid),
-            "files": {file.name: self._plain(self._node.server_properties(name, file.name)) for file in files},
+            "was_stopped": old_pid not in (0, pid),
+            "files": {file.name: self._normalize(self._node.server_properties(name, file.name)) for file in files},
         }
 
     def stop_like(self, stock_servers: dict[str, Any]) -> None:
@@ -124,11 +124,11 @@ class RegistryWithNode(Registry):
                     self.admin.stopServer(name)
 
 
-class Draw(random.Random):
+class RandomCalls(random.Random):
     """Makes random calls and their arguments."""
 
-    def some(self, make, most):
-        return [make() for _ in range(self.randrange(most + 1))]
+    def list_of(self, make, max_count):
+        return [make() for _ in range(self.randrange(max_count + 1))]
 
     def rarely(self, value):
         return value if self.randrange(4) == 0 else None
@@ -137,13 +137,15 @@ class Draw(random.Random):
         return f"tcp -h 127.0.0.1 -p {self.randrange(1, 5)}"
 
     def server_proxy(self):
-        return self.choice((None, Target("x"), Target(f"x:{self.endpoint()}"), Target(f"x -e 1.0:{self.endpoint()}"),
-                            Target(f"x:{self.endpoint()}:{self.endpoint()}")))
+        return self.choice((None, ProxyText("x"), ProxyText(f"x:{self.endpoint()}"),
+                            ProxyText(f"x -e 1.0:{self.endpoint()}"),
+                            ProxyText(f"x:{self.endpoint()}:{self.endpoint()}")))
 
     def object_proxy(self):
         name = self.choice(OBJECTS)
-        return Target(self.choice((name, f"{name}:{self.endpoint()}", f"{name} -o:{self.endpoint()}",
-                                   f"{name} -e 1.0 -f facet@{self.choice(ADAPTERS)}", f"{name}@{self.choice(GROUPS)}")))
+        return ProxyText(self.choice((name, f"{name}:{self.endpoint()}", f"{name} -o:{self.endpoint()}",
+                                      f"{name} -e 1.0 -f facet@{self.choice(ADAPTERS)}",
+                                      f"{name}@{self.choice(GROUPS)}")))
 
     def identity(self):
         return Ice.stringToIdentity(self.choice((*OBJECTS, *ALLOCATABLES, "unknown", f"{INSTANCE}/Query")))
@@ -153,60 +155,61 @@ class Draw(random.Random):
                                         self.choice(("", "", "-o", "-e 1.0")))
 
     def group(self):
-        balancing = self.choice((IceGrid.RandomLoadBalancingPolicy("1"), IceGrid.OrderedLoadBalancingPolicy("0"),
-                                 IceGrid.RoundRobinLoadBalancingPolicy("2"), IceGrid.RandomLoadBalancingPolicy("x"),
-                                 IceGrid.AdaptiveLoadBalancingPolicy("1", "5"), None))
-        return IceGrid.ReplicaGroupDescriptor(id=self.choice(GROUPS), loadBalancing=balancing,
+        policy = self.choice((IceGrid.RandomLoadBalancingPolicy("1"), IceGrid.OrderedLoadBalancingPolicy("0"),
+                              IceGrid.RoundRobinLoadBalancingPolicy("2"), IceGrid.RandomLoadBalancingPolicy("x"),
+                              IceGrid.AdaptiveLoadBalancingPolicy("1", "5"), None))
+        return IceGrid.ReplicaGroupDescriptor(id=self.choice(GROUPS), loadBalancing=policy,
                                               proxyOptions=self.choice(("", "-e 1.0")),
-                                              objects=self.some(self.object, 1))
+                                              objects=self.list_of(self.object, 1))
 
     def server(self):
         name = self.choice(SERVERS)
         adapters = [
-            IceGrid.AdapterDescriptor(name=letter, id=self.choice((f"{name}.{letter}", self.choice(ADAPTERS))),
+            IceGrid.AdapterDescriptor(name=suffix, id=self.choice((f"{name}.{suffix}", self.choice(ADAPTERS))),
                                       replicaGroupId=self.choice(("", "", *GROUPS)), priority=self.choice(("", "3")),
-                                      serverLifetime=True, objects=self.some(self.object, 1),
-                                      allocatables=self.some(lambda: self.object(ALLOCATABLES), 1))
-            for letter in self.sample("AB", self.randrange(3))]
-        endpoints = [IceGrid.PropertyDescriptor(f"{each.name}.Endpoints", "tcp -h 127.0.0.1") for each in adapters]
+                                      serverLifetime=True, objects=self.list_of(self.object, 1),
+                                      allocatables=self.list_of(lambda: self.object(ALLOCATABLES), 1))
+            for suffix in self.sample("AB", self.randrange(3))]
+        endpoints = [IceGrid.PropertyDescriptor(f"{adapter.name}.Endpoints", "tcp -h 127.0.0.1")
+                     for adapter in adapters]
         return IceGrid.ServerDescriptor(id=name, exe="/bin/true", activation="manual", adapters=adapters,
                                         propertySet=IceGrid.PropertySetDescriptor([], endpoints))
 
     def application(self):
-        nodes = {name: IceGrid.NodeDescriptor(servers=self.some(self.server, 2), loadFactor=self.choice(("", "1.5")))
+        nodes = {name: IceGrid.NodeDescriptor(servers=self.list_of(self.server, 2), loadFactor=self.choice(("", "1.5")))
                  for name in self.sample(NODES, self.randrange(3))}
         return IceGrid.ApplicationDescriptor(name=self.choice((*APPLICATIONS, *APPLICATIONS, "")), nodes=nodes,
-                                             replicaGroups=self.some(self.group, 2))
+                                             replicaGroups=self.list_of(self.group, 2))
 
     def node_update(self):
-        factor = self.rarely(IceGrid.BoxedString("2.0"))
-        return IceGrid.NodeUpdateDescriptor(name=self.choice(NODES), loadFactor=factor,
-                                            servers=self.some(self.server, 1),
+        load_factor = self.rarely(IceGrid.BoxedString("2.0"))
+        return IceGrid.NodeUpdateDescriptor(name=self.choice(NODES), loadFactor=load_factor,
+                                            servers=self.list_of(self.server, 1),
                                             removeServers=self.rarely([self.choice(SERVERS)]) or [])
 
     def update(self):
         return IceGrid.ApplicationUpdateDescriptor(
             name=self.choice(APPLICATIONS), description=self.rarely(IceGrid.BoxedString("new")),
-            replicaGroups=self.some(self.group, 1), removeReplicaGroups=self.rarely([self.choice(GROUPS)]) or [],
-            nodes=self.some(self.node_update, 1), removeNodes=self.rarely([self.choice(NODES)]) or [])
+            replicaGroups=self.list_of(self.group, 1), removeReplicaGroups=self.rarely([self.choice(GROUPS)]) or [],
+            nodes=self.list_of(self.node_update, 1), removeNodes=self.rarely([self.choice(NODES)]) or [])
 
     def call(self) -> Call:
-        adapter, name = self.choice((*ADAPTERS, *GROUPS, *DYNAMIC_GROUPS[:2], "unknown")), self.choice
+        adapter, pick = self.choice((*ADAPTERS, *GROUPS, *DYNAMIC_GROUPS[:2], "unknown")), self.choice
         return self.choice((
-            ("registrations", "setAdapterDirectProxy", (name(ADAPTERS), self.server_proxy())),
+            ("registrations", "setAdapterDirectProxy", (pick(ADAPTERS), self.server_proxy())),
             ("registrations", "setReplicatedAdapterDirectProxy",
-             (name(ADAPTERS), name(DYNAMIC_GROUPS), self.server_proxy())),
+             (pick(ADAPTERS), pick(DYNAMIC_GROUPS), self.server_proxy())),
             ("locator", "findObjectById", (self.identity(),)),
             ("locator", "findAdapterById", (adapter,)),
             ("query", "findObjectById", (self.identity(),)),
-            ("query", "findAllObjectsByType", (name(TYPES),)),
-            ("query", "findAllReplicas", (Target(f"{name(OBJECTS)}@{adapter}"),)),
-            ("admin", "addObjectWithType", (self.object_proxy(), name(TYPES))),
+            ("query", "findAllObjectsByType", (pick(TYPES),)),
+            ("query", "findAllReplicas", (ProxyText(f"{pick(OBJECTS)}@{adapter}"),)),
+            ("admin", "addObjectWithType", (self.object_proxy(), pick(TYPES))),
             ("admin", "updateObject", (self.object_proxy(),)),
             ("admin", "removeObject", (self.identity(),)),
             ("admin", "getObjectInfo", (self.identity(),)),
-            ("admin", "getObjectInfosByType", (name(TYPES),)),
-            ("admin", "getAllObjectInfos", (name(("", "*", "o*", "*1", "category/*")),)),
+            ("admin", "getObjectInfosByType", (pick(TYPES),)),
+            ("admin", "getAllObjectInfos", (pick(("", "*", "o*", "*1", "category/*")),)),
             ("admin", "getAdapterInfo", (adapter,)),
             ("admin", "getAllAdapterIds", ()),
             ("admin", "removeAdapter", (adapter,)),
@@ -214,18 +217,18 @@ class Draw(random.Random):
             ("admin", "addApplication", (self.application(),)),
             ("admin", "syncApplication", (self.application(),)),
             ("admin", "updateApplication", (self.update(),)),
-            ("admin", "removeApplication", (name(APPLICATIONS),)),
-            ("admin", "getApplicationInfo", (name(APPLICATIONS),)),
+            ("admin", "removeApplication", (pick(APPLICATIONS),)),
+            ("admin", "getApplicationInfo", (pick(APPLICATIONS),)),
             ("admin", "getAllApplicationNames", ()),
             ("admin", "getAllServerIds", ()),
-            ("admin", "getServerInfo", (name(SERVERS),)),
-            ("admin", "getServerState", (name(SERVERS),)),
+            ("admin", "getServerInfo", (pick(SERVERS),)),
+            ("admin", "getServerState", (pick(SERVERS),)),
             ("admin", "getAllNodeNames", ()),
-            ("admin", "pingNode", (name(NODES),)),
+            ("admin", "pingNode", (pick(NODES),)),
         ))
 
 
-class DrawWithNode(random.Random):
+class RandomCallsWithNode(random.Random):
     """Makes random calls about one application whose servers can run. Its versions differ in few places, so that an
     update leaves some servers alone, gives others new properties, and restarts the rest.
 
@@ -294,7 +297,7 @@ class DrawWithNode(random.Random):
             ("locator", "findAdapterById", (adapter,)),
             self.choice((("admin", "getApplicationInfo", ("app",)), ("admin", "getAllNodeNames", ()),
                          ("admin", "patchServer", (server, False)), ("admin", "removeAdapter", (adapter,)),
-                         ("query", "findAllReplicas", (Target("any"),)),
+                         ("query", "findAllReplicas", (ProxyText("any"),)),
                          ("query", "findAllObjectsByType", ("::Test::Hello",)))),
         ))
 
@@ -305,20 +308,20 @@ class LikeStockTest(unittest.TestCase):
     def test_random_calls_get_the_answers_of_the_stock_registry(self) -> None:
         for seed in SEEDS:
             with self.subTest(seed=seed), NodeGrid(is_stock=True) as stock_grid, NodeGrid() as our_grid:
-                stock, ours, draw = Registry(stock_grid), Registry(our_grid), Draw(seed)
+                stock, ours, calls = Registry(stock_grid), Registry(our_grid), RandomCalls(seed)
                 for number in range(CALLS):
-                    call = draw.call()
-                    self.assertEqual(ours.answer(*call), stock.answer(*call), f"call {number}: {call}")
+                    call = calls.call()
+                    self.assertEqual(ours.invoke(*call), stock.invoke(*call), f"call {number}: {call}")
 
     def test_random_calls_have_the_same_effects_as_on_a_stock_node(self) -> None:
         for seed in SEEDS_WITH_NODE:
             with self.subTest(seed=seed), NodeGrid(is_stock=True) as stock_grid, NodeGrid() as our_grid:
-                stock, ours, draw = RegistryWithNode(stock_grid), RegistryWithNode(our_grid), DrawWithNode(seed)
+                stock, ours, calls = RegistryWithNode(stock_grid), RegistryWithNode(our_grid), RandomCallsWithNode(seed)
                 has_run_a_server = False
                 for number in range(CALLS_WITH_NODE):
                     is_deployed = stock.admin.getAllApplicationNames()
-                    call = draw.call() if is_deployed else ("admin", "addApplication", (draw.application(),))
-                    self.assertEqual(ours.answer(*call), stock.answer(*call), f"call {number}: {call}")
+                    call = calls.call() if is_deployed else ("admin", "addApplication", (calls.application(),))
+                    self.assertEqual(ours.invoke(*call), stock.invoke(*call), f"call {number}: {call}")
                     servers = stock.servers()
                     if call[1] in ("syncApplication", "updateApplication"):
                         ours.stop_like(servers)

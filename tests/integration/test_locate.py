@@ -99,10 +99,10 @@ class LocateTest(unittest.TestCase):
 
     def test_the_locator_and_its_registry_carry_the_endpoints_of_all_replicas(self):
         with communicator(self.grid.locator_of(self.slave)) as client:
-            def both():
+            def has_both_endpoints():
                 locator = locator_of(client).findObjectById(Ice.stringToIdentity(f"{INSTANCE}/Locator"))
                 return len(locator.ice_getEndpoints()) == 2 and locator
-            wait_until(both, "the locator has the endpoints of both replicas")
+            wait_until(has_both_endpoints, "the locator has the endpoints of both replicas")
             registry = locator_of(client).getRegistry()
             ports = [endpoint.getInfo().port for endpoint in registry.ice_getEndpoints()]
             self.assertEqual(ports, [self.slave.server_port, self.master.server_port])
@@ -110,10 +110,10 @@ class LocateTest(unittest.TestCase):
 
             self.master.kill()
 
-            def alone():
+            def has_only_own_endpoint():
                 ports = [endpoint.getInfo().port for endpoint in locator_of(client).getRegistry().ice_getEndpoints()]
                 return ports == [self.slave.server_port]
-            wait_until(alone, "the slave returns only its own endpoint")
+            wait_until(has_only_own_endpoint, "the slave returns only its own endpoint")
 
     def test_local_proxies_lead_only_to_the_replica_that_answers(self):
         for replica, other in ((self.master, self.slave), (self.slave, self.master)):
@@ -127,16 +127,16 @@ class LocateTest(unittest.TestCase):
                 self.assertEqual(ports(locator.getLocalRegistry()), [replica.client_port])
                 self.assertEqual(ports(locator.getLocalQuery()), [replica.client_port])
                 self.assertEqual(locator.getLocalQuery().ice_getIdentity(), Ice.Identity("Query", INSTANCE))
-                for local in (locator.getLocalRegistry(), locator.getLocalQuery()):
-                    local.ice_ping()
+                for local_proxy in (locator.getLocalRegistry(), locator.getLocalQuery()):
+                    local_proxy.ice_ping()
 
     def test_a_slave_that_leaves_disappears_from_the_well_known_objects(self):
         with communicator(self.grid.locator_of(self.master)) as client:
             query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
-            name = Ice.stringToIdentity(f"{INSTANCE}/Registry-slave1")
-            wait_until(lambda: query.findObjectById(name), "the slave's registry is known")
+            identity = Ice.stringToIdentity(f"{INSTANCE}/Registry-slave1")
+            wait_until(lambda: query.findObjectById(identity), "the slave's registry is known")
             self.slave.kill()
-            wait_until(lambda: not query.findObjectById(name), "the killed slave is forgotten")
+            wait_until(lambda: not query.findObjectById(identity), "the killed slave is forgotten")
             locator = query.findObjectById(Ice.stringToIdentity(f"{INSTANCE}/Locator"))
             self.assertEqual(len(locator.ice_getEndpoints()), 1)
 

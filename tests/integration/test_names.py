@@ -46,7 +46,7 @@ class NamesTest(unittest.TestCase):
         self.slave = self.grid.add("slave1").start()
         wait_active_slaves(self.master, 1)
 
-    def everywhere(self, check):
+    def check_everywhere(self, check):
         """Runs `check` on the master and the slave, before and after a restart, and on a new slave with a snapshot."""
         for replica in (self.master, self.slave):
             check(replica)
@@ -54,10 +54,10 @@ class NamesTest(unittest.TestCase):
         self.master.kill()
         self.master.start()
         self.slave.start()
-        fresh = self.grid.add("fresh").start()
-        for replica in (self.master, self.slave, fresh):
+        new_slave = self.grid.add("fresh").start()
+        for replica in (self.master, self.slave, new_slave):
             check(replica)
-        self.assertEqual(fresh.metrics()["muster_snapshots_installed_total"], 1)
+        self.assertEqual(new_slave.metrics()["muster_snapshots_installed_total"], 1)
         self.assertGreaterEqual(self.master.metrics()["muster_snapshots_sent_total"], 1)
 
     def test_object_identities(self):
@@ -77,8 +77,8 @@ class NamesTest(unittest.TestCase):
                 for identity in identities:
                     self.assertEqual(locator.findObjectById(identity), target_of(client, identity))
                     self.assertEqual(admin.getObjectInfo(identity).proxy, target_of(client, identity))
-                found = [info.proxy.ice_getIdentity() for info in admin.getObjectInfosByType(TYPE)]
-                self.assertEqual(sorted(found, key=as_pair), sorted(identities, key=as_pair))
+                stored = [info.proxy.ice_getIdentity() for info in admin.getObjectInfosByType(TYPE)]
+                self.assertEqual(sorted(stored, key=as_pair), sorted(identities, key=as_pair))
 
         def target_of(client, identity):
             return client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000").ice_identity(identity)
@@ -86,7 +86,7 @@ class NamesTest(unittest.TestCase):
         def as_pair(identity):
             return identity.category, identity.name
 
-        self.everywhere(check)
+        self.check_everywhere(check)
         with administration(self.master) as (_, admin):
             for identity in identities:
                 admin.removeObject(identity)
@@ -101,10 +101,10 @@ class NamesTest(unittest.TestCase):
             with communicator(self.grid.locator_of(replica)) as client:
                 query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
                 for number, name in enumerate(NAMES):
-                    found = [proxy.ice_getIdentity().name for proxy in query.findAllObjectsByType(name)]
-                    self.assertEqual(found, [f"object{number}"], name)
+                    object_names = [proxy.ice_getIdentity().name for proxy in query.findAllObjectsByType(name)]
+                    self.assertEqual(object_names, [f"object{number}"], name)
 
-        self.everywhere(check)
+        self.check_everywhere(check)
 
     def test_adapter_and_replica_group_ids(self):
         groups = {name: f"group of {name}" for name in NAMES}
@@ -125,7 +125,7 @@ class NamesTest(unittest.TestCase):
                     self.assertEqual((info.id, info.replicaGroupId), (name, groups[name]))
                 self.assertEqual(sorted(admin.getAllAdapterIds()), sorted([*NAMES, *groups.values()]))
 
-        self.everywhere(check)
+        self.check_everywhere(check)
         with administration(self.master) as (_, admin):
             for name in NAMES:
                 admin.removeAdapter(name)
@@ -134,18 +134,18 @@ class NamesTest(unittest.TestCase):
 
     def test_empty_names_are_refused_with_the_right_exception(self):
         with administration(self.master) as (client, admin):
-            nameless = client.stringToProxy("x:tcp -h 127.0.0.1 -p 1").ice_identity(Ice.Identity(name="x"))
+            proxy = client.stringToProxy("x:tcp -h 127.0.0.1 -p 1").ice_identity(Ice.Identity(name="x"))
             with self.assertRaises(Ice.ObjectNotFoundException):
                 locator_of(client).findObjectById(Ice.Identity())
             with self.assertRaises(Ice.AdapterNotFoundException):
                 locator_of(client).findAdapterById("")
             with self.assertRaises(IceGrid.AdapterNotExistException):
                 admin.getAdapterInfo("")
-            with self.assertRaises(IceGrid.DeploymentException) as refused:
+            with self.assertRaises(IceGrid.DeploymentException) as raised:
                 admin.addObjectWithType(None, TYPE)
-            self.assertTrue(refused.exception.reason)
+            self.assertTrue(raised.exception.reason)
             # An empty type is allowed.
-            admin.addObjectWithType(nameless, "")
+            admin.addObjectWithType(proxy, "")
             self.assertEqual(admin.getObjectInfo(Ice.Identity(name="x")).type, "")
 
     def test_an_application_of_a_megabyte(self):
@@ -155,20 +155,20 @@ class NamesTest(unittest.TestCase):
 
         def check(replica):
             with administration(replica) as (_, admin):
-                found = admin.getApplicationInfo("large").descriptor
-                self.assertEqual((found.description, found.variables), (descriptor.description, descriptor.variables))
+                stored = admin.getApplicationInfo("large").descriptor
+                self.assertEqual((stored.description, stored.variables), (descriptor.description, descriptor.variables))
 
         with administration(self.master) as (client, admin):
             admin.addApplication(descriptor)
             for number in range(3):
                 admin.addObjectWithType(client.stringToProxy(f"later{number}:tcp -h 127.0.0.1 -p 1"), TYPE)
-        self.everywhere(check)
+        self.check_everywhere(check)
 
 
 class MuchTrafficTest(unittest.TestCase):
-    BOUND_BYTES = 16 * 1024 * 1024  # the smallest allowed value
+    LIMIT_BYTES = 16 * 1024 * 1024  # the smallest allowed value
     # The timeout is long, because this test is not about speed and sanitizers are slow.
-    PROPERTIES = {"Muster.Registry.InFlightBytesMax": str(BOUND_BYTES), "Muster.Registry.ReplicationTimeout": "30000"}
+    PROPERTIES = {"Muster.Registry.InFlightBytesMax": str(LIMIT_BYTES), "Muster.Registry.ReplicationTimeout": "30000"}
 
     def test_a_slave_keeps_its_session_when_its_total_traffic_exceeds_in_flight_bytes_max(self):
         with Grid(properties=self.PROPERTIES) as grid:
@@ -177,11 +177,11 @@ class MuchTrafficTest(unittest.TestCase):
             wait_active_slaves(master, 1)
             with administration(master) as (_, admin):
                 admin.addApplication(IceGrid.ApplicationDescriptor(name="large"))
-                for number in range(self.BOUND_BYTES // 900000 + 2):
+                for number in range(self.LIMIT_BYTES // 900000 + 2):
                     admin.syncApplication(IceGrid.ApplicationDescriptor(name="large", description=f"{number:900000}"))
-                last = admin.getApplicationInfo("large").descriptor
+                descriptor = admin.getApplicationInfo("large").descriptor
             with administration(slave) as (_, admin):
-                self.assertEqual(admin.getApplicationInfo("large").descriptor, last)
+                self.assertEqual(admin.getApplicationInfo("large").descriptor, descriptor)
             self.assertNotIn("slave_dropped", master.log())
 
     def test_a_single_change_may_be_larger_than_in_flight_bytes_max(self):
@@ -190,10 +190,10 @@ class MuchTrafficTest(unittest.TestCase):
             slave = grid.add("slave1").start()
             wait_active_slaves(master, 1)
             with administration(master) as (_, admin):
-                description = "x" * (self.BOUND_BYTES + 1)
+                description = "x" * (self.LIMIT_BYTES + 1)
                 admin.addApplication(IceGrid.ApplicationDescriptor(name="large", description=description))
             with administration(slave) as (_, admin):
-                self.assertEqual(len(admin.getApplicationInfo("large").descriptor.description), self.BOUND_BYTES + 1)
+                self.assertEqual(len(admin.getApplicationInfo("large").descriptor.description), self.LIMIT_BYTES + 1)
             self.assertNotIn("slave_dropped", master.log())
 
 

@@ -23,8 +23,8 @@ class OnDemandTest(NodeTest):
             for name in ("cpp", "python"):
                 self.wait_state(name, State.Inactive, replica)
                 self.assertEqual(self.ask(f"{name}.Hello", replica), name)
-                for each in self.grid.replicas:
-                    self.wait_state(name, State.Active, each)
+                for other_replica in self.grid.replicas:
+                    self.wait_state(name, State.Active, other_replica)
                 self.grid.admin(replica).stopServer(name)
 
     def test_a_call_of_a_well_known_object_starts_its_server(self) -> None:
@@ -60,13 +60,13 @@ class OnDemandTest(NodeTest):
     def test_a_request_during_deactivation_gets_the_next_process(self) -> None:
         self.deploy(server("a", {"Test.StopGate": GATE}))
         self.admin.startServer("a")
-        stopping = self.admin.stopServerAsync("a")
+        stop_call = self.admin.stopServerAsync("a")
         self.wait_state("a", State.Deactivating)
-        locating = self.locator(self.master).findAdapterByIdAsync("a.Hello")
+        locate_call = self.locator(self.master).findAdapterByIdAsync("a.Hello")
         self.admin.pingNode("node1")
         self.grid.open_gate("a")
-        stopping.result()
-        locating.result().ice_ping()
+        stop_call.result()
+        locate_call.result().ice_ping()
         self.assertEqual(self.grid.journal("a").count("started"), 2)
 
     def test_a_slow_server_is_located_as_a_null_proxy_at_its_timeout_and_serves_later(self) -> None:
@@ -107,10 +107,10 @@ class StartTest(NodeTest):
 
     def test_a_server_is_active_once_its_process_and_its_server_lifetime_adapters_have_registered(self) -> None:
         self.start_grid(IceGrid__Node__WaitTime=1)
-        skip = {"Test.SkipAdapter": "Late"}
-        self.deploy(server("whole", skip, adapters=[adapter(), adapter("Late", serverLifetime=False)],
+        skip_late = {"Test.SkipAdapter": "Late"}
+        self.deploy(server("whole", skip_late, adapters=[adapter(), adapter("Late", serverLifetime=False)],
                            activationTimeout="60"),
-                    server("no-adapter", skip, adapters=[adapter(), adapter("Late")]),
+                    server("no-adapter", skip_late, adapters=[adapter(), adapter("Late")]),
                     server("no-process", {"Ice.Admin.DelayCreation": "1"}))
         self.admin.startServer("whole")
         for name in ("no-adapter", "no-process"):
@@ -129,29 +129,29 @@ class StartTest(NodeTest):
             (server("exits", {"Test.ExitCode": "3"}), "exit code 3"),
             (server("with,comma"), "exit code 1.*avoid commas"),
         ]
-        self.deploy(*(each for each, _ in cases))
-        for each, reason in cases:
-            with self.subTest(each.id), self.takes():
-                self.assertRegex(self.start_failure(each.id), f"(?is){reason}")
-                self.assertEqual(self.admin.getServerState(each.id), State.Inactive)
-                self.assertTrue(self.admin.isServerEnabled(each.id))
+        self.deploy(*(descriptor for descriptor, _ in cases))
+        for descriptor, reason in cases:
+            with self.subTest(descriptor.id), self.takes():
+                self.assertRegex(self.start_failure(descriptor.id), f"(?is){reason}")
+                self.assertEqual(self.admin.getServerState(descriptor.id), State.Inactive)
+                self.assertTrue(self.admin.isServerEnabled(descriptor.id))
 
     def test_an_always_server_starts_automatically_and_restarts_after_a_crash_or_a_stop(self) -> None:
         self.start_grid()
         self.deploy(server("a", activation="always"))
-        first = self.wait_new_process("a")
-        os.kill(first, signal.SIGKILL)
-        second = self.wait_new_process("a", first)
+        first_pid = self.wait_new_process("a")
+        os.kill(first_pid, signal.SIGKILL)
+        second_pid = self.wait_new_process("a", first_pid)
         self.admin.stopServer("a")
-        self.wait_new_process("a", second)
+        self.wait_new_process("a", second_pid)
 
     def test_the_pauses_between_restarts_of_a_failing_server_grow(self) -> None:
         self.start_grid()
         self.deploy(server("a", {"Test.ExitCode": "1"}, activation="always"))
         for count in range(1, 10):
-            begun = time.monotonic()
+            start_time = time.monotonic()
             self.wait_event("a", "started", count)
-            if time.monotonic() - begun > 1:
+            if time.monotonic() - start_time > 1:
                 return
         self.fail("no pause was longer than 1 s")
 

@@ -13,16 +13,16 @@ from support.nodes import Node, NodeGrid
 
 SERVER = server("a", dbEnvs=[IceGrid.DbEnvDescriptor(name="store")])
 BOX = icebox("box", [service("One"), service("Two")])
-DATA = {"a/data", "a/dbs/store", "box/data", "box/data_One", "box/data_Two"}
+DATA_DIRECTORIES = {"a/data", "a/dbs/store", "box/data", "box/data_One", "box/data_Two"}
 
 
-def fill(node: Node) -> None:
-    for directory in DATA:
+def create_data_files(node: Node) -> None:
+    for directory in DATA_DIRECTORIES:
         (node.data / "servers" / directory / "precious").touch()
 
 
-def kept(node: Node) -> set[str]:
-    return {directory for directory in DATA if (node.data / "servers" / directory / "precious").exists()}
+def surviving_data(node: Node) -> set[str]:
+    return {directory for directory in DATA_DIRECTORIES if (node.data / "servers" / directory / "precious").exists()}
 
 
 def directories(node: Node) -> set[Path]:
@@ -37,7 +37,7 @@ class DataTest(NodeTest):
         self.backup = shutil.copytree(self.master.database, os.path.join(self.grid.directory, "backup"))
         self.node = self.grid.add_node("node1").start()
         self.deploy(SERVER, BOX)
-        fill(self.node)
+        create_data_files(self.node)
 
     def check_nothing_is_deleted(self) -> None:
         # Once the server "probe" runs, the node has received its list of servers from the current registry. Any
@@ -45,15 +45,15 @@ class DataTest(NodeTest):
         self.admin.addApplication(application("probe", node1=[server("probe")]))
         wait_until(lambda: self.ask("probe.Hello"), "the node follows the registry")
         self.assertEqual(self.node.stop(), 0)
-        self.assertEqual(kept(self.node), DATA)
+        self.assertEqual(surviving_data(self.node), DATA_DIRECTORIES)
 
     def test_a_removal_deletes_the_data_of_that_service_or_server(self) -> None:
         self.ask("box.Two")
         self.sync(SERVER, icebox("box", [service("One")]))
-        self.assertEqual(kept(self.node), DATA - {"box/data_Two"})
+        self.assertEqual(surviving_data(self.node), DATA_DIRECTORIES - {"box/data_Two"})
         self.assertFalse((self.node.server_directory("box") / "config/config_Two").exists())
         self.sync(SERVER)
-        self.assertEqual(kept(self.node), {"a/data", "a/dbs/store"})
+        self.assertEqual(surviving_data(self.node), {"a/data", "a/dbs/store"})
         self.admin.removeApplication("app")
         self.assertEqual(os.listdir(self.node.data / "servers"), ["witness"])
 
@@ -62,17 +62,17 @@ class DataTest(NodeTest):
         self.sync(SERVER, icebox("box", [service("One"), service("Two")], activation="always"))
         self.ask("box.One")
         self.sync(server("b"), icebox("box", [service("One")], activation="always"))
-        self.assertEqual(kept(self.node), {"box/data", "box/data_One"})
+        self.assertEqual(surviving_data(self.node), {"box/data", "box/data_One"})
         self.assertEqual(self.ask("box.One"), "box-One")
         self.assertEqual(self.node.log().count("server_started"), 2)
         self.assertNotIn("server_data_kept", self.node.log())
 
     def test_an_update_that_a_node_cannot_install_deletes_nothing(self) -> None:
-        other = self.grid.add_node("node2").start()
-        other.server_directory("b").symlink_to(self.grid.scratch)
-        failing = application(node1=[icebox("box", [service("One")])], node2=[server("b")])
+        other_node = self.grid.add_node("node2").start()
+        other_node.server_directory("b").symlink_to(self.grid.scratch)
+        descriptor = application(node1=[icebox("box", [service("One")])], node2=[server("b")])
         with self.assertRaises(IceGrid.DeploymentException) as raised:
-            self.admin.syncApplication(failing)
+            self.admin.syncApplication(descriptor)
         self.assertIn("stays on their nodes", raised.exception.reason)
         self.node.wait_log("server_data_kept")
         self.sync(SERVER, BOX)
@@ -96,7 +96,7 @@ class DataTest(NodeTest):
         (self.grid.scratch / "outside").touch()
         (self.node.server_directory("a") / "data/link").symlink_to(self.grid.scratch)
         self.admin.removeApplication("app")
-        self.assertEqual(kept(self.node), set())
+        self.assertEqual(surviving_data(self.node), set())
         self.assertTrue((self.grid.scratch / "outside").exists())
 
     def test_data_that_cannot_be_deleted_is_logged(self) -> None:
@@ -110,7 +110,7 @@ class DataTest(NodeTest):
         self.sync(BOX)
         self.node.start()
         wait_until(lambda: not self.node.server_directory("a").exists(), "the directory is deleted")
-        self.assertEqual(kept(self.node), DATA - {"a/data", "a/dbs/store"})
+        self.assertEqual(surviving_data(self.node), DATA_DIRECTORIES - {"a/data", "a/dbs/store"})
 
     def test_updates_and_restarts_delete_nothing(self) -> None:
         self.sync(server("a", exe="/no/such/program"), BOX)
@@ -167,34 +167,34 @@ class DataTest(NodeTest):
 
 class TakeOverTest(NodeTest):
     def start_stock_node(self) -> Node:
-        stock = self.enterContext(NodeGrid(is_stock=True))
-        stock.add("Master").start()
-        old = stock.add_node("node1").start()
-        stock.admin().addApplication(application(node1=[SERVER, BOX]))
-        return old
+        stock_grid = self.enterContext(NodeGrid(is_stock=True))
+        stock_grid.add("Master").start()
+        stock_node = stock_grid.add_node("node1").start()
+        stock_grid.admin().addApplication(application(node1=[SERVER, BOX]))
+        return stock_node
 
     def test_a_node_refuses_the_directory_of_a_stock_node_that_runs_servers(self) -> None:
-        old = self.start_stock_node()
-        old.grid.admin().startServer("a")
+        stock_node = self.start_stock_node()
+        stock_node.grid.admin().startServer("a")
         self.start_grid()  # A node with another directory may run beside the stock node.
-        second = self.grid.add_node("node2").start(wait=False, IceGrid__Node__Data=old.data)
-        self.assertEqual(second.wait_end(), 1)
-        self.assertIn(f"icegridnode (pid {old.process.pid}) runs servers in this directory", second.log())
+        second_node = self.grid.add_node("node2").start(wait=False, IceGrid__Node__Data=stock_node.data)
+        self.assertEqual(second_node.wait_end(), 1)
+        self.assertIn(f"icegridnode (pid {stock_node.process.pid}) runs servers in this directory", second_node.log())
 
     def test_the_directory_of_a_stock_node_is_taken_over_with_its_data(self) -> None:
-        old = self.start_stock_node()
-        fill(old)
-        old.kill()
+        stock_node = self.start_stock_node()
+        create_data_files(stock_node)
+        stock_node.kill()
 
         self.start_grid()
         self.deploy(SERVER, BOX)
-        self.assertEqual(directories(self.node), directories(old))
+        self.assertEqual(directories(self.node), directories(stock_node))
         self.node.stop()
         shutil.rmtree(self.node.data)
-        old.data.rename(self.node.data)
+        stock_node.data.rename(self.node.data)
         self.node.start()
         self.assertEqual((self.ask("a.Hello"), self.ask("box.Two")), ("a", "box-Two"))
-        self.assertEqual(kept(self.node), DATA)
+        self.assertEqual(surviving_data(self.node), DATA_DIRECTORIES)
 
 
 if __name__ == "__main__":

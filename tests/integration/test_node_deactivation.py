@@ -29,8 +29,8 @@ class DeactivationTest(NodeTest):
 
 class ServerStopTest(DeactivationTest):
     def test_sigterm_is_sent_only_without_a_working_process_object(self) -> None:
-        unreachable = {"Ice.Admin.PublishedEndpoints": f"tcp -h 127.0.0.1 -p {free_port()}"}
-        self.deploy(server("usual"), server("none", NO_PROCESS_OBJECT), server("unreachable", unreachable))
+        unreachable_admin = {"Ice.Admin.PublishedEndpoints": f"tcp -h 127.0.0.1 -p {free_port()}"}
+        self.deploy(server("usual"), server("none", NO_PROCESS_OBJECT), server("unreachable", unreachable_admin))
         for name, events in (("usual", BY_PROCESS_OBJECT), ("none", BY_SIGTERM), ("unreachable", BY_SIGTERM)):
             self.admin.startServer(name)
             with self.subTest(name), self.takes():
@@ -38,16 +38,16 @@ class ServerStopTest(DeactivationTest):
                 self.assertEqual(self.grid.journal(name), events)
 
     def test_every_kind_of_stop_grants_the_whole_timeout_and_then_kills(self) -> None:
-        stubborn = {"properties": {"Test.StopGate": GATE}, "deactivationTimeout": "1"}
+        never_stops = {"properties": {"Test.StopGate": GATE}, "deactivationTimeout": "1"}
         self.deploy()
         stops = {
             "stopped": lambda: self.admin.stopServer("stopped"),
-            "updated": lambda: self.sync(server("updated", envs=["A=1"], **stubborn)),
+            "updated": lambda: self.sync(server("updated", envs=["A=1"], **never_stops)),
             "removed": self.sync,
             "with-node": self.node.stop,
         }
         for name, stop in stops.items():
-            self.sync(server(name, **stubborn))
+            self.sync(server(name, **never_stops))
             self.admin.startServer(name)
             pid = self.admin.getServerPid(name)
             with self.subTest(name), self.takes(at_least_s=1):
@@ -72,32 +72,32 @@ class ServerStopTest(DeactivationTest):
     def test_a_server_that_is_slow_to_stop_delays_no_other(self) -> None:
         self.deploy(server("slow", {"Test.StopGate": GATE}), server("b"))
         self.admin.startServer("slow")
-        stopping = self.admin.stopServerAsync("slow")
+        stop_call = self.admin.stopServerAsync("slow")
         self.wait_state("slow", State.Deactivating)
         self.admin.startServer("b")
         self.admin.stopServer("b")
-        self.assertFalse(stopping.done())
+        self.assertFalse(stop_call.done())
         self.grid.open_gate("slow")
-        stopping.result()
+        stop_call.result()
 
     def test_a_stop_during_activation_fails_the_start(self) -> None:
         self.deploy(server("a", {"Test.StartGate": GATE}))
-        starting = self.admin.startServerAsync("a")
+        start_call = self.admin.startServerAsync("a")
         self.wait_event("a", "started")
         with self.takes():
             self.admin.stopServer("a")
-            self.assertRaises(IceGrid.ServerStartException, starting.result)
+            self.assertRaises(IceGrid.ServerStartException, start_call.result)
 
     def test_a_stop_before_the_process_has_registered_does_not_take_the_whole_timeout(self) -> None:
         # Like many Ice servers, this one ignores a SIGTERM that arrives while it starts.
         self.deploy(script("a", f'trap "" TERM; echo deaf; until [ -e {GATE} ]; do sleep 0.02; done'))
         self.admin.startServerAsync("a")
         self.node.wait_log("deaf")
-        stopping = self.admin.stopServerAsync("a")
+        stop_call = self.admin.stopServerAsync("a")
         self.wait_state("a", State.Deactivating)
         self.grid.open_gate("a")
         with self.takes():
-            stopping.result()
+            stop_call.result()
 
     def test_signals_are_sent_by_name_or_number(self) -> None:
         self.run_server(server("a"))
@@ -147,12 +147,12 @@ class PredecessorTest(DeactivationTest):
 
     def test_the_old_process_ends_cleanly_before_the_new_one_starts(self) -> None:
         self.deploy(server("a", {"Test.StopGate": GATE}, activation="always"), server("b", activation="always"))
-        old_a, old_b = self.wait_new_process("a"), self.wait_new_process("b")
+        old_pid_a, old_pid_b = self.wait_new_process("a"), self.wait_new_process("b")
         self.kill_node()
         self.node.start()
-        self.wait_new_process("b", old_b)
+        self.wait_new_process("b", old_pid_b)
         self.grid.open_gate("a")
-        self.wait_new_process("a", old_a)
+        self.wait_new_process("a", old_pid_a)
         self.assertEqual(self.grid.journal("a"), [*BY_SIGTERM, "started"])
         self.assertEqual(self.ask("a.Hello"), "a")
 
@@ -164,19 +164,19 @@ class PredecessorTest(DeactivationTest):
         self.assertEqual(self.grid.journal("a"), [*BY_SIGTERM, "started"])
 
     def test_an_old_process_that_refuses_to_stop_is_killed_at_its_own_timeout(self) -> None:
-        old = self.run_server(server("a", {"Test.StopGate": GATE}, deactivationTimeout="1"))
+        old_pid = self.run_server(server("a", {"Test.StopGate": GATE}, deactivationTimeout="1"))
         self.kill_node()
         with self.takes(at_least_s=1):
             self.node.start()
             self.assertEqual(self.ask("a.Hello"), "a")
-        self.assertFalse(is_alive(old))
+        self.assertFalse(is_alive(old_pid))
 
     def test_a_server_that_was_removed_while_its_node_was_down_is_ended(self) -> None:
-        old = self.run_server(server("a"))
+        old_pid = self.run_server(server("a"))
         self.kill_node()
         self.admin.removeApplication("app")
         self.node.start()
-        wait_until(lambda: not is_alive(old), "the old process has ended")
+        wait_until(lambda: not is_alive(old_pid), "the old process has ended")
 
 
 if __name__ == "__main__":

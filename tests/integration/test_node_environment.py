@@ -26,9 +26,9 @@ class ConfigurationTest(NodeTest):
 
     def test_a_descriptor_may_set_the_locator_and_the_admin_endpoints(self) -> None:
         self.start_grid(has_slave=True)
-        own = {"Ice.Default.Locator": self.grid.locator_of(self.slave), "Ice.Admin.Endpoints": "tcp -h 127.0.0.1"}
-        self.deploy(server("a", own), server("b", {"Ice.Admin.Enabled": "0"}))
-        for name, value in own.items():
+        settings = {"Ice.Default.Locator": self.grid.locator_of(self.slave), "Ice.Admin.Endpoints": "tcp -h 127.0.0.1"}
+        self.deploy(server("a", settings), server("b", {"Ice.Admin.Enabled": "0"}))
+        for name, value in settings.items():
             self.assertEqual(self.ask("a.Hello", self.master, about=name), value)
         self.assertNotIn("Ice.Admin.Endpoints", self.node.server_properties("b"))
 
@@ -60,8 +60,8 @@ class ConfigurationTest(NodeTest):
             data = self.node.server_directory("box") / f"data_{name}"
             self.assertEqual(self.ask(f"box.{name}", about="Data"), str(data))
             self.assertTrue(data.is_dir())
-            given = self.node.server_properties("box", f"config_{name}")
-            self.assertEqual((given["Everywhere"], given["Ice.Default.Locator"]), ("1", self.grid.locator))
+            properties = self.node.server_properties("box", f"config_{name}")
+            self.assertEqual((properties["Everywhere"], properties["Ice.Default.Locator"]), ("1", self.grid.locator))
 
     def test_services_may_share_a_communicator(self) -> None:
         self.start_grid()
@@ -109,8 +109,8 @@ class ProcessTest(ScriptTest):
     def test_output_goes_to_files_of_the_server(self) -> None:
         self.start_grid(IceGrid__Node__Output=self.grid.scratch)
         # Ice redirects the output. The server prints its process id, and a trace to standard error.
-        noisy = {"Ice.PrintProcessId": "1", "Ice.Trace.Network": "1"}
-        self.deploy(server("apart", noisy), server("joined", noisy))
+        verbose = {"Ice.PrintProcessId": "1", "Ice.Trace.Network": "1"}
+        self.deploy(server("apart", verbose), server("joined", verbose))
         self.admin.startServer("apart")
         self.assertEqual(int((self.grid.scratch / "apart.out").read_text()), self.admin.getServerPid("apart"))
         self.assertIn("Network", (self.grid.scratch / "apart.err").read_text())
@@ -129,7 +129,7 @@ class Mapper(IceGrid.UserAccountMapper):
 
 
 class UserTest(ScriptTest):
-    def refusal_of(self, user: str) -> str:
+    def refusal_reason(self, user: str) -> str:
         with self.assertRaises((IceGrid.DeploymentException, IceGrid.ServerStartException)) as raised:
             self.output_of("true", user=user)
         self.assertEqual(self.grid.journal("a"), [])
@@ -138,7 +138,7 @@ class UserTest(ScriptTest):
         return raised.exception.reason
 
     def check_mapping(self) -> None:
-        self.assertIn("stranger", self.refusal_of("stranger"))
+        self.assertIn("stranger", self.refusal_reason("stranger"))
         self.assertEqual(self.output_of("id -un", user="alice"), [ACCOUNT])
 
     def accounts_file(self, user: str = "alice") -> str:
@@ -150,22 +150,22 @@ class UserTest(ScriptTest):
         self.start_grid(prefix=["setpriv", "--groups=4242"] if IS_ROOT else [])
         for user, expected in ((ACCOUNT, ACCOUNT), ("", "nobody" if IS_ROOT else ACCOUNT)):
             name, groups = self.output_of("touch ${server.data}/file && id -un && id -G", user=user)
-            own = os.getgrouplist(name, pwd.getpwnam(name).pw_gid) if IS_ROOT else [os.getgid(), *os.getgroups()]
-            self.assertEqual((name, set(map(int, groups.split()))), (expected, set(own)))
+            gids = os.getgrouplist(name, pwd.getpwnam(name).pw_gid) if IS_ROOT else [os.getgid(), *os.getgroups()]
+            self.assertEqual((name, set(map(int, groups.split()))), (expected, set(gids)))
 
     def test_the_error_for_an_unknown_user_names_the_user(self) -> None:
         self.start_grid()
-        self.assertIn("no-such-user", self.refusal_of("no-such-user"))
+        self.assertIn("no-such-user", self.refusal_reason("no-such-user"))
 
     def test_only_a_root_node_that_allows_it_runs_a_server_as_root(self) -> None:
         self.start_grid()
-        self.assertIn("root", self.refusal_of("root"))
+        self.assertIn("root", self.refusal_reason("root"))
         self.node.stop()
         self.node.start(IceGrid__Node__AllowRunningServersAsRoot=1)
         if IS_ROOT:
             self.assertEqual(self.output_of("id -un", user="root"), ["root"])
         else:
-            self.assertIn("root", self.refusal_of("root"))
+            self.assertIn("root", self.refusal_reason("root"))
 
     def test_a_file_of_the_node_maps_users_to_accounts(self) -> None:
         self.start_grid(IceGrid__Node__UserAccounts=self.accounts_file())

@@ -11,7 +11,7 @@ from support.ice_client import IceGrid
 from support.node_test import IMMEDIATE_S, NodeTest, State
 
 # A replica waits this long for a node that has stopped answering.
-SILENCE_S = 5
+SILENCE_TIMEOUT_S = 5
 
 
 class ReplicaFailureTest(NodeTest):
@@ -65,17 +65,18 @@ class ReplicaFailureTest(NodeTest):
     def test_an_outdated_slave_does_not_refuse_the_registrations_of_newly_deployed_adapters(self) -> None:
         self.slave.stop()
         # A new server, an adapter that joins a group, and a new adapter of a known server.
-        changed = {"new": adapter(), "demand": adapter(replicaGroupId="group"), "always": adapter("Gained")}
-        self.sync(*(script(name, f"until [ -e {GATE} ]; do sleep 0.05; done", adapters=[each], activation="always")
-                    for name, each in changed.items()), groups=[group()])
-        for name in changed:
+        adapters = {"new": adapter(), "demand": adapter(replicaGroupId="group"), "always": adapter("Gained")}
+        self.sync(*(script(name, f"until [ -e {GATE} ]; do sleep 0.05; done", adapters=[new_adapter],
+                           activation="always")
+                    for name, new_adapter in adapters.items()), groups=[group()])
+        for name in adapters:
             self.wait_state(name, State.Activating)
         self.master.kill()
         self.node.wait_up(self.slave.start(wait=False))
-        before = self.node.log().count("has registered")
-        for name in changed:
+        old_count = self.node.log().count("has registered")
+        for name in adapters:
             self.grid.open_gate(name)
-        wait_until(lambda: self.node.log().count("has registered") == before + len(changed), "all have registered")
+        wait_until(lambda: self.node.log().count("has registered") == old_count + len(adapters), "all have registered")
         registry = self.locator(self.slave).getRegistry()
         self.assertRaises(Ice.UnknownException, registry.setAdapterDirectProxy, "undeployed", registry)
         self.master.start()
@@ -110,10 +111,10 @@ class ReplicaFailureTest(NodeTest):
     def test_no_locate_fails_while_the_replicas_restart_in_turn(self) -> None:
         locator = self.locator().ice_connectionCached(False)
         answers: list[bool] = []
-        is_over = threading.Event()
+        is_stopped = threading.Event()
 
         def locate(adapter: str) -> None:
-            while not is_over.is_set():
+            while not is_stopped.is_set():
                 answers.append(locator.findAdapterById(adapter) is not None)
 
         self.admin.startServer("demand")
@@ -124,12 +125,12 @@ class ReplicaFailureTest(NodeTest):
                 for replica in self.grid.replicas * 2:
                     replica.stop()
                     replica.start()
-                    enough = len(answers) + 100
-                    wait_until(lambda: len(answers) > enough or any(each.done() for each in clients),
+                    target_count = len(answers) + 100
+                    wait_until(lambda: len(answers) > target_count or any(client.done() for client in clients),
                                "the clients have got 100 more answers")
             finally:
-                is_over.set()
-        self.assertEqual(([each.exception() for each in clients], answers.count(False)), ([None] * 3, 0))
+                is_stopped.set()
+        self.assertEqual(([client.exception() for client in clients], answers.count(False)), ([None] * 3, 0))
         self.assertEqual(self.admin.getServerPid("always"), self.pid)
 
 
@@ -158,17 +159,17 @@ class NodeFailureTest(NodeTest):
         self.assertEqual(self.ask("group", self.master), "a")
 
     def test_calls_that_wait_for_a_node_end_when_it_dies(self) -> None:
-        starting = self.admin.startServerAsync("idle")
+        start_call = self.admin.startServerAsync("idle")
         self.wait_event("idle", "started")
-        locating = self.locator().findAdapterByIdAsync("idle.Hello")
+        locate_call = self.locator().findAdapterByIdAsync("idle.Hello")
         self.node.kill()
         with self.takes():
-            self.assertIsNone(locating.result())
-            self.assertRaises(IceGrid.NodeUnreachableException, starting.result)
+            self.assertIsNone(locate_call.result())
+            self.assertRaises(IceGrid.NodeUnreachableException, start_call.result)
 
     def test_every_query_is_answered_within_its_bound_while_a_node_is_suspended(self) -> None:
         self.node.suspend()
-        with self.takes(at_most_s=SILENCE_S + IMMEDIATE_S):
+        with self.takes(at_most_s=SILENCE_TIMEOUT_S + IMMEDIATE_S):
             commands = [self.admin.startServerAsync("idle"), self.admin.sendSignalAsync("a", "SIGHUP"),
                         self.admin.enableServerAsync("a", True)]
             ping, locate = self.admin.pingNodeAsync("node1"), self.locator().findAdapterByIdAsync("idle.Hello")

@@ -21,11 +21,11 @@ class GroupTest(NodeTest):
         for name in self.admin.getAllServerIds():
             self.admin.startServer(name)
 
-    def located(self) -> str:
+    def locate_members(self) -> str:
         """Locates the group once. Returns the names of the servers at the answer's endpoints, in order."""
         proxy = Ice.PropertiesAdminPrx.uncheckedCast(self.locator().findAdapterById("group"))
         endpoints = proxy.ice_getEndpoints() if proxy else []
-        return "".join(proxy.ice_endpoints([each]).getProperty("Ice.ProgramName") for each in endpoints)
+        return "".join(proxy.ice_endpoints([endpoint]).getProperty("Ice.ProgramName") for endpoint in endpoints)
 
     def query(self) -> IceGrid.QueryPrx:
         return IceGrid.QueryPrx.uncheckedCast(self.grid.client().stringToProxy(f"{self.grid.instance}/Query"))
@@ -33,27 +33,27 @@ class GroupTest(NodeTest):
     def test_round_robin_starts_all_members_and_returns_them_in_turn(self) -> None:
         self.deploy(*map(member, "abc"), groups=[group(IceGrid.RoundRobinLoadBalancingPolicy("1"))])
         for name in "abc":
-            wait_until(lambda: self.located() == name, f"{name} has its turn")
-        turns = [self.located() for _ in range(9)]
+            wait_until(lambda: self.locate_members() == name, f"{name} has its turn")
+        turns = [self.locate_members() for _ in range(9)]
         self.assertEqual((sorted(turns[:3]), turns), (["a", "b", "c"], turns[:3] * 3))
 
     def test_random_returns_every_pair_of_different_members(self) -> None:
         self.deploy(*map(member, "abc"), groups=[group(IceGrid.RandomLoadBalancingPolicy("2"))])
         self.start_all()
-        self.assertEqual({self.located() for _ in range(200)}, {"ab", "ac", "ba", "bc", "ca", "cb"})
+        self.assertEqual({self.locate_members() for _ in range(200)}, {"ab", "ac", "ba", "bc", "ca", "cb"})
 
     def test_ordered_returns_all_running_enabled_members_by_priority(self) -> None:
         members = [member(name, priority=priority, activation="manual") for name, priority in
                    (("a", "10"), ("b", "9"), ("c", "-1"))]
         self.deploy(*members, groups=[group(IceGrid.OrderedLoadBalancingPolicy("0"))])
-        self.assertEqual(self.located(), "")
+        self.assertEqual(self.locate_members(), "")
         self.start_all()
-        self.assertEqual(self.located(), "cba")
+        self.assertEqual(self.locate_members(), "cba")
         self.admin.sendSignal("b", "SIGKILL")
         self.wait_state("b", State.Inactive)
-        self.assertEqual(self.located(), "ca")
+        self.assertEqual(self.locate_members(), "ca")
         self.admin.enableServer("c", False)
-        self.assertEqual(self.located(), "a")
+        self.assertEqual(self.locate_members(), "a")
 
     def test_adaptive_prefers_the_node_with_the_lower_load_factor(self) -> None:
         while os.getloadavg()[0] < 0.05:
@@ -69,7 +69,7 @@ class GroupTest(NodeTest):
             self.admin.syncApplication(descriptor)
             for name in "ab":
                 self.wait_state(name, State.Active)
-            self.assertEqual({self.located() for _ in range(20)}, {expected})
+            self.assertEqual({self.locate_members() for _ in range(20)}, {expected})
 
     def test_disabled_and_failing_members_are_skipped(self) -> None:
         self.deploy(member("a", priority="1"), member("b", {"Test.ExitCode": "1"}, priority="2"),
@@ -77,7 +77,7 @@ class GroupTest(NodeTest):
                     groups=[group(IceGrid.OrderedLoadBalancingPolicy("1"))])
         self.admin.enableServer("a", False)
         with self.takes():
-            self.assertEqual(self.located(), "d")
+            self.assertEqual(self.locate_members(), "d")
         self.assertEqual(self.grid.journal("a"), [])
 
     def test_an_active_member_answers_while_another_is_activated(self) -> None:
@@ -85,17 +85,17 @@ class GroupTest(NodeTest):
                     groups=[group(IceGrid.OrderedLoadBalancingPolicy("0"))])
         self.admin.startServer("b")
         with self.takes():
-            self.assertEqual(self.located(), "b")
+            self.assertEqual(self.locate_members(), "b")
         self.grid.open_gate("a")
         self.wait_state("a", State.Active)
-        self.assertEqual(self.located(), "ab")
+        self.assertEqual(self.locate_members(), "ab")
 
     def test_a_client_of_encoding_1_1_gets_no_member_that_supports_only_1_0(self) -> None:
         self.deploy(member("a", {"Ice.Default.EncodingVersion": "1.0"}), member("b"), groups=[group()])
         self.start_all()
-        self.assertEqual(self.located(), "b")
-        old = self.locator().ice_encodingVersion(Ice.Encoding_1_0)
-        self.assertEqual(len(old.findAdapterById("group").ice_getEndpoints()), 2)
+        self.assertEqual(self.locate_members(), "b")
+        old_locator = self.locator().ice_encodingVersion(Ice.Encoding_1_0)
+        self.assertEqual(len(old_locator.findAdapterById("group").ice_getEndpoints()), 2)
 
     def test_the_master_logs_the_filter_of_a_replica_group_at_deployment(self) -> None:
         self.deploy(member("a"), groups=[group(filter="by-currency")])
@@ -104,14 +104,14 @@ class GroupTest(NodeTest):
     def test_find_all_replicas_gives_a_proxy_for_each_member(self) -> None:
         self.deploy(*map(member, "ab"), groups=[group(objects=[well_known("hello")])])
         replicas = self.query().findAllReplicas(self.grid.client().stringToProxy("hello"))
-        self.assertEqual(sorted(each.ice_getAdapterId() for each in replicas), ["a.Hello", "b.Hello"])
+        self.assertEqual(sorted(replica.ice_getAdapterId() for replica in replicas), ["a.Hello", "b.Hello"])
 
     def test_a_node_that_is_down_is_never_chosen_as_least_loaded(self) -> None:
         a, b = (server(name, adapters=[adapter(objects=[well_known(name)])]) for name in "ab")
         self.deploy(b, away=[a])
         for sample in [IceGrid.LoadSample.LoadSample1, IceGrid.LoadSample.LoadSample15] * 10:
-            found = self.query().findObjectByTypeOnLeastLoadedNode("::Test::Hello", sample)
-            self.assertEqual(found.ice_getIdentity().name, "b")
+            proxy = self.query().findObjectByTypeOnLeastLoadedNode("::Test::Hello", sample)
+            self.assertEqual(proxy.ice_getIdentity().name, "b")
 
 
 class RegistrationTest(NodeTest):
@@ -119,9 +119,9 @@ class RegistrationTest(NodeTest):
         """Starts a server, and registers its adapter once more with another endpoint."""
         self.deploy(server("a"))
         self.admin.startServer("a")
-        other = self.grid.client().stringToProxy(f"dummy:tcp -h 127.0.0.1 -p {free_port()}")
-        self.locator().getRegistry().setAdapterDirectProxy("a.Hello", other)
-        return other
+        other_proxy = self.grid.client().stringToProxy(f"dummy:tcp -h 127.0.0.1 -p {free_port()}")
+        self.locator().getRegistry().setAdapterDirectProxy("a.Hello", other_proxy)
+        return other_proxy
 
     def test_an_active_adapter_keeps_its_registration(self) -> None:
         self.start_grid()
@@ -134,16 +134,16 @@ class RegistrationTest(NodeTest):
         self.admin.startServer("a")
         pid = self.admin.getServerPid("a")
         configuration = self.node.server_directory("a") / "config/config"
-        second = subprocess.run([self.grid.programs / "test_server", f"--Ice.Config={configuration}"],
-                                capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        self.assertIn("ObjectAdapterIdInUseException", second.stderr)
+        second_copy = subprocess.run([self.grid.programs / "test_server", f"--Ice.Config={configuration}"],
+                                     capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        self.assertIn("ObjectAdapterIdInUseException", second_copy.stderr)
         self.assertEqual(self.admin.getServerState("a"), IceGrid.ServerState.Active)
         self.assertEqual((self.ask("a.Hello"), self.ask("a.Other"), self.admin.getServerPid("a")), ("a", "a", pid))
 
     def test_allow_endpoints_override_lets_a_second_registration_replace_the_first(self) -> None:
         self.start_grid(IceGrid__Node__AllowEndpointsOverride=1)
-        other = self.register_elsewhere()
-        self.assertEqual(self.locator().findAdapterById("a.Hello").ice_getEndpoints(), other.ice_getEndpoints())
+        other_proxy = self.register_elsewhere()
+        self.assertEqual(self.locator().findAdapterById("a.Hello").ice_getEndpoints(), other_proxy.ice_getEndpoints())
 
     def test_deployed_servers_need_no_dynamic_registration(self) -> None:
         self.grid.properties["IceGrid.Registry.DynamicRegistration"] = "0"

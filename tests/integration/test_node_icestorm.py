@@ -33,8 +33,8 @@ class IceStormTest(NodeTest):
         topic.subscribeAndGetPublisher({}, adapter.addWithUUID(subscriber))
         publisher = topic.getPublisher()
 
-        def publish(event: str, through: Ice.ObjectPrx) -> None:
-            through.ice_invoke(event, Ice.OperationMode.Idempotent, b"")
+        def publish(event: str, proxy: Ice.ObjectPrx) -> None:
+            proxy.ice_invoke(event, Ice.OperationMode.Idempotent, b"")
             wait_until(lambda: event in subscriber.events, f"the subscriber has {event}")
 
         publish("before", publisher)

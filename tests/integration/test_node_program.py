@@ -30,26 +30,26 @@ class ProgramTest(NodeTest):
         self.assertEqual(self.ask("a.Hello"), "a")
 
     def test_bad_options_and_properties_get_one_line_that_names_them(self) -> None:
-        for option, named in (("--wrong", "--wrong"), ("stray", "stray"), ("--deploy", "--deploy"),
-                              ("--IceGrid.Node.Name=", "IceGrid.Node.Name"),
-                              ("--IceGrid.Node.WaitTime=soon", "IceGrid.Node.WaitTime"),
-                              ("--IceGrid.Node.Data=/dev/null/data", "/dev/null/data"),
-                              ("--IceGrid.Node.UserAccounts=/no/such/file", "/no/such/file"),
-                              ("--IceGrid.Node.UserAccountMapper=a:b:c", "IceGrid.Node.UserAccountMapper"),
-                              ("--Ice.Default.Locator=", "Ice.Default.Locator")):
+        for option, expected in (("--wrong", "--wrong"), ("stray", "stray"), ("--deploy", "--deploy"),
+                                 ("--IceGrid.Node.Name=", "IceGrid.Node.Name"),
+                                 ("--IceGrid.Node.WaitTime=soon", "IceGrid.Node.WaitTime"),
+                                 ("--IceGrid.Node.Data=/dev/null/data", "/dev/null/data"),
+                                 ("--IceGrid.Node.UserAccounts=/no/such/file", "/no/such/file"),
+                                 ("--IceGrid.Node.UserAccountMapper=a:b:c", "IceGrid.Node.UserAccountMapper"),
+                                 ("--Ice.Default.Locator=", "Ice.Default.Locator")):
             with self.subTest(option):
                 node = self.grid.add_node(f"bad{len(self.grid.nodes)}").start(option, wait=False)
                 self.assertIn(node.wait_end(), (1, 2))
                 self.assertEqual(len(node.log().splitlines()), 1, node.log())
-                self.assertIn(named, node.log())
+                self.assertIn(expected, node.log())
 
     def test_a_second_node_in_one_directory_is_refused_and_touches_no_server(self) -> None:
         self.node.start()
         self.deploy(server("a"))
         self.admin.startServer("a")
-        second = self.grid.add_node("node2").start(wait=False, IceGrid__Node__Data=self.node.data)
-        self.assertEqual(second.wait_end(), 1)
-        self.assertIn(str(self.node.data), second.log())
+        second_node = self.grid.add_node("node2").start(wait=False, IceGrid__Node__Data=self.node.data)
+        self.assertEqual(second_node.wait_end(), 1)
+        self.assertIn(str(self.node.data), second_node.log())
         self.assertEqual(self.grid.journal("a"), ["started"])
 
     def test_the_deploy_option_and_the_ready_message_wait_for_a_registry_that_starts_later(self) -> None:
@@ -72,20 +72,20 @@ class ProgramTest(NodeTest):
             self.node.stop()
             return set(re.findall(r"event=(\w+)", self.node.log()))
         self.deploy(server("a"))
-        usual = events()
+        default_events = events()
         for name in ("Activator", "Adapter", "Replica", "Server"):
             with self.subTest(name):
-                self.assertTrue(events(**{f"IceGrid.Node.Trace.{name}": 3}) - usual)
+                self.assertTrue(events(**{f"IceGrid.Node.Trace.{name}": 3}) - default_events)
 
     def test_a_daemon_runs_servers_until_sigterm(self) -> None:
         self.deploy(server("a"))
         pid_file = Path(self.node.directory, "pid")
-        for options, directory, error in (([], "/", "/dev/null"),
-                                          (["--nochdir", "--noclose"], self.node.directory, self.node.log_file)):
+        for options, directory, stderr in (([], "/", "/dev/null"),
+                                           (["--nochdir", "--noclose"], self.node.directory, self.node.log_file)):
             self.node.start("--daemon", "--pidfile", str(pid_file), *options, wait=False)
             self.assertEqual(self.node.wait_end(), 0)
             pid = int(pid_file.read_text())
-            self.assertEqual((os.readlink(f"/proc/{pid}/cwd"), os.readlink(f"/proc/{pid}/fd/2")), (directory, error))
+            self.assertEqual((os.readlink(f"/proc/{pid}/cwd"), os.readlink(f"/proc/{pid}/fd/2")), (directory, stderr))
             wait_until(lambda: self.ask("a.Hello"), "the daemon starts a server")
             os.kill(pid, signal.SIGTERM)
             wait_until(lambda: not is_alive(pid), "the daemon has ended")
@@ -127,13 +127,13 @@ class CollocatedTest(NodeTest):
         self.start("--deploy", str(self.file))
         self.assertNotIn("descriptor_warning", self.node.log())
         self.admin.instantiateServer("app", "node1", IceGrid.ServerInstanceDescriptor("Hello", {"id": "b"}))
-        precious = self.node.data / "servers/b/data/precious"
-        precious.touch()
+        data_file = self.node.data / "servers/b/data/precious"
+        data_file.touch()
         self.node.stop()
         self.start("--deploy", str(self.file))
         self.assertIn("not deployed again", self.node.log())
         self.assertEqual(self.ask("b.Hello"), "b")
-        self.assertTrue(precious.exists())
+        self.assertTrue(data_file.exists())
 
     def test_deploy_adds_an_unchanged_application_that_the_registry_lacks(self) -> None:
         self.start("--deploy", str(self.file))

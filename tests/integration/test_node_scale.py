@@ -14,16 +14,16 @@ CYCLES = 100 if IS_SANITIZED else 1000
 SERVERS = "abcd"
 
 
-def open_files(process: Member) -> int:
-    return len(os.listdir(f"/proc/{process.process.pid}/fd"))
+def open_file_count(program: Member) -> int:
+    return len(os.listdir(f"/proc/{program.process.pid}/fd"))
 
 
-def memory_kib(process: Member) -> int:
-    return int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{process.process.pid}/status").read_text())[1])
+def memory_kib(program: Member) -> int:
+    return int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{program.process.pid}/status").read_text())[1])
 
 
-def children(process: Member) -> str:
-    threads = Path(f"/proc/{process.process.pid}/task")
+def children(program: Member) -> str:
+    threads = Path(f"/proc/{program.process.pid}/task")
     # Retry, because reading a thread's file fails if that thread has just ended.
     return "".join(wait_until(lambda: [file.read_text() for file in threads.glob("*/children")], "all files are read"))
 
@@ -46,7 +46,7 @@ class ScaleTest(NodeTest):
             node.start(wait=False)
         wait_members(10)
 
-    def cycle(self, count: int) -> None:
+    def run_cycles(self, count: int) -> None:
         def start_and_stop(name: str) -> None:
             for _ in range(count // len(SERVERS)):
                 self.admin.startServer(name)
@@ -59,16 +59,17 @@ class ScaleTest(NodeTest):
         self.grid.properties = {f"IceGrid.Registry.{name}.ACM.Timeout": "0" for name in ("Client", "Server")}
         self.start_grid(Ice__ACM__Timeout=0)
         self.deploy(*map(server, SERVERS))
-        self.cycle(CYCLES // 5)
-        before = {each: (open_files(each), memory_kib(each)) for each in (self.node, self.master)}
-        self.cycle(CYCLES)
+        self.run_cycles(CYCLES // 5)
+        baseline = {program: (open_file_count(program), memory_kib(program)) for program in (self.node, self.master)}
+        self.run_cycles(CYCLES)
         self.assertEqual(children(self.node), "")
-        for each, (files, memory) in before.items():
-            wait_until(lambda: open_files(each) <= files, f"{each.name} has at most {files} open files")
+        for program, (file_count, memory) in baseline.items():
+            wait_until(lambda: open_file_count(program) <= file_count,
+                       f"{program.name} has at most {file_count} open files")
             # AddressSanitizer keeps freed memory, so the size proves nothing. It reports leaks in the exit code.
             if not IS_SANITIZED:
-                self.assertLess(memory_kib(each) - memory, 256, each.name)
-            self.assertEqual(each.stop(), 0)
+                self.assertLess(memory_kib(program) - memory, 256, program.name)
+            self.assertEqual(program.stop(), 0)
 
 
 if __name__ == "__main__":

@@ -15,8 +15,8 @@ from support.ports import free_port
 class FindingTest(NodeTest):
     def test_a_node_finds_all_replicas_if_its_locator_proxy_names_only_one(self) -> None:
         replicas = [self.grid.add(name).start() for name in ("Master", "slave1", "slave2")]
-        for name, known in (("node1", replicas[0]), ("node2", replicas[1])):
-            self.grid.add_node(name).start(Ice__Default__Locator=self.grid.locator_of(known))
+        for name, replica in (("node1", replicas[0]), ("node2", replicas[1])):
+            self.grid.add_node(name).start(Ice__Default__Locator=self.grid.locator_of(replica))
         self.deploy(server("a"), node2=[server("b")])
         self.assertEqual([self.ask(f"{name}.Hello", replicas[2]) for name in "ab"], ["a", "b"])
 
@@ -63,15 +63,15 @@ class FindingTest(NodeTest):
             self.assertEqual(self.ask("a.Hello", replica), "a")
 
     def test_nodes_and_their_servers_discover_the_locator(self) -> None:
-        where = {"Address": "239.255.0.1", "Port": free_port(), "Interface": "127.0.0.1"}
+        multicast = {"Address": "239.255.0.1", "Port": free_port(), "Interface": "127.0.0.1"}
         self.grid.properties = {f"IceGrid.Registry.Discovery.{name}": value
-                                for name, value in {**where, "Enabled": 1}.items()}
+                                for name, value in {**multicast, "Enabled": 1}.items()}
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1").start()
-        plug_in = {"Ice.Default.Locator": None,
-                   "Ice.Plugin.IceLocatorDiscovery": "IceLocatorDiscovery:createIceLocatorDiscovery",
-                   **{f"IceLocatorDiscovery.{name}": value for name, value in where.items()}}
-        node = self.grid.add_node("node1", **plug_in).start(IceLocatorDiscovery__InstanceName=self.grid.instance)
-        self.grid.add_node("node2", **plug_in).start(IceGrid__InstanceName=self.grid.instance)
+        plugin = {"Ice.Default.Locator": None,
+                  "Ice.Plugin.IceLocatorDiscovery": "IceLocatorDiscovery:createIceLocatorDiscovery",
+                  **{f"IceLocatorDiscovery.{name}": value for name, value in multicast.items()}}
+        node = self.grid.add_node("node1", **plugin).start(IceLocatorDiscovery__InstanceName=self.grid.instance)
+        self.grid.add_node("node2", **plugin).start(IceGrid__InstanceName=self.grid.instance)
         self.deploy(server("a"), node2=[icebox("box", [service("One")])])
         self.assertEqual(node.server_properties("a").get("IceLocatorDiscovery.Interface"), "127.0.0.1")
         master.kill()
@@ -125,9 +125,9 @@ class SessionTest(NodeTest):
 
     def test_a_stock_node_is_told_to_use_muster_node(self) -> None:
         self.grid.add("Master").start()
-        stock = self.grid.add_node("node1")
-        stock.command = ["icegridnode"]
-        stock.start(wait=False).wait_log("muster node")
+        stock_node = self.grid.add_node("node1")
+        stock_node.command = ["icegridnode"]
+        stock_node.start(wait=False).wait_log("muster node")
         self.assertEqual(self.admin.getAllNodeNames(), [])
 
 
@@ -181,8 +181,8 @@ class TlsTest(NodeTest):
 
     def test_a_node_rejects_a_replica_with_a_certificate_of_an_untrusted_authority(self) -> None:
         self.master.start()
-        theirs = Authority(self.grid.directory, "theirs")
-        self.check_refused({**self.authority.issue("node1"), **theirs.trust()}, "certificate")
+        other_authority = Authority(self.grid.directory, "theirs")
+        self.check_refused({**self.authority.issue("node1"), **other_authority.trust()}, "certificate")
 
 
 if __name__ == "__main__":

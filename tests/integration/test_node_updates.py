@@ -40,12 +40,12 @@ class UpdateTest(NodeTest):
             return [server("untouched"), server("idle", activation="manual", **change),
                     *(server(mode, activation=mode, **change) for mode in ("manual", "always", "on-demand"))]
         self.deploy(*servers())
-        before = {**self.start_servers("untouched", "manual", "on-demand"), "always": self.wait_new_process("always")}
+        old_pids = {**self.start_servers("untouched", "manual", "on-demand"), "always": self.wait_new_process("always")}
         self.sync(*servers(envs=["NEW=1"]))
         for name in ("manual", "always"):
-            self.wait_new_process(name, before[name])
+            self.wait_new_process(name, old_pids[name])
         self.assertEqual(self.pids("untouched", "idle", "on-demand"),
-                         {"untouched": before["untouched"], "idle": 0, "on-demand": 0})
+                         {"untouched": old_pids["untouched"], "idle": 0, "on-demand": 0})
 
     def test_changed_properties_reach_running_servers_and_services(self) -> None:
         def with_properties(properties: dict[str, str]) -> IceGrid.ApplicationDescriptor:
@@ -54,39 +54,40 @@ class UpdateTest(NodeTest):
                 icebox("box", [service("Own", properties), service("Shared", properties)],
                        {"IceBox.UseSharedCommunicator.Shared": "1"})])
         self.admin.addApplication(with_properties({"Changed": "0", "Removed": "0"}))
-        before = self.start_servers("a", "box")
+        old_pids = self.start_servers("a", "box")
         for value, sync in (("1", self.admin.syncApplicationWithoutRestart), ("2", self.admin.syncApplication)):
             sync(with_properties({"Changed": value, "Added": value}))
             for adapter_id in ("a.Hello", "box.Own", "box.Shared"):
                 self.assertEqual([self.ask(adapter_id, about=name) for name in ("Changed", "Added", "Removed")],
                                  [value, value, ""], adapter_id)
             self.assertEqual(self.node.server_properties("a")["Changed"], value)
-            self.assertEqual(self.pids(*before), before)
+            self.assertEqual(self.pids(*old_pids), old_pids)
 
     def test_properties_that_change_during_activation_are_delivered(self) -> None:
         self.deploy(server("a", {"Test.StartGate": GATE}))
-        starting = self.admin.startServerAsync("a")
+        start_call = self.admin.startServerAsync("a")
         self.wait_event("a", "started")
-        syncing = self.admin.syncApplicationAsync(application(node1=[server("a", {"Test.StartGate": GATE, "A": "1"})]))
+        sync_call = self.admin.syncApplicationAsync(
+            application(node1=[server("a", {"Test.StartGate": GATE, "A": "1"})]))
         wait_until(lambda: self.admin.getApplicationInfo("app").revision == 2, "the update is stored")
         self.grid.open_gate("a")
-        starting.result()
-        syncing.result()
+        start_call.result()
+        sync_call.result()
         wait_until(lambda: self.ask("a.Hello", about="A") == "1", "the server has the property")
 
     def test_sync_without_restart_is_refused_and_names_the_servers_that_would_need_a_restart(self) -> None:
         self.deploy(server("first"), server("second"), server("third"))
-        before = self.start_servers("first", "second", "third")
+        old_pids = self.start_servers("first", "second", "third")
         with self.assertRaises(IceGrid.DeploymentException) as raised:
             self.admin.syncApplicationWithoutRestart(application(node1=[
                 server("first", envs=["A=1"]), server("second", options=["-x"]), server("third", {"A": "1"})]))
-        self.assertEqual([name for name in before if name in raised.exception.reason], ["first", "second"])
-        self.assertEqual(self.pids(*before), before)
+        self.assertEqual([name for name in old_pids if name in raised.exception.reason], ["first", "second"])
+        self.assertEqual(self.pids(*old_pids), old_pids)
         self.assertEqual(self.ask("third.Hello", about="A"), "")
 
     def test_servers_keep_running_when_the_registry_restarts_after_an_update_without_restart(self) -> None:
         self.deploy(server("a"))
-        before = self.start_servers("a")
+        old_pids = self.start_servers("a")
         self.admin.syncApplicationWithoutRestart(application(node1=[server("a", {"A": "1"})]))
         for replica in self.grid.replicas:
             replica.stop()
@@ -94,7 +95,7 @@ class UpdateTest(NodeTest):
             self.assertEqual(self.grid.admin(replica).getServerState("a"), State.Active)
             self.assertEqual(self.ask("a.Hello", replica, about="A"), "1")
         self.sync(server("a", {"A": "2"}))
-        self.assertEqual((self.ask("a.Hello", about="A"), self.pids("a")), ("2", before))
+        self.assertEqual((self.ask("a.Hello", about="A"), self.pids("a")), ("2", old_pids))
 
     def test_an_icebox_that_gains_an_adapter_activates_through_both_replicas(self) -> None:
         self.deploy(icebox("box", [service("One")]))
@@ -107,7 +108,7 @@ class UpdateTest(NodeTest):
 
     def test_an_update_that_the_node_cannot_install_leaves_the_application_updatable(self) -> None:
         self.deploy(server("a"))
-        before = self.start_servers("a")
+        old_pids = self.start_servers("a")
         obstacle = self.node.server_directory("blocked")
         obstacle.touch()
         with self.assertRaises((IceGrid.DeploymentException, IceGrid.ServerStartException)) as raised:
@@ -116,15 +117,15 @@ class UpdateTest(NodeTest):
         self.assertIn(str(obstacle), raised.exception.reason)
         obstacle.unlink()
         self.sync(server("a"), server("blocked"), server("b"))
-        self.assertEqual((self.ask("blocked.Hello"), self.ask("b.Hello"), self.pids("a")), ("blocked", "b", before))
+        self.assertEqual((self.ask("blocked.Hello"), self.ask("b.Hello"), self.pids("a")), ("blocked", "b", old_pids))
 
     def test_a_server_moves_to_another_node(self) -> None:
         self.grid.add_node("node2").start()
-        moving = server("a", {"Node": "${node}"})
-        self.deploy(moving)
-        before = self.start_servers("a")
-        self.sync(node2=[moving])
-        self.assertFalse(is_alive(before["a"]))
+        descriptor = server("a", {"Node": "${node}"})
+        self.deploy(descriptor)
+        old_pids = self.start_servers("a")
+        self.sync(node2=[descriptor])
+        self.assertFalse(is_alive(old_pids["a"]))
         for replica in self.grid.replicas:
             self.assertEqual(self.ask("a.Hello", replica, about="Node"), "node2")
 

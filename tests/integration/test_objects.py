@@ -19,11 +19,11 @@ class ObjectsTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
         self.client, self.admin = self.enterContext(administration(self.master))
 
-    def server(self, active=True):
+    def server(self, is_active=True):
         client = self.enterContext(communicator())
         adapter = client.createObjectAdapterWithEndpoints("Server", "tcp -h 127.0.0.1")
         proxy = adapter.add(Hello(), Ice.stringToIdentity("asked"))
-        if active:
+        if is_active:
             adapter.activate()
         return self.client.stringToProxy(client.proxyToString(proxy))
 
@@ -35,25 +35,25 @@ class ObjectsTest(unittest.TestCase):
 
     def test_adding_objects_that_do_not_answer_times_out_and_delays_no_other_calls(self):
         # The server accepts connections, but never dispatches requests.
-        silent = self.server(active=False)
-        waiting = [self.admin.addObjectAsync(silent.ice_identity(Ice.Identity(name=f"silent{number}")))
-                   for number in range(50)]
+        silent_proxy = self.server(is_active=False)
+        pending_calls = [self.admin.addObjectAsync(silent_proxy.ice_identity(Ice.Identity(name=f"silent{number}")))
+                         for number in range(50)]
         self.assertLess(duration_s(lambda: add(self.master, "undisturbed")), 1)
         self.assertLess(duration_s(lambda: locate(self.master, "undisturbed")), 1)
-        self.assertFalse(any(call.done() for call in waiting))
+        self.assertFalse(any(call.done() for call in pending_calls))
 
-        def all_refused():
-            for call in waiting:
-                with self.assertRaises(IceGrid.DeploymentException) as refused:
+        def wait_all_refused():
+            for call in pending_calls:
+                with self.assertRaises(IceGrid.DeploymentException) as raised:
                     call.result(10)
-                self.assertIn("silent", refused.exception.reason)
-        self.assertLess(duration_s(all_refused), 2 * PROBE_TIMEOUT_MS / 1000)
+                self.assertIn("silent", raised.exception.reason)
+        self.assertLess(duration_s(wait_all_refused), 2 * PROBE_TIMEOUT_MS / 1000)
 
     def test_adding_an_unreachable_object_fails_and_the_error_names_the_cause(self):
-        with self.assertRaises(IceGrid.DeploymentException) as refused:
+        with self.assertRaises(IceGrid.DeploymentException) as raised:
             self.admin.addObject(self.client.stringToProxy("nobody:tcp -h 127.0.0.1 -p 1"))
-        self.assertIn("nobody", refused.exception.reason)
-        self.assertIn("refused", refused.exception.reason.lower())
+        self.assertIn("nobody", raised.exception.reason)
+        self.assertIn("refused", raised.exception.reason.lower())
 
     def test_an_update_keeps_the_type_and_a_removed_object_is_unknown_everywhere(self):
         self.admin.addObjectWithType(target(self.client, "moved"), TYPE)
@@ -66,25 +66,25 @@ class ObjectsTest(unittest.TestCase):
         for replica in (self.master, self.slave):
             with self.assertRaises(Ice.ObjectNotFoundException):
                 locate(replica, "moved")
-        for unknown in (lambda: self.admin.updateObject(target(self.client, "moved")),
-                        lambda: self.admin.removeObject(Ice.stringToIdentity("moved")),
-                        lambda: self.admin.getObjectInfo(Ice.stringToIdentity("moved"))):
+        for call in (lambda: self.admin.updateObject(target(self.client, "moved")),
+                     lambda: self.admin.removeObject(Ice.stringToIdentity("moved")),
+                     lambda: self.admin.getObjectInfo(Ice.stringToIdentity("moved"))):
             with self.assertRaises(IceGrid.ObjectNotRegisteredException):
-                unknown()
+                call()
 
     def test_only_the_first_star_of_a_pattern_is_a_wildcard(self):
         for name in ("a", "ab", "b", "cat/a", "cat/b"):
             self.admin.addObjectWithType(
                 self.client.stringToProxy("x:tcp -h 127.0.0.1 -p 1").ice_identity(Ice.stringToIdentity(name)), TYPE)
 
-        def found(pattern):
-            all_found = {Ice.identityToString(info.proxy.ice_getIdentity())
-                         for info in self.admin.getAllObjectInfos(pattern)}
-            return {name for name in all_found if not name.startswith(f"{INSTANCE}/")}
+        def matching(pattern):
+            identities = {Ice.identityToString(info.proxy.ice_getIdentity())
+                          for info in self.admin.getAllObjectInfos(pattern)}
+            return {name for name in identities if not name.startswith(f"{INSTANCE}/")}
 
         for pattern, expected in (("a*", {"a", "ab"}), ("cat/*", {"cat/a", "cat/b"}), ("*b", {"ab", "b", "cat/b"}),
                                   ("a", {"a"}), ("a*b*", set()), ("", {"a", "ab", "b", "cat/a", "cat/b"})):
-            self.assertEqual(found(pattern), expected, pattern)
+            self.assertEqual(matching(pattern), expected, pattern)
 
     def test_queries_by_type_answer_on_every_replica(self):
         for name in ("one", "two"):
@@ -92,11 +92,11 @@ class ObjectsTest(unittest.TestCase):
         for replica in (self.master, self.slave):
             with communicator(self.grid.locator_of(replica)) as client:
                 query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
-                found = sorted(proxy.ice_getIdentity().name for proxy in query.findAllObjectsByType(TYPE))
-                self.assertEqual(found, ["one", "two"])
-                self.assertIn(query.findObjectByType(TYPE).ice_getIdentity().name, found)
-                least = query.findObjectByTypeOnLeastLoadedNode(TYPE, IceGrid.LoadSample.LoadSample1)
-                self.assertIn(least.ice_getIdentity().name, found)
+                names = sorted(proxy.ice_getIdentity().name for proxy in query.findAllObjectsByType(TYPE))
+                self.assertEqual(names, ["one", "two"])
+                self.assertIn(query.findObjectByType(TYPE).ice_getIdentity().name, names)
+                least_loaded = query.findObjectByTypeOnLeastLoadedNode(TYPE, IceGrid.LoadSample.LoadSample1)
+                self.assertIn(least_loaded.ice_getIdentity().name, names)
                 self.assertIsNone(query.findObjectByType("::No::Such"))
                 self.assertIsNone(query.findObjectById(Ice.stringToIdentity("nobody")))
                 self.assertEqual(query.findAllReplicas(None), [])

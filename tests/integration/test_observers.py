@@ -21,12 +21,12 @@ VOLATILE = {"uuid", "createTime", "updateTime", "pid", "dataDir"}
 
 def comparable(value: Any) -> Any:
     if isinstance(value, (list, tuple)):
-        return [comparable(each) for each in value]
+        return [comparable(item) for item in value]
     if isinstance(value, Ice.ObjectPrx):
         return Ice.identityToString(value.ice_getIdentity())
     if isinstance(value, Ice.EnumBase) or not hasattr(value, "__dict__"):
         return str(value)
-    return {name: bool(each) if name in VOLATILE else comparable(each) for name, each in vars(value).items()}
+    return {name: bool(field) if name in VOLATILE else comparable(field) for name, field in vars(value).items()}
 
 
 def proxy(grid: NodeGrid, name: str, port: int = 1) -> Ice.ObjectPrx:
@@ -54,11 +54,11 @@ class LikeStockTest(unittest.TestCase):
     def change_applications(self, session: IceGrid.AdminSessionPrx) -> None:
         session.startUpdate()  # without the update lock, the stock registry records no user for a sync
         admin = admin_of(session)
-        gated = server("a", {"Test.StartGate": GATE})
-        admin.addApplication(application(node1=[gated, server("b")]))
-        changed = application(groups=[group()], node1=[server("b", {"Volume": "11"}), server("c"), gated])
-        changed.variables = {"port": "1"}
-        admin.syncApplication(changed)
+        gated_server = server("a", {"Test.StartGate": GATE})
+        admin.addApplication(application(node1=[gated_server, server("b")]))
+        descriptor = application(groups=[group()], node1=[server("b", {"Volume": "11"}), server("c"), gated_server])
+        descriptor.variables = {"port": "1"}
+        admin.syncApplication(descriptor)
         admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(name="app", removeVariables=["port"]))
         admin.addApplication(application("brief"))
         admin.removeApplication("brief")
@@ -80,7 +80,7 @@ class LikeStockTest(unittest.TestCase):
             self.change_applications(open_session(grid.client(), master))
             self.start_server(grid, early)
             late = observe(open_session(grid.client(), master))
-            late.calls["Node"][0][1][0].servers.sort(key=lambda each: each.id)
+            late.calls["Node"][0][1][0].servers.sort(key=lambda info: info.id)
             grid.admin().stopServer("a")
             early.wait("Node", "updateServer", 5)
             node.stop()
@@ -90,17 +90,17 @@ class LikeStockTest(unittest.TestCase):
             early.wait("Adapter", "adapterRemoved")
             early.wait("Application", "applicationRemoved")
             early.wait("Object", "objectRemoved", 3)
-            calls = {kind: comparable(each) for kind, each in early.calls.items()}
+            calls = {kind: comparable(recorded) for kind, recorded in early.calls.items()}
             # The registry's own objects change in no fixed order, and the stock registry also reports unchanged
             # objects.
             calls["Object"][5:] = sorted({str(call) for call in calls["Object"][5:]})
-            return calls | {f"late {kind}": comparable(each[0]) for kind, each in late.calls.items()}
+            return calls | {f"late {kind}": comparable(recorded[0]) for kind, recorded in late.calls.items()}
 
     def test_observers_get_the_calls_that_the_stock_registry_makes(self) -> None:
-        stock, own = self.calls(is_stock=True), self.calls(is_stock=False)
+        stock, ours = self.calls(is_stock=True), self.calls(is_stock=False)
         for kind, expected in stock.items():
             with self.subTest(kind):
-                self.assertEqual(own[kind], expected)
+                self.assertEqual(ours[kind], expected)
 
 
 class ObserverTest(NodeTest):
@@ -116,16 +116,16 @@ class ObserverTest(NodeTest):
     def test_changes_that_share_a_commit_arrive_once_and_in_order_after_the_initial_state(self) -> None:
         replicas = [self.grid.add(name).start() for name in ("Master", "slave1")]
         self.add_object("counter")
-        watchers = []
+        observer_sets = []
         for port in range(2, 601):
             self.admin.updateObjectAsync(proxy(self.grid, "counter", port))
             if port % 100 == 2:
-                watchers.append(observe(self.session(replicas[len(watchers) % 2])))
+                observer_sets.append(observe(self.session(replicas[len(observer_sets) % 2])))
         self.admin.removeObject(Ice.Identity("counter"))
-        for observers in watchers:
+        for observers in observer_sets:
             observers.wait("Object", "objectRemoved")
-            first, *changes, _ = observers.calls["Object"]
-            infos = [*first[1], *(call[1] for call in changes)]
+            init_call, *changes, _ = observers.calls["Object"]
+            infos = [*init_call[1], *(call[1] for call in changes)]
             ports = [info.proxy.ice_getEndpoints()[0].getInfo().port for info in infos if info.type == "::T"]
             self.assertEqual(ports, list(range(ports[0], 601)))
 
@@ -140,7 +140,7 @@ class ObserverTest(NodeTest):
             fast.wait("Object", "objectAdded", count)
         master.wait_log("event=observer_dropped topic=objects user=sloth")
         self.assertIn("ObserverQueueMax", master.log())
-        self.assertEqual([master.metrics()[f"muster_observers{end}"] for end in ("", "_dropped_total")], [9, 1])
+        self.assertEqual([master.metrics()[f"muster_observers{suffix}"] for suffix in ("", "_dropped_total")], [9, 1])
         (objects,) = observe(session).wait("Object", "objectInit")
         self.assertEqual([info.type for info in objects].count("::T"), 10)
 
@@ -161,21 +161,21 @@ class ObserverTest(NodeTest):
     def test_observers_are_replaced_and_end_with_their_session(self) -> None:
         master = self.grid.add("Master").start()
         session = self.session(master)
-        former = observe(session)
-        indirect = self.enterContext(communicator(self.grid.locator, A__AdapterId="A", A__Endpoints="tcp -h 127.0.0.1"))
-        present = Observers(indirect.createObjectAdapter("A"))
-        session.setObservers(None, None, None, None, present.proxies[4].ice_encodingVersion(Ice.Encoding_1_0))
+        old_observers = observe(session)
+        client = self.enterContext(communicator(self.grid.locator, A__AdapterId="A", A__Endpoints="tcp -h 127.0.0.1"))
+        new_observers = Observers(client.createObjectAdapter("A"))
+        session.setObservers(None, None, None, None, new_observers.proxies[4].ice_encodingVersion(Ice.Encoding_1_0))
         self.add_object("o")
-        present.wait("Object", "objectAdded")
-        self.assertEqual(len(former.calls["Object"]), 1)
+        new_observers.wait("Object", "objectAdded")
+        self.assertEqual(len(old_observers.calls["Object"]), 1)
         self.wait_observers(master, 1)
         session.ice_getConnection().close(Ice.ConnectionClose.Forcefully)
         self.wait_observers(master, 0)
 
     def test_observers_are_called_through_glacier2(self) -> None:
         master = self.grid.add("Master", **ADMIN_SESSIONS).start()
-        stock = self.enterContext(Router(self.grid, "AdminSessionManager"))
-        with communicator(Ice__Default__Router=stock.proxy) as client:
+        router_process = self.enterContext(Router(self.grid, "AdminSessionManager"))
+        with communicator(Ice__Default__Router=router_process.proxy) as client:
             router = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
             session = IceGrid.AdminSessionPrx.uncheckedCast(router.createSession("alice", "any"))
             observers = Observers(client.createObjectAdapterWithRouter("", router), router.getCategoryForClient())
@@ -222,13 +222,13 @@ class ObserverTest(NodeTest):
         self.start_grid(has_slave=True)
         self.deploy(server("a"))
         observers = observe(self.session(self.slave))
-        switches = [False, True] * 20
+        enabled_states = [False, True] * 20
         self.slave.suspend()
-        for is_enabled in switches:
+        for is_enabled in enabled_states:
             self.admin.enableServer("a", is_enabled)
         self.slave.resume()
-        observers.wait("Node", "updateServer", len(switches))
-        self.assertEqual([call[2].enabled for call in observers.calls["Node"][1:]], switches)
+        observers.wait("Node", "updateServer", len(enabled_states))
+        self.assertEqual([call[2].enabled for call in observers.calls["Node"][1:]], enabled_states)
 
     def test_the_graphical_tool_can_log_in_show_a_node_and_start_a_server_on_each_replica(self) -> None:
         self.start_grid(has_slave=True)
@@ -243,21 +243,22 @@ class ObserverTest(NodeTest):
             self.assertTrue(session.getAdminCallbackTemplate().ice_getEndpoints())
             observers = observe(session)
             (registries,) = observers.wait("Registry", "registryInit")
-            self.assertEqual([each.name for each in registries], ["Master", "slave1"])
+            self.assertEqual([info.name for info in registries], ["Master", "slave1"])
             self.assertEqual(observers.wait("Application", "applicationInit")[1][0].descriptor.name, "app")
             self.assertEqual(observers.wait("Node", "nodeInit")[0][0].info, admin.getNodeInfo("node1"))
             self.assertGreaterEqual(admin.getNodeLoad("node1").avg1, 0)
             admin.startServer(replica.name)
-            running = IceGrid.ServerDynamicInfo(replica.name, State.Active, admin.getServerPid(replica.name), True)
-            wait_until(lambda: observers.calls["Node"][-1] == ("updateServer", "node1", running), "the server runs")
+            expected = IceGrid.ServerDynamicInfo(replica.name, State.Active, admin.getServerPid(replica.name), True)
+            wait_until(lambda: observers.calls["Node"][-1] == ("updateServer", "node1", expected), "the server runs")
             # The graphical tool (IceGrid GUI) builds the proxy of a server's admin object itself.
             process = admin.ice_identity(Ice.Identity(replica.name, admin.getServerAdminCategory()))
             properties = Ice.PropertiesAdminPrx.uncheckedCast(process, "Properties").getPropertiesForPrefix("")
             self.assertEqual(properties["Ice.ProgramName"], replica.name)
             # The tool shows an error for any exception except these two.
-            for each in filter(None, [admin.getNodeAdmin("node1"), *map(admin.getRegistryAdmin, ("Master", "slave1"))]):
+            for target in filter(None, [admin.getNodeAdmin("node1"),
+                                        *map(admin.getRegistryAdmin, ("Master", "slave1"))]):
                 with contextlib.suppress(Ice.ObjectNotExistException, Ice.FacetNotExistException):
-                    each.ice_fixed(session.ice_getConnection()).ice_facet("Metrics").ice_ping()
+                    target.ice_fixed(session.ice_getConnection()).ice_facet("Metrics").ice_ping()
 
     def test_start_update_returns_the_last_serial_that_application_observers_got(self) -> None:
         # The graphical tool waits until its observer has got the serial that startUpdate returns.

@@ -30,10 +30,11 @@ WITHOUT_REGISTRY_DEPENDENCIES = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
 
 def run(*command, **options):
     """Runs a command and returns its standard output. A failure raises an assertion with the whole output."""
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False, **options)
-    if done.returncode != 0:
-        raise AssertionError(f"{command} ended with {done.returncode}: {done.stdout[-3000:]}{done.stderr[-3000:]}")
-    return done.stdout
+    result = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False, **options)
+    if result.returncode != 0:
+        raise AssertionError(
+            f"{command} ended with {result.returncode}: {result.stdout[-3000:]}{result.stderr[-3000:]}")
+    return result.stdout
 
 
 class BuildTest(unittest.TestCase):
@@ -56,16 +57,16 @@ class PackagesTest(unittest.TestCase):
 
     def files(self, package):
         """The paths of the package's files, each with its mode as `ls -l` prints it."""
-        listed = [line.split(None, 5) for line in run("dpkg-deb", "-c", self.packages[package]).splitlines()]
-        return {fields[5].removeprefix("."): fields[0] for fields in listed if not fields[5].endswith("/")}
+        rows = [line.split(None, 5) for line in run("dpkg-deb", "-c", self.packages[package]).splitlines()]
+        return {fields[5].removeprefix("."): fields[0] for fields in rows if not fields[5].endswith("/")}
 
-    def depends(self, package: str, relation: str = "Depends") -> set[str]:
+    def dependencies(self, package: str, relation: str = "Depends") -> set[str]:
         """The names of the packages that `package` depends on, including all alternatives."""
         field = run("dpkg-deb", "-f", self.packages[package], relation)
         return {re.match(r"[a-z0-9.+-]+", name.strip())[0] for name in re.split(r"[,|]", field)}
 
     def assert_depends(self, package, *patterns):
-        names = self.depends(package)
+        names = self.dependencies(package)
         for pattern in patterns:
             self.assertTrue(any(re.fullmatch(pattern, name) for name in names), f"{pattern} is not in {names}")
 
@@ -136,26 +137,27 @@ class PackagesTest(unittest.TestCase):
 
     def test_muster_depends_on_every_library_that_it_loads(self):
         self.assert_depends("muster", "libc6", r"libstdc\+\+6", r"libzeroc-ice3\.7.*", "liblmdb0.*", "libsystemd0")
-        loads = re.findall(r"\(NEEDED\).*\[(.*)\]", run("readelf", "-d", self.root + "/usr/bin/muster"))
-        self.assertIn("liblmdb.so.0", loads)
-        names = self.depends("muster")
-        owners = [line.split(": ") for line in run("dpkg", "-S", *(f"*/{library}" for library in loads)).splitlines()]
-        for library in loads:
-            found = {owner.split(":")[0] for owner, path in owners if os.path.basename(path) == library}
-            provided = run("dpkg-query", "-W", "-f", "${Provides},", *found)
-            found |= {re.sub(r"\(.*", "", name).strip() for name in provided.split(",")}
-            self.assertTrue(found & names, f"{library} belongs to {found}")
+        libraries = re.findall(r"\(NEEDED\).*\[(.*)\]", run("readelf", "-d", self.root + "/usr/bin/muster"))
+        self.assertIn("liblmdb.so.0", libraries)
+        names = self.dependencies("muster")
+        owners = [line.split(": ")
+                  for line in run("dpkg", "-S", *(f"*/{library}" for library in libraries)).splitlines()]
+        for library in libraries:
+            providers = {owner.split(":")[0] for owner, path in owners if os.path.basename(path) == library}
+            provides_field = run("dpkg-query", "-W", "-f", "${Provides},", *providers)
+            providers |= {re.sub(r"\(.*", "", name).strip() for name in provides_field.split(",")}
+            self.assertTrue(providers & names, f"{library} belongs to {providers}")
 
     def test_libmuster_dev_depends_on_the_packages_that_its_pkg_config_and_cmake_files_require(self):
         self.assert_depends("libmuster-dev", "pkg-config", "libzeroc-ice-dev", "libexpected-dev", r"libboost1\.\d+-dev")
-        self.assertNotIn("liblmdb-dev", self.depends("libmuster-dev"))
-        for own, relation, example in (("muster", "Depends", "fmt"), ("muster-registry", "Recommends", "lmdb")):
-            required = set(self.pkg_config("--print-requires", own)) - {"muster"}
+        self.assertNotIn("liblmdb-dev", self.dependencies("libmuster-dev"))
+        for our_module, relation, example in (("muster", "Depends", "fmt"), ("muster-registry", "Recommends", "lmdb")):
+            required = set(self.pkg_config("--print-requires", our_module)) - {"muster"}
             self.assertIn(example, required)
             for module in required:
-                place = os.path.join(*self.pkg_config("--variable=pcfiledir", module), module + ".pc")
-                owner = run("dpkg", "-S", place).split(":")[0]
-                self.assertIn(owner, self.depends("libmuster-dev", relation), f"{module}.pc belongs to {owner}")
+                pc_file = os.path.join(*self.pkg_config("--variable=pcfiledir", module), module + ".pc")
+                owner = run("dpkg", "-S", pc_file).split(":")[0]
+                self.assertIn(owner, self.dependencies("libmuster-dev", relation), f"{module}.pc belongs to {owner}")
 
     def pkg_config(self, *arguments: str) -> list[str]:
         folder, = glob.glob(self.root + "/usr/lib/**/pkgconfig", recursive=True)
@@ -196,11 +198,11 @@ class PackagesTest(unittest.TestCase):
     def test_without_dpkg_shlibdeps_packaging_fails_with_an_explanation(self):
         packages = os.path.join(self.folder, "none")
         finds_nothing = ["-D", "CMAKE_FIND_USE_CMAKE_SYSTEM_PATH=0", "-D", "CMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH=0"]
-        done = subprocess.run([*CPACK, "-B", packages, *finds_nothing], capture_output=True, text=True, timeout=120,
-                              check=False)
-        self.assertNotEqual(done.returncode, 0)
+        result = subprocess.run([*CPACK, "-B", packages, *finds_nothing], capture_output=True, text=True, timeout=120,
+                                check=False)
+        self.assertNotEqual(result.returncode, 0)
         self.assertIn("dpkg-shlibdeps and file are needed to find the package's dependencies. "
-                      "Run: apt-get install dpkg-dev file", " ".join(done.stderr.split()))
+                      "Run: apt-get install dpkg-dev file", " ".join(result.stderr.split()))
         self.assertEqual(glob.glob(packages + "/*.deb"), [])
 
 

@@ -14,7 +14,7 @@ IMPATIENT = {"cluster.keep-majority": "true", "cluster.majority-delay": f"{MAJOR
              "cluster.probe-timeout": "300ms", "cluster.suspicion-time": "1s", "cluster.removal-timeout": "15s"}
 
 
-def serve(members: list[Member], timeout_ms: int) -> None:
+def start_serving(members: list[Member], timeout_ms: int) -> None:
     for member in members:
         member.do(f"host {timeout_ms}")
         member.do("load placed")
@@ -34,37 +34,37 @@ def wait_served(members: list[Member]) -> None:
 
 
 class PlacementTest(MemberTest):
-    def assert_exclusive(self, interrupted: int = 0) -> None:
+    def assert_exclusive(self, max_late: int = 0) -> None:
         """Checks that no actor has handled a message after its successor has handled one.
 
-        Each actor is allowed `interrupted` late messages, which it was handling when its process was suspended.
+        Each actor is allowed `max_late` late messages, which it was handling when its process was suspended.
         """
-        latest: dict[str, str] = {}
-        seen: set[str] = set()
-        late: Counter[str] = Counter()
+        latest_actor: dict[str, str] = {}
+        actors: set[str] = set()
+        late_counts: Counter[str] = Counter()
         with open(os.path.join(self.cluster.directory, "journal"), encoding="utf-8") as journal:
             for key, actor in (line.split() for line in journal.read().split("\n")[:-1]):
-                if actor not in seen:
-                    seen.add(actor)
-                    latest[key] = actor
-                late[actor] += actor != latest[key]
-        self.assertGreater(len(seen), len(latest), "some actors have moved")
-        self.assertLessEqual(max(late.values()), interrupted, +late)
+                if actor not in actors:
+                    actors.add(actor)
+                    latest_actor[key] = actor
+                late_counts[actor] += actor != latest_actor[key]
+        self.assertGreater(len(actors), len(latest_actor), "some actors have moved")
+        self.assertLessEqual(max(late_counts.values()), max_late, +late_counts)
 
 
 class FaultTest(PlacementTest):
     def start(self, network: BadNetwork | None = None) -> list[Member]:
         members = self.start_members(properties=IMPATIENT, network=network)
-        serve(members, 200)
-        whole_since = time.monotonic()
+        start_serving(members, 200)
+        reachable_since = time.monotonic()
 
         # A new cluster reliably survives the loss of a member only after all members have been reachable for
         # `cluster.majority-delay`.
         def is_established() -> bool:
-            nonlocal whole_since
+            nonlocal reachable_since
             if any(member.do("reachable") != once_each(members) for member in members):
-                whole_since = time.monotonic()
-            return time.monotonic() > whole_since + MAJORITY_DELAY_S + 1
+                reachable_since = time.monotonic()
+            return time.monotonic() > reachable_since + MAJORITY_DELAY_S + 1
 
         wait_until(is_established, "the cluster is established")
         wait_served(members)
@@ -72,14 +72,14 @@ class FaultTest(PlacementTest):
         return members
 
     def test_the_actors_of_a_killed_and_of_a_suspended_node_start_elsewhere(self) -> None:
-        killed, stopped, *others = self.start()
+        killed, suspended, *others = self.start()
         killed.kill()
         others[0].wait_answers("singleton on B", 3)
-        stopped.suspend()
+        suspended.suspend()
         wait_served(others)
-        stopped.resume()
-        wait_served([*others, stopped])
-        self.assert_exclusive(interrupted=1)
+        suspended.resume()
+        wait_served([*others, suspended])
+        self.assert_exclusive(max_late=1)
 
     def test_the_majority_of_a_partition_takes_over_after_the_minority_has_stopped(self) -> None:
         network = self.enterContext(BadNetwork())
@@ -93,7 +93,7 @@ class LosslessTest(PlacementTest):
     def test_a_rolling_restart_under_load_loses_no_request(self) -> None:
         members = self.start_members(properties={**PATIENT, "cluster.keep-majority": "true",
                                                  "cluster.majority-delay": "30s"})
-        serve(members, 25_000)
+        start_serving(members, 25_000)
         for _ in range(len(members)):
             wait_served(members)
             oldest = members.pop(0)
@@ -102,7 +102,7 @@ class LosslessTest(PlacementTest):
             oldest.tally()
             self.assertEqual(oldest.quit(), 0, oldest.errors())
             oldest.join()
-            serve([oldest], 25_000)
+            start_serving([oldest], 25_000)
             members.append(oldest)
         wait_served(members)
         for member in members:
@@ -112,17 +112,17 @@ class LosslessTest(PlacementTest):
 
     def test_a_node_of_the_released_version_delays_nothing_and_lists_the_singleton(self) -> None:
         members = self.start_members("AB", PATIENT)
-        released = self.cluster.add("old")
-        released.program = os.environ["MUSTER_RELEASED"]
-        released.start(**{"cluster.drain-timeout": None})  # The released version does not have this property.
-        serve(members, 25_000)
+        old_node = self.cluster.add("old")
+        old_node.program = os.environ["MUSTER_RELEASED"]
+        old_node.start(**{"cluster.drain-timeout": None})  # The released version does not have this property.
+        start_serving(members, 25_000)
         wait_served(members)
         members[0].quit()
-        wait_until(lambda: [ref["node"] for ref in released.listing("leader")["refs"]] == ["B"],
+        wait_until(lambda: [ref["node"] for ref in old_node.listing("leader")["refs"]] == ["B"],
                    "the released node lists the singleton on B")
         members[1].do("rest")
         self.assertEqual(members[1].failures(), [])
-        self.assertNotIn("offence", released.errors())
+        self.assertNotIn("offence", old_node.errors())
 
 
 if __name__ == "__main__":

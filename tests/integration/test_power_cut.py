@@ -16,26 +16,26 @@ from support.grid import INSTANCE, PATIENCE_S, Grid, wait_until
 from support.ice_client import admin_session, communicator
 from support.objects import wait_active_slaves
 
-SHIM = os.path.join(os.path.dirname(os.environ["MUSTER_CLIENTS"]), "tests", "libmuster_power_cut.so")
+PRELOAD_LIBRARY = os.path.join(os.path.dirname(os.environ["MUSTER_CLIENTS"]), "tests", "libmuster_power_cut.so")
 IN_FLIGHT = 16
 ACKNOWLEDGED_BEFORE_THE_CUT = 60
 TYPE = "::Test::Object"
 
 
-class CutDisk:
+class SimulatedDisk:
     """The simulated disk of one replica."""
 
     def __init__(self, replica, seed):
         self.replica = replica
         self.seed = seed
-        self.survivors = os.path.join(replica.directory, "survivors")
+        self.surviving_database = os.path.join(replica.directory, "survivors")
         self.trigger = os.path.join(replica.directory, "cut")
 
     def environment(self):
         return {
-            "LD_PRELOAD": SHIM,
+            "LD_PRELOAD": PRELOAD_LIBRARY,
             "POWER_CUT_DIR": os.path.realpath(self.replica.database),
-            "POWER_CUT_SHADOW": self.survivors,
+            "POWER_CUT_SHADOW": self.surviving_database,
             "POWER_CUT_TRIGGER": self.trigger,
             "POWER_CUT_SEED": str(self.seed),
             # By default AddressSanitizer refuses to start if another library is loaded before its own.
@@ -46,7 +46,7 @@ class CutDisk:
         with open(self.trigger, "w", encoding="utf-8"):
             pass
 
-    def replace_database_by_survivors(self):
+    def use_surviving_database(self):
         """Ends the replica if it still runs, and gives it the database that survived the power cut."""
         self.cut()
         process = self.replica.process
@@ -54,7 +54,7 @@ class CutDisk:
         process.wait(PATIENCE_S)
         self.replica.process = None
         shutil.rmtree(self.replica.database)
-        os.rename(self.survivors, self.replica.database)
+        os.rename(self.surviving_database, self.replica.database)
         os.remove(self.trigger)
 
 
@@ -66,46 +66,46 @@ class Adder:
         self.client = client
         self.prefix = prefix
         self.lock = threading.Lock()
-        self.begun = set()
+        self.attempted = set()
         self.acknowledged = set()
-        self.failed = threading.Event()
-        self.room = threading.Semaphore(IN_FLIGHT)
+        self.has_failed = threading.Event()
+        self.free_slots = threading.Semaphore(IN_FLIGHT)
 
-    def begin(self):
-        name = f"{self.prefix}-{len(self.begun)}"
-        self.begun.add(name)
+    def start_add(self):
+        name = f"{self.prefix}-{len(self.attempted)}"
+        self.attempted.add(name)
         proxy = self.client.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000")
 
-        def done(future):
+        def on_done(future):
             with self.lock:
                 if future.exception(0) is None:
                     self.acknowledged.add(name)
                 else:
-                    self.failed.set()
-            self.room.release()
+                    self.has_failed.set()
+            self.free_slots.release()
 
-        self.admin.addObjectWithTypeAsync(proxy, TYPE).add_done_callback(done)
+        self.admin.addObjectWithTypeAsync(proxy, TYPE).add_done_callback(on_done)
 
-    def run(self, at_count, then):
-        """Adds objects until a call fails. Calls `then` once, as soon as `at_count` calls have succeeded."""
+    def run(self, count, on_count):
+        """Adds objects until a call fails. Calls `on_count` once, as soon as `count` calls have succeeded."""
         is_called = False
         deadline = time.monotonic() + PATIENCE_S
-        while not self.failed.is_set():
+        while not self.has_failed.is_set():
             assert time.monotonic() < deadline, "no call has failed"
-            if not is_called and len(self.acknowledged) >= at_count:
+            if not is_called and len(self.acknowledged) >= count:
                 is_called = True
-                then()
-            self.room.acquire()
+                on_count()
+            self.free_slots.acquire()
             try:
-                self.begin()
+                self.start_add()
             except Ice.Exception:
                 break
         # The other pending calls fail as well, because the connection is closed.
         for _ in range(IN_FLIGHT - 1):
-            self.room.acquire(timeout=PATIENCE_S)
+            self.free_slots.acquire(timeout=PATIENCE_S)
 
 
-def objects(replica):
+def object_names(replica):
     with communicator(replica.grid.locator_of(replica)) as client, \
             admin_session(client, INSTANCE, replica.replica_name) as admin:
         return {info.proxy.ice_getIdentity().name for info in admin.getObjectInfosByType(TYPE)}
@@ -126,7 +126,7 @@ class FailingDiskTest(unittest.TestCase):
         with Grid(properties={"Muster.Registry.EventLogSizeMax": "0"}) as grid:
             master, slave = grid.add("Master"), grid.add("slave1")
             # The 400th write or sync fails. The start needs fewer, so the failure happens during a change.
-            master.start(env={**CutDisk(master, 0).environment(), "POWER_CUT_FAIL_AT": "400"})
+            master.start(env={**SimulatedDisk(master, 0).environment(), "POWER_CUT_FAIL_AT": "400"})
             slave.start()
             wait_active_slaves(master, 1)
             with communicator(grid.locator_of(master), Ice__RetryIntervals="-1") as client, \
@@ -135,44 +135,44 @@ class FailingDiskTest(unittest.TestCase):
                 adder.run(1, lambda: None)
             self.assertEqual(master.wait_end(), 1)
             self.assertIn("event=storage_failed", master.log())
-            self.assertEqual(adder.acknowledged - objects(slave), set())
+            self.assertEqual(adder.acknowledged - object_names(slave), set())
             master.start()
-            self.assertEqual(adder.acknowledged - objects(master), set())
+            self.assertEqual(adder.acknowledged - object_names(master), set())
 
 
 class PowerCutTest(unittest.TestCase):
-    def check(self, replica, adder, before):
-        found = objects(replica)
-        self.assertEqual(adder.acknowledged - found, set(), "acknowledged objects are lost")
-        self.assertEqual(before - found, set(), "objects of earlier rounds are lost")
-        self.assertEqual(found - before - adder.begun, set(), "objects that no client has added")
-        return found
+    def check(self, replica, adder, earlier_names):
+        names = object_names(replica)
+        self.assertEqual(adder.acknowledged - names, set(), "acknowledged objects are lost")
+        self.assertEqual(earlier_names - names, set(), "objects of earlier rounds are lost")
+        self.assertEqual(names - earlier_names - adder.attempted, set(), "objects that no client has added")
+        return names
 
     def test_a_master_keeps_every_acknowledged_change(self):
         with Grid() as grid:
             master = grid.add("Master")
-            before = set()
+            earlier_names = set()
             for seed in (0, 1, 2):
-                disk = CutDisk(master, seed)
+                disk = SimulatedDisk(master, seed)
                 master.start(env=disk.environment())
                 adder = add_until_the_cut(master, f"round{seed}", disk)
-                disk.replace_database_by_survivors()
+                disk.use_surviving_database()
                 master.start()
-                before = self.check(master, adder, before)
+                earlier_names = self.check(master, adder, earlier_names)
                 master.stop()
 
     def test_a_promoted_slave_has_every_acknowledged_change(self):
         for seed in (0, 3):
             with self.subTest(seed=seed), Grid() as grid:
                 master, slave = grid.add("Master"), grid.add("slave1")
-                disks = [CutDisk(replica, seed) for replica in (master, slave)]
+                disks = [SimulatedDisk(replica, seed) for replica in (master, slave)]
                 master.start(env=disks[0].environment())
                 slave.start(env=disks[1].environment())
                 wait_until(lambda: master.metrics()["muster_active_slaves"] == 1, "the slave is active")
                 # The master's power is cut first. Otherwise it could acknowledge changes after the slave has ended.
                 adder = add_until_the_cut(master, "both", disks[0])
                 for disk in disks:
-                    disk.replace_database_by_survivors()
+                    disk.use_surviving_database()
                 slave.replica_name = "Master"
                 slave.start(**{"Ice.Default.Locator": grid.locator})
                 self.check(slave, adder, set())

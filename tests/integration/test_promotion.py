@@ -18,7 +18,7 @@ def add(replica, name, master="Master"):
         admin.addObjectWithType(client.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
 
 
-def objects(replica):
+def object_names(replica):
     """The names of all objects of type `::Test::Object` on this replica."""
     with communicator(replica.grid.locator_of(replica)) as client, \
             admin_session(client, INSTANCE, replica.replica_name) as admin:
@@ -53,7 +53,7 @@ class PromotionTest(unittest.TestCase):
         self.new.replica_name = "Master"
         self.new.start(**{"Ice.Default.Locator": self.grid.locator})
 
-    def lose_a_tail_and_promote(self, make_changes=lambda old: add(old, "tail"), silence=lambda old: old.kill()):
+    def lose_a_tail_and_promote(self, make_changes=lambda old: add(old, "tail"), disable_master=lambda old: old.kill()):
         """Makes changes on the master while the slave is down. Then kills or suspends the master, and promotes the
         slave.
 
@@ -62,7 +62,7 @@ class PromotionTest(unittest.TestCase):
         self.new.stop()
         wait_until(lambda: self.old.metrics()["muster_active_slaves"] == 0, "the slave is inactive")
         make_changes(self.old)
-        silence(self.old)
+        disable_master(self.old)
         self.new.replica_name = "Master"
         self.new.start(**{"Ice.Default.Locator": self.grid.locator})
 
@@ -72,7 +72,7 @@ class PromotionTest(unittest.TestCase):
         self.promote()
         self.assertEqual(self.new.health()["term"], term + 1)
         add(self.new, "after")
-        self.assertEqual(objects(self.new), ["acknowledged", "after"])
+        self.assertEqual(object_names(self.new), ["acknowledged", "after"])
 
     def test_a_plain_restart_of_the_master_begins_no_term(self):
         term = self.old.health()["term"]
@@ -90,17 +90,17 @@ class PromotionTest(unittest.TestCase):
         add(self.new, "undisturbed")
 
     def test_the_old_master_refuses_to_start_as_master_even_without_fixed_internal_ports(self):
-        anywhere = "tcp -h 127.0.0.1"
-        for locator in (True, False):
-            with self.subTest(promoted_with_a_locator=locator), \
-                    Grid(properties={"IceGrid.Registry.Internal.Endpoints": anywhere}) as grid:
+        any_port = "tcp -h 127.0.0.1"
+        for has_locator in (True, False):
+            with self.subTest(promoted_with_a_locator=has_locator), \
+                    Grid(properties={"IceGrid.Registry.Internal.Endpoints": any_port}) as grid:
                 old, new = grid.add("Master").start(), grid.add("slave1").start()
                 wait_active_slaves(old, 1)
                 add(old, "acknowledged")
                 old.kill()
                 new.stop()
                 new.replica_name = "Master"
-                new.start(**{"Ice.Default.Locator": grid.locator if locator else None})
+                new.start(**{"Ice.Default.Locator": grid.locator if has_locator else None})
                 old.start(wait=False)
                 self.assertEqual(old.wait_end(), 1)
                 self.assertIn("another master has taken over", old.log())
@@ -110,31 +110,32 @@ class PromotionTest(unittest.TestCase):
         add(self.new, "after")
         self.old.replica_name = "slave9"
         self.old.start(**{"Ice.Default.Locator": self.grid.locator_of(self.new)})
-        self.assertEqual(objects(self.old), ["acknowledged", "after"])
+        self.assertEqual(object_names(self.old), ["acknowledged", "after"])
         tails = glob.glob(os.path.join(self.old.database, "diverged-*"))
         self.assertEqual(len(tails), 1)
         self.assertIn(os.path.basename(tails[0]), self.old.log())
 
-        shown = subprocess.run([MUSTER, "db", "diverged", tails[0]], capture_output=True, text=True, check=True)
-        self.assertIn("tail", shown.stdout)
-        absent = f"TestGrid/Locator:tcp -h 127.0.0.1 -p {free_port()}"
-        missed = subprocess.run([MUSTER, "db", "diverged", tails[0], "--apply", f"--Ice.Default.Locator={absent}"],
-                                capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual(missed.returncode, 1)
-        self.assertRegex(missed.stderr, r"\Amuster db diverged: error: the master cannot be reached: .*\n\Z")
-        none = subprocess.run([MUSTER, "db", "diverged", tails[0], "--apply", "--only", "900,901"],
-                              capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual((none.returncode, none.stdout), (1, ""))
-        self.assertIn("--only 900,901: no such change; the file has changes", none.stderr)
+        listing = subprocess.run([MUSTER, "db", "diverged", tails[0]], capture_output=True, text=True, check=True)
+        self.assertIn("tail", listing.stdout)
+        absent_locator = f"TestGrid/Locator:tcp -h 127.0.0.1 -p {free_port()}"
+        no_master = subprocess.run([MUSTER, "db", "diverged", tails[0], "--apply",
+                                    f"--Ice.Default.Locator={absent_locator}"],
+                                   capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual(no_master.returncode, 1)
+        self.assertRegex(no_master.stderr, r"\Amuster db diverged: error: the master cannot be reached: .*\n\Z")
+        no_match = subprocess.run([MUSTER, "db", "diverged", tails[0], "--apply", "--only", "900,901"],
+                                  capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual((no_match.returncode, no_match.stdout), (1, ""))
+        self.assertIn("--only 900,901: no such change; the file has changes", no_match.stderr)
         subprocess.run([MUSTER, "db", "diverged", tails[0], "--apply",
                         f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"], check=True, timeout=60)
-        self.assertEqual(objects(self.new), ["acknowledged", "after", "tail"])
-        wait_until(lambda: objects(self.old) == ["acknowledged", "after", "tail"], "the slave has the change")
+        self.assertEqual(object_names(self.new), ["acknowledged", "after", "tail"])
+        wait_until(lambda: object_names(self.old) == ["acknowledged", "after", "tail"], "the slave has the change")
 
     def test_a_tail_with_changes_of_every_kind_can_be_applied_again(self):
         for name in ("moved", "removed"):
             add(self.old, name)
-        lost = {}
+        old_content = {}
 
         def change(old):
             with administration(old) as (client, admin):
@@ -152,20 +153,20 @@ class PromotionTest(unittest.TestCase):
                     name="updated", description=IceGrid.BoxedString("new words")))
                 admin.syncApplication(IceGrid.ApplicationDescriptor(name="synced", description="other words"))
                 admin.removeApplication("removed")
-            lost.update(content(old))
+            old_content.update(content(old))
 
         self.lose_a_tail_and_promote(change)
-        self.assertNotEqual(content(self.new), lost)
+        self.assertNotEqual(content(self.new), old_content)
         self.old.replica_name = "slave9"
         self.old.start(**{"Ice.Default.Locator": self.grid.locator_of(self.new)})
         tail, = glob.glob(os.path.join(self.old.database, "diverged-*"))
-        done = subprocess.run([MUSTER, "db", "diverged", tail, "--apply",
-                               f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"],
-                              capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
-        self.assertRegex(done.stdout, r"(?m)^ +\d+  done, in place of moved .*tcp -h", "the replaced object is named")
+        result = subprocess.run([MUSTER, "db", "diverged", tail, "--apply",
+                                 f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"],
+                                capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual((result.returncode, result.stderr), (0, ""), result.stdout)
+        self.assertRegex(result.stdout, r"(?m)^ +\d+  done, in place of moved .*tcp -h", "the replaced object is named")
         for replica in (self.new, self.old):
-            self.assertEqual(content(replica), lost)
+            self.assertEqual(content(replica), old_content)
 
     def test_a_tail_is_applied_completely_even_if_that_takes_long(self):
         def change(old):
@@ -180,11 +181,11 @@ class PromotionTest(unittest.TestCase):
         tail, = glob.glob(os.path.join(self.old.database, "diverged-*"))
         # The new master waits 5 s for this suspended slave, so the first change outlasts the session timeout of 2 s.
         self.old.suspend()
-        done = subprocess.run([MUSTER, "db", "diverged", tail, "--apply",
-                               f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"],
-                              capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
-        self.assertEqual(objects(self.new), ["acknowledged", "one", "two"])
+        result = subprocess.run([MUSTER, "db", "diverged", tail, "--apply",
+                                 f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"],
+                                capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual((result.returncode, result.stderr), (0, ""), result.stdout)
+        self.assertEqual(object_names(self.new), ["acknowledged", "one", "two"])
 
     def test_a_master_that_resumes_after_a_promotion_accepts_no_changes(self):
         # After this restart the master has a connection to the slave, from its search for other replicas. That
@@ -193,14 +194,14 @@ class PromotionTest(unittest.TestCase):
         self.old.start(**{"Muster.Registry.MasterSilenceTimeout": "1000"})
         wait_active_slaves(self.old, 1)
         with administration(self.old) as (client, admin):
-            before = self.old.health()["serial"]
+            serial = self.old.health()["serial"]
             self.old.suspend()
             self.promote()
             self.old.resume()
-            with self.assertRaises(IceGrid.DeploymentException) as refused:
+            with self.assertRaises(IceGrid.DeploymentException) as raised:
                 admin.addObjectWithType(client.stringToProxy("late:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
-            self.assertIn("another master has taken over", refused.exception.reason)
-        self.assertEqual(self.old.health()["serial"], before)
+            self.assertIn("another master has taken over", raised.exception.reason)
+        self.assertEqual(self.old.health()["serial"], serial)
 
     def test_a_running_master_that_meets_a_higher_term_accepts_no_more_changes(self):
         self.old.suspend()
@@ -213,7 +214,7 @@ class PromotionTest(unittest.TestCase):
         add(self.new, "undisturbed")
 
     def test_the_promoted_master_can_restart_and_new_slaves_copy_it_while_the_old_master_still_runs(self):
-        self.lose_a_tail_and_promote(silence=lambda old: old.suspend())
+        self.lose_a_tail_and_promote(disable_master=lambda old: old.suspend())
         add(self.new, "after")
         self.old.resume()
         self.old.wait_phase("stepped_down")
@@ -224,26 +225,26 @@ class PromotionTest(unittest.TestCase):
             copy = self.grid.add(name)
             locator = self.grid.locator_of(self.old, self.new)
             copy.start("--initdb-from-replica", "Master", **{"Ice.Default.Locator": locator})
-            self.assertEqual(objects(copy), ["acknowledged", "after", "again"])
+            self.assertEqual(object_names(copy), ["acknowledged", "after", "again"])
 
     def test_a_slave_of_another_database_is_refused_and_keeps_its_data(self):
-        with Grid() as other:
-            stranger_master = other.add("Master").start()
-            stranger = other.add("slave2").start()
-            add(stranger_master, "of-another-grid")
-            stranger_master.stop()
-            stranger.stop()
-            stranger.start(wait=False, **{"Ice.Default.Locator": self.grid.locator_of(self.old)})
-            stranger.wait_phase("refused")
-            stranger.wait_log("--initdb-from-replica")
+        with Grid() as other_grid:
+            foreign_master = other_grid.add("Master").start()
+            foreign_slave = other_grid.add("slave2").start()
+            add(foreign_master, "of-another-grid")
+            foreign_master.stop()
+            foreign_slave.stop()
+            foreign_slave.start(wait=False, **{"Ice.Default.Locator": self.grid.locator_of(self.old)})
+            foreign_slave.wait_phase("refused")
+            foreign_slave.wait_log("--initdb-from-replica")
             wait_until(lambda: "slave2" in self.old.log(), "the master's log names the refused slave")
-            self.assertEqual(objects(stranger), ["of-another-grid"])
+            self.assertEqual(object_names(foreign_slave), ["of-another-grid"])
 
             # These are the steps that the log recommends.
-            stranger.stop()
-            stranger.start("--initdb-from-replica", "Master",
-                           **{"Ice.Default.Locator": self.grid.locator_of(self.old)})
-            self.assertEqual(objects(stranger), ["acknowledged"])
+            foreign_slave.stop()
+            foreign_slave.start("--initdb-from-replica", "Master",
+                                **{"Ice.Default.Locator": self.grid.locator_of(self.old)})
+            self.assertEqual(object_names(foreign_slave), ["acknowledged"])
 
     def test_sigterm_ends_a_replica_with_exit_code_0(self):
         self.assertEqual(self.new.stop(), 0)

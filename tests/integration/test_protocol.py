@@ -25,11 +25,11 @@ HANDSHAKE = 0
 OPEN, REFUSED, OPENED = 2, 3, 4
 FOLLOW = 0
 NO_COMMON_VERSION = 2
-WHOLE = b"\x00"
+UNFRAGMENTED = b"\x00"
 ATTEMPT = 4711
 
 
-def text(content):
+def encode_string(content):
     encoded = content.encode()
     assert len(encoded) < 128, "its size would take more than one byte"
     return bytes([len(encoded)]) + encoded
@@ -38,18 +38,18 @@ def text(content):
 MASTER, SLAVE = 0, 1
 
 
-def description(name, versions, role=SLAVE):
+def encode_description(name, versions, role=SLAVE):
     """The description of a replica that has never had a copy of the database."""
     phase_searching = 5
     no_history = bytes(16) + bytes(1) + bytes(3)  # no database, no term; last, acknowledged and replicated are 0
-    return (bytes(versions) + text(name) + uuid.uuid4().bytes + bytes([role, phase_searching]) + no_history +
-            text(""))
+    return (bytes(versions) + encode_string(name) + uuid.uuid4().bytes + bytes([role, phase_searching]) + no_history +
+            encode_string(""))
 
 
-def opening(name, versions, role=SLAVE):
+def encode_open(name, versions, role=SLAVE):
     """The message that asks for a session as a slave."""
     return (bytes([HANDSHAKE, OPEN]) + struct.pack("<Q", ATTEMPT) + bytes([FOLLOW, 0]) +
-            description(name, versions, role))
+            encode_description(name, versions, role))
 
 
 class Reader:
@@ -57,9 +57,9 @@ class Reader:
         self.rest = content
 
     def take(self, count):
-        taken, self.rest = self.rest[:count], self.rest[count:]
-        assert len(taken) == count, "the message is too short"
-        return taken
+        chunk, self.rest = self.rest[:count], self.rest[count:]
+        assert len(chunk) == count, "the message is too short"
+        return chunk
 
     def u8(self):
         return self.take(1)[0]
@@ -67,7 +67,7 @@ class Reader:
     def u64(self):
         return struct.unpack("<Q", self.take(8))[0]
 
-    def text(self):
+    def string(self):
         size, shift = 0, 0
         while True:
             byte = self.u8()
@@ -106,13 +106,13 @@ class Peer(Muster.Replica):
         self.answers.put(bytes(content))
 
     def send(self, content):
-        self.remote.deliver(WHOLE + content)
+        self.remote.deliver(UNFRAGMENTED + content)
 
-    def open(self, versions, added=b""):
+    def open(self, versions, extra_fields=b""):
         """Asks for a session as a slave. Returns the version and kind of the answer, and a reader for the rest."""
-        self.send(opening(self.name, versions) + added)
+        self.send(encode_open(self.name, versions) + extra_fields)
         answer = Reader(self.answers.get(timeout=PATIENCE_S))
-        assert answer.take(1) == WHOLE
+        assert answer.take(1) == UNFRAGMENTED
         version, kind = answer.u8(), answer.u8()
         assert answer.u64() == ATTEMPT
         return version, kind, answer
@@ -133,22 +133,22 @@ class VersionTest(unittest.TestCase):
         self.assertEqual(answer.u8(), 1)
 
     def test_fields_that_a_newer_handshake_appends_are_ignored(self):
-        _, kind, _ = self.peer("newer").open((1, 9), added=b"something that we do not know yet")
+        _, kind, _ = self.peer("newer").open((1, 9), extra_fields=b"something that we do not know yet")
         self.assertEqual(kind, OPENED)
 
-    def refused(self, name, versions):
+    def refusal_message(self, name, versions):
         version, kind, answer = self.peer(name).open(versions)
         self.assertEqual((version, kind, answer.u8()), (HANDSHAKE, REFUSED, NO_COMMON_VERSION))
-        sentence = answer.text()
+        message = answer.string()
         self.master.wait_log(name)
-        self.assertIn(sentence[:40], self.master.log())
-        return sentence
+        self.assertIn(message[:40], self.master.log())
+        return message
 
     def test_a_peer_that_is_too_new_is_told_that_the_master_needs_an_upgrade(self):
-        self.assertIn("Upgrade 'Master'", self.refused("too-new", (2, 9)))
+        self.assertIn("Upgrade 'Master'", self.refusal_message("too-new", (2, 9)))
 
     def test_a_peer_that_is_too_old_is_told_to_upgrade_itself(self):
-        self.assertIn("Upgrade 'too-old'", self.refused("too-old", (0, 0)))
+        self.assertIn("Upgrade 'too-old'", self.refusal_message("too-old", (0, 0)))
 
 
 class StrangerTest(unittest.TestCase):
@@ -159,13 +159,14 @@ class StrangerTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
 
     def test_malformed_messages_are_logged_and_have_no_other_effect(self):
-        nonsense = [b"", b"\x00", b"\x01", b"\xff" * 100, bytes(range(256)), WHOLE + bytes([0, OPEN]),
-                    WHOLE + bytes([0, 200]), WHOLE + bytes([1, 5]) + b"\xff" * 40, b"\x01" + b"\xff" * 30]
+        malformed = [b"", b"\x00", b"\x01", b"\xff" * 100, bytes(range(256)), UNFRAGMENTED + bytes([0, OPEN]),
+                     UNFRAGMENTED + bytes([0, 200]), UNFRAGMENTED + bytes([1, 5]) + b"\xff" * 40,
+                     b"\x01" + b"\xff" * 30]
         for replica in (self.master, self.slave):
-            for content in nonsense:
-                with Peer(replica, "stranger") as stranger:
+            for content in malformed:
+                with Peer(replica, "stranger") as peer:
                     try:
-                        stranger.remote.deliver(content)
+                        peer.remote.deliver(content)
                     except Ice.LocalException:
                         pass  # The replica closes the connection after such a message.
             replica.wait_log("replica_message_unreadable")
@@ -179,41 +180,41 @@ class StrangerTest(unittest.TestCase):
 
         # These parameters announce a sequence of 2^31 - 1 bytes, but contain only 50.
         parameters = b"\xff\xff\xff\xff\x7f" + b"x" * 50
-        for operation, before in ((b"deliver", b""), (b"setAdapter", sized(b"id") + sized(b"")),
+        for operation, prefix in ((b"deliver", b""), (b"setAdapter", sized(b"id") + sized(b"")),
                                   (b"setServerProcess", sized(b"id"))):
             for encoding in (b"\x01\x00", b"\x01\x01"):
                 body = (struct.pack("<i", 0) + sized(b"MusterReplica") + sized(INSTANCE.encode()) + b"\x00" +
-                        sized(operation) + b"\x00\x00" + struct.pack("<i", 6 + len(before + parameters)) + encoding +
-                        before + parameters)
+                        sized(operation) + b"\x00\x00" + struct.pack("<i", 6 + len(prefix + parameters)) + encoding +
+                        prefix + parameters)
                 request = b"IceP\x01\x00\x01\x00\x00\x00" + struct.pack("<i", 14 + len(body)) + body
                 for replica in (self.master, self.slave):
                     with socket.create_connection(("127.0.0.1", replica.internal_port), PATIENCE_S) as connection:
                         connection.sendall(request)
                         # This request is handled after the malformed one.
-                        with Peer(replica, "next") as after:
-                            after.remote.ice_ping()
+                        with Peer(replica, "next") as peer:
+                            peer.remote.ice_ping()
         add(self.master, "alive")
         self.assertEqual(names(self.slave), {"alive"})
 
     def test_a_slave_that_opens_a_session_and_falls_silent_delays_no_change(self):
-        with Peer(self.master, "silent") as silent:
-            _, kind, _ = silent.open((1, 1))
+        with Peer(self.master, "silent") as peer:
+            _, kind, _ = peer.open((1, 1))
             self.assertEqual(kind, OPENED)
             for number in range(3):
-                self.assertLess(duration_s(lambda at=number: add(self.master, f"object{at}")), 1)
+                self.assertLess(duration_s(lambda index=number: add(self.master, f"object{index}")), 1)
             self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
 
     def test_only_an_active_slave_may_forward_a_registration(self):
-        with Peer(self.master, "stranger") as stranger:
-            with self.assertRaises(Muster.RegistrationRefused) as refused:
-                stranger.remote.setAdapter("smuggled", "", b"\x00\x00")
-            self.assertIn("active slave", refused.exception.reason)
+        with Peer(self.master, "stranger") as peer:
+            with self.assertRaises(Muster.RegistrationRefused) as raised:
+                peer.remote.setAdapter("smuggled", "", b"\x00\x00")
+            self.assertIn("active slave", raised.exception.reason)
 
     def test_an_unknown_peer_cannot_shut_down_a_replica(self):
         for replica in (self.master, self.slave):
-            with Peer(replica, "stranger") as stranger:
-                stranger.remote.shutdown()
-                stranger.remote.ice_ping()
+            with Peer(replica, "stranger") as peer:
+                peer.remote.shutdown()
+                peer.remote.ice_ping()
             self.assertTrue(replica.is_running())
         add(self.master, "alive")
         self.assertEqual(names(self.slave), {"alive"})
@@ -226,9 +227,9 @@ class CertificateTest(unittest.TestCase):
         master = grid.add("Master").start(**authority.issue("Master"))
         with Peer(master, "slave1", **authority.issue("slave1")) as slave:
             self.assertEqual(slave.open((1, 1))[1], OPENED)
-        with Peer(master, "slave1", **authority.issue("slave1")) as usurper:
+        with Peer(master, "slave1", **authority.issue("slave1")) as false_master:
             with contextlib.suppress(Ice.ConnectionLostException, Ice.CloseConnectionException):
-                usurper.send(opening("slave1", (1, 1), role=MASTER))
+                false_master.send(encode_open("slave1", (1, 1), role=MASTER))
             master.wait_log("says that it is the master")
 
 

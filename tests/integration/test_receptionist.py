@@ -8,17 +8,17 @@ import unittest
 
 from support.certificates import Authority
 from support.grid import MUSTER, free_port, wait_until
-from support.receptionists import QUICK, Cluster, members_of, shown, wait_equal, wait_met
+from support.receptionists import QUICK, Cluster, members_of, ref_names, wait_equal, wait_met
 
 # The time limit for steps that take tens of milliseconds. Sanitizers and a busy machine slow everything down.
 IMMEDIATE_S = 10 if os.environ.get("MUSTER_SANITIZED") else 1
 # Nodes notice a kill -9 within milliseconds, because the connections close. With the default timings, the failure
 # detector needs more than a second: it pings the node, asks other nodes to ping it, and then waits for the suspicion
 # time. So a result below 300 ms shows that the nodes reacted to the closed connections.
-KILLED_WITHIN_MS = 10_000 if os.environ.get("MUSTER_SANITIZED") else 300
+KILL_NOTICED_MS = 10_000 if os.environ.get("MUSTER_SANITIZED") else 300
 
 
-def microseconds():
+def now_us():
     """The current time, on the same clock as the field `t_us` of events."""
     return time.monotonic_ns() // 1000
 
@@ -29,31 +29,32 @@ def kill_three_times(test, survivors, victim):
     Each time, all survivors must immediately drop the victim's actor from `refs` (the reachable actors) of their
     listings, but keep it in `all_refs`. The listings must be equal, including the incarnations and the order.
     """
-    alive = [f"{node.name}/user/of-{node.name}" for node in survivors]
-    all_actors = [*alive, f"{victim.name}/user/of-{victim.name}"]
+    surviving_actors = [f"{node.name}/user/of-{node.name}" for node in survivors]
+    all_actors = [*surviving_actors, f"{victim.name}/user/of-{victim.name}"]
     for node in survivors:
         node.register("work", f"of-{node.name}")
         node.follow("work")
-    took_ms = []
-    for kill in range(3):
-        if kill:
+    durations_ms = []
+    for attempt in range(3):
+        if attempt:
             victim.start()
             wait_met(*survivors, victim)
         victim.register("work", f"of-{victim.name}")
         wait_equal("work", [*survivors, victim], all_actors)
-        since = [node.mark() for node in survivors]
-        begun = microseconds()
+        marks = [node.mark() for node in survivors]
+        start_us = now_us()
         victim.kill()
-        smaller = [node.wait_listing("work", alive, since=mark) for node, mark in zip(survivors, since)]
-        took_ms.append((max(event["t_us"] for event in smaller) - begun) / 1000)
-        for event in smaller:
-            test.assertEqual(shown(event["all_refs"]), sorted(all_actors), "the victim is still a member")
-        wait_equal("work", survivors, alive, all_refs=all_actors)
-        for node, mark in zip(survivors, since):
+        listings = [node.wait_listing("work", surviving_actors, since=mark) for node, mark in zip(survivors, marks)]
+        durations_ms.append((max(event["t_us"] for event in listings) - start_us) / 1000)
+        for event in listings:
+            test.assertEqual(ref_names(event["all_refs"]), sorted(all_actors), "the victim is still a member")
+        wait_equal("work", survivors, surviving_actors, all_refs=all_actors)
+        for node, mark in zip(survivors, marks):
             node.wait_member(victim.name, "unreachable", since=mark)
-    print("kill -9: refs smaller everywhere after", ", ".join(f"{ms:.1f}" for ms in took_ms), "ms", end=" ", flush=True)
+    print("kill -9: refs smaller everywhere after", ", ".join(f"{ms:.1f}" for ms in durations_ms), "ms",
+          end=" ", flush=True)
     # The test checks the median, because a busy machine may delay one of the three measurements.
-    test.assertLess(sorted(took_ms)[1], KILLED_WITHIN_MS)
+    test.assertLess(sorted(durations_ms)[1], KILL_NOTICED_MS)
 
 
 class KillTest(unittest.TestCase):
@@ -133,11 +134,11 @@ class ThreeNodesTest(unittest.TestCase):
         self.a.follow("work")
         self.a.wait_listing("work", ["C/user/goes"])
         since = self.a.mark()
-        begun = microseconds()
+        start_us = now_us()
         self.assertTrue(self.c.ask("leave", "left")["asked"])
         self.a.wait_listing("work", [], field="all_refs", since=since)
-        left = self.a.wait_member("C", "left")
-        self.assertLess(left["t_us"] - begun, IMMEDIATE_S * 1e6)
+        left_event = self.a.wait_member("C", "left")
+        self.assertLess(left_event["t_us"] - start_us, IMMEDIATE_S * 1e6)
         paths = [ref["path"] for ref in self.c.listing("work")["refs"]]
         self.assertEqual(paths, ["/user/goes"], "a node that has left still lists its own actors")
         self.assertEqual(self.c.quit(), 0)
@@ -154,9 +155,9 @@ class ThreeNodesTest(unittest.TestCase):
         self.assertEqual(self.c.events()[-1]["event"], "left")
 
     def test_a_registration_that_is_refused_leaves_no_actor_behind(self):
-        refused = self.a.ask('register "" nobody', "refused")
-        self.assertEqual(refused["reason"], "invalid_key")
-        self.assertEqual(self.a.wait_event("terminated")["ref"], refused["ref"])
+        refusal = self.a.ask('register "" nobody', "refused")
+        self.assertEqual(refusal["reason"], "invalid_key")
+        self.assertEqual(self.a.wait_event("terminated")["ref"], refusal["ref"])
 
     def test_an_unknown_command_reports_its_line_and_event_times_never_decrease(self):
         error = self.a.ask("regster x", "error")
@@ -168,17 +169,17 @@ class ThreeNodesTest(unittest.TestCase):
     def test_a_node_keeps_working_when_its_output_is_not_read(self):
         # The node prints more than a pipe holds, and the test never reads that output.
         with subprocess.Popen([MUSTER, "receptionist", "--json", "--name", "D", "--seed", self.a.endpoint],
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as deaf:
-            self.addCleanup(deaf.kill)
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
+            self.addCleanup(process.kill)
             self.a.wait_member("D", "up")
-            deaf.stdin.write(b"find nothing\n" * 5000)
-            deaf.stdin.write(b"register work heard\n")
-            deaf.stdin.flush()
+            process.stdin.write(b"find nothing\n" * 5000)
+            process.stdin.write(b"register work heard\n")
+            process.stdin.flush()
             self.a.follow("work")
             self.a.wait_listing("work", ["D/user/heard"])
             self.assertEqual(self.a.ask("send work still-there", "sent")["count"], 1)
             self.a.wait_event("echoed")
-            deaf.send_signal(signal.SIGTERM)
+            process.send_signal(signal.SIGTERM)
             self.a.wait_member("D", "left")
 
 
@@ -206,13 +207,13 @@ class MembersTest(unittest.TestCase):
         a, b = self.cluster.start("A", "B")
         b.register("work", "old")
         a.follow("work")
-        before = a.wait_listing("work", ["B/user/old"])["refs"][0]
+        old_ref = a.wait_listing("work", ["B/user/old"])["refs"][0]
         b.kill()
         since = a.mark()
         b.start()
         b.register("work", "new")
-        after = a.wait_listing("work", ["B/user/new"], field="all_refs", since=since)["refs"][0]
-        self.assertNotEqual(before["node_incarnation"], after["node_incarnation"])
+        new_ref = a.wait_listing("work", ["B/user/new"], field="all_refs", since=since)["refs"][0]
+        self.assertNotEqual(old_ref["node_incarnation"], new_ref["node_incarnation"])
         wait_equal("work", (a, b), ["B/user/new"])
 
     def test_registrations_disappear_when_their_node_is_removed(self):
@@ -234,8 +235,8 @@ class MembersTest(unittest.TestCase):
         a.wait_listing("work", ["B/user/slow"])
         since = a.mark()
         b.suspend()
-        smaller = a.wait_listing("work", [], since=since)
-        self.assertEqual(len(smaller["all_refs"]), 1)
+        listing = a.wait_listing("work", [], since=since)
+        self.assertEqual(len(listing["all_refs"]), 1)
         c.register("work", "meanwhile")
         b.resume()
         a.wait_member("B", "reachable", since=since)
@@ -246,7 +247,7 @@ class MembersTest(unittest.TestCase):
         self.cluster.properties["cluster.removal-timeout"] = "300ms"
         a, b, c = nodes = self.cluster.start("A", "B", "C")
         b.register("work", "slow")
-        before = b.listing("work")["refs"][0]
+        old_ref = b.listing("work")["refs"][0]
         b.suspend()
         a.wait_member("B", "removed")
         c.wait_member("B", "removed")
@@ -255,34 +256,35 @@ class MembersTest(unittest.TestCase):
         b.wait_event("renamed")
         wait_met(*nodes)
         wait_equal("work", nodes, ["B/user/slow", "C/user/meanwhile"])
-        self.assertNotEqual(before["node_incarnation"], b.listing("work")["refs"][0]["node_incarnation"])
+        self.assertNotEqual(old_ref["node_incarnation"], b.listing("work")["refs"][0]["node_incarnation"])
 
     def test_the_older_of_two_nodes_with_one_name_exits_and_names_both_addresses(self):
         a, first = self.cluster.start("A", "twin")
         second = self.cluster.add("twin")
         second.start()
         self.assertEqual(first.wait_end(), 1)
-        left = first.events("left")[-1]
-        self.assertFalse(left["asked"])
-        for address in (first.port, second.port):
-            self.assertIn(f"-p {address}", left["sentence"])
-        self.assertIn(left["sentence"], first.errors())
+        left_event = first.events("left")[-1]
+        self.assertFalse(left_event["asked"])
+        for port in (first.port, second.port):
+            self.assertIn(f"-p {port}", left_event["sentence"])
+        self.assertIn(left_event["sentence"], first.errors())
         wait_met(a, second)
 
     def test_a_node_of_another_cluster_is_refused(self):
         a, = self.cluster.start("A")
-        stranger = self.cluster.add("S", cluster__name="another")
-        stranger.start(wait=False)
-        wait_until(lambda: "refused_to_let_join" in stranger.errors(), "the stranger says that it is refused")
+        foreign_node = self.cluster.add("S", cluster__name="another")
+        foreign_node.start(wait=False)
+        wait_until(lambda: "refused_to_let_join" in foreign_node.errors(), "the stranger says that it is refused")
         self.assertEqual(members_of(a), ["A"])
-        self.assertEqual(members_of(stranger), ["S"])
+        self.assertEqual(members_of(foreign_node), ["S"])
 
     def test_subscriptions_over_the_total_limit_are_rejected_with_the_name_of_the_limit(self):
         self.cluster.properties["cluster.receptionist.max-subscribers-total"] = "1"
         a, = self.cluster.start("A")
         a.follow("one")
-        rejected = a.ask("subscribe two", "rejected")
-        self.assertEqual((rejected["key"], rejected["reason"], rejected["limit"]), ("two", "max_subscribers_total", 1))
+        rejection = a.ask("subscribe two", "rejected")
+        self.assertEqual((rejection["key"], rejection["reason"], rejection["limit"]),
+                         ("two", "max_subscribers_total", 1))
         # The rejected subscription gets no listing, now or later. All other operations keep working.
         a.register("two", "second")
         a.register("one", "first")
@@ -302,17 +304,17 @@ class MembersTest(unittest.TestCase):
             a.register("work", name)
         a.ask("subscribe work one", "listing")
         a.ask("subscribe work two", "listing")
-        rejected = a.ask("subscribe work three", "rejected")
-        self.assertEqual((rejected["key"], rejected["subscriber"]["path"], rejected["reason"], rejected["limit"]),
+        rejection = a.ask("subscribe work three", "rejected")
+        self.assertEqual((rejection["key"], rejection["subscriber"]["path"], rejection["reason"], rejection["limit"]),
                          ("work", "/user/three", "max_subscribers_per_key", 2))
         a.follow("elsewhere")
-        total = a.ask("subscribe more three", "rejected")
-        self.assertEqual((total["reason"], total["limit"]), ("max_subscribers_total", 3))
+        total_rejection = a.ask("subscribe more three", "rejected")
+        self.assertEqual((total_rejection["reason"], total_rejection["limit"]), ("max_subscribers_total", 3))
         # The rejected subscriber gets no listings. The accepted subscribers also see registrations on other nodes.
         b.register("work", "four")
         for name in ("one", "two"):
             a.wait_event("listing", lambda event, name=name: event.get("subscriber", {}).get("path") == f"/user/{name}"
-                         and "B/user/four" in shown(event["refs"]))
+                         and "B/user/four" in ref_names(event["refs"]))
         self.assertEqual([event for event in a.events("listing")
                           if event.get("subscriber", {}).get("path") == "/user/three"], [])
         # A subscriber that stops without unsubscribing immediately stops counting towards the limits.
@@ -340,9 +342,9 @@ class TlsTest(unittest.TestCase):
         self.cluster = self.enterContext(Cluster(protocol="ssl"))
         self.authority = Authority(self.cluster.directory, "ours")
 
-    def add(self, name, authority=None, certificate=None):
+    def add(self, name, authority=None, common_name=None):
         node = self.cluster.add(name)
-        node.properties.update((authority or self.authority).issue(certificate or name))
+        node.properties.update((authority or self.authority).issue(common_name or name))
         return node
 
     def test_five_nodes_with_certificates_find_each_other(self):
@@ -361,15 +363,15 @@ class TlsTest(unittest.TestCase):
         a.start()
         b.start()
         wait_met(a, b)
-        forger = self.add("F", Authority(self.cluster.directory, "theirs"))
-        liar = self.add("L", certificate="somebody-else")
-        for node in (forger, liar):
+        wrong_authority = self.add("F", Authority(self.cluster.directory, "theirs"))
+        wrong_name = self.add("L", common_name="somebody-else")
+        for node in (wrong_authority, wrong_name):
             node.start(wait=False)
         wait_until(lambda: "impersonated" in a.errors(), "A logs the impersonation")
         # A third valid node joins while the two refused nodes keep trying.
         c = self.add("C").start()
         wait_met(a, b, c)
-        for node in (forger, liar):
+        for node in (wrong_authority, wrong_name):
             self.assertEqual(members_of(node), [node.name])
 
 
@@ -377,13 +379,13 @@ class StartTest(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster())
 
-    def refusal(self, *options):
+    def start_error(self, *options):
         """Expects that the start fails with one error line, and returns that line."""
-        done = subprocess.run([MUSTER, "receptionist", *options], stdin=subprocess.DEVNULL, capture_output=True,
-                              text=True, timeout=60, check=False)
-        self.assertEqual(done.returncode, 1, done.stderr)
-        self.assertEqual(done.stderr.count("\n"), 1, done.stderr)
-        return done.stderr
+        result = subprocess.run([MUSTER, "receptionist", *options], stdin=subprocess.DEVNULL, capture_output=True,
+                                text=True, timeout=60, check=False)
+        self.assertEqual(result.returncode, 1, result.stderr)
+        self.assertEqual(result.stderr.count("\n"), 1, result.stderr)
+        return result.stderr
 
     def write(self, text, name="node.conf"):
         path = os.path.join(self.cluster.directory, name)
@@ -392,7 +394,7 @@ class StartTest(unittest.TestCase):
         return path
 
     def test_an_invalid_configuration_fails_the_start_with_one_error_line(self):
-        for options, sentence in (
+        for options, expected in (
                 ((), "--name (cluster.node-name) is not set"),
                 (("--name", "A", "--nme", "B"), "--nme: no such option"),
                 (("--name", "A", "--config", self.write("cluster {\n  name = ${x}\n}\n")),
@@ -411,11 +413,11 @@ class StartTest(unittest.TestCase):
                  "udp cannot be used here; use tcp, ssl, ws or wss"),
                 (("--name", "A", "--Muster.Log.Level=loud"), "Muster.Log.Level")):
             with self.subTest(options=options):
-                self.assertIn(sentence, self.refusal(*options))
+                self.assertIn(expected, self.start_error(*options))
 
     def test_a_port_in_use_fails_the_start(self):
         a, = self.cluster.start("A")
-        self.assertIn(str(a.port), self.refusal("--name", "B", "--listen", a.endpoint))
+        self.assertIn(str(a.port), self.start_error("--name", "B", "--listen", a.endpoint))
 
     def test_a_configuration_file_can_replace_the_command_line_options(self):
         a, = self.cluster.start("A")
@@ -438,20 +440,20 @@ cluster {{
         self.assertEqual(b.ask("subscribe two", "rejected")["limit"], 1)
 
     def test_text_output_has_no_colours_without_a_terminal(self):
-        done = subprocess.run([MUSTER, "receptionist", "--name", "A"],
-                              input='register printer laser\nsubscribe printer\nhelp\nnonsense\nquit\n',
-                              capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertNotIn("\x1b", done.stdout)
-        self.assertRegex(done.stdout, r"started +node=A")
-        self.assertRegex(done.stdout, r"registered +key=printer ref=A/user/laser")
-        self.assertRegex(done.stdout, r"error +line=4 sentence=")
-        self.assertIn("register KEY NAME", done.stdout)
+        result = subprocess.run([MUSTER, "receptionist", "--name", "A"],
+                                input='register printer laser\nsubscribe printer\nhelp\nnonsense\nquit\n',
+                                capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertNotIn("\x1b", result.stdout)
+        self.assertRegex(result.stdout, r"started +node=A")
+        self.assertRegex(result.stdout, r"registered +key=printer ref=A/user/laser")
+        self.assertRegex(result.stdout, r"error +line=4 sentence=")
+        self.assertIn("register KEY NAME", result.stdout)
 
     def test_help_shows_an_example_command(self):
-        done = subprocess.run([MUSTER, "receptionist", "--help"], capture_output=True, text=True, timeout=60,
-                              check=True)
-        self.assertIn('muster receptionist --name A --listen "tcp -h 127.0.0.1 -p 4070"', done.stdout)
+        result = subprocess.run([MUSTER, "receptionist", "--help"], capture_output=True, text=True, timeout=60,
+                                check=True)
+        self.assertIn('muster receptionist --name A --listen "tcp -h 127.0.0.1 -p 4070"', result.stdout)
 
 
 if __name__ == "__main__":

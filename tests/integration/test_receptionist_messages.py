@@ -4,7 +4,7 @@ import os
 import signal
 import unittest
 
-from support.conversations import KEY, Talker, wait_all_arrived
+from support.conversations import KEY, Sender, wait_all_arrived
 from support.receptionists import QUICK, Cluster, wait_equal, wait_met
 
 # Arrival takes milliseconds on an idle machine. Sanitizers and a busy machine slow everything down.
@@ -16,50 +16,50 @@ VISITS = 10
 class TenNodesTest(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))
-        self.talkers = []
+        self.senders = []
 
     def start(self, name, port=None):
         """Starts a node that sends messages immediately, even before it has joined the cluster."""
         node = self.cluster.add(name, port)
         node.start(wait=False)
-        self.talkers.append(Talker(node))
-        return self.talkers[-1]
+        self.senders.append(Sender(node))
+        return self.senders[-1]
 
     def wait_all_listed(self, *nodes):
         wait_met(*nodes)
         wait_equal(KEY, nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
 
     def test_a_new_node_and_the_nine_others_receive_each_others_first_messages_at_every_join(self):
-        nine = [self.start(name).node for name in "ABCDEFGHI"]
-        self.wait_all_listed(*nine)
-        wait_all_arrived(self.talkers, ARRIVES_WITHIN_S)
+        nodes = [self.start(name).node for name in "ABCDEFGHI"]
+        self.wait_all_listed(*nodes)
+        wait_all_arrived(self.senders, ARRIVES_WITHIN_S)
         for join in range(JOINS):
             newcomer = self.start(f"newcomer-{join}")
-            self.wait_all_listed(*nine, newcomer.node)
-            wait_all_arrived(self.talkers, ARRIVES_WITHIN_S)
-            heard = {event["from"] for event in newcomer.node.events("received")}
-            self.assertEqual(heard, {node.name for node in [*nine, newcomer.node]})
-            for node in nine:
+            self.wait_all_listed(*nodes, newcomer.node)
+            wait_all_arrived(self.senders, ARRIVES_WITHIN_S)
+            sources = {event["from"] for event in newcomer.node.events("received")}
+            self.assertEqual(sources, {node.name for node in [*nodes, newcomer.node]})
+            for node in nodes:
                 self.assertIn(newcomer.node.name, {event["from"] for event in node.events("received")})
-            newcomer.end()
+            newcomer.stop()
             self.assertEqual(newcomer.node.quit(), 0)
 
     def test_no_message_is_lost_when_nodes_leave_one_after_another_under_load(self):
         first, second, *others = [self.start(name) for name in "ABCDEFGHIJ"]
-        self.wait_all_listed(*(talker.node for talker in self.talkers))
-        for talker in (first, second):
-            talker.busy.set()
-        for talker in others:
+        self.wait_all_listed(*(sender.node for sender in self.senders))
+        for sender in (first, second):
+            sender.is_busy.set()
+        for sender in others:
             since = first.node.mark()
-            talker.end()
-            talker.node.process.send_signal(signal.SIGTERM)
-            self.assertEqual(talker.node.wait_end(), 0)
-            first.node.wait_member(talker.node.name, "left", since=since)
-        for talker in (first, second):
-            talker.end()
-        wait_all_arrived(self.talkers, ARRIVES_WITHIN_S)
-        for talker in self.talkers:
-            self.assertEqual(talker.node.events("dead_letter"), [])
+            sender.stop()
+            sender.node.process.send_signal(signal.SIGTERM)
+            self.assertEqual(sender.node.wait_end(), 0)
+            first.node.wait_member(sender.node.name, "left", since=since)
+        for sender in (first, second):
+            sender.stop()
+        wait_all_arrived(self.senders, ARRIVES_WITHIN_S)
+        for sender in self.senders:
+            self.assertEqual(sender.node.events("dead_letter"), [])
 
     def test_the_last_message_of_a_node_without_registrations_arrives(self):
         nodes = self.cluster.start(*"ABCDE")

@@ -26,16 +26,16 @@ class NetworkTest(unittest.TestCase):
 class LossTest(NetworkTest):
     def test_20_percent_loss_and_50_ms_of_delay_lose_no_registration(self):
         nodes = self.start(BadNetwork(loss=0.2, delay_s=0.05))
-        kept = []
+        expected = []
         for node in nodes:
             for number in range(10):
                 node.tell(f"register work w{number}")
                 if number % 2:
                     node.tell(f"deregister work w{number}")
                 else:
-                    kept.append(f"{node.name}/user/w{number}")
-        wait_equal("work", nodes, kept)
-        self.assertGreater(self.network.lost, 0)
+                    expected.append(f"{node.name}/user/w{number}")
+        wait_equal("work", nodes, expected)
+        self.assertGreater(self.network.lost_count, 0)
 
 
 class PartitionTest(NetworkTest):
@@ -45,8 +45,8 @@ class PartitionTest(NetworkTest):
     def make_network():
         return BadNetwork()
 
-    def start_three(self, **more):
-        a, b, c = nodes = self.start(self.make_network(), **more)
+    def start_three(self, **properties):
+        a, b, c = nodes = self.start(self.make_network(), **properties)
         for node in nodes:
             node.register("work", f"of-{node.name}")
         wait_equal("work", nodes, ["A/user/of-A", "B/user/of-B", "C/user/of-C"])
@@ -57,8 +57,8 @@ class PartitionTest(NetworkTest):
         a.follow("work")
         c.follow("work")
         self.network.cut("C")
-        smaller = a.wait_listing("work", ["A/user/of-A", "B/user/of-B"])
-        self.assertEqual(len(smaller["all_refs"]), 3)
+        listing = a.wait_listing("work", ["A/user/of-A", "B/user/of-B"])
+        self.assertEqual(len(listing["all_refs"]), 3)
         c.wait_listing("work", ["C/user/of-C"])
         c.register("work", "meanwhile")
         b.ask("deregister work of-B", "deregistered")
@@ -69,8 +69,8 @@ class PartitionTest(NetworkTest):
     def test_the_cluster_recovers_from_a_partition_longer_than_the_removal_timeout(self):
         a, b, c = self.start_three(removal_timeout="300ms")
         self.network.cut("C")
-        for here, gone in ((a, "C"), (b, "C"), (c, "A"), (c, "B")):
-            here.wait_member(gone, "removed")
+        for node, removed_name in ((a, "C"), (b, "C"), (c, "A"), (c, "B")):
+            node.wait_member(removed_name, "removed")
         wait_equal("work", (a, b), ["A/user/of-A", "B/user/of-B"])
         wait_equal("work", (c,), ["C/user/of-C"])
         c.register("work", "meanwhile")
@@ -83,9 +83,9 @@ class PartitionTest(NetworkTest):
         a, b, c = self.start_three(keep_majority="true", majority_delay="300ms")
         self.network.cut("C")
         self.assertEqual(c.wait_end(), 1)
-        left = c.events("left")[-1]
-        self.assertFalse(left["asked"])
-        self.assertIn(left["sentence"], c.errors())
+        left_event = c.events("left")[-1]
+        self.assertFalse(left_event["asked"])
+        self.assertIn(left_event["sentence"], c.errors())
         a.wait_member("C", "unreachable")
         wait_met(a, b)
 
@@ -99,15 +99,16 @@ class PartitionOfNamespacesTest(PartitionTest):
 
     @classmethod
     def setUpClass(cls):
-        cls.reason = Namespaces.unavailable_reason()
-        if cls.reason and os.environ.get("MUSTER_NAMESPACES") == "required":
-            raise AssertionError(f"network namespaces cannot be made here: {cls.reason}")
-        print("PartitionOfNamespacesTest:", "by network namespaces" if not cls.reason else
-              f"by the proxy, not by network namespaces, which cannot be made here: {cls.reason}", file=sys.stderr)
+        cls.unavailable_reason = Namespaces.unavailable_reason()
+        if cls.unavailable_reason and os.environ.get("MUSTER_NAMESPACES") == "required":
+            raise AssertionError(f"network namespaces cannot be made here: {cls.unavailable_reason}")
+        print("PartitionOfNamespacesTest:", "by network namespaces" if not cls.unavailable_reason else
+              f"by the proxy, not by network namespaces, which cannot be made here: {cls.unavailable_reason}",
+              file=sys.stderr)
 
     @classmethod
     def make_network(cls):
-        return BadNetwork() if cls.reason else Namespaces()
+        return BadNetwork() if cls.unavailable_reason else Namespaces()
 
 
 if __name__ == "__main__":

@@ -9,13 +9,13 @@ import threading
 import time
 import unittest
 
-from support.receptionists import QUICK, Cluster, shown, wait_equal, wait_met
+from support.receptionists import QUICK, Cluster, ref_names, wait_equal, wait_met
 
 # Sanitizers and a busy machine slow everything down.
-GONE_WITHIN_S = 30 if os.environ.get("MUSTER_SANITIZED") else 5
+DROPPED_WITHIN_S = 30 if os.environ.get("MUSTER_SANITIZED") else 5
 
 
-def lacks(node):
+def lacks_actors_of(node):
     """Returns a predicate that matches a listing whose `refs` contain no actor of this node."""
     return lambda event: event["answers"] == "subscribe" and all(ref["node"] != node.name for ref in event["refs"])
 
@@ -24,79 +24,79 @@ class PausesTest(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # None means the default.
         self.nodes = self.cluster.start("A", "Short", "Long", *"DEFGHIJ")
-        self.a, self.short, self.long, self.d, self.e, *more = self.nodes
-        self.others = (self.a, self.d, self.e, *more)
+        self.a, self.short, self.long, self.d, self.e, *rest = self.nodes
+        self.others = (self.a, self.d, self.e, *rest)
         for node in self.nodes:
             node.register("work", f"of-{node.name}")
-        self.all = [f"{node.name}/user/of-{node.name}" for node in self.nodes]
-        wait_equal("work", self.nodes, self.all)
+        self.all_refs = [f"{node.name}/user/of-{node.name}" for node in self.nodes]
+        wait_equal("work", self.nodes, self.all_refs)
         for node in self.nodes:
             node.follow("work")
 
-    def pause(self, node, how_long_s, meanwhile):
-        """Suspends the node for `how_long_s`. Checks that all others drop its actors and later reach it again."""
-        since = {other.name: other.mark() for other in self.others}
-        begun = time.monotonic()
+    def pause(self, node, pause_s, during_pause):
+        """Suspends the node for `pause_s`. Checks that all others drop its actors and later reach it again."""
+        marks = {other.name: other.mark() for other in self.others}
+        start_s = time.monotonic()
         node.suspend()
         try:
             for other in self.others:
-                other.wait_event("listing", lacks(node), since=since[other.name])
-            gone = time.monotonic() - begun
-            meanwhile()
+                other.wait_event("listing", lacks_actors_of(node), since=marks[other.name])
+            drop_s = time.monotonic() - start_s
+            during_pause()
             # This fixed wait is intended: the test is about the length of the pause.
-            threading.Event().wait(max(0.0, begun + how_long_s - time.monotonic()))
+            threading.Event().wait(max(0.0, start_s + pause_s - time.monotonic()))
         finally:
             node.resume()
         for other in self.others:
-            other.wait_member(node.name, "reachable", since=since[other.name])
-        print(f"{node.name}: gone after {gone:.2f} s, back {time.monotonic() - begun - how_long_s:.2f} s after its "
-              f"pause of {how_long_s} s;", end=" ", flush=True)
-        self.assertLess(gone, GONE_WITHIN_S)
+            other.wait_member(node.name, "reachable", since=marks[other.name])
+        print(f"{node.name}: gone after {drop_s:.2f} s, back {time.monotonic() - start_s - pause_s:.2f} s after its "
+              f"pause of {pause_s} s;", end=" ", flush=True)
+        self.assertLess(drop_s, DROPPED_WITHIN_S)
 
     def test_a_pause_of_2_seconds_changes_no_listing(self):
-        since = {node.name: node.mark() for node in self.nodes}
+        marks = {node.name: node.mark() for node in self.nodes}
         self.short.suspend()
         threading.Event().wait(2)  # This fixed wait is intended: the test is about the length of the pause.
         self.short.resume()
         # Any listing that the pause has caused arrives before the listing with this registration.
         self.short.register("work", "afterwards")
-        wait_equal("work", self.nodes, [*self.all, "Short/user/afterwards"])
+        wait_equal("work", self.nodes, [*self.all_refs, "Short/user/afterwards"])
         for node in self.nodes:
-            listings = [shown(event["refs"]) for event in node.events()[since[node.name]:]
+            listings = [ref_names(event["refs"]) for event in node.events()[marks[node.name]:]
                         if event["event"] == "listing" and event["answers"] == "subscribe"]
-            self.assertEqual(listings, [sorted([*self.all, "Short/user/afterwards"])], node.name)
+            self.assertEqual(listings, [sorted([*self.all_refs, "Short/user/afterwards"])], node.name)
 
     def test_pauses_of_5_and_of_30_seconds_remove_no_node_and_end_in_equal_listings(self):
-        incarnations = {node.name: node.listing("work")["refs"] for node in self.nodes}
+        old_refs = {node.name: node.listing("work")["refs"] for node in self.nodes}
         failures = []
 
-        def in_parallel(*arguments):
+        def try_pause(*arguments):
             try:
                 self.pause(*arguments)
             except BaseException as failure:  # pylint: disable=broad-except
                 failures.append(failure)
 
-        def change_something():
+        def change_registrations():
             self.d.register("work", "meanwhile")
             self.e.ask("deregister work of-E", "deregistered")
 
-        long = threading.Thread(target=in_parallel, args=(self.long, 30, change_something))
-        long.start()
-        in_parallel(self.short, 5, lambda: None)
-        smaller = self.a.wait_listing("work", [ref for ref in self.all if not ref.startswith(("Long", "E"))]
+        long_pause = threading.Thread(target=try_pause, args=(self.long, 30, change_registrations))
+        long_pause.start()
+        try_pause(self.short, 5, lambda: None)
+        listing = self.a.wait_listing("work", [ref for ref in self.all_refs if not ref.startswith(("Long", "E"))]
                                       + ["D/user/meanwhile"])
-        self.assertIn("Long/user/of-Long", [ref["node"] + ref["path"] for ref in smaller["all_refs"]], "still a member")
-        long.join()
+        self.assertIn("Long/user/of-Long", [ref["node"] + ref["path"] for ref in listing["all_refs"]], "still a member")
+        long_pause.join()
         self.assertEqual(failures, [])
 
         wait_met(*self.nodes)
-        wait_equal("work", self.nodes, [ref for ref in self.all if not ref.startswith("E")] + ["D/user/meanwhile"])
+        wait_equal("work", self.nodes, [ref for ref in self.all_refs if not ref.startswith("E")] + ["D/user/meanwhile"])
         for node in self.nodes:
             self.assertEqual([event for event in node.events("member") if event["status"] == "removed"], [])
             self.assertEqual(node.events("renamed"), [], "no node needed a new incarnation")
-        before = {ref["node"]: ref["node_incarnation"] for ref in incarnations["A"]}
+        incarnations = {ref["node"]: ref["node_incarnation"] for ref in old_refs["A"]}
         for ref in self.a.listing("work")["refs"]:
-            self.assertEqual(ref["node_incarnation"], before[ref["node"]])
+            self.assertEqual(ref["node_incarnation"], incarnations[ref["node"]])
 
 
 if __name__ == "__main__":

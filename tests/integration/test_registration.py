@@ -20,7 +20,7 @@ def registry_at(client, replica):
                                    if endpoint.getInfo().port == replica.server_port])
 
 
-def committed(replica):
+def commit_count(replica):
     return replica.metrics()["muster_changes_committed_total"]
 
 
@@ -35,8 +35,8 @@ class RulesTest(unittest.TestCase):
         self.client = self.enterContext(communicator())
         self.registries = {}
         for replica in (self.master, self.slave):
-            local = self.enterContext(communicator(self.grid.locator_of(replica)))
-            self.registries[replica.name] = registry_at(local, replica)
+            client = self.enterContext(communicator(self.grid.locator_of(replica)))
+            self.registries[replica.name] = registry_at(client, replica)
 
     def find(self, replica, adapter_id):
         with communicator(self.grid.locator_of(replica)) as client:
@@ -57,12 +57,12 @@ class RulesTest(unittest.TestCase):
     def test_repeating_a_registration_causes_no_commit(self):
         for name, registry in self.registries.items():
             registry.setReplicatedAdapterDirectProxy(f"by-{name}", "group", proxy(self.client))
-            before = committed(self.master), committed(self.slave)
+            before = commit_count(self.master), commit_count(self.slave)
             for _ in range(20):
                 registry.setReplicatedAdapterDirectProxy(f"by-{name}", "group", proxy(self.client))
-            self.assertEqual((committed(self.master), committed(self.slave)), before)
+            self.assertEqual((commit_count(self.master), commit_count(self.slave)), before)
             registry.setReplicatedAdapterDirectProxy(f"by-{name}", "group", proxy(self.client, 10001))
-            self.assertEqual(committed(self.master), before[0] + 1)
+            self.assertEqual(commit_count(self.master), before[0] + 1)
 
     def test_the_last_of_several_concurrent_registrations_wins(self):
         for name, registry in self.registries.items():
@@ -127,7 +127,7 @@ class RegistrationOffTest(unittest.TestCase):
                     with self.assertRaises(Ice.NotRegisteredException):
                         with hello_server(grid.locator_of(replica)):
                             self.fail("the adapter was activated")
-            self.assertEqual(committed(master), 0)
+            self.assertEqual(commit_count(master), 0)
 
     def test_a_slave_with_registration_off_forwards_none_to_its_master(self):
         with Grid() as grid:
@@ -147,7 +147,7 @@ class MasterAwayTest(unittest.TestCase):
     }
     # The stock client retries the call once, because the operation is idempotent. So the call takes two forward
     # timeouts. The remaining time is a margin for a slow machine.
-    BOUND_S = 5
+    TIME_LIMIT_S = 5
 
     def setUp(self):
         self.grid = self.enterContext(Grid(properties=self.SETTINGS))
@@ -155,44 +155,44 @@ class MasterAwayTest(unittest.TestCase):
         self.slave = self.grid.add("slave1").start()
         wait_active_slaves(self.master, 1)
 
-    def refused(self, client, adapter_id):
-        with self.assertRaises(Ice.UnknownException) as refused:
+    def refusal_reason(self, client, adapter_id):
+        with self.assertRaises(Ice.UnknownException) as raised:
             registry_at(client, self.slave).setAdapterDirectProxy(adapter_id, proxy(client))
-        return refused.exception.unknown
+        return raised.exception.unknown
 
     def test_with_a_suspended_master_registration_fails_in_bounded_time_and_locating_still_works(self):
         with hello_server(self.grid.locator_of(self.slave)), communicator(self.grid.locator_of(self.slave)) as client:
             registry = registry_at(client, self.slave)
             self.master.suspend()
-            waiting = registry.setAdapterDirectProxyAsync("late", proxy(client))
+            pending_call = registry.setAdapterDirectProxyAsync("late", proxy(client))
             self.assertTrue(ping(client, "hello@HelloAdapter"))
-            self.assertFalse(waiting.done())
+            self.assertFalse(pending_call.done())
 
-            def refused():
-                with self.assertRaises(Ice.UnknownException) as failed:
-                    waiting.result(PATIENCE_S)
-                self.assertIn("master", failed.exception.unknown.lower())
-            self.assertLess(duration_s(refused), self.BOUND_S)
+            def wait_refused():
+                with self.assertRaises(Ice.UnknownException) as raised:
+                    pending_call.result(PATIENCE_S)
+                self.assertIn("master", raised.exception.unknown.lower())
+            self.assertLess(duration_s(wait_refused), self.TIME_LIMIT_S)
             self.slave.wait_log("late")
 
             self.master.resume()
             wait_active_slaves(self.master, 1)
 
-            def registered():
+            def register():
                 registry_at(client, self.slave).setAdapterDirectProxy("afterwards", proxy(client))
                 return True
-            wait_until(registered, "the slave forwards registrations again")
+            wait_until(register, "the slave forwards registrations again")
 
     def test_with_a_dead_master_registration_fails_immediately(self):
-        with communicator(self.grid.locator_of(self.slave)) as made:
+        with communicator(self.grid.locator_of(self.slave)) as client:
             self.master.kill()
-            self.assertIn("master", self.refused(made, "orphan").lower())
+            self.assertIn("master", self.refusal_reason(client, "orphan").lower())
             self.slave.wait_log("orphan")
-            self.assertLess(duration_s(lambda: self.refused(made, "again")), self.BOUND_S)
+            self.assertLess(duration_s(lambda: self.refusal_reason(client, "again")), self.TIME_LIMIT_S)
             self.master.start()
             wait_active_slaves(self.master, 1)
-            registry_at(made, self.slave).setAdapterDirectProxy("orphan", proxy(made))
-            self.assertTrue(locator_of(made).findAdapterById("orphan"))
+            registry_at(client, self.slave).setAdapterDirectProxy("orphan", proxy(client))
+            self.assertTrue(locator_of(client).findAdapterById("orphan"))
 
 
 if __name__ == "__main__":

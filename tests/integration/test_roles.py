@@ -34,41 +34,41 @@ class SlaveTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
         add(self.master, "kept")
 
-    def refuses_every_change(self, sentence):
+    def check_refuses_changes(self, message):
         with administration(self.slave) as (client, admin):
             for name, arguments in CHANGES.items():
                 with self.subTest(operation=name):
-                    begun = time.monotonic()
-                    with self.assertRaises(IceGrid.DeploymentException) as refused:
+                    start_time = time.monotonic()
+                    with self.assertRaises(IceGrid.DeploymentException) as raised:
                         getattr(admin, name)(*arguments(client))
-                    self.assertIn(sentence, refused.exception.reason)
-                    self.assertLess(time.monotonic() - begun, IMMEDIATE_S)
+                    self.assertIn(message, raised.exception.reason)
+                    self.assertLess(time.monotonic() - start_time, IMMEDIATE_S)
             self.assertEqual(admin.getAllApplicationNames(), [])
         self.assertEqual(names(self.slave), {"kept"})
 
-    def refuses_a_client_session(self):
+    def check_refuses_client_session(self):
         with communicator(self.grid.locator_of(self.slave)) as client:
             registry = IceGrid.RegistryPrx.uncheckedCast(
                 client.stringToProxy(f"{INSTANCE}/Registry-slave1").ice_locatorCacheTimeout(0))
-            with self.assertRaises(IceGrid.PermissionDeniedException) as refused:
+            with self.assertRaises(IceGrid.PermissionDeniedException) as raised:
                 registry.createSession("user", "any")
-            self.assertIn("'Master'", refused.exception.reason)
+            self.assertIn("'Master'", raised.exception.reason)
 
     def test_a_slave_refuses_every_change_and_names_the_master(self):
-        self.refuses_every_change("'slave1' is a slave, and the master is replica 'Master'")
-        self.refuses_a_client_session()
+        self.check_refuses_changes("'slave1' is a slave, and the master is replica 'Master'")
+        self.check_refuses_client_session()
 
     def test_a_slave_names_the_last_known_master_if_none_runs(self):
-        last = "the master, last known as replica 'Master', cannot be reached now"
+        message = "the master, last known as replica 'Master', cannot be reached now"
         self.master.kill()
         wait_until(lambda: self.slave.health()["master"] is None, "the slave has lost its master")
-        self.refuses_every_change(last)
+        self.check_refuses_changes(message)
         # The slave remembers the master's name after a restart.
         self.slave.kill()
         self.slave.start(wait=False)
         wait_until(self.slave.answers, "the slave serves its own copy")
-        self.refuses_every_change(last)
-        self.refuses_a_client_session()
+        self.check_refuses_changes(message)
+        self.check_refuses_client_session()
 
     def test_a_locator_that_names_only_a_slave_leads_to_the_master(self):
         second = self.grid.add("slave2")
@@ -90,22 +90,22 @@ class TwoMastersTest(unittest.TestCase):
         # The internal endpoints get new ports at each start.
         grid, master, first, second = self.start_three(IceGrid__Registry__Internal__Endpoints="tcp -h 127.0.0.1")
         master.kill()
-        for chosen, other in ((first, second), (second, first)):
+        for promoted, other in ((first, second), (second, first)):
             other.suspend()
             if other is first:
-                chosen.resume()
-            chosen.stop()
-            chosen.replica_name = "Master"
-            chosen.start(**{"Ice.Default.Locator": grid.locator})
-            add(chosen, f"of-{chosen.name}")
+                promoted.resume()
+            promoted.stop()
+            promoted.replica_name = "Master"
+            promoted.start(**{"Ice.Default.Locator": grid.locator})
+            add(promoted, f"of-{promoted.name}")
         self.assertEqual(second.health()["term"], 2)
         first.resume()
         for replica, other in ((first, second), (second, first)):
             replica.wait_phase("stepped_down")
             replica.wait_log("promoted to master independently")
-            with self.assertRaises(IceGrid.DeploymentException) as refused:
+            with self.assertRaises(IceGrid.DeploymentException) as raised:
                 add(replica, "more")
-            self.assertIn("--force", refused.exception.reason)
+            self.assertIn("--force", raised.exception.reason)
 
         # These are the steps that the error message recommends.
         second.stop()
@@ -118,28 +118,29 @@ class TwoMastersTest(unittest.TestCase):
         self.assertEqual(len(glob.glob(f"{second.database}/diverged-*")), 1)
 
     def test_a_slave_that_lacks_acknowledged_changes_becomes_master_only_by_force(self):
-        grid, master, complete, behind = self.start_three()
-        behind.stop()
+        grid, master, current, outdated = self.start_three()
+        outdated.stop()
         wait_active_slaves(master, 1)
         # Make two changes, because the second tells the running slave that the first is acknowledged.
         for name in ("acknowledged", "after"):
             add(master, name)
         master.kill()
-        behind.replica_name = "Master"
-        behind.start(wait=False, **{"Ice.Default.Locator": grid.locator})
-        self.assertEqual(behind.wait_end(), 1)
-        self.assertRegex(behind.log(), r"event=start_refused .*Start 'slave1' as the master, or this one with --force")
+        outdated.replica_name = "Master"
+        outdated.start(wait=False, **{"Ice.Default.Locator": grid.locator})
+        self.assertEqual(outdated.wait_end(), 1)
+        self.assertRegex(outdated.log(),
+                         r"event=start_refused .*Start 'slave1' as the master, or this one with --force")
 
         # With --force the outdated slave becomes the master. The slave that has more changes refuses to follow it.
-        behind.start("--force", **{"Ice.Default.Locator": grid.locator})
-        add(behind, "forced")
-        complete.wait_phase("refused")
-        self.assertIn("--initdb-from-replica", complete.health()["trouble"])
-        for replica in (complete, behind):
+        outdated.start("--force", **{"Ice.Default.Locator": grid.locator})
+        add(outdated, "forced")
+        current.wait_phase("refused")
+        self.assertIn("--initdb-from-replica", current.health()["trouble"])
+        for replica in (current, outdated):
             replica.wait_log("--initdb-from-replica")
-        self.assertIn("event=slave_refused replica=slave1", behind.log())
-        self.assertEqual(names(complete), {"kept", "acknowledged", "after"})
-        self.assertEqual(glob.glob(f"{complete.database}/diverged-*"), [])
+        self.assertIn("event=slave_refused replica=slave1", outdated.log())
+        self.assertEqual(names(current), {"kept", "acknowledged", "after"})
+        self.assertEqual(glob.glob(f"{current.database}/diverged-*"), [])
 
 
 if __name__ == "__main__":

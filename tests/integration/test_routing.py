@@ -11,7 +11,7 @@ from support.members import PATIENT, Member, MemberTest, once_each
 NUMBERS = itertools.count()
 
 
-def serve(*members: Member) -> None:
+def start_serving(*members: Member) -> None:
     for member in members:
         for command in ("route", "work", "subscribe"):
             member.do(command)
@@ -30,42 +30,42 @@ def publish(member: Member) -> int:
     return number
 
 
-def heard(member: Member) -> list[int]:
+def received_numbers(member: Member) -> list[int]:
     return [event["value"] for event in member.events("news")]
 
 
 class FaultTest(MemberTest):
     def start(self, network: BadNetwork | None = None) -> list[Member]:
         members = self.start_members(network=network)
-        serve(*members)
+        start_serving(*members)
         members[0].do("load brief-jobs")
         self.check(members)
         return members
 
     def check(self, members: list[Member]) -> None:
-        """Checks that the jobs and the published news of the first member reach all of these members."""
+        """Checks that the jobs and the published messages of the first member reach all of these members."""
         wait_connected(members)
-        first = publish(members[0])
+        first_number = publish(members[0])
 
-        def has_news(member: Member) -> bool:
-            publish(members[0])  # Publish again: on a busy machine a node may seem unreachable and miss some news.
-            return any(number >= first for number in heard(member))
+        def has_received(member: Member) -> bool:
+            publish(members[0])  # Publish again: on a busy machine a node may seem unreachable and miss a message.
+            return any(number >= first_number for number in received_numbers(member))
 
         for member in members:
             members[0].wait_answers(member.name, 3)
-            wait_until(lambda: has_news(member), f"{member.name} gets news")
-            numbers = heard(member)
+            wait_until(lambda: has_received(member), f"{member.name} gets news")
+            numbers = received_numbers(member)
             self.assertEqual(numbers, sorted(set(numbers)))
 
     def test_a_killed_and_a_suspended_member_are_skipped_until_they_return(self) -> None:
-        *others, stopped, killed = members = self.start()
+        *others, suspended, killed = members = self.start()
         killed.kill()
-        self.check([*others, stopped])
-        stopped.suspend()
+        self.check([*others, suspended])
+        suspended.suspend()
         self.check(others)
-        stopped.resume()
+        suspended.resume()
         killed.join()
-        serve(killed)
+        start_serving(killed)
         self.check(members)
 
     def test_each_side_of_a_partition_serves_itself_until_it_heals(self) -> None:
@@ -79,14 +79,14 @@ class FaultTest(MemberTest):
 
 
 class LosslessTest(MemberTest):
-    def assert_hear(self, members: list[Member], numbers: list[int]) -> None:
+    def assert_received(self, members: list[Member], numbers: list[int]) -> None:
         for member in members:
             member.wait_event("news", lambda event: event["value"] == numbers[-1])
-            self.assertEqual(heard(member)[-len(numbers):], numbers)
+            self.assertEqual(received_numbers(member)[-len(numbers):], numbers)
 
     def test_a_rolling_restart_under_load_loses_no_request_and_no_news(self) -> None:
         members = self.start_members(properties=PATIENT)
-        serve(*members)
+        start_serving(*members)
         wait_connected(members)
         for restarted in members:
             others = [member for member in members if member is not restarted]
@@ -102,9 +102,9 @@ class LosslessTest(MemberTest):
             restarted.join()
             restarted.wait_value("reachable", once_each(members))  # a member, but still without its worker
             numbers.append(publish(others[0]))
-            serve(restarted)
+            start_serving(restarted)
             wait_connected(members)
-            self.assert_hear(others, numbers)
+            self.assert_received(others, numbers)
             for client in clients:
                 client.wait_answers(restarted.name)
                 client.do("rest")
@@ -114,28 +114,28 @@ class LosslessTest(MemberTest):
         members = self.start_members("AB", PATIENT)
         for member in members * 8:
             self.assertTrue(member.do("subscribe-stuck"))
-        serve(*members)
+        start_serving(*members)
         wait_connected(members)
-        self.assert_hear(members, [publish(members[0]) for _ in range(100)])
+        self.assert_received(members, [publish(members[0]) for _ in range(100)])
 
     def test_a_node_of_the_released_version_passes_on_the_roles_of_others_and_is_not_a_routee(self) -> None:
         [first] = self.start_members("A", PATIENT)
-        released = self.cluster.add("old")
-        released.program = os.environ["MUSTER_RELEASED"]
-        released.properties["cluster.drain-timeout"] = None
-        released.start().register("work", "worker")
+        old_node = self.cluster.add("old")
+        old_node.program = os.environ["MUSTER_RELEASED"]
+        old_node.properties["cluster.drain-timeout"] = None
+        old_node.start().register("work", "worker")
         second = Member(self.cluster, "B")
-        second.properties = {"cluster.roles": "web,heavy", "cluster.seeds": released.endpoint}
+        second.properties = {"cluster.roles": "web,heavy", "cluster.seeds": old_node.endpoint}
         second.join()
-        first.wait_value("reachable", once_each([first, second, released]))
-        serve(first, second)
+        first.wait_value("reachable", once_each([first, second, old_node]))
+        start_serving(first, second)
         wait_connected([first, second])
-        self.assert_hear([first, second], [publish(first)])
+        self.assert_received([first, second], [publish(first)])
         first.do("route heavy")
         first.wait_value("routees", {"B": 1})
         self.assertEqual(first.do("dead-letters"), 0)
-        self.assertEqual(released.quit(), 0)
-        self.assertNotIn("offence", released.errors())
+        self.assertEqual(old_node.quit(), 0)
+        self.assertNotIn("offence", old_node.errors())
 
 
 if __name__ == "__main__":

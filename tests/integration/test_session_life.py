@@ -24,10 +24,10 @@ Heartbeat = Ice.ACMHeartbeat
 
 
 class LifeTest(unittest.TestCase):
-    def start(self, timeout_s: int = TIMEOUT_S, **more: str) -> None:
+    def start(self, timeout_s: int = TIMEOUT_S, **properties: str) -> None:
         self.grid = self.enterContext(Grid(properties={
             **ADMIN_SESSIONS, "IceGrid.Registry.SessionTimeout": timeout_s, "IceGrid.Registry.Trace.Session": "1"}))
-        self.master = self.grid.add("Master").start(**more)
+        self.master = self.grid.add("Master").start(**properties)
 
     def direct(self, user: str, heartbeat: Heartbeat = Heartbeat.HeartbeatOff,
                acm_timeout_s: int = TIMEOUT_S) -> IceGrid.AdminSessionPrx:
@@ -36,7 +36,7 @@ class LifeTest(unittest.TestCase):
         session.ice_getConnection().setACM(acm_timeout_s, Ice.ACMClose.CloseOff, heartbeat)
         return session
 
-    def router(self, **properties: str) -> Router:
+    def start_router(self, **properties: str) -> Router:
         return self.enterContext(Router(self.grid, "AdminSessionManager", **properties))
 
     def routed(self, router: Router) -> IceGrid.AdminSessionPrx:
@@ -44,15 +44,15 @@ class LifeTest(unittest.TestCase):
 
     def outlive_silent_sessions(self, *calls: Callable[[], object]) -> None:
         """Repeats the calls while two silent sessions time out, one after the other. No other session may end."""
-        def ended() -> list[str]:
+        def ended_users() -> list[str]:
             for call in calls:
                 call()
             return [line.split("user=")[1] for line in self.master.log().splitlines() if "session_ended" in line]
 
         for count in (1, 2):
             self.direct("silent")
-            wait_until(lambda: len(ended()) >= count, "the silent session has ended")
-        self.assertEqual(ended(), ["silent"] * 2)
+            wait_until(lambda: len(ended_users()) >= count, "the silent session has ended")
+        self.assertEqual(ended_users(), ["silent"] * 2)
 
     def test_clients_of_each_ice_version_keep_their_session(self) -> None:
         self.start(**{"Ice.StdOut": "output", "Ice.Admin.Enabled": "1"})
@@ -62,9 +62,9 @@ class LifeTest(unittest.TestCase):
         self.direct("3.8-idle", Heartbeat.HeartbeatAlways, 2 * TIMEOUT_S)
         observe(self.direct("3.8-observing"))
         following, busy, numbers = self.direct("3.8-following"), self.direct("3.8-busy").getAdmin(), itertools.count()
-        callbacks = following.ice_getCommunicator().createObjectAdapter("")
-        callbacks.addDefaultServant(Ice.RemoteLogger(), "")
-        following.ice_getConnection().setAdapter(callbacks)
+        callback_adapter = following.ice_getCommunicator().createObjectAdapter("")
+        callback_adapter.addDefaultServant(Ice.RemoteLogger(), "")
+        following.ice_getConnection().setAdapter(callback_adapter)
         self.outlive_silent_sessions(
             following.getAdminCallbackTemplate().ice_ping,
             lambda: busy.addObjectWithType(target(busy.ice_getCommunicator(), f"o{next(numbers)}"), TYPE),
@@ -77,45 +77,45 @@ class LifeTest(unittest.TestCase):
     def test_the_stock_registry_keeps_the_sessions_of_older_clients_but_not_of_a_busy_ice_3_8_client(self) -> None:
         self.grid = self.enterContext(NodeGrid(is_stock=True))
         self.master = self.grid.add("Master", IceGrid__Registry__SessionTimeout=TIMEOUT_S).start()
-        calling, beating = self.direct("3.6"), self.direct("3.7", Heartbeat.HeartbeatAlways)
+        ice_36, ice_37 = self.direct("3.6"), self.direct("3.7", Heartbeat.HeartbeatAlways)
         busy = self.direct("3.8").getAdmin()
-        wait_until(lambda: calling.keepAlive() or busy.ice_pingAsync().exception(), "the busy session has ended")
-        beating.keepAlive()
+        wait_until(lambda: ice_36.keepAlive() or busy.ice_pingAsync().exception(), "the busy session has ended")
+        ice_37.keepAlive()
 
     def test_the_registry_answers_a_heartbeat_or_a_oneway_call_with_a_heartbeat(self) -> None:
         self.start(600)
         locator = self.enterContext(communicator(self.grid.locator)).getDefaultLocator()
         locator.ice_ping()
         idle, oneway = self.direct("idle"), self.direct("oneway").ice_oneway()
-        for proxy, sign in ((locator, None), (idle, None), (oneway, oneway.keepAlive)):
+        for proxy, send in ((locator, None), (idle, None), (oneway, oneway.keepAlive)):
             answered = threading.Event()
             connection = proxy.ice_getConnection()
             connection.setHeartbeatCallback(lambda _, event=answered: event.set())
-            (sign or connection.heartbeat)()
+            (send or connection.heartbeat)()
             self.assertTrue(answered.wait(PATIENCE_S))
 
     def test_the_registry_sends_no_heartbeats_while_a_request_is_pending(self) -> None:
         # Incoming heartbeats would stop a client with HeartbeatOnIdle from sending its own.
         self.start(**{"Muster.Registry.ProbeTimeout": "600000"})
-        mute = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        silent_socket = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         admin = self.direct("waiting").getAdmin()
-        waiting = admin.addObjectAsync(
-            admin.ice_getCommunicator().stringToProxy(f"o:tcp -h 127.0.0.1 -p {mute.getsockname()[1]}"))
+        pending_call = admin.addObjectAsync(
+            admin.ice_getCommunicator().stringToProxy(f"o:tcp -h 127.0.0.1 -p {silent_socket.getsockname()[1]}"))
         admin.ice_ping()
         heartbeats = []
         admin.ice_getConnection().setHeartbeatCallback(lambda _: heartbeats.append(1))
         self.master.wait_log("session_ended")
-        self.assertEqual((waiting.done(), heartbeats), (False, []))
+        self.assertEqual((pending_call.done(), heartbeats), (False, []))
 
     def test_a_session_lives_as_long_as_its_router_keeps_it(self) -> None:
         self.start()
-        idle = [self.routed(self.router(**properties)) for properties in (
+        idle_sessions = [self.routed(self.start_router(**properties)) for properties in (
             {}, NO_CONTROL, {**NO_CONTROL, "Ice.ACM.Client.Timeout": "1"})]
         # Like a router of Ice 3.8, this router reports a session timeout and never pings the session. Its client never
         # calls the session either; it calls only the locator.
-        client = self.routed(self.router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
+        client = self.routed(self.start_router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
         self.outlive_silent_sessions(client.stringToProxy(self.grid.locator).ice_ping)
-        for session in idle:
+        for session in idle_sessions:
             session.keepAlive()
 
     def test_a_routed_session_that_only_reads_a_file_survives_a_broken_connection(self) -> None:
@@ -125,13 +125,13 @@ class LifeTest(unittest.TestCase):
         locator = self.enterContext(communicator(self.grid.locator)).getDefaultLocator()
         manager = locator.findObjectById(Ice.Identity("AdminSessionManager", locator.ice_getIdentity().category))
         session = Glacier2.SessionManagerPrx.uncheckedCast(manager).create("reader", None)
-        lines = IceGrid.AdminSessionPrx.uncheckedCast(session).openRegistryStdOut("Master", 0)
-        lines.ice_getConnection().close(Ice.ConnectionClose.Forcefully)
-        self.outlive_silent_sessions(lines.ice_ping)
+        file_iterator = IceGrid.AdminSessionPrx.uncheckedCast(session).openRegistryStdOut("Master", 0)
+        file_iterator.ice_getConnection().close(Ice.ConnectionClose.Forcefully)
+        self.outlive_silent_sessions(file_iterator.ice_ping)
 
     def test_the_sessions_of_a_killed_router_make_room_for_others(self) -> None:
         self.start(600, **{"Muster.Registry.SessionsMax": "2"})
-        router = self.router()
+        router = self.start_router()
         for _ in range(2):
             self.routed(router)
         self.assertRaises(IceGrid.PermissionDeniedException, self.direct, "third")
@@ -142,11 +142,11 @@ class LifeTest(unittest.TestCase):
 
     def test_sessions_end_when_their_router_is_suspended_or_is_killed_without_a_session_control(self) -> None:
         self.start(1)
-        stopped, killed = self.router(), self.router(**NO_CONTROL)
-        for router in (stopped, killed):
+        suspended, killed = self.start_router(), self.start_router(**NO_CONTROL)
+        for router in (suspended, killed):
             self.routed(router)
         self.assertEqual(open_sessions(self.master), 2)
-        suspend(stopped.process)
+        suspend(suspended.process)
         killed.process.kill()
         wait_until(lambda: open_sessions(self.master) == 0, "the sessions of both routers have ended")
 

@@ -52,8 +52,8 @@ class SessionsTest(unittest.TestCase):
                 call()
 
     def test_a_session_ends_with_its_connection(self):
-        with self.client() as other:
-            self.session(other)
+        with self.client() as other_client:
+            self.session(other_client)
             self.assertEqual(open_sessions(self.master), 1)
         wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with its connection")
 
@@ -62,11 +62,11 @@ class SessionsTest(unittest.TestCase):
         self.master.start(**{"IceGrid.Registry.SessionTimeout": "1"})
         silent = registry_of(self.communicator, self.master).createAdminSession("silent", "any")
         silent.ice_getConnection().setACM(60, Ice.ACMClose.CloseOff, Ice.ACMHeartbeat.HeartbeatOff)
-        with self.client() as other:
-            lively = self.session(other)
-            lively.ice_getConnection().setACM(1, Ice.ACMClose.CloseOff, Ice.ACMHeartbeat.HeartbeatAlways)
+        with self.client() as other_client:
+            active = self.session(other_client)
+            active.ice_getConnection().setACM(1, Ice.ACMClose.CloseOff, Ice.ACMHeartbeat.HeartbeatAlways)
             wait_until(lambda: open_sessions(self.master) == 1, "the silent session has ended")
-            lively.keepAlive()
+            active.keepAlive()
         with self.assertRaises((Ice.ObjectNotExistException, Ice.ConnectionLostException, Ice.CloseConnectionException,
                                 Ice.ConnectionTimeoutException)):
             silent.keepAlive()
@@ -74,15 +74,17 @@ class SessionsTest(unittest.TestCase):
     def test_session_and_admin_answer_only_on_their_own_connection(self):
         session = self.session(self.communicator)
         admin = session.getAdmin()
-        with self.client() as other:
+        with self.client() as other_client:
             for proxy in (session, admin):
-                stolen = other.stringToProxy(self.communicator.proxyToString(proxy))
+                copied_proxy = other_client.stringToProxy(self.communicator.proxyToString(proxy))
                 with self.assertRaises(Ice.ObjectNotExistException):
-                    stolen.ice_ping()
-            IceGrid.RegistryPrx.uncheckedCast(registry_of(other, self.master)).createAdminSession("mallory", "any")
+                    copied_proxy.ice_ping()
+            IceGrid.RegistryPrx.uncheckedCast(registry_of(other_client, self.master)).createAdminSession(
+                "mallory", "any")
             with self.assertRaises(Ice.ObjectNotExistException):
                 IceGrid.AdminPrx.uncheckedCast(
-                    other.stringToProxy(self.communicator.proxyToString(admin))).removeObject(Ice.Identity(name="x"))
+                    other_client.stringToProxy(self.communicator.proxyToString(admin))).removeObject(
+                        Ice.Identity(name="x"))
         admin.getAllRegistryNames()
 
     def test_only_one_session_has_the_update_lock_and_refusals_name_its_user(self):
@@ -92,25 +94,25 @@ class SessionsTest(unittest.TestCase):
         holder.startUpdate()
         with self.client() as client:
             other = self.session(client, "bob")
-            for refused in (other.startUpdate, other.finishUpdate,
-                            lambda: other.getAdmin().addApplication(application)):
-                with self.assertRaises(IceGrid.AccessDeniedException) as denied:
-                    refused()
-                self.assertEqual(denied.exception.lockUserId, "alice")
+            for call in (other.startUpdate, other.finishUpdate,
+                         lambda: other.getAdmin().addApplication(application)):
+                with self.assertRaises(IceGrid.AccessDeniedException) as raised:
+                    call()
+                self.assertEqual(raised.exception.lockUserId, "alice")
             # The lock protects only applications.
             other.getAdmin().addObjectWithType(target(client, "free"), TYPE)
             holder.getAdmin().addApplication(application)
             holder.finishUpdate()
             other.startUpdate()
-            with self.assertRaises(IceGrid.AccessDeniedException) as denied:
+            with self.assertRaises(IceGrid.AccessDeniedException) as raised:
                 holder.startUpdate()
-            self.assertEqual(denied.exception.lockUserId, "bob")
+            self.assertEqual(raised.exception.lockUserId, "bob")
         # The connection has closed, which ends the session and releases its lock.
 
-        def lock():
+        def try_lock():
             holder.startUpdate()
             return True
-        wait_until(lock, "the lock is free again")
+        wait_until(try_lock, "the lock is free again")
         holder.finishUpdate()
 
     def test_the_timeouts_are_those_of_the_configuration(self):
@@ -120,32 +122,32 @@ class SessionsTest(unittest.TestCase):
         with self.client(slave) as client:
             registry = registry_of(client, slave)
             self.assertEqual((registry.getSessionTimeout(), registry.getACMTimeout()), (7, 7))
-        other = self.grid.add("slave2").start(**{"IceGrid.Registry.Client.ACM.Timeout": "11"})
-        with self.client(other) as client:
-            registry = registry_of(client, other)
+        other_slave = self.grid.add("slave2").start(**{"IceGrid.Registry.Client.ACM.Timeout": "11"})
+        with self.client(other_slave) as client:
+            registry = registry_of(client, other_slave)
             self.assertEqual((registry.getSessionTimeout(), registry.getACMTimeout()), (30, 11))
 
     def test_a_slave_gives_administrative_sessions_and_denies_client_sessions(self):
         slave = self.add_slave()
         with self.client(slave) as client:
             self.assertEqual(self.session(client, replica=slave).getReplicaName(), "slave1")
-            with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
+            with self.assertRaises(IceGrid.PermissionDeniedException) as raised:
                 registry_of(client, slave).createSession("alice", "any")
-            self.assertIn("master", denied.exception.reason)
-            self.assertIn("Master", denied.exception.reason)
+            self.assertIn("master", raised.exception.reason)
+            self.assertIn("Master", raised.exception.reason)
         client_session = registry_of(self.communicator, self.master).createSession("alice", "any")
         client_session.keepAlive()
         client_session.destroy()
 
     def test_a_secure_session_is_refused_on_a_plain_connection(self):
-        with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
+        with self.assertRaises(IceGrid.PermissionDeniedException) as raised:
             registry_of(self.communicator, self.master).createAdminSessionFromSecureConnection()
-        self.assertTrue(denied.exception.reason)
+        self.assertTrue(raised.exception.reason)
 
     def test_memory_stays_flat_when_sessions_come_and_go(self):
         registry = registry_of(self.communicator, self.master)
 
-        def cycles(count):
+        def run_cycles(count):
             for _ in range(count // IN_FLIGHT):
                 sessions = [call.result() for call in
                             [registry.createAdminSessionAsync("alice", "any") for _ in range(IN_FLIGHT)]]
@@ -155,13 +157,13 @@ class SessionsTest(unittest.TestCase):
         if os.environ.get("MUSTER_SANITIZED"):
             # With a sanitizer the resident memory proves nothing, because freed memory stays in quarantine. But the
             # sanitizer itself reports leaks at exit.
-            cycles(CYCLES // 5)
+            run_cycles(CYCLES // 5)
             self.assertEqual(open_sessions(self.master), 0)
             self.assertEqual(self.master.stop(), 0)
             return
-        cycles(CYCLES // 20)
+        run_cycles(CYCLES // 20)
         before = self.master.anonymous_kb()
-        cycles(CYCLES)
+        run_cycles(CYCLES)
         self.assertEqual(open_sessions(self.master), 0)
         # Any growth in memory must stay below 50 bytes for each session that was created and destroyed.
         self.assertLess(self.master.anonymous_kb() - before, CYCLES * 50 // 1000)
@@ -171,15 +173,15 @@ class SessionsTest(unittest.TestCase):
         self.master.start(**{"Muster.Registry.SessionsMax": "3"})
         with self.client() as client:
             sessions = [self.session(client) for _ in range(3)]
-            with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
+            with self.assertRaises(IceGrid.PermissionDeniedException) as raised:
                 self.session(client)
-            self.assertIn("3", denied.exception.reason)
+            self.assertIn("3", raised.exception.reason)
             sessions[0].destroy()
             self.session(client)
 
 
 class PasswordTest(unittest.TestCase):
-    def hashed(self, password, method):
+    def hash_password(self, password, method):
         return subprocess.run(["openssl", "passwd", method, password], capture_output=True, text=True,
                               check=True).stdout.strip()
 
@@ -188,49 +190,50 @@ class PasswordTest(unittest.TestCase):
                                                        "IceGrid.Registry.PermissionsVerifier": None}))
         self.master = self.grid.add("Master")
 
-    def create(self, kind, user, password):
+    def create(self, operation, user, password):
         with communicator(self.grid.locator) as client:
-            return getattr(registry_of(client, self.master), kind)(user, password)
+            return getattr(registry_of(client, self.master), operation)(user, password)
 
-    def denied(self, kind, user, password):
-        with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
-            self.create(kind, user, password)
-        return denied.exception.reason
+    def denial_reason(self, operation, user, password):
+        with self.assertRaises(IceGrid.PermissionDeniedException) as raised:
+            self.create(operation, user, password)
+        return raised.exception.reason
 
     def test_a_password_file_accepts_only_the_right_passwords(self):
         path = os.path.join(self.grid.directory, "passwords")
         with open(path, "w", encoding="utf-8") as file:
-            file.write(f"alice {self.hashed('wonderland', '-6')}\nbob {self.hashed('builder', '-5')}\n")
+            file.write(f"alice {self.hash_password('wonderland', '-6')}\nbob {self.hash_password('builder', '-5')}\n")
         # The file applies only to administrators.
         self.master.start(**{"IceGrid.Registry.AdminCryptPasswords": path})
         for user, password in (("alice", "wonderland"), ("bob", "builder")):
             self.assertTrue(self.create("createAdminSession", user, password))
         for user, password in (("alice", "builder"), ("alice", ""), ("bob", "wonderland"), ("carol", "x"), ("", "x")):
-            self.denied("createAdminSession", user, password)
-        self.assertIn("IceGrid.Registry.PermissionsVerifier", self.denied("createSession", "alice", "wonderland"))
+            self.denial_reason("createAdminSession", user, password)
+        self.assertIn("IceGrid.Registry.PermissionsVerifier",
+                      self.denial_reason("createSession", "alice", "wonderland"))
 
     def test_without_a_verifier_sessions_are_refused_and_the_reason_names_the_property(self):
         self.master.start()
-        for kind, name in (("createAdminSession", "IceGrid.Registry.AdminPermissionsVerifier"),
-                           ("createSession", "IceGrid.Registry.PermissionsVerifier")):
-            self.assertIn(name, self.denied(kind, "alice", "any"))
+        for operation, name in (("createAdminSession", "IceGrid.Registry.AdminPermissionsVerifier"),
+                                ("createSession", "IceGrid.Registry.PermissionsVerifier")):
+            self.assertIn(name, self.denial_reason(operation, "alice", "any"))
 
     def test_a_verifier_that_does_not_answer_times_out_and_delays_no_others(self):
         with communicator() as host:
-            held = host.createObjectAdapterWithEndpoints("Held", "tcp -h 127.0.0.1")
+            adapter = host.createObjectAdapterWithEndpoints("Held", "tcp -h 127.0.0.1")
             # The adapter is never activated, so requests arrive but are not dispatched.
-            verifier = held.createDirectProxy(Ice.stringToIdentity("verifier"))
+            verifier = adapter.createDirectProxy(Ice.stringToIdentity("verifier"))
             self.master.start(**{
                 "IceGrid.Registry.AdminPermissionsVerifier": host.proxyToString(verifier),
                 "IceGrid.Registry.PermissionsVerifier": f"{INSTANCE}/NullPermissionsVerifier",
                 "Muster.Registry.VerifierTimeout": "1500",
             })
             with communicator(self.grid.locator) as client:
-                waiting = registry_of(client, self.master).createAdminSessionAsync("alice", "any")
+                pending_call = registry_of(client, self.master).createAdminSessionAsync("alice", "any")
                 self.assertLess(duration_s(lambda: self.create("createSession", "bob", "any")), 1)
-                self.assertFalse(waiting.done())
+                self.assertFalse(pending_call.done())
                 with self.assertRaises(IceGrid.PermissionDeniedException):
-                    waiting.result(10)
+                    pending_call.result(10)
 
 
 if __name__ == "__main__":

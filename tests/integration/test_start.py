@@ -31,12 +31,12 @@ class InterruptedStartTest(unittest.TestCase):
         self.master.stop()
 
     def test_sigterm_ends_a_start_at_any_moment(self):
-        for moment, has_come in self.interruptions(self.master).items():
+        for moment, is_reached in self.interruptions(self.master).items():
             with self.subTest(moment):
                 if os.path.exists(self.master.log_file):
                     os.remove(self.master.log_file)
                 self.master.start(wait=False)
-                wait_until(has_come, moment)
+                wait_until(is_reached, moment)
                 self.master.signal(signal.SIGTERM)
                 # If the program has not installed its signal handler yet, the signal kills it.
                 self.assertIn(self.master.wait_end(), (0, -signal.SIGTERM))
@@ -44,10 +44,10 @@ class InterruptedStartTest(unittest.TestCase):
         self.assertEqual(names(self.master), {"kept"})
 
     def test_kill_9_at_any_moment_of_a_start_leaves_a_database_that_opens(self):
-        for moment, has_come in self.interruptions(self.master).items():
+        for moment, is_reached in self.interruptions(self.master).items():
             with self.subTest(moment):
                 self.master.start(wait=False)
-                wait_until(has_come, moment)
+                wait_until(is_reached, moment)
                 self.master.kill()
                 subprocess.run([MUSTER, "db", "check", self.master.database], check=True, capture_output=True)
         self.master.start()
@@ -59,10 +59,10 @@ class InterruptedStartTest(unittest.TestCase):
             stream.wait_acknowledged(2000)
         expected = names(self.master)
         slave = self.grid.add("slave1")
-        for moment, has_come in self.interruptions(slave).items():
+        for moment, is_reached in self.interruptions(slave).items():
             with self.subTest(moment):
                 slave.start(wait=False)
-                wait_until(has_come, moment)
+                wait_until(is_reached, moment)
                 slave.kill()
         slave.start()
         self.assertEqual(names(slave), expected)
@@ -111,11 +111,11 @@ class ServiceTest(unittest.TestCase):
         # attempts.
         for attempt in range(6):
             master.start(wait=False, env={"NOTIFY_SOCKET": self.path})
-            let_in = False
+            has_accepted = False
             while master.is_running():
-                let_in = let_in or master.answers()
+                has_accepted = has_accepted or master.answers()
             self.assertEqual(master.wait_end(), 1)
-            self.assertFalse(let_in)
+            self.assertFalse(has_accepted)
             self.assertEqual(self.notification(PATIENCE_S), ["STOPPING=1"], f"attempt {attempt}")
         self.assertNotIn("event=serving", master.log())
 
@@ -133,11 +133,11 @@ class IceAdminTest(unittest.TestCase):
         self.grid = self.enterContext(Grid())
         self.client = self.enterContext(communicator())
 
-    def start(self, name, **more):
+    def start(self, name, **properties):
         port = free_port()
         replica = self.grid.add(name)
         replica.start(wait=False, **{"Ice.Admin.Endpoints": f"tcp -h 127.0.0.1 -p {port}",
-                                     "Ice.Admin.InstanceName": name, **more})
+                                     "Ice.Admin.InstanceName": name, **properties})
         facet = self.client.stringToProxy(f"{name}/admin -f Process:tcp -h 127.0.0.1 -p {port}")
         return replica, wait_until(lambda: Ice.ProcessPrx.checkedCast(facet), "the facet answers")
 
@@ -146,17 +146,17 @@ class IceAdminTest(unittest.TestCase):
         self.assertIn("event=stopped", replica.log())
 
     def test_shutdown_ends_a_replica_cleanly(self):
-        master, of_the_master = self.start("Master")
-        slave, of_the_slave = self.start("slave1")
+        master, master_process = self.start("Master")
+        slave, slave_process = self.start("slave1")
         wait_active_slaves(master, 1)
-        of_the_master.writeMessage("written by ice", 2)
+        master_process.writeMessage("written by ice", 2)
         master.wait_log("written by ice")
-        of_the_slave.shutdown()
+        slave_process.shutdown()
         self.check_ended(slave)
         # The slave has closed its session, so the master logs no broken connection.
         wait_active_slaves(master, 0)
         self.assertNotIn("broke", master.log())
-        of_the_master.shutdown()
+        master_process.shutdown()
         self.check_ended(master)
 
     def test_shutdown_ends_a_slave_that_has_no_copy_yet(self):
@@ -183,9 +183,9 @@ class ReadOnlyTest(unittest.TestCase):
                 for change in (lambda: admin.addObjectWithType(target(client, "new"), TYPE),
                                lambda: admin.removeObject(Ice.Identity(name="kept")),
                                lambda: admin.addApplication(IceGrid.ApplicationDescriptor(name="app"))):
-                    with self.assertRaises(IceGrid.DeploymentException) as refused:
+                    with self.assertRaises(IceGrid.DeploymentException) as raised:
                         change()
-                    self.assertIn("read", refused.exception.reason)
+                    self.assertIn("read", raised.exception.reason)
                 with self.assertRaises((Ice.UnknownException, Ice.AdapterNotFoundException)):
                     locator_of(client).getRegistry().setAdapterDirectProxy("adapter", target(client, "dummy"))
             # A read-only master gives no slave a copy, so the operator can inspect the data first.

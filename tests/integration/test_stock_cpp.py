@@ -10,7 +10,7 @@ from support.ice_client import communicator
 from support.objects import administration, wait_active_slaves
 from test_locate import hello_server, ping
 
-HELLO = os.path.join(os.environ["MUSTER_CLIENTS"], "hello_client")
+HELLO_CLIENT = os.path.join(os.environ["MUSTER_CLIENTS"], "hello_client")
 
 
 class Program:
@@ -18,14 +18,14 @@ class Program:
 
     def __init__(self, locator, *arguments, **properties):
         self.process = subprocess.Popen(
-            [HELLO, f"--Ice.Default.Locator={locator}",
+            [HELLO_CLIENT, f"--Ice.Default.Locator={locator}",
              *(f"--{name.replace('__', '.')}={value}" for name, value in properties.items()), *arguments],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
-    def line(self):
+    def read_line(self):
         return self.process.stdout.readline().strip()
 
-    def say(self, line):
+    def write_line(self, line):
         self.process.stdin.write(f"{line}\n")
         self.process.stdin.flush()
 
@@ -39,7 +39,7 @@ def server(locator, adapter_id, group=""):
     program = Program(locator, "serve", "hello", Hello__Endpoints="tcp -h 127.0.0.1", Hello__AdapterId=adapter_id,
                       Hello__ReplicaGroupId=group)
     try:
-        assert program.line() == "ready", "the adapter was not activated"
+        assert program.read_line() == "ready", "the adapter was not activated"
         yield program
     finally:
         program.end()
@@ -58,10 +58,10 @@ class Pinger:
         self.program.end()
 
     def begin(self, count):
-        self.program.say(count)
+        self.program.write_line(count)
 
     def outcome(self):
-        succeeded, failed, slowest_ms = self.program.line().split()
+        succeeded, failed, slowest_ms = self.program.read_line().split()
         return int(succeeded), int(failed), int(slowest_ms)
 
     def ping(self, count):

@@ -16,13 +16,13 @@ from support.program import Program
 ADMIN_VERIFIER = "IceGrid.Registry.AdminPermissionsVerifier"
 
 
-class BothTest(unittest.TestCase):
+class StockAndMusterTest(unittest.TestCase):
     def setUp(self) -> None:
         self.ours = self.enterContext(NodeGrid()).add("Master")
         self.stock = self.enterContext(NodeGrid(is_stock=True)).add("Master")
 
 
-class DirectoryTest(BothTest):
+class DirectoryTest(StockAndMusterTest):
     def setUp(self) -> None:
         super().setUp()
         self.stock.database = self.ours.database
@@ -56,26 +56,27 @@ class DirectoryTest(BothTest):
     def test_tools_can_read_while_another_reader_has_the_same_process_id(self) -> None:
         """LMDB has one reader lock for each process id. A replica in another container may have the same process id as
         the tool, and hold that lock. The test imitates this by taking the lock itself."""
-        locks = self.enterContext(Path(self.ours.database, "lock.mdb").open("r+b"))
-        for verb, *more in (["stat"], ["check"], ["backup", str(self.copy)]):
-            with Program("sh", "-c", 'read go; exec "$@"', "sh", MUSTER, "db", verb, self.ours.database, *more) as tool:
-                fcntl.lockf(locks, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, tool.process.pid)
+        lock_file = self.enterContext(Path(self.ours.database, "lock.mdb").open("r+b"))
+        for subcommand, *arguments in (["stat"], ["check"], ["backup", str(self.copy)]):
+            with Program("sh", "-c", 'read go; exec "$@"', "sh", MUSTER, "db", subcommand, self.ours.database,
+                         *arguments) as tool:
+                fcntl.lockf(lock_file, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, tool.process.pid)
                 tool.say("go")
                 self.assertEqual(tool.wait_end(), 0, tool.errors)
                 self.assertTrue(tool.lines)
         muster("db", "check", self.copy)
 
 
-class ConfigurationTest(BothTest):
+class ConfigurationTest(StockAndMusterTest):
     def log_in(self, replica: Replica, instance: str, **credentials: str) -> None:
         with communicator(f"{instance}/Locator:{replica.client_endpoint}") as client:
             wait_until(lambda: client.getDefaultLocator().ice_ids(), f"{instance} answers")
             with admin_session(client, instance, **credentials) as admin:
                 admin.ice_ping()
 
-    def password_file(self, first: str = "", last: str = "") -> Path:
+    def password_file(self, prefix: str = "", suffix: str = "") -> Path:
         file = Path(self.ours.directory, "passwords")
-        file.write_text(f"{first}test {run('openssl', 'passwd', '-6', 'any').stdout}{last}", encoding="utf-8")
+        file.write_text(f"{prefix}test {run('openssl', 'passwd', '-6', 'any').stdout}{suffix}", encoding="utf-8")
         return file
 
     def test_the_crypt_plugin_checks_passwords_instead_of_the_configured_verifier(self) -> None:
@@ -114,20 +115,20 @@ class ConfigurationTest(BothTest):
         self.log_in(self.start_unnamed(slave), slave.grid.instance)
 
 
-class LargeAnswerTest(BothTest):
+class LargeAnswerTest(StockAndMusterTest):
     def test_only_the_message_size_limit_of_the_client_restricts_a_reply(self) -> None:
-        half = "x" * 600_000
+        large_text = "x" * 600_000
         for replica in (self.stock, self.ours):
             with objects.administration(replica.start()) as (client, admin):
                 for name in "ab":
-                    admin.addObjectWithType(objects.target(client, name).ice_facet(half), "::Large")
+                    admin.addObjectWithType(objects.target(client, name).ice_facet(large_text), "::Large")
                 for _ in range(2):
                     self.assertEqual(len(admin.getObjectInfosByType("::Large")), 2)
                 self.assertEqual(len(locator_of(client).getLocalQuery().findAllObjectsByType("::Large")), 2)
                 admin.addApplication(descriptors.application())
                 for name in "ab":
-                    admin.updateApplication(IceGrid.ApplicationUpdateDescriptor("app", variables={name: half}))
-                self.assertEqual(admin.getApplicationInfo("app").descriptor.variables["b"], half)
+                    admin.updateApplication(IceGrid.ApplicationUpdateDescriptor("app", variables={name: large_text}))
+                self.assertEqual(admin.getApplicationInfo("app").descriptor.variables["b"], large_text)
             with self.assertRaises(Ice.MemoryLimitException):
                 replica.grid.admin().getAllObjectInfos("")
         for operation in ("getObjectInfosByType", "findAllObjectsByType", "getApplicationInfo", "getAllObjectInfos"):

@@ -79,10 +79,10 @@ int main() {
 
 
 def run(*command, timeout=60):
-    done = subprocess.run(command, capture_output=True, text=True, timeout=timeout, check=False)
-    if done.returncode != 0:
-        raise AssertionError(f"{' '.join(command)}\n{done.stdout[-4000:]}\n{done.stderr[-4000:]}")
-    return done.stdout
+    result = subprocess.run(command, capture_output=True, text=True, timeout=timeout, check=False)
+    if result.returncode != 0:
+        raise AssertionError(f"{' '.join(command)}\n{result.stdout[-4000:]}\n{result.stderr[-4000:]}")
+    return result.stdout
 
 
 def publish(repository: str) -> str:
@@ -109,18 +109,20 @@ class SubprojectTest(unittest.TestCase):
                 file.write(text)
         url = publish(os.path.join(cls.folder, "muster.git"))
         # Hide the packages that only the registry needs.
-        hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("spdlog", "EXPAT", "OpenSSL", "PkgConfig")]
+        hide_packages = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
+                         for name in ("spdlog", "EXPAT", "OpenSSL", "PkgConfig")]
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
         run("cmake", "-S", cls.folder, "-B", cls.build, "-G", "Ninja", f"-DMUSTER_URL={url}",
-            f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *launcher, *hidden)
+            f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *launcher, *hide_packages)
 
     def test_a_program_that_links_muster_joins_a_cluster_and_the_registry_is_not_built(self):
         run("cmake", "--build", self.build, timeout=850)
         self.assertEqual(run(os.path.join(self.build, "shop")), "hello, says anna\n")
-        built = {name for _, _, names in os.walk(self.build) for name in names if name.endswith(".a")}
-        self.assertIn("libmuster_runtime.a", built)
-        of_the_registry = {name for name in built if any(part in name for part in ("registry", "catalog", "locate"))}
-        self.assertEqual(of_the_registry, set())
+        libraries = {name for _, _, names in os.walk(self.build) for name in names if name.endswith(".a")}
+        self.assertIn("libmuster_runtime.a", libraries)
+        registry_libraries = {name for name in libraries
+                              if any(part in name for part in ("registry", "catalog", "locate"))}
+        self.assertEqual(registry_libraries, set())
         run("cmake", "--install", self.build, "--prefix", os.path.join(self.folder, "installed"))
         installed = [os.path.join(folder, name) for folder, _, names in os.walk(os.path.join(self.folder, "installed"))
                      for name in names]

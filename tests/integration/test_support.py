@@ -18,11 +18,11 @@ class GridTest(unittest.TestCase):
 class SanitizedTest(unittest.TestCase):
     def test_sanitized_hpp_detects_the_thread_sanitizer_with_the_compiler_of_this_build(self):
         header = pathlib.Path(__file__).resolve().parents[1] / "support" / "sanitized.hpp"
-        done = subprocess.run(
+        result = subprocess.run(
             [os.environ["MUSTER_CXX"], "-std=c++20", "-fsanitize=thread", "-fsyntax-only", "-x", "c++", "-"],
             input=f'#include "{header}"\nstatic_assert(muster::tests::threads_sanitized);\n',
             capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(result.returncode, 0, result.stderr)
 
 
 if __name__ == "__main__":

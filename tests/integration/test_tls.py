@@ -13,8 +13,8 @@ from support.ice_client import IceGrid, admin_session, communicator, locator_of
 from support.objects import TYPE, wait_active_slaves
 from test_locate import Hello, ping
 
-NOT_LET_IN = (Ice.SecurityException, Ice.ProtocolException, Ice.ConnectionLostException, Ice.ConnectTimeoutException,
-              Ice.ConnectFailedException, Ice.PluginInitializationException)
+REFUSALS = (Ice.SecurityException, Ice.ProtocolException, Ice.ConnectionLostException, Ice.ConnectTimeoutException,
+            Ice.ConnectFailedException, Ice.PluginInitializationException)
 
 
 class TlsTest(unittest.TestCase):
@@ -25,14 +25,14 @@ class TlsTest(unittest.TestCase):
         self.slave = self.grid.add("slave1")
         self.alice = self.authority.issue("alice")
 
-    def start_both(self, **more):
+    def start_both(self, **properties):
         for replica in (self.master, self.slave):
-            replica.start(**self.authority.issue(replica.name), **more)
+            replica.start(**self.authority.issue(replica.name), **properties)
         wait_active_slaves(self.master, 1)
 
-    def client(self, identity, *replicas, **more):
+    def client(self, certificate, *replicas, **properties):
         return communicator(self.grid.locator_of(*(replicas or self.grid.replicas)), Ice__RetryIntervals="-1",
-                            **{name.replace(".", "__"): value for name, value in {**identity, **more}.items()})
+                            **{name.replace(".", "__"): value for name, value in {**certificate, **properties}.items()})
 
     def test_servers_clients_and_changes_need_no_plain_text_endpoint(self):
         self.start_both()
@@ -79,32 +79,32 @@ class TlsTest(unittest.TestCase):
 
     def test_a_replica_with_tls_endpoints_does_not_follow_a_master_with_a_plain_internal_endpoint(self):
         # The master's client endpoint uses TLS, but its internal endpoint is plain tcp.
-        plain = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"
+        plain_endpoint = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"
         any_name = {"IceGrid.Registry.RequireReplicaCertCN": "0"}
         self.master.start(**self.authority.issue("Master"), **any_name,
-                          **{"IceGrid.Registry.Internal.Endpoints": plain})
+                          **{"IceGrid.Registry.Internal.Endpoints": plain_endpoint})
         self.slave.start(**self.authority.issue("slave1"), **any_name)
         wait_active_slaves(self.master, 1)
-        fresh = self.grid.add("slave2")
-        fresh.start(wait=False, **self.authority.issue("slave2"), **any_name,
-                    **{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
-        fresh.wait_log("no data yet")
-        self.assertFalse(fresh.answers(), "the slave got a copy")
+        new_slave = self.grid.add("slave2")
+        new_slave.start(wait=False, **self.authority.issue("slave2"), **any_name,
+                        **{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
+        new_slave.wait_log("no data yet")
+        self.assertFalse(new_slave.answers(), "the slave got a copy")
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
         # Only the plain endpoint was the obstacle: once the master's internal endpoint uses TLS, the slave follows it.
         self.master.stop()
         self.master.start(**self.authority.issue("Master"), **any_name)
-        fresh.wait_serving()
+        new_slave.wait_serving()
 
     def test_stock_icegridadmin_works_with_its_certificate(self):
         self.start_both(**{"IceGrid.Registry.AdminSSLPermissionsVerifier": f"{INSTANCE}/NullSSLPermissionsVerifier"})
-        identity = [f"--{name}={value}" for name, value in self.alice.items()]
+        tls_options = [f"--{name}={value}" for name, value in self.alice.items()]
         for login in (["--ssl"], ["-u", "alice", "-p", "any"], ["--ssl", "--replica", "slave1"]):
-            done = subprocess.run(
-                ["icegridadmin", f"--Ice.Default.Locator={self.grid.locator}", *identity, *login, "-e",
+            result = subprocess.run(
+                ["icegridadmin", f"--Ice.Default.Locator={self.grid.locator}", *tls_options, *login, "-e",
                  "registry list"], capture_output=True, text=True, timeout=60, check=False)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            self.assertEqual(sorted(done.stdout.split()), ["Master", "slave1"])
+            self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+            self.assertEqual(sorted(result.stdout.split()), ["Master", "slave1"])
 
     def test_muster_ping_uses_the_given_tls_properties(self):
         self.master.start(**self.authority.issue("Master"))
@@ -116,12 +116,12 @@ class TlsTest(unittest.TestCase):
         # endpoints.
         for properties in ([f"--{name}={value}" for name, value in self.alice.items()],
                            [f"--Ice.Config={os.path.join(self.master.directory, 'registry.conf')}"]):
-            done = ping(*properties)
-            self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
-            self.assertIn(f": up, {INSTANCE}/Registry ", done.stdout)
-        done = ping(f"--IceSSL.CAs={self.authority.path('ca.pem')}")
-        self.assertEqual((done.returncode, done.stderr), (1, ""), done.stdout)
-        self.assertIn("no answer", done.stdout)
+            result = ping(*properties)
+            self.assertEqual((result.returncode, result.stderr), (0, ""), result.stdout)
+            self.assertIn(f": up, {INSTANCE}/Registry ", result.stdout)
+        result = ping(f"--IceSSL.CAs={self.authority.path('ca.pem')}")
+        self.assertEqual((result.returncode, result.stderr), (1, ""), result.stdout)
+        self.assertIn("no answer", result.stdout)
 
     def test_changes_lost_when_a_slave_was_promoted_can_be_applied_again_over_tls(self):
         self.start_both()
@@ -136,31 +136,31 @@ class TlsTest(unittest.TestCase):
         self.master.start(**self.authority.issue("slave9"),
                           **{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
         tail, = glob.glob(os.path.join(self.master.database, "diverged-*"))
-        done = subprocess.run(
+        result = subprocess.run(
             [MUSTER, "db", "diverged", "--apply", tail,
              f"--Ice.Default.Locator={self.grid.locator_of(self.slave)}",
              *(f"--{name}={value}" for name, value in self.alice.items())],
             capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        self.assertEqual((result.returncode, result.stderr), (0, ""), result.stdout)
         with self.client(self.alice, self.slave) as client:
             self.assertTrue(locator_of(client).findObjectById(Ice.stringToIdentity("lost")))
 
     def test_connections_without_a_certificate_of_the_authority_are_refused(self):
         self.start_both()
-        stranger = Authority(self.grid.directory, "theirs").issue("stranger")
-        stranger["IceSSL.CAs"] = self.authority.path("ca.pem")
-        for identity in (self.authority.trust(), stranger):
-            with self.client(identity) as client:
+        untrusted = Authority(self.grid.directory, "theirs").issue("stranger")
+        untrusted["IceSSL.CAs"] = self.authority.path("ca.pem")
+        for certificate in (self.authority.trust(), untrusted):
+            with self.client(certificate) as client:
                 for replica in (self.master, self.slave):
                     for port in (replica.client_port, replica.server_port, replica.internal_port):
                         proxy = client.stringToProxy(f"{INSTANCE}/MusterReplica:ssl -h 127.0.0.1 -p {port}")
-                        with self.assertRaises(NOT_LET_IN, msg=f"{replica.name} {port}"):
+                        with self.assertRaises(REFUSALS, msg=f"{replica.name} {port}"):
                             proxy.ice_ping()
                     # The port expects TLS, so a plain-text request is never answered.
-                    plain = client.stringToProxy(
+                    plain_proxy = client.stringToProxy(
                         f"{INSTANCE}/MusterReplica:tcp -h 127.0.0.1 -p {replica.internal_port}")
-                    with self.assertRaises((*NOT_LET_IN, Ice.InvocationTimeoutException)):
-                        plain.ice_invocationTimeout(500).ice_ping()
+                    with self.assertRaises((*REFUSALS, Ice.InvocationTimeoutException)):
+                        plain_proxy.ice_invocationTimeout(500).ice_ping()
         # The other connections still work.
         with self.client(self.alice) as client, admin_session(client, INSTANCE) as admin:
             admin.addObjectWithType(client.stringToProxy("added:ssl -h 127.0.0.1 -p 1"), TYPE)
@@ -241,30 +241,31 @@ class MixedTest(unittest.TestCase):
         self.authority = Authority(self.grid.directory, "ours")
         self.master = self.grid.add("Master")
 
-    def secure(self, replica):
+    def tls_properties(self, replica):
         return {**self.authority.issue(replica.name),
                 "IceGrid.Registry.Internal.Endpoints": f"ssl -h 127.0.0.1 -p {replica.internal_port}"}
 
-    def forge(self, **ports):
+    def add_false_master(self, **ports):
         """Adds a false master, which has no certificate and uses these ports of the real master."""
-        forger = self.grid.add("forger")
-        forger.replica_name = "Master"
+        false_master = self.grid.add("forger")
+        false_master.replica_name = "Master"
         for name, port in ports.items():
-            setattr(forger, name, port)
-        return forger
+            setattr(false_master, name, port)
+        return false_master
 
     def test_a_slave_with_tls_takes_no_copy_from_a_false_master_at_the_client_port(self):
         slave = self.grid.add("slave1")
-        self.master.start(**self.secure(self.master))
-        slave.start(**self.secure(slave))
+        self.master.start(**self.tls_properties(self.master))
+        slave.start(**self.tls_properties(slave))
         wait_active_slaves(self.master, 1)
         self.master.kill()
-        self.forge(client_port=self.master.client_port).start()
-        fresh = self.grid.add("slave2")
-        fresh.start(wait=False, **self.secure(fresh), **{"Ice.Default.Locator": self.grid.locator_of(self.master)})
-        fresh.wait_log("no internal endpoint with TLS")
-        fresh.wait_log("no data yet")
-        self.assertFalse(fresh.answers(), "the slave got a copy")
+        self.add_false_master(client_port=self.master.client_port).start()
+        new_slave = self.grid.add("slave2")
+        new_slave.start(wait=False, **self.tls_properties(new_slave),
+                        **{"Ice.Default.Locator": self.grid.locator_of(self.master)})
+        new_slave.wait_log("no internal endpoint with TLS")
+        new_slave.wait_log("no data yet")
+        self.assertFalse(new_slave.answers(), "the slave got a copy")
 
     def test_a_false_master_at_the_plain_port_used_before_tls_is_not_contacted(self):
         slave = self.grid.add("slave1")
@@ -273,14 +274,14 @@ class MixedTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
         self.master.stop()
         slave.stop()
-        forger = self.forge(internal_port=self.master.internal_port)
-        shutil.copytree(self.master.database, forger.database)
-        forger.start()
-        slave.start(wait=False, **self.secure(slave),
+        false_master = self.add_false_master(internal_port=self.master.internal_port)
+        shutil.copytree(self.master.database, false_master.database)
+        false_master.start()
+        slave.start(wait=False, **self.tls_properties(slave),
                     **{"Ice.Default.Locator": self.grid.locator_of(self.master)})
         slave.wait_log("no internal endpoint with TLS")
         slave.wait_log("no master answers")
-        self.assertEqual(forger.metrics()["muster_active_slaves"], 0)
+        self.assertEqual(false_master.metrics()["muster_active_slaves"], 0)
 
 
 if __name__ == "__main__":

@@ -39,9 +39,9 @@ class ClusterTest(unittest.TestCase):
         wait_equal("kept", nodes, [f"{node.name}/user/of-{node.name}-too" for node in nodes])
         for key in (KEY, "kept"):
             for node in nodes:
-                since = [other.mark() for other in nodes]
+                marks = [other.mark() for other in nodes]
                 self.assertEqual(node.ask(f"send {key} hello-from-{node.name}", "sent")["count"], len(nodes))
-                for other, mark in zip(nodes, since):
+                for other, mark in zip(nodes, marks):
                     other.wait_event("received", lambda event, node=node: event["from"] == node.name, since=mark)
                     node.wait_event("echoed", lambda event, other=other: event["ref"]["node"] == other.name)
 
@@ -62,9 +62,9 @@ class ClusterTest(unittest.TestCase):
         self.check(nodes)
         for victim in nodes[2:]:
             nodes.remove(victim)
-            since = [node.mark() for node in nodes]
+            marks = [node.mark() for node in nodes]
             victim.kill()
-            for node, mark in zip(nodes, since):
+            for node, mark in zip(nodes, marks):
                 node.wait_listing(KEY, [f"{other.name}/user/of-{other.name}" for other in nodes], since=mark)
 
 
@@ -79,12 +79,12 @@ class RegistryTest(unittest.TestCase):
 
     def admin(self, replica, command):
         """Runs a command of the stock icegridadmin against this replica, and returns its output."""
-        done = subprocess.run(
+        result = subprocess.run(
             ["icegridadmin", f"--Ice.Default.Locator={self.grid.locator_of(replica)}", "-u", "test", "-p", "any",
              "--replica", replica.replica_name, "-e", command],
             capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        self.assertEqual(done.returncode, 0, f"{command}: {done.stdout}{done.stderr}")
-        return done.stdout
+        self.assertEqual(result.returncode, 0, f"{command}: {result.stdout}{result.stderr}")
+        return result.stdout
 
     def add(self, replica, name):
         self.admin(replica, f'object add "{name}:tcp -h 127.0.0.1 -p 10000" ::Demo::Hello')
@@ -119,8 +119,8 @@ class RegistryTest(unittest.TestCase):
         master.start()
         wait_active_slaves(slave, 1)
         self.assertEqual(self.content(master), self.content(slave))
-        listed = self.admin(master, "object list").split()
-        self.assertLessEqual({"before", "with-slave", "after", "shop"}, set(listed))
+        names = self.admin(master, "object list").split()
+        self.assertLessEqual({"before", "with-slave", "after", "shop"}, set(names))
 
     def test_a_master_says_that_a_released_slave_offers_no_files(self) -> None:
         master = self.start("Master", MUSTER)
@@ -163,7 +163,7 @@ class RegistryTest(unittest.TestCase):
         wait_until(lambda: "four" in self.admin(master, "object list").split(), "the master accepts changes")
 
 
-def templated(name: str, server: IceGrid.ServerDescriptor, **variables: str) -> IceGrid.ApplicationDescriptor:
+def from_template(name: str, server: IceGrid.ServerDescriptor, **variables: str) -> IceGrid.ApplicationDescriptor:
     """An application with one instance of a template. The released version does not validate template instances."""
     node = IceGrid.NodeDescriptor(serverInstances=[IceGrid.ServerInstanceDescriptor("T")])
     return IceGrid.ApplicationDescriptor(
@@ -191,35 +191,35 @@ class InvalidApplicationsTest(unittest.TestCase):
         """Adds three invalid applications. One has an undefined variable, one reuses the id of a server of another
         application, and one reuses the identity of a dynamically registered object."""
         admin = self.grid.admin(self.master)
-        admin.addApplication(templated(f"{name}-undefined", descriptors.server("${missing}")))
-        admin.addApplication(templated(f"{name}-twin", descriptors.server(name)))
+        admin.addApplication(from_template(f"{name}-undefined", descriptors.server("${missing}")))
+        admin.addApplication(from_template(f"{name}-twin", descriptors.server(name)))
         admin.addApplication(descriptors.application(name, node2=[descriptors.server(name)]))
         adapter = descriptors.adapter(objects=[descriptors.well_known(name)])
-        admin.addApplication(templated(f"{name}-object", descriptors.server(f"{name}-2", adapters=[adapter])))
+        admin.addApplication(from_template(f"{name}-object", descriptors.server(f"{name}-2", adapters=[adapter])))
         admin.addObjectWithType(self.grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Dynamic")
 
     def update_ambiguously(self) -> int:
         """Makes an update that the two versions apply differently. Returns how many server instances remain."""
         admin = self.grid.admin(self.master)
-        admin.addApplication(templated("renamed", descriptors.server("${id}"), id="old"))
+        admin.addApplication(from_template("renamed", descriptors.server("${id}"), id="old"))
         admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(
             "renamed", variables={"id": "new"}, nodes=[IceGrid.NodeUpdateDescriptor("node1", removeServers=["old"])]))
         return len(admin.getApplicationInfo("renamed").descriptor.nodes["node1"].serverInstances)
 
-    def stored(self, replica: Replica) -> dict[str, str]:
+    def applications(self, replica: Replica) -> dict[str, str]:
         admin = self.grid.admin(replica)
         return {name: str(admin.getApplicationInfo(name)) for name in admin.getAllApplicationNames()}
 
     def check_owners(self, name: str) -> None:
         for replica in self.grid.replicas:
-            self.assertEqual(self.stored(replica), self.stored(self.master))
+            self.assertEqual(self.applications(replica), self.applications(self.master))
             admin = self.grid.admin(replica)
             self.assertEqual(admin.getServerInfo(name).application, name)
             self.assertIn(f"{name}.Hello", admin.getAllAdapterIds())
             self.assertEqual(admin.getObjectInfo(Ice.Identity(name)).type, "::Dynamic")
 
     def check_reported(self, replica: Replica, name: str) -> None:
-        self.assertIn(f"{name}-undefined", self.stored(replica))
+        self.assertIn(f"{name}-undefined", self.applications(replica))
         replica.wait_log("undefined variable `missing'")
         replica.wait_log(f"server `{name}' is already registered by application `{name}'")
         replica.wait_log(f"object `{name}' is already registered dynamically")
@@ -249,7 +249,8 @@ class InvalidApplicationsTest(unittest.TestCase):
 
         group = descriptors.group(IceGrid.RandomLoadBalancingPolicy("+2"))  # the released version refuses the "+"
         self.grid.admin(self.master).addApplication(descriptors.application("signed", [group]))
-        wait_until(lambda: self.stored(self.slave) == self.stored(self.master), "the slave has taken a snapshot")
+        wait_until(lambda: self.applications(self.slave) == self.applications(self.master),
+                   "the slave has taken a snapshot")
         self.check_reported(self.run_as(self.slave, MUSTER), "stored")
         self.remove_invalid("stored")
 

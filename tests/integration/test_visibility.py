@@ -47,10 +47,10 @@ class VisibilityTest(unittest.TestCase):
         with communicator(self.grid.locator_of(self.master)) as client:
             registry = registry_at(client, self.master)
             self.slaves[0].suspend()
-            first = registry.setAdapterDirectProxyAsync("adapter", proxy(client))
+            first_call = registry.setAdapterDirectProxyAsync("adapter", proxy(client))
             wait_until(lambda: locator_of(client).findAdapterById("adapter"), "the master has the adapter")
             registry.setAdapterDirectProxy("adapter", proxy(client))
-            self.assertTrue(first.done(), "the repeated registration was answered before the first one")
+            self.assertTrue(first_call.done(), "the repeated registration was answered before the first one")
 
     def test_slaves_that_come_and_go_under_load_end_with_the_same_objects(self):
         streams = [Stream(self.master, f"stream{number}") for number in range(3)]
@@ -60,13 +60,13 @@ class VisibilityTest(unittest.TestCase):
                 slave.kill()
                 streams[0].wait_acknowledged(count + 100)
                 slave.start()
-                self.assertFalse(streams[0].over.is_set(), "a call has failed")
+                self.assertFalse(streams[0].is_stopped.is_set(), "a call has failed")
             wait_active_slaves(self.master, 2)
         expected = names(self.master)
         for stream in streams:
             self.assertEqual(stream.acknowledged - expected, set())
         for slave in self.slaves:
-            wait_until(lambda asked=slave: names(asked) == expected, f"{slave.name} has all objects")
+            wait_until(lambda replica=slave: names(replica) == expected, f"{slave.name} has all objects")
 
     def test_many_clients_change_the_same_object_and_all_replicas_agree(self):
         with administration(self.master) as (client, admin):
@@ -78,12 +78,12 @@ class VisibilityTest(unittest.TestCase):
                     admin.updateObject(client.stringToProxy(f"contended:tcp -h 127.0.0.1 -p {port}"))
 
         with concurrent.futures.ThreadPoolExecutor(6) as clients:
-            for done in clients.map(update, range(10000, 10600, 100)):
-                self.assertIsNone(done)
+            for result in clients.map(update, range(10000, 10600, 100)):
+                self.assertIsNone(result)
         with communicator(self.grid.locator_of(self.master)) as client:
-            last = str(locator_of(client).findObjectById(Ice.Identity(name="contended")))
+            expected = str(locator_of(client).findObjectById(Ice.Identity(name="contended")))
         for locator in self.locators:
-            self.assertEqual(str(locator.findObjectById(Ice.Identity(name="contended"))), last)
+            self.assertEqual(str(locator.findObjectById(Ice.Identity(name="contended"))), expected)
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ DESK = Ice.stringToIdentity("desk")
 
 def server_with(name: str, *objects: Ice.Identity, **members: Any) -> IceGrid.ServerDescriptor:
     """A server with these allocatable objects."""
-    allocatables = [well_known(each.name, TYPE) for each in objects]
+    allocatables = [well_known(identity.name, TYPE) for identity in objects]
     return server(name, adapters=[adapter(allocatables=allocatables)], **members)
 
 
@@ -47,6 +47,6 @@ class AllocationTest(NodeTest):
         return call
 
     def assert_refused(self, call: Ice.Future, reason: str) -> None:
-        with self.assertRaises(IceGrid.AllocationException) as refused:
+        with self.assertRaises(IceGrid.AllocationException) as raised:
             call.result(PATIENCE_S)
-        self.assertIn(reason, refused.exception.reason)
+        self.assertIn(reason, raised.exception.reason)

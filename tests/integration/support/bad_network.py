@@ -18,32 +18,32 @@ HEADER_BYTES = 14
 REQUEST = 0
 
 
-def _size(data, at):
+def _read_size(data, offset):
     """Reads a size in Ice's encoding. Returns it and the position after it."""
-    if data[at] < 255:
-        return data[at], at + 1
-    return struct.unpack_from("<i", data, at + 1)[0], at + 5
+    if data[offset] < 255:
+        return data[offset], offset + 1
+    return struct.unpack_from("<i", data, offset + 1)[0], offset + 5
 
 
-def _skip_text(data, at):
-    size, at = _size(data, at)
-    return at + size
+def _skip_string(data, offset):
+    size, offset = _read_size(data, offset)
+    return offset + size
 
 
-def sender(message):
+def sender_name(message):
     """The name of the node that sent a request of the cluster's transport, or None for other requests."""
     with contextlib.suppress(IndexError, struct.error, UnicodeDecodeError):
-        at = HEADER_BYTES + 4  # the request's number
-        at = _skip_text(message, _skip_text(message, at))  # identity
-        facets, at = _size(message, at)
-        for _ in range(facets):
-            at = _skip_text(message, at)
-        at = _skip_text(message, at) + 1  # operation, mode
-        entries, at = _size(message, at)
-        for _ in range(2 * entries):
-            at = _skip_text(message, at)
-        _, at = _size(message, at + 6)  # the encapsulation's header, then the frame's size
-        frame = message[at:]
+        offset = HEADER_BYTES + 4  # the request's number
+        offset = _skip_string(message, _skip_string(message, offset))  # identity
+        facet_count, offset = _read_size(message, offset)
+        for _ in range(facet_count):
+            offset = _skip_string(message, offset)
+        offset = _skip_string(message, offset) + 1  # operation, mode
+        context_count, offset = _read_size(message, offset)
+        for _ in range(2 * context_count):
+            offset = _skip_string(message, offset)
+        _, offset = _read_size(message, offset + 6)  # the encapsulation's header, then the frame's size
+        frame = message[offset:]
         if frame[0] != 1:
             return None
         size = frame[10]  # The name's size follows 10 bytes of header. In LEB128, a size below 128 takes one byte.
@@ -57,10 +57,10 @@ class BadNetwork:
     def __init__(self, loss=0.0, delay_s=0.0, seed=1):
         self.loss = loss
         self.delay_s = delay_s
-        self.lost = 0
-        self.passed = 0
+        self.lost_count = 0
+        self.relayed_count = 0
         self._random = random.Random(seed)
-        self._side = frozenset()
+        self._isolated = frozenset()
         self._servers = []
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
@@ -77,20 +77,20 @@ class BadNetwork:
 
     def cut(self, *names: str) -> None:
         """Silently drops all messages between these nodes and the others from now on."""
-        self._side = frozenset(names)
+        self._isolated = frozenset(names)
 
     def heal(self):
-        self._side = frozenset()
+        self._isolated = frozenset()
 
     def close(self):
-        async def end():
+        async def shut_down():
             for server in self._servers:
                 server.close()
             tasks = [task for task in asyncio.all_tasks() if task is not asyncio.current_task()]
             for task in tasks:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
-        asyncio.run_coroutine_threadsafe(end(), self._loop).result(PATIENCE_S)
+        asyncio.run_coroutine_threadsafe(shut_down(), self._loop).result(PATIENCE_S)
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join(PATIENCE_S)
         self._loop.close()
@@ -108,8 +108,8 @@ class BadNetwork:
             writer.close()
             return
         connection = {"from": None, "to": node.name}
-        directions = [asyncio.ensure_future(self._pass(connection, reader, node_writer, True)),
-                      asyncio.ensure_future(self._pass(connection, node_reader, writer, False))]
+        directions = [asyncio.ensure_future(self._relay(connection, reader, node_writer, True)),
+                      asyncio.ensure_future(self._relay(connection, node_reader, writer, False))]
         try:
             await asyncio.wait(directions, return_when=asyncio.FIRST_COMPLETED)
         finally:
@@ -118,20 +118,20 @@ class BadNetwork:
             node_writer.close()
             writer.close()
 
-    async def _pass(self, connection, reader, writer, is_forward):
+    async def _relay(self, connection, reader, writer, is_forward):
         with contextlib.suppress(OSError, asyncio.IncompleteReadError):
             while True:
-                head = await reader.readexactly(HEADER_BYTES)
-                message = head + await reader.readexactly(struct.unpack_from("<i", head, 10)[0] - HEADER_BYTES)
-                is_request = is_forward and head[8] == REQUEST
+                header = await reader.readexactly(HEADER_BYTES)
+                message = header + await reader.readexactly(struct.unpack_from("<i", header, 10)[0] - HEADER_BYTES)
+                is_request = is_forward and header[8] == REQUEST
                 if is_request:
-                    connection["from"] = sender(message) or connection["from"]
+                    connection["from"] = sender_name(message) or connection["from"]
                 is_cut = connection["from"] is not None and (
-                    (connection["from"] in self._side) != (connection["to"] in self._side))
+                    (connection["from"] in self._isolated) != (connection["to"] in self._isolated))
                 if is_cut or (is_request and self._random.random() < self.loss):
-                    self.lost += 1
+                    self.lost_count += 1
                     continue
-                self.passed += 1
+                self.relayed_count += 1
                 # All messages have the same delay, so they keep their order.
                 self._loop.call_later(self.delay_s, self._write, writer, message)
 

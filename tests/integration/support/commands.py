@@ -13,6 +13,6 @@ def run(*command: str | os.PathLike[str]) -> subprocess.CompletedProcess[str]:
 
 def muster(*arguments: str | os.PathLike[str], status: int = 0) -> str:
     """Runs muster, which must exit with this status. Returns its standard output followed by its standard error."""
-    done = run(MUSTER, *arguments)
-    assert done.returncode == status, f"exit status {done.returncode}: {done.stdout}{done.stderr}"
-    return done.stdout + done.stderr
+    result = run(MUSTER, *arguments)
+    assert result.returncode == status, f"exit status {result.returncode}: {result.stdout}{result.stderr}"
+    return result.stdout + result.stderr

@@ -8,17 +8,17 @@ from support.grid import wait_until
 KEY = "work"
 
 
-class Talker:
+class Sender:
     """A node that registers an actor under KEY, and sends messages to all actors that are listed under KEY.
 
-    It sends whenever the listing changes, and continuously while `busy` is set. No two messages of a test are equal.
+    It sends whenever the listing changes, and continuously while `is_busy` is set. No two messages of a test are equal.
     """
 
     def __init__(self, node):
         self.node = node
         self.lock = threading.Lock()
-        self.busy = threading.Event()
-        self.is_over = threading.Event()
+        self.is_busy = threading.Event()
+        self.is_stopped = threading.Event()
         self.texts = {}  # maps the line number of each `send` command to its text
         node.on_event = self._on_event
         node.tell(f"register {KEY} of-{node.name}", f"subscribe {KEY}")
@@ -31,21 +31,21 @@ class Talker:
 
     def send_to_all(self):
         with self.lock:
-            if self.is_over.is_set():
+            if self.is_stopped.is_set():
                 return
             line = self.node.lines_sent + 1
             self.texts[line] = f"{self.node.name}-{id(self)}-{line}"
             self.node.tell(f"send {KEY} {self.texts[line]}")
 
     def _keep_sending(self):
-        while not self.is_over.is_set():
-            if self.busy.wait(0.1):
+        while not self.is_stopped.is_set():
+            if self.is_busy.wait(0.1):
                 self.send_to_all()
-                self.is_over.wait(0.005)  # limits the message rate
+                self.is_stopped.wait(0.005)  # limits the message rate
 
-    def end(self):
+    def stop(self):
         """Stops sending. Afterwards the test may end the node."""
-        self.is_over.set()
+        self.is_stopped.set()
         self.thread.join()
         with self.lock:
             pass
@@ -55,26 +55,26 @@ class Talker:
         return {self.texts[event["line"]]: event["count"] for event in self.node.events("sent")}
 
 
-def lost(talkers):
+def lost_counts(senders):
     """The number of lost messages for each text. A negative number means duplicates."""
-    missed = collections.Counter()
-    for talker in talkers:
-        missed.update(talker.sent_counts())
-    for talker in talkers:
-        missed.subtract(event["text"] for event in talker.node.events("received"))
-    return {text: count for text, count in missed.items() if count}
+    missing = collections.Counter()
+    for sender in senders:
+        missing.update(sender.sent_counts())
+    for sender in senders:
+        missing.subtract(event["text"] for event in sender.node.events("received"))
+    return {text: count for text, count in missing.items() if count}
 
 
-def wait_all_arrived(talkers, timeout_s):
+def wait_all_arrived(senders, timeout_s):
     """Waits until the nodes have run all `send` commands, and all messages have arrived."""
-    def everything():
-        return (all(len(talker.sent_counts()) == len(talker.texts) for talker in talkers if talker.node.process)
-                and not lost(talkers))
+    def all_arrived():
+        return (all(len(sender.sent_counts()) == len(sender.texts) for sender in senders if sender.node.process)
+                and not lost_counts(senders))
 
     try:
-        wait_until(everything, "all messages have arrived", timeout_s)
-    except AssertionError as late:
-        raise AssertionError(f"{len(lost(talkers))} messages are lost, "
-                             f"of {sum(len(talker.texts) for talker in talkers)}: "
-                             f"{dict(list(lost(talkers).items())[:20])}; dead letters: "
-                             f"{[talker.node.events('dead_letter')[:3] for talker in talkers]}") from late
+        wait_until(all_arrived, "all messages have arrived", timeout_s)
+    except AssertionError as timeout:
+        raise AssertionError(f"{len(lost_counts(senders))} messages are lost, "
+                             f"of {sum(len(sender.texts) for sender in senders)}: "
+                             f"{dict(list(lost_counts(senders).items())[:20])}; dead letters: "
+                             f"{[sender.node.events('dead_letter')[:3] for sender in senders]}") from timeout

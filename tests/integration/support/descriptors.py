@@ -30,7 +30,7 @@ Properties = Mapping[str, str]
 
 
 def property_set(properties: Properties) -> IceGrid.PropertySetDescriptor:
-    return IceGrid.PropertySetDescriptor([], [IceGrid.PropertyDescriptor(*each) for each in properties.items()])
+    return IceGrid.PropertySetDescriptor([], [IceGrid.PropertyDescriptor(*item) for item in properties.items()])
 
 
 def well_known(identity: str, type_id: str = "::Test::Hello") -> IceGrid.ObjectDescriptor:
@@ -43,7 +43,7 @@ def adapter(name: str = "Hello", **members: Any) -> IceGrid.AdapterDescriptor:
 
 
 def _communicator(properties: Properties | None, members: dict[str, Any]) -> dict[str, Any]:
-    endpoints = {f"{each.name}.Endpoints": "default -h 127.0.0.1" for each in members["adapters"]}
+    endpoints = {f"{descriptor.name}.Endpoints": "default -h 127.0.0.1" for descriptor in members["adapters"]}
     return {"propertySet": property_set({**endpoints, **(properties or {})}), **members}
 
 

@@ -9,17 +9,17 @@ class ForgetfulFirewall:
     """Listens on a free port, and forwards each connection to the given port on loopback."""
 
     def __init__(self, port):
-        self._to = port
-        self._remembered = []
+        self._target_port = port
+        self._forwarding_flags = []
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.port = self._listener.getsockname()[1]
         threading.Thread(target=self._accept, daemon=True).start()
 
     def forget(self):
         """Drops all further data of the existing connections. Both ends still see them as open."""
-        for connection in self._remembered:
-            connection.clear()
-        self._remembered = []
+        for is_forwarding in self._forwarding_flags:
+            is_forwarding.clear()
+        self._forwarding_flags = []
 
     def close(self):
         self._listener.close()
@@ -33,19 +33,19 @@ class ForgetfulFirewall:
     def _accept(self):
         with contextlib.suppress(OSError):
             while True:
-                near, _ = self._listener.accept()
-                far = socket.create_connection(("127.0.0.1", self._to))
-                passes = threading.Event()
-                passes.set()
-                self._remembered.append(passes)
-                for ends in ((near, far), (far, near)):
-                    threading.Thread(target=self._carry, args=(*ends, passes), daemon=True).start()
+                client, _ = self._listener.accept()
+                server = socket.create_connection(("127.0.0.1", self._target_port))
+                is_forwarding = threading.Event()
+                is_forwarding.set()
+                self._forwarding_flags.append(is_forwarding)
+                for ends in ((client, server), (server, client)):
+                    threading.Thread(target=self._forward, args=(*ends, is_forwarding), daemon=True).start()
 
     @staticmethod
-    def _carry(source, target, passes):
+    def _forward(source, target, is_forwarding):
         with contextlib.suppress(OSError):
-            while content := source.recv(65536):
-                if passes.is_set():
-                    target.sendall(content)
-            if passes.is_set():
+            while data := source.recv(65536):
+                if is_forwarding.is_set():
+                    target.sendall(data)
+            if is_forwarding.is_set():
                 target.shutdown(socket.SHUT_RDWR)

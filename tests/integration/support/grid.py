@@ -33,14 +33,14 @@ def wait_until(condition, expectation, timeout_s=PATIENCE_S):
             if value:
                 return value
             last = value
-        except Exception as failed:  # pylint: disable=broad-except
-            last = failed
+        except Exception as error:  # pylint: disable=broad-except
+            last = error
         if time.monotonic() > deadline:
             raise AssertionError(f"timed out after {timeout_s} s waiting until {expectation}; last result: {last!r}")
         time.sleep(0.02)  # the polling interval
 
 
-CRASHES = ("ERROR: AddressSanitizer", "runtime error: ", "invariant broken", "terminate called")
+CRASH_MARKERS = ("ERROR: AddressSanitizer", "runtime error: ", "invariant broken", "terminate called")
 
 
 def suspend(process):
@@ -80,7 +80,7 @@ class Member:
     def is_running(self):
         return self.process is not None and self.process.poll() is None
 
-    def _must_run(self):
+    def _assert_running(self):
         if not self.is_running():
             code = None if self.process is None else self.process.returncode
             raise AssertionError(f"{self.name} has ended (exit code {code}):\n{self.log()[-4000:]}")
@@ -120,8 +120,8 @@ class Member:
     def wait_end(self, timeout_s=PATIENCE_S):
         try:
             code = self.process.wait(timeout_s)
-        except subprocess.TimeoutExpired as late:
-            raise AssertionError(f"{self.name} does not end:\n{self.log()[-4000:]}") from late
+        except subprocess.TimeoutExpired as timeout:
+            raise AssertionError(f"{self.name} does not end:\n{self.log()[-4000:]}") from timeout
         self.process = None
         return code
 
@@ -146,7 +146,7 @@ class Replica(Member):
     def client_endpoint(self):
         return self.endpoint(self.client_port)
 
-    def configuration(self, **more):
+    def configuration(self, **overrides):
         settings = {
             "IceGrid.InstanceName": self.grid.instance,
             "IceGrid.Registry.Client.Endpoints": self.client_endpoint,
@@ -164,15 +164,15 @@ class Replica(Member):
             settings["Ice.Default.Locator"] = self.grid.locator
         settings.update(self.grid.properties)
         settings.update(self.properties)
-        settings.update(more)
+        settings.update(overrides)
         return {name: value for name, value in settings.items() if value is not None}
 
     def command(self):
         return [self.program, "registry"]
 
-    def start(self, *options, wait=True, env=None, prefix=(), **more):
+    def start(self, *options, wait=True, env=None, prefix=(), **overrides):
         """Starts the process. With `wait` it returns once the replica serves."""
-        self._launch([*prefix, *self.command()], self.configuration(**more), options, env)
+        self._launch([*prefix, *self.command()], self.configuration(**overrides), options, env)
         if wait:
             self.wait_serving()
         return self
@@ -198,10 +198,10 @@ class Replica(Member):
 
     def wait_phase(self, *phases, timeout_s=PATIENCE_S):
         """Waits until the replica reports one of these phases."""
-        def reached():
-            self._must_run()
+        def is_in_phase():
+            self._assert_running()
             return self.health()["phase"] in phases
-        wait_until(reached, f"{self.name} is {' or '.join(phases)}:\n{self.log()[-2000:]}", timeout_s)
+        wait_until(is_in_phase, f"{self.name} is {' or '.join(phases)}:\n{self.log()[-2000:]}", timeout_s)
         return self
 
     def wait_serving(self, timeout_s=PATIENCE_S):
@@ -209,10 +209,10 @@ class Replica(Member):
         deadline = time.monotonic() + timeout_s
         while True:
             if not self.is_running():
-                self._must_run()
+                self._assert_running()
             try:
-                state = self.health()
-                if state["phase"] in ("serving", "active") and state["status"] == "serving" and self.answers():
+                health = self.health()
+                if health["phase"] in ("serving", "active") and health["status"] == "serving" and self.answers():
                     return self
             except (OSError, ValueError, http.client.HTTPException):
                 pass
@@ -271,9 +271,9 @@ class Grid:
         shutil.rmtree(self.directory, ignore_errors=True)
         # A test that restarts a replica might not notice its crash, so the logs are checked here.
         for name, log in logs.items():
-            for crash in CRASHES:
-                at = log.find(crash)
-                assert at < 0, f"{name} has crashed:\n{log[max(0, at - 2000):at + 6000]}"
+            for marker in CRASH_MARKERS:
+                offset = log.find(marker)
+                assert offset < 0, f"{name} has crashed:\n{log[max(0, offset - 2000):offset + 6000]}"
 
     def __enter__(self):
         return self

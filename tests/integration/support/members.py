@@ -22,7 +22,7 @@ class Member(Node):
     def __init__(self, cluster: Cluster, name: str) -> None:
         super().__init__(cluster, name)
         self.program = os.path.join(os.environ["MUSTER_CLIENTS"], "test_member")
-        self.verb = []
+        self.subcommand = []
         self.outcomes: Counter[str] = Counter()
         cluster.nodes.append(self)
 
@@ -47,8 +47,8 @@ class Member(Node):
 
     def wait_answers(self, name: str, count: int = 10) -> None:
         """Waits until the responder `name` has answered `count` more requests of the `load` command."""
-        goal = self.tally()[name] + count
-        wait_until(lambda: self.tally()[name] >= goal, f"{name} answers the requests of {self.name}")
+        target_count = self.tally()[name] + count
+        wait_until(lambda: self.tally()[name] >= target_count, f"{name} answers the requests of {self.name}")
 
     def failures(self) -> list[str]:
         return [outcome for outcome in self.tally() if outcome.startswith("failed")]

@@ -7,7 +7,7 @@ import itertools
 import os
 import subprocess
 
-_networks = itertools.count()
+_network_numbers = itertools.count()
 
 
 def _ip(*arguments):
@@ -18,15 +18,15 @@ class Namespaces:
     """A network that can be partitioned. A partition drops frames silently, so connections stay open."""
 
     # States of a port of the bridge: 0 drops all frames, 3 forwards them.
-    CUT, WHOLE = "0", "3"
+    DISABLED, FORWARDING = "0", "3"
 
     def __init__(self):
         # The names contain the process id, because other tests may run at the same time.
-        number = os.getpid() * 8 + next(_networks) % 8
+        number = os.getpid() * 8 + next(_network_numbers) % 8
         self._name = f"mu{number}"
-        self._net = f"10.{64 + number % 64}.{number // 64 % 256}"
+        self._subnet = f"10.{64 + number % 64}.{number // 64 % 256}"
         self._nodes = {}
-        self._cut = ()
+        self._isolated = ()
         _ip("link", "add", self._name, "type", "bridge")
         _ip("link", "set", self._name, "up")
 
@@ -36,10 +36,10 @@ class Namespaces:
         name = f"mu-try-{os.getpid()}"
         try:
             _ip("netns", "add", name)
-        except subprocess.CalledProcessError as failed:
-            return failed.stderr.strip() or str(failed)
-        except OSError as failed:
-            return str(failed)
+        except subprocess.CalledProcessError as error:
+            return error.stderr.strip() or str(error)
+        except OSError as error:
+            return str(error)
         _ip("netns", "delete", name)
         return None
 
@@ -51,25 +51,25 @@ class Namespaces:
         _ip("netns", "add", namespace)
         _ip("link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", namespace)
         _ip("link", "set", port, "master", self._name, "up")
-        node.host = f"{self._net}.{number}"
+        node.host = f"{self._subnet}.{number}"
         node.prefix = ["ip", "netns", "exec", namespace]
         _ip("-n", namespace, "address", "add", f"{node.host}/24", "dev", "eth0")
         _ip("-n", namespace, "link", "set", "eth0", "up")
         _ip("-n", namespace, "link", "set", "lo", "up")
         return node.endpoint
 
-    def _set(self, names, state):
+    def _set_state(self, names, state):
         for name in names:
             subprocess.run(["bridge", "link", "set", "dev", self._nodes[name][1], "state", state], timeout=60,
                            check=True)
 
     def cut(self, name):
         """Drops all frames between this node and the others from now on."""
-        self._cut = (name,)
-        self._set(self._cut, self.CUT)
+        self._isolated = (name,)
+        self._set_state(self._isolated, self.DISABLED)
 
     def heal(self):
-        self._set(self._cut, self.WHOLE)
+        self._set_state(self._isolated, self.FORWARDING)
 
     def __enter__(self):
         return self

@@ -36,9 +36,9 @@ class NodeTest(unittest.TestCase):
         self._logs = self.grid.last_logs()
 
     def run(self, result: unittest.TestResult) -> unittest.TestResult:
-        before = len(result.failures) + len(result.errors)
+        failures_before = len(result.failures) + len(result.errors)
         super().run(result)
-        if len(result.failures) + len(result.errors) > before:
+        if len(result.failures) + len(result.errors) > failures_before:
             print(self._logs, file=sys.stderr)
         return result
 
@@ -53,12 +53,12 @@ class NodeTest(unittest.TestCase):
     def admin(self) -> IceGrid.AdminPrx:
         return self.grid.admin()
 
-    def deploy(self, *servers: IceGrid.ServerDescriptor, **more: Any) -> None:
+    def deploy(self, *servers: IceGrid.ServerDescriptor, **arguments: Any) -> None:
         """Adds the application `app`, with these servers on `node1`."""
-        self.admin.addApplication(application(node1=servers, **more))
+        self.admin.addApplication(application(node1=servers, **arguments))
 
-    def sync(self, *servers: IceGrid.ServerDescriptor, **more: Any) -> None:
-        self.admin.syncApplication(application(node1=servers, **more))
+    def sync(self, *servers: IceGrid.ServerDescriptor, **arguments: Any) -> None:
+        self.admin.syncApplication(application(node1=servers, **arguments))
 
     def locator(self, *replicas: Replica) -> Ice.LocatorPrx:
         return self.grid.client(*replicas).getDefaultLocator()
@@ -97,8 +97,8 @@ class NodeTest(unittest.TestCase):
     @contextlib.contextmanager
     def takes(self, at_least_s: float = 0, at_most_s: float | None = None) -> Iterator[None]:
         """Checks the duration of a block. The upper bound defaults to the lower bound plus `IMMEDIATE_S`."""
-        begun = time.monotonic()
+        start_time = time.monotonic()
         yield
-        duration_s = time.monotonic() - begun
+        duration_s = time.monotonic() - start_time
         self.assertGreaterEqual(duration_s, at_least_s)
         self.assertLess(duration_s, at_most_s or at_least_s + IMMEDIATE_S)

@@ -17,7 +17,7 @@ from support.grid import PATIENCE_S, Grid, Member, Replica, wait_until
 from support.ice_client import IceGrid, admin_session, communicator, locator_of
 
 SERVERS = Path(__file__).resolve().parent.parent / "servers"
-BUILT = Path(os.environ["MUSTER_CLIENTS"])
+BINARIES = Path(os.environ["MUSTER_CLIENTS"])
 
 
 def is_alive(pid: int) -> bool:
@@ -30,12 +30,12 @@ def is_alive(pid: int) -> bool:
 
 def processes_configured_in(directory: str | Path) -> list[int]:
     """The processes whose `--Ice.Config` is below this directory. That includes the servers of a killed node."""
-    found = []
+    pids = []
     for pid in filter(str.isdigit, os.listdir("/proc")):
         with contextlib.suppress(OSError):
             if f"\0--Ice.Config={directory}/".encode() in Path(f"/proc/{pid}/cmdline").read_bytes():
-                found.append(int(pid))
-    return found
+                pids.append(int(pid))
+    return pids
 
 
 def _dotted(properties: Mapping[str, Any]) -> dict[str, Any]:
@@ -72,21 +72,21 @@ class Node(Member):
         self.data.mkdir()
         self.command = ["icegridnode", "--nowarn"] if grid.is_stock else [self.program, "node"]
 
-    def configuration(self, **more: Any) -> dict[str, Any]:
+    def configuration(self, **overrides: Any) -> dict[str, Any]:
         settings = {
             "Ice.Default.Locator": self.grid.locator,
             "IceGrid.Node.Name": self.name,
             "IceGrid.Node.Endpoints": f"{self.grid.protocol} -h 127.0.0.1",
             "IceGrid.Node.Data": self.data,
             **self.properties,
-            **_dotted(more),
+            **_dotted(overrides),
         }
         return {name: value for name, value in settings.items() if value is not None}
 
     def start(self, *options: str, wait: bool = True, env: Mapping[str, str] | None = None, prefix: Sequence[str] = (),
-              **more: Any) -> Self:
+              **overrides: Any) -> Self:
         """Starts the process. With `wait` it returns once all running replicas reach the node."""
-        self._launch([*prefix, *self.command], self.configuration(**more), options, env)
+        self._launch([*prefix, *self.command], self.configuration(**overrides), options, env)
         return self.wait_up() if wait else self
 
     def stop(self) -> int:
@@ -96,7 +96,7 @@ class Node(Member):
         for replica in replicas or self.grid.running_replicas():
             wait_until(lambda: not self.is_running() or self.grid.admin(replica).pingNode(self.name),
                        f"{replica.name} reaches {self.name}")
-            self._must_run()
+            self._assert_running()
         return self
 
     def wait_down(self, *replicas: Replica) -> None:
@@ -148,7 +148,7 @@ class NodeGrid(Grid):
         self.scratch.chmod(0o777)
         self.programs = Path(self.directory, "programs")
         self.programs.mkdir()
-        for program in (BUILT / "test_server", BUILT / "libtest_service++11.so", SERVERS / "python_server.py"):
+        for program in (BINARIES / "test_server", BINARIES / "libtest_service++11.so", SERVERS / "python_server.py"):
             os.chmod(shutil.copy(program, self.programs), 0o755)
 
     def add(self, name: str, **properties: Any) -> Replica:
@@ -195,12 +195,12 @@ class NodeGrid(Grid):
 
     def icegridadmin(self, *commands: str) -> str:
         """Runs commands of the stock tool, which must succeed. Returns their output."""
-        done = subprocess.run(
+        result = subprocess.run(
             ["icegridadmin", f"--Ice.Default.Locator={self.locator}", "-u", "test", "-p", "any",
              *(word for command in commands for word in ("-e", command))],
             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        assert (done.returncode, done.stderr) == (0, ""), done.stdout + done.stderr
-        return done.stdout
+        assert (result.returncode, result.stderr) == (0, ""), result.stdout + result.stderr
+        return result.stdout
 
     def journal(self, server: str) -> list[str]:
         """The events of all processes of a test server so far."""

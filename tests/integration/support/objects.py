@@ -43,9 +43,9 @@ def administration(replica, **properties):
 
 
 def duration_s(work):
-    begun = time.monotonic()
+    start_time = time.monotonic()
     work()
-    return time.monotonic() - begun
+    return time.monotonic() - start_time
 
 
 def wait_active_slaves(master, count):
@@ -61,8 +61,8 @@ class Stream:
         self.begun = set()
         self.acknowledged = set()
         self.lock = threading.Lock()
-        self.over = threading.Event()
-        self.room = threading.Semaphore(IN_FLIGHT)
+        self.is_stopped = threading.Event()
+        self.free_slots = threading.Semaphore(IN_FLIGHT)
         self.thread = threading.Thread(target=self._run)
 
     def __enter__(self):
@@ -70,7 +70,7 @@ class Stream:
         return self
 
     def __exit__(self, *_):
-        self.over.set()
+        self.is_stopped.set()
         self.thread.join(PATIENCE_S)
         assert not self.thread.is_alive(), "a call neither returned nor failed"
 
@@ -83,26 +83,26 @@ class Stream:
 
     def _run(self):
         with contextlib.suppress(Ice.LocalException), administration(self.replica) as (client, admin):
-            while not self.over.is_set():
-                self.room.acquire()
-                self._begin(client, admin)
+            while not self.is_stopped.is_set():
+                self.free_slots.acquire()
+                self._start_add(client, admin)
             for _ in range(IN_FLIGHT):
-                self.room.acquire()
+                self.free_slots.acquire()
 
-    def _begin(self, client, admin):
+    def _start_add(self, client, admin):
         name = f"{self.prefix}-{len(self.begun)}"
         self.begun.add(name)
 
-        def done(future):
+        def on_done(future):
             if future.exception(0) is None:
                 with self.lock:
                     self.acknowledged.add(name)
             else:
-                self.over.set()
-            self.room.release()
+                self.is_stopped.set()
+            self.free_slots.release()
 
         try:
-            admin.addObjectWithTypeAsync(target(client, name), TYPE).add_done_callback(done)
+            admin.addObjectWithTypeAsync(target(client, name), TYPE).add_done_callback(on_done)
         except Ice.Exception:
-            self.over.set()
-            self.room.release()
+            self.is_stopped.set()
+            self.free_slots.release()

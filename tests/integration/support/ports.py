@@ -6,9 +6,9 @@ import random
 import socket
 
 # Below the range from which the kernel picks ports for outgoing connections (ip(7), ip_local_port_range).
-_FIRST, _END = 15000, 32000
-_held = contextlib.ExitStack()
-atexit.register(_held.close)
+_FIRST_PORT, _END_PORT = 15000, 32000
+_reservations = contextlib.ExitStack()
+atexit.register(_reservations.close)
 
 
 def free_ports(count):
@@ -18,14 +18,14 @@ def free_ports(count):
     each port. tests/support/free_port.hpp uses the same socket names.
     """
     while True:
-        first = random.randrange(_FIRST, _END - count)
-        with contextlib.suppress(OSError), contextlib.ExitStack() as names:
+        first = random.randrange(_FIRST_PORT, _END_PORT - count)
+        with contextlib.suppress(OSError), contextlib.ExitStack() as sockets:
             for port in range(first, first + count):
-                names.enter_context(socket.socket(socket.AF_UNIX)).bind(f"\0muster-test-port-{port}")
+                sockets.enter_context(socket.socket(socket.AF_UNIX)).bind(f"\0muster-test-port-{port}")
                 for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
                     with socket.socket(socket.AF_INET, kind) as probe:
                         probe.bind(("127.0.0.1", port))
-            _held.enter_context(names.pop_all())
+            _reservations.enter_context(sockets.pop_all())
             return first
 
 

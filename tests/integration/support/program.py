@@ -19,8 +19,8 @@ class Program:
         self._errors = []
         self._changed = threading.Condition()
         self._readers = [
-            threading.Thread(target=self._read, args=(stream, into))
-            for stream, into in ((self.process.stdout, self._lines), (self.process.stderr, self._errors))
+            threading.Thread(target=self._read, args=(stream, lines))
+            for stream, lines in ((self.process.stdout, self._lines), (self.process.stderr, self._errors))
         ]
         for reader in self._readers:
             reader.start()
@@ -38,10 +38,10 @@ class Program:
         self.process.stdout.close()
         self.process.stderr.close()
 
-    def _read(self, stream, into):
+    def _read(self, stream, lines):
         for line in stream:
             with self._changed:
-                into.append(line.rstrip("\n"))
+                lines.append(line.rstrip("\n"))
                 self._changed.notify_all()
         with self._changed:
             self._changed.notify_all()
@@ -55,21 +55,21 @@ class Program:
         """Waits for a line that matches the pattern, and returns the match. The first `after` lines are ignored."""
         regex = re.compile(pattern)
 
-        def first():
-            return next((found for line in self._lines[after:] if (found := regex.search(line))), None)
+        def first_match():
+            return next((match for line in self._lines[after:] if (match := regex.search(line))), None)
 
         with self._changed:
-            self._changed.wait_for(lambda: first() or self.process.poll() is not None, PATIENCE_S)
+            self._changed.wait_for(lambda: first_match() or self.process.poll() is not None, PATIENCE_S)
             # The last lines may arrive shortly after the program has ended.
-            found = first() or (self._changed.wait_for(first, 1) and first())
-            if not found:
+            match = first_match() or (self._changed.wait_for(first_match, 1) and first_match())
+            if not match:
                 code = self.process.poll()
                 raise AssertionError(
                     f"no line of {self.command} matches {pattern!r} "
                     f"(it {'still runs' if code is None else f'has ended with {code}'}); "
                     f"its lines: {self._lines[after:]}; its errors: {self._errors[-20:]}"
                 )
-            return found
+            return match
 
     @property
     def errors(self):

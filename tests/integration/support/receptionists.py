@@ -37,7 +37,7 @@ class Node:
         self.port = port or free_port()
         self.host = "127.0.0.1"
         self.program = MUSTER
-        self.verb = ["receptionist"]
+        self.subcommand = ["receptionist"]
         self.prefix = []  # an optional command that runs the program, such as `ip netns exec`
         self.properties = dict(properties or {})
         self.errors_file = os.path.join(cluster.directory, f"{name}-{self.port}.err")
@@ -52,11 +52,11 @@ class Node:
     def endpoint(self):
         return f"{self.cluster.protocol} -h {self.host} -p {self.port}"
 
-    def start(self, *options, seeds=None, wait=True, **more):
+    def start(self, *options, seeds=None, wait=True, **overrides):
         """Starts the process. With `wait` it returns once the node has joined the cluster."""
         assert self.process is None, f"{self.name} is already running"
         seeds = [self.cluster.nodes[0]] if seeds is None else seeds
-        settings = {**self.cluster.properties, **self.properties, **more}
+        settings = {**self.cluster.properties, **self.properties, **overrides}
         command = ["--json", "--name", self.name, "--listen", self.endpoint]
         for seed in seeds:
             command += ["--seed", seed if isinstance(seed, str) else seed.endpoint]
@@ -72,7 +72,7 @@ class Node:
             self._events = []
         self.lines_sent = 0
         with open(self.errors_file, "ab") as errors:
-            self.process = subprocess.Popen([*self.prefix, self.program, *self.verb, *arguments],
+            self.process = subprocess.Popen([*self.prefix, self.program, *self.subcommand, *arguments],
                                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors,
                                             cwd=self.cluster.directory)
         self._reader = threading.Thread(target=self._read, args=(self.process.stdout,), daemon=True)
@@ -110,13 +110,13 @@ class Node:
     def wait_event(self, kind, condition=lambda event: True, since=0, timeout_s=PATIENCE_S):
         """Waits for an event of this kind that meets the condition, and returns it. Skips the first `since` events."""
         deadline = time.monotonic() + timeout_s
-        seen = since
+        next_index = since
         with self._changed:
             while True:
-                for event in self._events[seen:]:
+                for event in self._events[next_index:]:
                     if event["event"] == kind and condition(event):
                         return event
-                seen = max(since, len(self._events))
+                next_index = max(since, len(self._events))
                 has_ended = not self._reader.is_alive()
                 if has_ended or time.monotonic() > deadline or not self._changed.wait(deadline - time.monotonic()):
                     raise AssertionError(f"{self.name} printed no such {kind} event "
@@ -144,7 +144,7 @@ class Node:
     def wait_listing(self, key, refs, field="refs", since=0, timeout_s=PATIENCE_S):
         """Waits until a subscription delivers a listing with exactly these refs (`node/path`), and returns it."""
         return self.wait_event("listing", lambda event: event["answers"] == "subscribe" and event["key"] == key
-                               and shown(event[field]) == sorted(refs), since=since, timeout_s=timeout_s)
+                               and ref_names(event[field]) == sorted(refs), since=since, timeout_s=timeout_s)
 
     def wait_member(self, name, status, since=0):
         return self.wait_event("member", lambda event: event["node"] == name and event["status"] == status, since=since)
@@ -152,7 +152,7 @@ class Node:
     def kill(self):
         """Kills the process with SIGKILL, so the node cannot announce that it leaves."""
         self.process.kill()
-        self._forget()
+        self._reap()
 
     def suspend(self):
         suspend(self.process)
@@ -164,16 +164,16 @@ class Node:
         """Waits until the process exits, and returns its exit code. Its events remain available."""
         try:
             code = self.process.wait(timeout_s)
-        except subprocess.TimeoutExpired as late:
-            raise AssertionError(f"{self.name} does not end; last events: {self.events()[-8:]}") from late
-        self._forget()
+        except subprocess.TimeoutExpired as timeout:
+            raise AssertionError(f"{self.name} does not end; last events: {self.events()[-8:]}") from timeout
+        self._reap()
         return code
 
     def quit(self):
         self.tell("quit")
         return self.wait_end()
 
-    def _forget(self):
+    def _reap(self):
         self.process.wait()
         with contextlib.suppress(OSError):
             self.process.stdin.close()
@@ -217,7 +217,7 @@ class Cluster:
         self.close()
 
 
-def shown(refs):
+def ref_names(refs):
     return sorted(ref["node"] + ref["path"] for ref in refs)
 
 
@@ -246,8 +246,8 @@ def wait_equal(key, nodes, refs, all_refs=None, timeout_s=PATIENCE_S):
     deadline = time.monotonic() + timeout_s
     while True:
         listings = [node.listing(key) for node in nodes]
-        if all(shown(listing[field]) == sorted(wanted) and listing[field] == listings[0][field]
-               for listing in listings for field, wanted in (("refs", refs), ("all_refs", all_refs))):
+        if all(ref_names(listing[field]) == sorted(expected) and listing[field] == listings[0][field]
+               for listing in listings for field, expected in (("refs", refs), ("all_refs", all_refs))):
             return
         assert time.monotonic() < deadline, f"listings of {key} are not {refs} of {all_refs}: {listings}"
         time.sleep(0.02)  # the polling interval
