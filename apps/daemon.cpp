@@ -17,7 +17,7 @@ namespace {
 // standard error.
 int serve(const daemon_description& description, event_log& log, os::daemon_link* link) {
   lifetime process_lifetime;
-  const configuration& loaded = description.configured;
+  const configuration& loaded = description.loaded_configuration;
   const bool ignores_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
   const auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP}, [&](int signal) {
     if (signal != SIGHUP || !ignores_hangup) process_lifetime.end({});
@@ -110,7 +110,7 @@ int run_daemon(const daemon_description& description) {
   const std::string& error_file = description.log.error_file;
   const auto redirected = os::redirect_standard_streams(description.log.output_file, error_file);
   const auto log = redirected.and_then([&] { return os::log::open(description.log); });
-  if (!log) print_error(description.program, description.configured.explain(log.error().message));
+  if (!log) print_error(description.program, description.loaded_configuration.explain(log.error().message));
   const int status = log ? serve(description, **log, link ? &*link : nullptr) : 1;
   // At this point the reason for a failure has been written to standard error.
   if (status != 0 && link) {

@@ -66,7 +66,7 @@ struct daemon_description {
   std::string name;
   config::daemon_request background;
   config::log_settings log;
-  configuration configured;
+  configuration loaded_configuration;
   std::vector<std::string> warnings;  ///< about the settings
   std::function<std::unique_ptr<daemon_process>(event_log&, lifetime&)> make;
 };

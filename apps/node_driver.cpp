@@ -91,7 +91,7 @@ void node_driver::apply_effects() {
   if (effects.wants_search) search_->ask();
   strand_.wake_at(core_->next_deadline());
 
-  if (core_->has_servers()) lifetime_.reach(servers_installed_);
+  if (core_->has_applied_assignment()) lifetime_.reach(servers_installed_);
   if (!core_->has_stopped()) return;
   lifetime_.end(core_->failure());
   stopped_.set_value();

@@ -192,7 +192,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   peers_->set_own_proxy(host_->internal_adapter()->createDirectProxy(peers_->identity()));
 
   auto service = registry::service::make({.instance_name = settings_.instance_name,
-                                          .own = host_->endpoints(),
+                                          .own_endpoints = host_->endpoints(),
                                           .dynamic_registration = settings_.dynamic_registration,
                                           .replication = to_replication_options(settings_),
                                           .sessions = {.sessions_max_per_kind = settings_.sessions.sessions_max},
@@ -264,7 +264,7 @@ std::string registry_process::metrics_text() {
 }
 
 std::string registry_process::locator() const {
-  const auto proxy = host_->endpoints().objects.client.with_identity({"Locator", settings_.instance_name});
+  const auto proxy = host_->endpoints().published.client.with_identity({"Locator", settings_.instance_name});
   return ice::to_proxy(communicator_, proxy.content()).value()->ice_toString();
 }
 

@@ -57,7 +57,7 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
   out.run.programs.server = (executable_path().parent_path() / "bench-server").string();
   out.directory = default_directory();
 
-  app.add_option("--only", out.only, "Only these measurements (may be repeated); see --list")
+  app.add_option("--only", out.selected_names, "Only these measurements (may be repeated); see --list")
       ->check(CLI::Validator{[](const std::string& name) { return validate_name(name); }, "NAME"});
   auto* nodes_flag = app.add_flag("--nodes")->description("Only the measurements with nodes: node-* (about 3 minutes)");
   app.add_flag("--list", out.list_only, "List the measurements and exit");
@@ -87,7 +87,7 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
   }
   if (constant_option->count() > 0) out.constant_servant = constant_port;
   for (const auto& entry : all_measurements()) {
-    if (nodes_flag->count() > 0 && entry.name.starts_with("node-")) out.only.emplace_back(entry.name);
+    if (nodes_flag->count() > 0 && entry.name.starts_with("node-")) out.selected_names.emplace_back(entry.name);
   }
   if (out.run.quick) make_quick(out, pairs_option->count() > 0);
   if (!product_names.empty()) {

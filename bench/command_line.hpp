@@ -12,7 +12,7 @@ namespace muster::bench {
 
 struct command_line {
   run_settings run;
-  std::vector<std::string> only;
+  std::vector<std::string> selected_names;
   bool large = false;
   bool list_only = false;
   std::filesystem::path json;

@@ -16,8 +16,9 @@ namespace muster::bench {
 namespace {
 
 bool is_selected(const measurement& entry, const command_line& args) {
-  const auto is_named = std::find(args.only.begin(), args.only.end(), entry.name) != args.only.end();
-  if (!args.only.empty()) return is_named;
+  const auto is_named =
+      std::find(args.selected_names.begin(), args.selected_names.end(), entry.name) != args.selected_names.end();
+  if (!args.selected_names.empty()) return is_named;
   return !entry.only_if_large || args.large;
 }
 

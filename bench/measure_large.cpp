@@ -9,7 +9,7 @@ namespace muster::bench {
 
 // Measures a registry with very many objects, and compares its rate of locate requests with the rate at 1,000 objects.
 // Only Muster is measured, because filling the stock registry would take minutes.
-void measure_very_many(context& env) {
+void measure_million_objects(context& env) {
   const auto count = env.settings.very_many_objects;
   const auto make_row = [&](std::string_view text, std::string_view unit) {
     return row{

@@ -60,7 +60,7 @@ double measure_catch_up(filled_registry& subject, registry& slave) {
 
 }  // namespace
 
-void measure_many(context& env) {
+void measure_100k_objects(context& env) {
   const auto count = env.settings.many_objects;
   std::vector<filled_registry> subjects;
   const auto make_row = [&](std::string_view text, std::string_view unit, std::vector<target> goals) {

@@ -22,7 +22,7 @@ const std::vector<measurement>& all_measurements() {
        measure_add_with_slaves},
       {"register-again", "an adapter registers the proxy that it has registered before", measure_registering_again},
       {"many", "100,000 objects: memory, restart, new slave, slave that returns after missing 100 changes",
-       measure_many},
+       measure_100k_objects},
       {"bytes", "memory and disk per object and per adapter", measure_bytes},
       {"failover", "kill -9 of the master while a client that also knows a slave sends locate requests",
        measure_failover},
@@ -35,7 +35,7 @@ const std::vector<measurement>& all_measurements() {
       {"node-activate", "activation on demand of one server, and of 200 at once", measure_activation},
       {"node-deploy", "1,000 servers: deployment, update of 100, start of the registry", measure_deployment},
       {"node-idle", "memory, threads and processor time of an idle registry and node", measure_idle},
-      {"very-many", "1,000,000 objects: restart, new slave, rate of locating", measure_very_many, true},
+      {"very-many", "1,000,000 objects: restart, new slave, rate of locating", measure_million_objects, true},
   };
   return measurements;
 }

@@ -68,10 +68,10 @@ void measure_add_alone(context& env);
 void measure_add_with_slaves(context& env);
 void measure_registering_again(context& env);
 // measure_size.cpp
-void measure_many(context& env);
+void measure_100k_objects(context& env);
 void measure_bytes(context& env);
 // measure_large.cpp
-void measure_very_many(context& env);
+void measure_million_objects(context& env);
 // measure_faults.cpp
 void measure_failover(context& env);
 void measure_stalled_slave(context& env);

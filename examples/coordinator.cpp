@@ -23,7 +23,7 @@ class coordinator : public muster::actor<ticket_request> {
   explicit coordinator(std::string name) : name_{std::move(name)} { print_line("{} coordinates", name_); }
 
   void receive(context&, ticket_request message) override {
-    last_number_ = std::max(last_number_, message.above) + 1;
+    last_number_ = std::max(last_number_, message.highest_seen) + 1;
     message.reply_to.tell({last_number_, name_});
   }
 
@@ -47,7 +47,7 @@ class client : public muster::actor<tick> {
       self.after(100ms, {});
       if (!answer) return;  // the request may have been lost with the coordinator's node
       last_number_ = answer->number;
-      print_line("ticket {} from {}", answer->number, answer->by);
+      print_line("ticket {} from {}", answer->number, answer->node_name);
     });
   }
 

@@ -29,7 +29,7 @@ inline const muster::cluster_key<hello> hello_key{"hello"};
 struct square {
   static constexpr std::string_view message_name = "example.square";
   std::int64_t value{0};
-  std::string by;  // the worker's node
+  std::string node_name;  // the worker's node
 };
 
 struct job {
@@ -45,12 +45,12 @@ inline const muster::cluster_key<job> worker_key{"workers"};
 struct ticket {
   static constexpr std::string_view message_name = "example.ticket";
   std::int64_t number{0};
-  std::string by;  // the coordinator's node
+  std::string node_name;  // the coordinator's node
 };
 
 struct ticket_request {
   static constexpr std::string_view message_name = "example.ticket_request";
-  std::int64_t above{0};  // the highest ticket number that the asking node has seen
+  std::int64_t highest_seen{0};  // the highest ticket number that the asking node has seen
   muster::actor_ref<ticket> reply_to;
 };
 

@@ -87,8 +87,8 @@ class boss : public muster::actor<assignment> {
     if (jobs_started_ < job_count_) self_ref.tell({static_cast<std::int64_t>(++jobs_started_)});
   }
   void finish(assignment task, const square& answer, const muster::actor_ref<assignment>& self_ref) {
-    print_line("job {}: {} by {}", task.number, answer.value, answer.by);
-    worker_names_.insert(answer.by);
+    print_line("job {}: {} by {}", task.number, answer.value, answer.node_name);
+    worker_names_.insert(answer.node_name);
     if (--jobs_left_ > 0) return start_next(self_ref);
     print_line("all jobs are done, by {} workers", worker_names_.size());
     done_->set_value();

@@ -115,7 +115,7 @@ batch_outcome collect(const shared_results& shared) {
     const double slowest_seconds = static_cast<double>(worker.slowest_us.load()) / 1'000'000;
     if (slowest_seconds > out.cpu_seconds_max) {
       out.cpu_seconds_max = slowest_seconds;
-      out.slowest = worker.slowest_seed.load();
+      out.slowest_seed = worker.slowest_seed.load();
     }
   }
   for (const auto& failure : shared.failures) {

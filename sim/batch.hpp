@@ -30,7 +30,7 @@ struct batch_outcome {
   std::uint64_t work_done{0};
   double virtual_seconds{0};
   double cpu_seconds_max{0};  ///< of the slowest seed
-  std::uint64_t slowest{0};
+  std::uint64_t slowest_seed{0};
   std::vector<batch_failure> failures;  ///< sorted by seed
 };
 

@@ -34,9 +34,9 @@ run_outcome run_nodes(std::uint64_t seed, const seed_options& options) {
 
 const std::vector<world>& worlds() {
   static const std::vector<world> all_worlds{
-      {"replicas", "changes answered", names_of<replicas::sabotage>(replicas::sabotages), &run_replicas},
-      {"peers", "listings sent", names_of<peers::sabotage>(peers::sabotages), &run_peers},
-      {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotages), &run_nodes},
+      {"replicas", "changes answered", names_of<replicas::sabotage>(replicas::sabotage_count), &run_replicas},
+      {"peers", "listings sent", names_of<peers::sabotage>(peers::sabotage_count), &run_peers},
+      {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotage_count), &run_nodes},
       {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},
       {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},
       {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed}};

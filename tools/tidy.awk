@@ -288,7 +288,7 @@ function check_assertion(i, depth, character, pair, text) {
 
 END {
     end_of_file()
-    for (path in allowed_length) if (!(path in seen_files) && (getline line < path) < 0) {
+    for (path in allowed_length) if ((getline line < path) < 0) {
         printf "tools/tidy.ratchet:1: %s is listed and does not exist.\n", path
         failed = 1
     }

@@ -28,7 +28,7 @@ struct console_line {
   std::size_t number{0};
   std::string text;
   bool is_too_long{false};
-  std::shared_ptr<const void> held;  ///< released after the command has run, so that `line_reader` may continue
+  std::shared_ptr<const void> reader_guard;  ///< released after the command has run, so that `line_reader` may continue
 };
 /// Tells the console to leave the cluster and exit. It is sent at the end of the input or on a signal.
 struct end_console {};

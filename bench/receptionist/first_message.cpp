@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "bench/receptionist/follower.hpp"
+#include "bench/receptionist/followed_keys.hpp"
 #include "bench/report.hpp"
 
 namespace muster::bench {

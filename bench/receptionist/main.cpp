@@ -44,7 +44,7 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
 namespace {
 
 struct arguments {
-  std::vector<std::string> only;
+  std::vector<std::string> selected_names;
   bool list_only = false;
   bool quick = false;
   int pairs = 5;
@@ -67,7 +67,7 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
     }
     return fmt::format("there is no measurement \"{}\"; choose one of: {}", name, names);
   };
-  app.add_option("--only", out.only, "Only these measurements (may be repeated); see --list")
+  app.add_option("--only", out.selected_names, "Only these measurements (may be repeated); see --list")
       ->check(CLI::Validator{validate_name, "NAME"});
   app.add_flag("--list", out.list_only, "List the measurements and exit");
   app.add_flag("--quick", out.quick, "Use a tenth of the data, to check that everything works");
@@ -89,7 +89,7 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
   app.add_option("--listen", out.peer.listen)->group("");
   app.add_option("--seed", out.peer.seeds)->group("");
   app.add_flag("--keep-majority", out.peer.keep_majority)->group("");
-  app.add_flag("--spin", out.peer.spins)->group("");
+  app.add_flag("--spin", out.peer.should_spin)->group("");
   app.add_flag("--raw-peer", out.is_raw_peer)->group("");
   try {
     app.parse(argc, argv);
@@ -115,8 +115,9 @@ int measure(const arguments& args, const std::string& command) {
              .pairs = args.pairs,
              .names = names_of_sides()};
   for (const auto& entry : all_receptionist_measurements()) {
-    const bool is_named = std::find(args.only.begin(), args.only.end(), entry.name) != args.only.end();
-    if (!args.only.empty() && !is_named) continue;
+    const bool is_named =
+        std::find(args.selected_names.begin(), args.selected_names.end(), entry.name) != args.selected_names.end();
+    if (!args.selected_names.empty() && !is_named) continue;
     plan.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
   }
   return measure(plan, env.rows);

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "bench/receptionist/follower.hpp"
+#include "bench/receptionist/followed_keys.hpp"
 #include "bench/receptionist/measures.hpp"
 
 namespace muster::bench {

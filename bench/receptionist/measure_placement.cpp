@@ -4,7 +4,7 @@
 #include <thread>
 
 #include "bench/receptionist/counting_cluster.hpp"
-#include "bench/receptionist/follower.hpp"
+#include "bench/receptionist/followed_keys.hpp"
 #include "bench/receptionist/measures.hpp"
 #include "muster/placement/entities.hpp"
 

@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-#include "bench/receptionist/follower.hpp"
+#include "bench/receptionist/followed_keys.hpp"
 #include "muster/base/event.hpp"
 #include "muster/ice/cluster/cluster_transport.hpp"
 #include "muster/os/base/clock.hpp"

@@ -1,6 +1,6 @@
 #include "bench/receptionist/singleton_host.hpp"
 
-#include "bench/receptionist/follower.hpp"
+#include "bench/receptionist/followed_keys.hpp"
 #include "muster/placement/singleton.hpp"
 
 namespace muster::bench {

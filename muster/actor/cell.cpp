@@ -325,7 +325,7 @@ void cell::finish_stop() noexcept {
   // `on_stop` may have added timers or watches.
   cancel_activities();
   drop_instance();
-  drop_source();
+  drop_factory();
   discard_all(std::exchange(inbox_, nullptr));
   discard_all(mailbox_.close().waiting);
   if (turns() == turn_kind::own_thread) executor_.dismiss(*this);

@@ -163,7 +163,7 @@ class cell : public endpoint, public runnable {
   virtual void drop_instance() noexcept = 0;
   /// Drops the constructor arguments that were kept for restarts. They may hold a ref to this actor, which would form a
   /// cycle.
-  virtual void drop_source() noexcept = 0;
+  virtual void drop_factory() noexcept = 0;
   [[nodiscard]] virtual bool has_instance() const noexcept = 0;
 
   tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);

@@ -105,6 +105,8 @@ class recording_log final : public event_log {
   std::vector<event> events;
 };
 
+using kept_log = recording_log;  ///< for tests that use this name
+
 /// A single-threaded actor system in virtual time. Actors run only when the test says so: `tell`, `run`, then check.
 ///
 ///     test_system env;

@@ -139,7 +139,7 @@ class typed_cell final : public cell {
   void call_on_drained() override { instance_->on_drained(context_); }
   void call_on_terminated(terminated notice) override { instance_->on_terminated(context_, notice); }
   void drop_instance() noexcept override { instance_.reset(); }
-  void drop_source() noexcept override { factory_.reset(); }
+  void drop_factory() noexcept override { factory_.reset(); }
   [[nodiscard]] bool has_instance() const noexcept override { return instance_ != nullptr; }
 
   std::unique_ptr<instance_factory<M>> factory_;

@@ -7,7 +7,7 @@
 namespace muster {
 namespace {
 
-TEST(spare, spare_capacity_stays_within_a_quarter_of_the_size) {
+TEST(capacity, spare_capacity_stays_within_a_quarter_of_the_size) {
   std::vector<int> numbers;
   std::size_t reallocations = 0;
   for (int i = 0; i < 10'000; ++i) {
@@ -20,7 +20,7 @@ TEST(spare, spare_capacity_stays_within_a_quarter_of_the_size) {
   EXPECT_LT(reallocations, 60U) << "growth takes amortised constant time";
 }
 
-TEST(spare, clear_and_free_frees_the_memory) {
+TEST(capacity, clear_and_free_frees_the_memory) {
   std::vector<int> numbers(1000);
   clear_and_free(numbers);
   EXPECT_TRUE(numbers.empty());

@@ -98,9 +98,11 @@ class applier {
   }
 
   [[nodiscard]] result<void> operator()(const add_application& proposed) {
-    return store(add(current_, proposed, serial_));
+    return store(build_added_application(current_, proposed, serial_));
   }
-  [[nodiscard]] result<void> operator()(const sync_application& proposed) { return store(sync(current_, proposed)); }
+  [[nodiscard]] result<void> operator()(const sync_application& proposed) {
+    return store(build_synced_application(current_, proposed));
+  }
   [[nodiscard]] result<void> operator()(const update_application& proposed) {
     const auto sync_change = as_sync(current_, proposed, origin_);
     if (!sync_change) return fail(sync_change.error());

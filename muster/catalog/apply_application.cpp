@@ -40,7 +40,8 @@ namespace {
 
 }  // namespace
 
-result<ref<application>> add(const state& current, const add_application& proposed, std::uint64_t serial) {
+result<ref<application>> build_added_application(const state& current, const add_application& proposed,
+                                                 std::uint64_t serial) {
   const auto& name = proposed.descriptor->name;
   if (current.find_application(name) != nullptr) {
     return fail(errc::already_exists, "application `{}' already exists", name);
@@ -56,7 +57,7 @@ result<ref<application>> add(const state& current, const add_application& propos
   return make_application(interned::make(name), std::move(info), serial);
 }
 
-result<ref<application>> sync(const state& current, const sync_application& proposed) {
+result<ref<application>> build_synced_application(const state& current, const sync_application& proposed) {
   const auto* before = current.find_application(proposed.descriptor->name);
   if (before == nullptr) return unknown_application(proposed.descriptor->name);
   const auto& old_info = *before->info;

@@ -17,8 +17,9 @@ enum class change_origin {
 
 /// These functions return the application that results from a change. The application's templates and variables are
 /// expanded, but it is not validated.
-[[nodiscard]] result<ref<application>> add(const state& current, const add_application& proposed, std::uint64_t serial);
-[[nodiscard]] result<ref<application>> sync(const state& current, const sync_application& proposed);
+[[nodiscard]] result<ref<application>> build_added_application(const state& current, const add_application& proposed,
+                                                               std::uint64_t serial);
+[[nodiscard]] result<ref<application>> build_synced_application(const state& current, const sync_application& proposed);
 
 /// Converts an update to a change that has the same effect but carries the whole descriptor.
 [[nodiscard]] result<sync_application> as_sync(const state& current, const update_application& proposed,

@@ -22,8 +22,8 @@ class drain_period {
   drain_period(duration quiet, duration timeout, instant now, instant last_message)
       : quiet_{quiet}, timeout_at_{now + timeout}, quiet_at_{std::clamp(last_message + quiet, now, timeout_at_)} {}
 
-  [[nodiscard]] bool has_asked() const noexcept { return unconfirmed_.has_value(); }
-  void handle_asked(std::set<actor_node> peers) { unconfirmed_ = std::move(peers); }
+  [[nodiscard]] bool has_requested_confirmations() const noexcept { return unconfirmed_.has_value(); }
+  void await_confirmations(std::set<actor_node> peers) { unconfirmed_ = std::move(peers); }
   void handle_confirmed(const actor_node& peer, instant now) {
     if (stop_waiting_for(peer)) handle_message(now);
   }

@@ -90,8 +90,8 @@ TEST(node, does_not_drop_a_frame_of_the_largest_allowed_size_while_the_queue_is_
 
 TEST(node, does_not_drop_a_large_membership_frame_while_the_urgent_queue_is_empty) {
   test_cluster cluster;
-  cluster.settings.frame_bytes_max = frame_limit_min;
-  cluster.settings.arrived_bytes_max = frame_limit_min;
+  cluster.settings.frame_bytes_max = frame_bytes_least;
+  cluster.settings.arrived_bytes_max = frame_bytes_least;
   cluster.start_all(1);
   cluster.run(seconds{1});
   // The frame is larger than the urgent queue's share. It is malformed, so the node counts it when it arrives.

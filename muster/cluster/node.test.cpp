@@ -37,7 +37,7 @@ TEST_P(cluster_of, forms_one_cluster_when_all_nodes_start_together_with_the_same
   for (const auto& name : names) cluster.start(name, names);
   for (const auto& name : names) cluster.add(name, "key of " + name);
   EXPECT_TRUE(cluster.run_until([&] { return cluster.all_joined() && cluster.all_equal(); }, seconds{20}));
-  EXPECT_EQ(cluster.view_of("A").all.size(), GetParam());
+  EXPECT_EQ(cluster.view_of("A").rows.size(), GetParam());
 }
 
 TEST(node, registration_from_before_joining_survives) {
@@ -57,8 +57,8 @@ TEST(node, that_is_killed_becomes_unreachable_immediately_and_is_removed_later) 
   cluster.kill("C");
   EXPECT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 0); }, milliseconds{100}))
       << "connections to it break and new ones are refused";
-  EXPECT_EQ(cluster.view_of("A").all.size(), 1U) << "it is not removed yet";
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.view_of("A").all.empty() && cluster.view_of("B").all.empty(); },
+  EXPECT_EQ(cluster.view_of("A").rows.size(), 1U) << "it is not removed yet";
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.view_of("A").rows.empty() && cluster.view_of("B").rows.empty(); },
                                 cluster.settings.membership.removal_timeout + seconds{5}));
   cluster.run(milliseconds{1});
   EXPECT_EQ(cluster.at("A").count(kind::removed, "C"), 1U);
@@ -100,7 +100,7 @@ TEST(node, restarted_at_the_same_address_is_a_new_member_without_stale_registrat
   EXPECT_TRUE(cluster.run_until([&] { return cluster.all_joined() && cluster.everywhere("new", 1); }, seconds{1}));
   EXPECT_TRUE(cluster.run_until([&] { return cluster.all_equal(); }, seconds{1}));
   for (const std::string name : {"A", "B", "C"}) {
-    EXPECT_EQ(cluster.view_of(name).all.size(), 1U) << name << " has no registration of the previous incarnation";
+    EXPECT_EQ(cluster.view_of(name).rows.size(), 1U) << name << " has no registration of the previous incarnation";
   }
 }
 
@@ -127,15 +127,16 @@ TEST(node, long_partition_heals_with_equal_registrations) {
   test_cluster cluster;
   cluster.start_all(5);
   for (const auto& name : cluster.running()) cluster.add(name, "of " + name);
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.view_of("A").all.size() == 5; }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.view_of("A").rows.size() == 5; }, seconds{1}));
   cluster.split({"A", "B"});
   cluster.run(cluster.settings.membership.removal_timeout + seconds{10});
-  EXPECT_EQ(cluster.view_of("A").all.size(), 2U) << "the other side was removed";
-  EXPECT_EQ(cluster.view_of("C").all.size(), 3U);
+  EXPECT_EQ(cluster.view_of("A").rows.size(), 2U) << "the other side was removed";
+  EXPECT_EQ(cluster.view_of("C").rows.size(), 3U);
   cluster.network.heal_all();
   EXPECT_TRUE(cluster.run_until(
-      [&] { return cluster.all_joined() && cluster.all_equal() && cluster.view_of("A").all.size() == 5; }, minutes{1}));
-  EXPECT_EQ(cluster.view_of("C").all.size(), 5U);
+      [&] { return cluster.all_joined() && cluster.all_equal() && cluster.view_of("A").rows.size() == 5; },
+      minutes{1}));
+  EXPECT_EQ(cluster.view_of("C").rows.size(), 5U);
 }
 
 TEST(node, that_rejoins_from_a_minority_does_not_force_the_majority_to_rejoin) {
@@ -168,10 +169,11 @@ TEST(node, cut_off_again_right_after_rejoining_does_not_force_the_others_to_rejo
   ASSERT_TRUE(cluster.run_until([&] { return rejoins("D") == 1; }, minutes{1}));
   cluster.split({"D"});
   cluster.run(cluster.settings.reunion_timeout + cluster.settings.membership.removal_timeout + seconds{10});
-  EXPECT_EQ(cluster.view_of("D").all.size(), 1U) << "D has dropped the peers that it did not meet again";
+  EXPECT_EQ(cluster.view_of("D").rows.size(), 1U) << "D has dropped the peers that it did not meet again";
   cluster.network.heal_all();
   EXPECT_TRUE(cluster.run_until(
-      [&] { return cluster.all_joined() && cluster.all_equal() && cluster.view_of("D").all.size() == 4; }, minutes{1}));
+      [&] { return cluster.all_joined() && cluster.all_equal() && cluster.view_of("D").rows.size() == 4; },
+      minutes{1}));
   for (const auto* const name : {"A", "B", "C"}) EXPECT_EQ(rejoins(name), 0U) << name;
 }
 
@@ -190,7 +192,7 @@ TEST(node, removed_while_alive_rejoins_with_its_registrations) {
   EXPECT_EQ(cluster.system("C").node(), cluster.at("C").handle->self())
       << "the actor system uses the new incarnation too";
   EXPECT_EQ(cluster.view_of("C").renamed.back(), cluster.at("C").handle->self());
-  EXPECT_EQ(cluster.view_of("A").all.size(), 1U);
+  EXPECT_EQ(cluster.view_of("A").rows.size(), 1U);
 }
 
 TEST(node, cut_off_for_longer_than_removals_are_remembered_is_a_member_again) {
@@ -221,13 +223,13 @@ TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
     cluster.kill("C");
     cluster.kill("D");
     cluster.run(cluster.settings.membership.removal_timeout + seconds{5});
-    EXPECT_EQ(cluster.view_of("A").all.size(), 1U);
+    EXPECT_EQ(cluster.view_of("A").rows.size(), 1U);
     cluster.network.link_faults.lost_percent = 40;
     cluster.network.heal_all();
     cluster.run(seconds{20});
     cluster.network.link_faults.lost_percent = 0;
     EXPECT_TRUE(cluster.run_until(
-        [&] { return cluster.all_joined() && cluster.all_equal() && cluster.view_of("A").all.size() == 2; },
+        [&] { return cluster.all_joined() && cluster.all_equal() && cluster.view_of("A").rows.size() == 2; },
         minutes{1}))
         << "seed " << seed;
   }
@@ -391,7 +393,8 @@ TEST(node, that_leaves_is_gone_everywhere_without_a_timeout) {
   EXPECT_TRUE(cluster.at("D").why_ended.empty());
   EXPECT_TRUE(cluster.run_until(
       [&] {
-        return cluster.view_of("A").all.empty() && cluster.view_of("B").all.empty() && cluster.view_of("C").all.empty();
+        return cluster.view_of("A").rows.empty() && cluster.view_of("B").rows.empty() &&
+               cluster.view_of("C").rows.empty();
       },
       seconds{1}));
   EXPECT_EQ(cluster.at("A").count(kind::left, "D"), 1U);
@@ -488,11 +491,11 @@ TEST(node, sends_a_late_observer_all_registrations_in_one_notification) {
   cluster.start_all(2);
   cluster.add("A", "one");
   cluster.add("B", "two");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.view_of("A").all.size() == 2; }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.view_of("A").rows.size() == 2; }, seconds{1}));
   const auto observer = std::make_shared<mirror>();
   cluster.at("A").handle->post([&](registrations& registrations) { registrations.observe(observer); });
   cluster.run(milliseconds{1});
-  EXPECT_EQ(observer->all, cluster.view_of("A").all);
+  EXPECT_EQ(observer->rows, cluster.view_of("A").rows);
   EXPECT_EQ(observer->update_count, 1U);
   cluster.at("A").handle->post([&](registrations& registrations) { registrations.stop_observing(*observer); });
   cluster.add("A", "three");
@@ -510,7 +513,7 @@ TEST(node, reports_the_changes_of_one_turn_in_one_notification) {
       EXPECT_TRUE(registrations.add("many", {gossip::shared_text{"/user/x"}, i + 1, gossip::shared_text{"test"}}));
     }
   });
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.view_of("B").all.size() == 100; }, milliseconds{10}));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.view_of("B").rows.size() == 100; }, milliseconds{10}));
   EXPECT_EQ(cluster.view_of("B").update_count, before + 1);
 }
 
@@ -577,7 +580,7 @@ TEST(node, idles_at_the_same_cost_however_much_is_registered) {
     test_cluster cluster;
     cluster.start_all(3);
     for (std::size_t i = 0; i < registered; ++i) cluster.add("A", fmt::format("key {}", i));
-    EXPECT_TRUE(cluster.run_until([&] { return cluster.view_of("C").all.size() == registered; }, seconds{10}));
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.view_of("C").rows.size() == registered; }, seconds{10}));
     cluster.run(seconds{30});
     const auto before = cluster.network.sent_bytes;
     cluster.run(seconds{30});

@@ -436,7 +436,7 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
                                                    snapshot.changes.push_back({key, origin.origin, entry, false});
                                                  });
   });
-  for (const actor_node& node : core_->hidden()) {
+  for (const actor_node& node : core_->reported_unreachable()) {
     snapshot.nodes.push_back({node, registration_news::reach::unreachable});
   }
   if (is_inherited || !core_->serves()) snapshot.serves = core_->serves();

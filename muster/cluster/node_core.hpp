@@ -129,7 +129,7 @@ class node_core {
   [[nodiscard]] bool is_reachable(const actor_node& node) const;
   /// The members that have been reported to observers as unreachable. This may lag behind membership; see
   /// `registration_news::nodes`.
-  [[nodiscard]] const std::set<actor_node>& hidden() const noexcept { return hidden_; }
+  [[nodiscard]] const std::set<actor_node>& reported_unreachable() const noexcept { return reported_unreachable_; }
   /// In a small cluster a node is connected to every peer.
   [[nodiscard]] bool is_small_cluster() const noexcept { return peers_.size() <= options_.gossip.push_peers_max; }
   /// Whether this node *serves*: it may do work that only one side of a network split may do. Only with `keep_majority`
@@ -224,7 +224,7 @@ class node_core {
   peer_table peers_;
   bool serves_{true};
   std::set<actor_node> silenced_;
-  std::set<actor_node> hidden_;
+  std::set<actor_node> reported_unreachable_;
   early_frames early_frames_;
   std::set<std::pair<const known_node*, channel>> introduced_;  ///< the peers and channels used in this `poll_ready`
   std::uint64_t refused_above_{0};                              // the next incarnation must exceed this

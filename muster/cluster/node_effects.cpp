@@ -30,7 +30,7 @@ ready node_core::poll_ready(instant now) {
 // --- output ---
 
 void node_core::ask_to_confirm(instant now) {
-  if (drain_->has_asked() || drain_->is_over(now) || gossip_->remove_oldest(0) > 0) return;
+  if (drain_->has_requested_confirmations() || drain_->is_over(now) || gossip_->remove_oldest(0) > 0) return;
   // This node has withdrawn all its registrations, and sends the peers a gossip greeting, which they answer. The
   // greeting follows the withdrawals on the same connection, so an answer shows that the withdrawals have arrived.
   std::set<actor_node> asked_peers;
@@ -40,7 +40,7 @@ void node_core::ask_to_confirm(instant now) {
     gossip_->greet(peer.origin);
     asked_peers.insert(peer.node);
   });
-  drain_->handle_asked(std::move(asked_peers));
+  drain_->await_confirmations(std::move(asked_peers));
 }
 
 shared_frame node_core::make_frame(channel layer, byte_view payload) const {
@@ -258,14 +258,14 @@ void node_core::silence(const actor_node& node) {
 }
 
 void node_core::report_reachability(const actor_node& node) {
-  const bool is_hidden = !serves_ || silenced_.contains(node);
-  if (is_hidden == hidden_.contains(node)) return;
+  const bool is_unreachable = !serves_ || silenced_.contains(node);
+  if (is_unreachable == reported_unreachable_.contains(node)) return;
   using reach = registration_news::reach;
-  out_.news.nodes.push_back({node, is_hidden ? reach::unreachable : reach::reachable});
-  if (is_hidden) {
-    hidden_.insert(node);
+  out_.news.nodes.push_back({node, is_unreachable ? reach::unreachable : reach::reachable});
+  if (is_unreachable) {
+    reported_unreachable_.insert(node);
   } else {
-    hidden_.erase(node);
+    reported_unreachable_.erase(node);
   }
 }
 
@@ -281,7 +281,7 @@ known_node_ptr node_core::take_peer(std::string_view name, member_event_kind kin
   out_.events.push_back({kind, peer->node, peer->address()});
   out_.news.nodes.push_back({peer->node, registration_news::reach::gone});
   silenced_.erase(peer->node);
-  hidden_.erase(peer->node);
+  reported_unreachable_.erase(peer->node);
   if (drain_) drain_->stop_waiting_for(peer->node);
   return peer;
 }
@@ -368,7 +368,7 @@ void node_core::end(std::string reason, instant now) {
     const std::string name = peers_.any().node.name;
     remove_peer(name, member_event_kind::removed, now);
   }
-  actors_.handle_alone();
+  actors_.handle_cluster_left();
   out_.log.push_back(event{end_reason_.empty() ? severity::info : severity::error, "cluster_left"}
                          .with("node", self_.name)
                          .with("cluster", options_.cluster)

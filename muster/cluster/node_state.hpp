@@ -51,7 +51,7 @@ struct node_state {
 
   /// Inputs that bypass the mailbox, in arrival order. `has_urgent` is set when one is added.
   struct urgent_inputs {
-    std::vector<node_input::urgent> all;
+    std::vector<node_input::urgent> inputs;
     std::size_t bytes{0};
   };
   actor_kernel::guarded<urgent_inputs> urgent;

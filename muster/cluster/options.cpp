@@ -25,7 +25,7 @@ result<void> validate(const options& options) {
   }
   for (const auto& outcome : {
            check_roles({options.meta, options.roles}),
-           check(options.frame_bytes_max >= frame_limit_min && options.frame_bytes_max <= frame_limit_max,
+           check(options.frame_bytes_max >= frame_bytes_least && options.frame_bytes_max <= frame_bytes_most,
                  "frame_bytes_max", options.frame_bytes_max, "from 4096 to 268435456"),
            check(options.waiting_bytes_max >= options.frame_bytes_max, "waiting_bytes_max", options.waiting_bytes_max,
                  "frame_bytes_max or more"),

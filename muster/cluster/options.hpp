@@ -17,8 +17,8 @@ namespace muster::cluster {
 class known_node_pool;
 
 // The allowed range of `options::frame_bytes_max`.
-inline constexpr std::size_t frame_limit_min = 4096;
-inline constexpr std::size_t frame_limit_max = std::size_t{256} * 1024 * 1024;
+inline constexpr std::size_t frame_bytes_least = 4096;
+inline constexpr std::size_t frame_bytes_most = std::size_t{256} * 1024 * 1024;
 
 /// A node's identity, seeds and limits.
 struct options {

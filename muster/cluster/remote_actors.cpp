@@ -79,7 +79,7 @@ void remote_actors::handle_node_dropped(const actor_node& node) {
   }
 }
 
-void remote_actors::handle_alone() {
+void remote_actors::handle_cluster_left() {
   for (auto& [peer, waiting] : std::exchange(awaited_, {})) {
     std::ranges::move(waiting.watchers, std::back_inserter(out_.terminated));
   }

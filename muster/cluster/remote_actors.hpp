@@ -69,7 +69,7 @@ class remote_actors {
   /// numbers of the messages to and from it are kept.
   void handle_node_dropped(const actor_node& node);
   /// This node has left the cluster. Ends the watches that wait for unknown nodes.
-  void handle_alone();
+  void handle_cluster_left();
   /// Delivers all received messages that are waiting for an earlier, missing message. It is called before this node
   /// gets a new incarnation, for which the peers number their messages from the start.
   void flush_inboxes(instant now);

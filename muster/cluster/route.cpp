@@ -77,9 +77,9 @@ bool node_state::tell_urgent(node_input::urgent&& input, std::size_t size_bytes)
   // membership frame may exceed that share.
   const std::size_t limit = arrived_bytes_max / 8;
   const bool has_room = urgent.with([&](urgent_inputs& queue) {
-    if (!queue.all.empty() && queue.bytes + size_bytes > limit) return false;
+    if (!queue.inputs.empty() && queue.bytes + size_bytes > limit) return false;
     queue.bytes += size_bytes;
-    queue.all.push_back(std::move(input));
+    queue.inputs.push_back(std::move(input));
     return true;
   });
   // One wake-up covers all inputs that arrive before it is handled.
@@ -91,7 +91,7 @@ std::vector<node_input::urgent> node_state::take_urgent() {
   // Clear the flag first, so that a later input sets it again. A plain store could be reordered after reading the
   // queue.
   (void)has_urgent.exchange(false, std::memory_order_acq_rel);
-  return urgent.with([](urgent_inputs& queue) { return std::exchange(queue, {}).all; });
+  return urgent.with([](urgent_inputs& queue) { return std::exchange(queue, {}).inputs; });
 }
 
 void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_name) {

@@ -64,10 +64,11 @@ bool tenant_group::update_lease() {
 }
 
 void tenant_group::notify_tenants() const {
-  // A node that has stopped serving, for example without a majority, reports all members as unreachable (`hidden`).
-  // They may still run their work, so do not list them as `silenced`: tenants would take that work over.
+  // A node that has stopped serving, for example without a majority, reports all members as unreachable
+  // (`reported_unreachable`). They may still run their work, so do not list them as `silenced`: tenants would take that
+  // work over.
   const tenant_news update{.members = core_.members(),
-                           .silenced = core_.serves() ? core_.hidden() : std::set<actor_node>{},
+                           .silenced = core_.serves() ? core_.reported_unreachable() : std::set<actor_node>{},
                            .lease = lease_,
                            .leave_guard = leave_guard_.lock(),
                            .seed_count = core_.seed_count(),

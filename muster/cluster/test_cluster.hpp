@@ -66,7 +66,7 @@ class mirror final : public registration_observer {
     for (const auto& change : update.changes) {
       row item{std::string{change.key.view()}, to_node(change.origin), std::string{change.entry.path.view()},
                change.entry.incarnation};
-      const bool is_consistent = change.vanished ? all.erase(item) == 1 : all.insert(item).second;
+      const bool is_consistent = change.vanished ? rows.erase(item) == 1 : rows.insert(item).second;
       EXPECT_TRUE(is_consistent) << fmt::format("{} at {} {} twice", change.key, change.origin,
                                                 change.vanished ? "vanishes" : "appears");
     }
@@ -77,7 +77,7 @@ class mirror final : public registration_observer {
         unreachable.erase(reachability.node);
       }
       if (reachability.state == registration_news::reach::gone) {
-        EXPECT_TRUE(std::ranges::none_of(all, [&](const row& item) { return std::get<1>(item) == reachability.node; }))
+        EXPECT_TRUE(std::ranges::none_of(rows, [&](const row& item) { return std::get<1>(item) == reachability.node; }))
             << "the registrations of " << reachability.node.name << " must be removed with the node";
       }
     }
@@ -87,13 +87,13 @@ class mirror final : public registration_observer {
   /// The keys registered by reachable nodes.
   [[nodiscard]] std::multiset<std::string> reachable_keys() const {
     std::multiset<std::string> out;
-    for (const auto& [key, origin, path, actor] : all) {
+    for (const auto& [key, origin, path, actor] : rows) {
       if (!unreachable.contains(origin)) out.insert(key);
     }
     return out;
   }
 
-  std::set<row> all;
+  std::set<row> rows;
   std::set<actor_node> unreachable;
   std::vector<actor_node> renamed;
   std::size_t update_count{0};
@@ -248,8 +248,8 @@ class test_cluster {
   [[nodiscard]] bool all_equal() const {
     std::set<actor_node> alive;
     for (const auto& [name, process] : nodes_) alive.insert(process->handle->self());
-    const auto& first = nodes_.begin()->second->view->all;
-    return std::ranges::all_of(nodes_, [&](const auto& entry) { return entry.second->view->all == first; }) &&
+    const auto& first = nodes_.begin()->second->view->rows;
+    return std::ranges::all_of(nodes_, [&](const auto& entry) { return entry.second->view->rows == first; }) &&
            std::ranges::all_of(first, [&](const auto& item) { return alive.contains(std::get<1>(item)); });
   }
   [[nodiscard]] bool everywhere(const std::string& key, std::size_t count) const {

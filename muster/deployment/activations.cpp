@@ -7,7 +7,7 @@ namespace muster::deployment {
 
 void activations::activate(const std::string& adapter) {
   const auto& activity = grid_.current().activity;
-  const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
+  const auto* deployed = shared_.replica.catalog.find_deployed_adapter(adapter);
   // The caller may have used older reports of the nodes, so check again that the adapter can be started.
   if (deployed != nullptr && activity.startability_of(deployed->entry) == locator::startability::startable) {
     begin_activation(deployed->entry);
@@ -79,7 +79,7 @@ bool activations::advance(search& pending_search) {
 }
 
 bool activations::try_adapter(search& pending_search, const std::string& adapter) {
-  const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
+  const auto* deployed = shared_.replica.catalog.find_deployed_adapter(adapter);
   if (deployed == nullptr) return false;
   const auto startability = grid_.current().activity.startability_of(deployed->entry);
   if (startability == locator::startability::none) return false;

@@ -62,11 +62,11 @@ TEST_F(activation, failure_makes_the_server_a_last_resort_for_a_while) {
   locate("a", {"a"});
   EXPECT_EQ(requested_adapters(), names{"a"});
   fail_last_request();
-  EXPECT_EQ(last_grid_state.activity.servers.find("a")->start, locator::startability::last_resort);
+  EXPECT_EQ(last_grid_state.activity.servers.find("a")->startability, locator::startability::last_resort);
   locate("a", {"a"});
   EXPECT_EQ(requested_adapters(), names{"a"});
   pass(6s);
-  EXPECT_EQ(last_grid_state.activity.servers.find("a")->start, locator::startability::startable);
+  EXPECT_EQ(last_grid_state.activity.servers.find("a")->startability, locator::startability::startable);
 }
 
 TEST_F(activation, of_another_member_begins_while_the_first_member_hangs) {

@@ -21,7 +21,7 @@ void assignments::subscribe(const std::string& node) {
   never_sent_.erase(node);
   draft update;
   update.message.is_complete = true;
-  for (const auto& server : shared_.replica.contents.servers()) {
+  for (const auto& server : shared_.replica.catalog.servers()) {
     if (server.entry.node == node) add_server(update, server.entry);
   }
   send(node, std::move(update));
@@ -33,7 +33,7 @@ void assignments::unsubscribe(const std::string& node) {
 }
 
 void assignments::record_removals(const by_name<std::vector<server_change>>& changes) {
-  const auto& state = shared_.replica.contents;
+  const auto& state = shared_.replica.catalog;
   const auto serial = shared_.replica.status.log_position.serial;
   for (auto& [node, pending] : removals_) {
     std::erase_if(pending, [&](const auto& removal) { return is_deployed(removal.content, state); });
@@ -121,7 +121,7 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
 }
 
 void assignments::handle_owner_changed(const std::string& server) {
-  const auto* deployed = shared_.replica.contents.find_server(server);
+  const auto* deployed = shared_.replica.catalog.find_server(server);
   if (deployed == nullptr || !descriptor::has_session_activation(deployed->entry)) return;
   (void)handle_changes(deployed->entry.node, {{nullptr, &deployed->entry}});
 }
@@ -129,7 +129,7 @@ void assignments::handle_owner_changed(const std::string& server) {
 void assignments::send_withheld() {
   for (const auto& [node, servers] : std::exchange(withheld_, {})) {
     draft update;
-    for (const auto& id : servers) add_server(update, shared_.replica.contents.find_server(id)->entry);
+    for (const auto& id : servers) add_server(update, shared_.replica.catalog.find_server(id)->entry);
     if (!update.message.servers.empty() || !update.message.dropped.empty()) send(node, std::move(update));
   }
 }

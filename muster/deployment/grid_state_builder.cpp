@@ -155,7 +155,7 @@ void grid_state_builder::update_node(const std::string& name) {
 void grid_state_builder::add_server(const connected_node& node, const reported_server& server) {
   has_changed_ = true;
   const auto& status = server.status;
-  const auto* deployed = shared_.replica.contents.find_server(status.id);
+  const auto* deployed = shared_.replica.catalog.find_server(status.id);
   if (deployed == nullptr || deployed->entry.node != node.facts.name) {
     const bool may_run = status.state != server_state::inactive;
     if (may_run && !node.is_silent) current_.leaving_servers.set(&server);
@@ -194,11 +194,11 @@ void grid_state_builder::refresh_server(std::string_view id) {
   const auto* server = current_.servers.find(id);
   if (server == nullptr) return;
   remove_server(*server);
-  add_server(nodes_.at(shared_.replica.contents.find_server(id)->entry.node), *server);
+  add_server(nodes_.at(shared_.replica.catalog.find_server(id)->entry.node), *server);
 }
 
 bool grid_state_builder::belongs_to(const node_protocol::active_adapter& adapter, std::string_view server) const {
-  const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter.id);
+  const auto* deployed = shared_.replica.catalog.find_deployed_adapter(adapter.id);
   return deployed != nullptr && deployed->entry.server == server;
 }
 

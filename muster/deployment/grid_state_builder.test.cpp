@@ -47,7 +47,7 @@ TEST_F(reported_state, divides_the_load_by_the_processors_unless_the_application
   auto application = application_with({{"a"}});
   deploy(application);
   send_from(connect("n", {active("a")}), wire::pong{{8, std::numeric_limits<float>::quiet_NaN(), 0}});
-  const auto adapter = replica.contents.find_deployed_adapter("a")->entry;
+  const auto adapter = replica.catalog.find_deployed_adapter("a")->entry;
   EXPECT_EQ(last_grid_state.activity.load_of(adapter, 0), 2.0F);
   EXPECT_EQ(last_grid_state.activity.load_of(adapter, 1), locator::assumed_load);
   application.nodes["n"].loadFactor = "0.5";

@@ -50,13 +50,13 @@ void node_tracker::handle_replica(replica_state current, instant now) {
   shared_.now = now;
   const auto previous = std::exchange(shared_.replica, std::move(current));
   const auto& replica = shared_.replica;
-  const bool applications_changed = !previous.contents.applications().is_same_as(replica.contents.applications());
+  const bool applications_changed = !previous.catalog.applications().is_same_as(replica.catalog.applications());
   if (applications_changed) grid_.handle_applications_changed();
   if (!stays_master_in_term(previous, replica)) assignments_.forget_removals();
   if (!replica.is_serving) {
     sessions_.close_all("this replica is no longer serving");
   } else if (!previous.is_serving) {
-    for (const auto& node : nodes_named_in(replica.contents)) grid_.expect(node);
+    for (const auto& node : nodes_named_in(replica.catalog)) grid_.expect(node);
   } else {
     if (concerns_nodes(previous.status, replica.status)) sessions_.broadcast(replica.status);
     if (applications_changed) handle_applications_changed(previous);
@@ -65,7 +65,7 @@ void node_tracker::handle_replica(replica_state current, instant now) {
 
 void node_tracker::handle_applications_changed(const replica_state& previous) {
   const bool is_own_change = stays_master_in_term(previous, shared_.replica);
-  const auto changes = changes_between(previous.contents, shared_.replica.contents);
+  const auto changes = changes_between(previous.catalog, shared_.replica.catalog);
   if (is_own_change) assignments_.record_removals(changes);
   name_set affected_nodes;
   for (const auto& [node, node_changes] : changes) {

@@ -18,7 +18,7 @@ using name_set = std::set<std::string, std::less<>>;
 
 /// The state, at one moment, of the replica that owns the `node_tracker`.
 struct replica_state {
-  catalog::state contents{};
+  catalog::state catalog{};
   node_protocol::replica_status status{};
   bool is_serving{false};
   bool accepts_changes{false};

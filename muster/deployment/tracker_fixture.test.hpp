@@ -60,8 +60,8 @@ class tracker_fixture : public ::testing::Test {
   std::uint64_t deploy(IceGrid::ApplicationDescriptor application) {
     const auto shared_application = std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(application));
     std::vector<catalog::row> rows;
-    replica.contents = {};
-    EXPECT_TRUE(catalog::replay(replica.contents, catalog::add_application{"id", {}, shared_application}, 1, rows));
+    replica.catalog = {};
+    EXPECT_TRUE(catalog::replay(replica.catalog, catalog::add_application{"id", {}, shared_application}, 1, rows));
     ++replica.status.log_position.serial;
     publish();
     return replica.status.log_position.serial;

@@ -55,8 +55,8 @@ class server_expansion {
 
   [[nodiscard]] expanded_server run(const std::string& id, const IceGrid::ServerInstanceDescriptor& instance) && {
     if (id.empty() || !scope_.spend(sizeof(IceGrid::IceBoxDescriptor))) return {};
-    scope_.rename("server", id);
-    scope_.names().define("server", id);
+    scope_.set_place_name("server", id);
+    scope_.visible_variables().define("server", id);
     const bool is_box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(&source_) != nullptr;
     const auto box = is_box ? std::make_shared<IceGrid::IceBoxDescriptor>() : nullptr;
     out_.server = is_box ? box : std::make_shared<IceGrid::ServerDescriptor>();
@@ -84,7 +84,7 @@ class server_expansion {
       scope_.refuse_value("activation",
                           quote_value(out.activation) + " (allowed values are manual, on-demand, always or session)");
     }
-    if (mode == activation_mode::session) scope_.names().defer_session_id();
+    if (mode == activation_mode::session) scope_.visible_variables().defer_session_id();
     out.iceVersion = scope_.text(source_.iceVersion, "ice-version");
     const auto number = parse_ice_version(out.iceVersion);
     if (!number) {
@@ -149,8 +149,8 @@ class server_expansion {
     if (body == nullptr) return nullptr;
     auto out = std::make_shared<IceGrid::ServiceDescriptor>();
     out->name = expand_directory_name(instance.descriptor ? scope_ : scope, body->name, "service name");
-    scope.rename("service", out->name);
-    scope.names().define("service", out->name);
+    scope.set_place_name("service", out->name);
+    scope.visible_variables().define("service", out->name);
     out->entry = scope.required(body->entry, "entry");
     expand_communicator(scope, *body, *out);
     auto& properties = out->propertySet.properties;

@@ -20,18 +20,18 @@ constexpr std::size_t problem_cost_bytes = 512;
 
 descriptor_scope::descriptor_scope(const IceGrid::ApplicationDescriptor& application, expansion_state& state)
     : application_{application}, state_{state}, kind_{"application"}, quoted_name_{quote_value(application.name)} {
-  names_.define("application", application.name);
-  names_.define("application.distrib", "${node.data}/distrib/${application}");
-  names_.define("server.distrib", "${node.data}/servers/${server}/distrib");
-  names_.define("server.data", "${node.data}/servers/${server}/data");
-  names_.define("service.data", "${node.data}/servers/${server}/data_${service}");
+  variables_.define("application", application.name);
+  variables_.define("application.distrib", "${node.data}/distrib/${application}");
+  variables_.define("server.distrib", "${node.data}/servers/${server}/distrib");
+  variables_.define("server.data", "${node.data}/servers/${server}/data");
+  variables_.define("service.data", "${node.data}/servers/${server}/data_${service}");
   define_variables(application.variables);
 }
 
 descriptor_scope::descriptor_scope(const descriptor_scope& application, const std::string& name,
                                    const IceGrid::NodeDescriptor& node)
     : descriptor_scope{application, "node", name} {
-  names_.define("node", name);
+  variables_.define("node", name);
   define_variables(node.variables);
 }
 
@@ -41,7 +41,7 @@ descriptor_scope::descriptor_scope(const descriptor_scope& outer, std::string_vi
       outer_{&outer},
       kind_{kind},
       quoted_name_{quote_value(name)},
-      names_{outer.names_} {}
+      variables_{outer.variables_} {}
 
 void descriptor_scope::define_variables(const IceGrid::StringStringDict& definitions) {
   for (const auto& [name, value] : definitions) {
@@ -50,14 +50,14 @@ void descriptor_scope::define_variables(const IceGrid::StringStringDict& definit
     if (is_predefined(name)) {
       refuse(fmt::format("invalid variable {}: reserved variable name", quote_value(name)));
     } else {
-      names_.define(name, value);
+      variables_.define(name, value);
     }
   }
-  const auto checked = names_.check_nesting(state_.budget);
+  const auto checked = variables_.check_nesting(state_.budget);
   if (spend(0) && !checked) refuse(checked.error().message);
 }
 
-void descriptor_scope::rename(std::string_view kind, std::string_view name) {
+void descriptor_scope::set_place_name(std::string_view kind, std::string_view name) {
   kind_ = kind;
   quoted_name_ = quote_value(name);
 }
@@ -99,7 +99,7 @@ std::optional<std::string> descriptor_scope::substitute(std::string_view value, 
                                                         variables::use usage) const {
   if (state_.is_over_budget) return std::nullopt;
   if (is_plain_text(value)) return spend(value.size()) ? std::optional<std::string>{value} : std::nullopt;
-  auto expanded = names_.substitute(value, state_.budget, usage);
+  auto expanded = variables_.substitute(value, state_.budget, usage);
   if (expanded) return std::move(*expanded);
   if (spend(0)) refuse_value(attribute, fmt::format("{}: {}", quote_value(value), expanded.error().message));
   return std::nullopt;

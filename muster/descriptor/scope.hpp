@@ -38,9 +38,9 @@ class descriptor_scope {
   ~descriptor_scope() = default;
 
   [[nodiscard]] const IceGrid::ApplicationDescriptor& application() const noexcept { return application_; }
-  [[nodiscard]] variables& names() noexcept { return names_; }
+  [[nodiscard]] variables& visible_variables() noexcept { return variables_; }
   /// Changes how problems and warnings name this place. Call it after the variables in the place's id are expanded.
-  void rename(std::string_view kind, std::string_view name);
+  void set_place_name(std::string_view kind, std::string_view name);
 
   void refuse(std::string_view reason) const;
   void refuse_value(std::string_view attribute, std::string_view reason) const;
@@ -82,7 +82,7 @@ class descriptor_scope {
   const descriptor_scope* outer_{nullptr};
   std::string_view kind_;
   std::string quoted_name_;
-  variables names_;
+  variables variables_;
   IceGrid::PropertySetDescriptorDict property_sets_;
 };
 

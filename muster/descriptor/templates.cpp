@@ -60,7 +60,7 @@ template <typename Body, typename Instance>
     scope.refuse(fmt::format("unknown {} template {}", kind, quote_value(instance._cpp_template)));
     return nullptr;
   }
-  scope.names().set_parameters(parameters_of(scope, found->second, instance.parameterValues));
+  scope.visible_variables().set_parameters(parameters_of(scope, found->second, instance.parameterValues));
   return dynamic_cast<const Body*>(found->second.descriptor.get());
 }
 

@@ -93,7 +93,7 @@ TEST_F(bounds, excess_registrations_of_a_peer_are_reported_left_out_and_not_requ
   }
   net_.run(seconds{3});
   EXPECT_EQ(net_.gossip("B").registration_count(), 11U);
-  EXPECT_TRUE(net_.shows("B", "of-another"));
+  EXPECT_TRUE(net_.has_key("B", "of-another"));
   EXPECT_FALSE(net_.gossip("B").status_of(node_id{"A"})->complete);
   EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->version, version{15});
   EXPECT_EQ(net_.gossip("B").counters().registrations_left_out, 5U);
@@ -155,9 +155,9 @@ TEST_F(bounds, a_key_that_is_too_long_for_the_receiver_is_left_out_and_not_reque
   net_.add("A", "much-too-long");
   net_.add("A", "also");
   net_.run(seconds{3});
-  EXPECT_TRUE(net_.shows("B", "short"));
-  EXPECT_TRUE(net_.shows("B", "also"));
-  EXPECT_FALSE(net_.shows("B", "much-too-long"));
+  EXPECT_TRUE(net_.has_key("B", "short"));
+  EXPECT_TRUE(net_.has_key("B", "also"));
+  EXPECT_FALSE(net_.has_key("B", "much-too-long"));
   EXPECT_EQ(net_.event_count("B", event_kind::over_bound), 1U);
   expect_idle();
   net_.remove("A", "much-too-long");
@@ -185,8 +185,8 @@ TEST_F(bounds, a_copy_of_an_origin_with_a_wrong_checksum_is_reported_and_fetched
   net_.add("A", "second");
   net_.add("A", "third");
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{10}));
-  EXPECT_FALSE(net_.shows("B", "wrong"));
-  EXPECT_TRUE(net_.shows("B", "second"));
+  EXPECT_FALSE(net_.has_key("B", "wrong"));
+  EXPECT_TRUE(net_.has_key("B", "second"));
 }
 
 TEST_F(bounds, an_origin_whose_checksums_never_match_is_requested_again_only_rarely) {

@@ -186,12 +186,12 @@ class random_faults {
           record_failure(fmt::format("{} of {}, which it never registered,", key, origin));
         }
         if (refused_[node_name].contains(origin)) record_failure(fmt::format("{} of the forgotten {}", key, origin));
-        if (!node.shown.contains({std::string{key.view()}, origin, entry})) {
+        if (!node.visible_entries.contains({std::string{key.view()}, origin, entry})) {
           record_failure(fmt::format("{} of {}, which no change reported,", key, origin));
         }
       });
     });
-    if (visible_count != node.shown.size() || visible_count != node.gossip->registration_count()) {
+    if (visible_count != node.visible_entries.size() || visible_count != node.gossip->registration_count()) {
       record_failure("changes that do not add up to what is visible");
     }
     node.gossip->for_each_origin([&](const origin_status& status) {

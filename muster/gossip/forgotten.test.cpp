@@ -34,9 +34,9 @@ TEST_F(incarnations, the_registrations_of_a_removed_member_are_dropped_and_the_o
   const origin_id removed = net_.at("C").id;
   net_.crash("C");
   net_.forget_everywhere(removed);
-  EXPECT_FALSE(net_.shows("A", "goes"));
-  EXPECT_FALSE(net_.shows("B", "goes"));
-  EXPECT_TRUE(net_.shows("B", "stays"));
+  EXPECT_FALSE(net_.has_key("A", "goes"));
+  EXPECT_FALSE(net_.has_key("B", "goes"));
+  EXPECT_TRUE(net_.has_key("B", "stays"));
   EXPECT_EQ(net_.event_count("A", event_kind::origin_forgotten), 1U);
   EXPECT_FALSE(net_.gossip("A").status_of(removed.node));
   EXPECT_TRUE(net_.all_equal());
@@ -50,7 +50,7 @@ TEST_F(incarnations, a_late_message_about_a_forgotten_incarnation_changes_nothin
   net_.inject("A", net_.at("B").id,
               chunk{removed, {version{1}, 1, 0}, 0, 1, {{shared_text{"late"}, some_entry("/x")}}});
   net_.inject("A", removed, update_adding(removed, "late"));
-  EXPECT_FALSE(net_.shows("A", "late"));
+  EXPECT_FALSE(net_.has_key("A", "late"));
   EXPECT_EQ(net_.gossip("A").counters().origins_refused, 2U);
 }
 
@@ -68,8 +68,8 @@ TEST_F(incarnations, a_peer_that_missed_the_removal_does_not_resend_the_entries)
     }
   };
   net_.run(seconds{30});
-  EXPECT_FALSE(net_.shows("A", "goes"));
-  EXPECT_TRUE(net_.shows("B", "goes")) << "B has not been told to forget the origin";
+  EXPECT_FALSE(net_.has_key("A", "goes"));
+  EXPECT_TRUE(net_.has_key("B", "goes")) << "B has not been told to forget the origin";
   EXPECT_EQ(parts_about_removed, 0U);
   net_.gossip("B").forget(removed, net_.now());
   net_.run(seconds{1});
@@ -128,7 +128,7 @@ TEST_F(incarnations, a_member_that_returns_with_a_forgotten_incarnation_is_refus
   EXPECT_EQ(net_.event_count("A", event_kind::forgotten_came_back), 1U);
   net_.add("B", "refused");
   net_.run(seconds{3});
-  EXPECT_FALSE(net_.shows("A", "refused"));
+  EXPECT_FALSE(net_.has_key("A", "refused"));
 }
 
 TEST_F(incarnations, a_node_whose_clock_was_set_back_learns_which_incarnation_to_exceed) {
@@ -173,7 +173,7 @@ TEST_F(incarnations, a_returning_node_accepts_the_nodes_that_it_had_forgotten) {
     net_.introduce("A", other);
     net_.introduce(other, "A");
   }
-  EXPECT_TRUE(net_.run_until([&] { return net_.shows("A", "of-b") && net_.shows("A", "of-c"); }, seconds{10}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.has_key("A", "of-b") && net_.has_key("A", "of-c"); }, seconds{10}));
   EXPECT_FALSE(net_.at("B").forgotten_self || net_.at("C").forgotten_self);
 }
 
@@ -183,9 +183,9 @@ TEST_F(incarnations, a_member_that_was_dropped_but_not_forgotten_may_return) {
   net_.run(seconds{1});
   net_.gossip("A").drop_member(net_.at("B").id);
   net_.pump(net_.at("A"));
-  EXPECT_FALSE(net_.shows("A", "of-b"));
+  EXPECT_FALSE(net_.has_key("A", "of-b"));
   net_.introduce("A", "B");
-  EXPECT_TRUE(net_.run_until([&] { return net_.shows("A", "of-b"); }, seconds{10}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.has_key("A", "of-b"); }, seconds{10}));
   EXPECT_FALSE(net_.at("B").forgotten_self);
 }
 
@@ -209,8 +209,8 @@ TEST_F(incarnations, a_member_that_was_refused_is_accepted_when_the_horizon_has_
   net_.run(seconds{1});
   net_.gossip("A").forget(removed, net_.now());
   net_.introduce("A", "B");
-  EXPECT_FALSE(net_.shows("A", "again"));
-  EXPECT_TRUE(net_.run_until([&] { return net_.shows("A", "again"); }, minutes{2}));
+  EXPECT_FALSE(net_.has_key("A", "again"));
+  EXPECT_TRUE(net_.run_until([&] { return net_.has_key("A", "again"); }, minutes{2}));
 }
 
 TEST_F(incarnations, after_the_horizon_a_forgotten_incarnation_may_be_a_member_again) {
@@ -224,7 +224,7 @@ TEST_F(incarnations, after_the_horizon_a_forgotten_incarnation_may_be_a_member_a
   net_.resume("B");
   net_.add("B", "again");
   net_.run(seconds{3});
-  EXPECT_TRUE(net_.shows("A", "again"));
+  EXPECT_TRUE(net_.has_key("A", "again"));
 }
 
 TEST_F(incarnations, a_later_incarnation_replaces_the_earlier_one_immediately) {
@@ -233,18 +233,18 @@ TEST_F(incarnations, a_later_incarnation_replaces_the_earlier_one_immediately) {
   net_.settle();
   net_.start("C", 2);
   net_.introduce("A", "C");
-  EXPECT_FALSE(net_.shows("A", "of-the-first"));
+  EXPECT_FALSE(net_.has_key("A", "of-the-first"));
   EXPECT_EQ(net_.event_count("A", event_kind::origin_superseded), 1U);
   net_.add("C", "of-the-second");
   net_.introduce("C", "A");
   // B still knows only the first incarnation. Neither A nor B corrupts the other's view.
   net_.run(seconds{5});
-  EXPECT_FALSE(net_.shows("A", "of-the-first"));
-  EXPECT_TRUE(net_.shows("A", "of-the-second"));
-  EXPECT_TRUE(net_.shows("B", "of-the-first"));
+  EXPECT_FALSE(net_.has_key("A", "of-the-first"));
+  EXPECT_TRUE(net_.has_key("A", "of-the-second"));
+  EXPECT_TRUE(net_.has_key("B", "of-the-first"));
   net_.introduce("B", "C");
-  EXPECT_FALSE(net_.shows("B", "of-the-first"));
-  EXPECT_TRUE(net_.run_until([&] { return net_.shows("B", "of-the-second"); }, seconds{5}));
+  EXPECT_FALSE(net_.has_key("B", "of-the-first"));
+  EXPECT_TRUE(net_.run_until([&] { return net_.has_key("B", "of-the-second"); }, seconds{5}));
 }
 
 TEST_F(incarnations, an_earlier_incarnation_changes_nothing_once_a_later_one_is_known) {
@@ -255,18 +255,18 @@ TEST_F(incarnations, an_earlier_incarnation_changes_nothing_once_a_later_one_is_
   net_.gossip("A").forget(make_origin("C", 4), net_.now());
   net_.inject("A", net_.at("B").id, update_adding(make_origin("C", 4), "stale"));
   net_.inject("A", net_.at("B").id, update_adding(make_origin("C", 5), "right"));
-  EXPECT_FALSE(net_.shows("A", "stale"));
-  EXPECT_TRUE(net_.shows("A", "right"));
+  EXPECT_FALSE(net_.has_key("A", "stale"));
+  EXPECT_TRUE(net_.has_key("A", "right"));
 }
 
 TEST_F(incarnations, updates_about_unknown_origins_are_refused) {
   net_.start_all(2);
   net_.inject("A", net_.at("B").id, update_adding(make_origin("stranger", 1), "x"));
-  EXPECT_FALSE(net_.shows("A", "x"));
+  EXPECT_FALSE(net_.has_key("A", "x"));
   net_.inject("A", make_origin("stranger", 1), update_adding(make_origin("stranger", 1), "x"));
-  EXPECT_FALSE(net_.shows("A", "x"));
+  EXPECT_FALSE(net_.has_key("A", "x"));
   net_.inject("A", net_.at("B").id, update_adding(make_origin("B", 2), "x"));
-  EXPECT_FALSE(net_.shows("A", "x")) << "membership has not announced this incarnation";
+  EXPECT_FALSE(net_.has_key("A", "x")) << "membership has not announced this incarnation";
   EXPECT_EQ(net_.gossip("A").registration_count(), 0U);
 }
 
@@ -276,7 +276,7 @@ TEST_F(incarnations, a_node_that_sees_a_later_incarnation_of_itself_must_exceed_
   ASSERT_TRUE(net_.at("A").forgotten_self);
   EXPECT_EQ(net_.at("A").forgotten_self->reason, forgotten_reason::superseded);
   EXPECT_EQ(net_.at("A").forgotten_self->above, incarnation{7});
-  EXPECT_FALSE(net_.shows("A", "other"));
+  EXPECT_FALSE(net_.has_key("A", "other"));
 }
 
 TEST_F(incarnations, a_node_detects_an_impostor_from_changes_that_it_never_made) {
@@ -284,7 +284,7 @@ TEST_F(incarnations, a_node_detects_an_impostor_from_changes_that_it_never_made)
   net_.inject("A", net_.at("B").id, update_adding(net_.at("A").id, "forged"));
   ASSERT_TRUE(net_.at("A").forgotten_self);
   EXPECT_EQ(net_.at("A").forgotten_self->reason, forgotten_reason::impostor);
-  EXPECT_FALSE(net_.shows("A", "forged"));
+  EXPECT_FALSE(net_.has_key("A", "forged"));
 }
 
 TEST_F(incarnations, no_old_registration_remains_after_all_nodes_restart_together) {

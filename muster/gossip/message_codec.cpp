@@ -215,7 +215,7 @@ void put(byte_writer& out, const want& message) {
   out.size(message.lines.size());
   for (const want_line& line : message.lines) {
     put(out, line.origin);
-    out.size(line.have.value());
+    out.size(line.known_version.value());
   }
 }
 
@@ -224,7 +224,7 @@ void get(byte_reader& in, want& out) {
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     want_line line;
     line.origin = get_origin(in);
-    line.have = version{in.size()};
+    line.known_version = version{in.size()};
     out.lines.push_back(std::move(line));
   }
 }

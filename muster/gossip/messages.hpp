@@ -90,7 +90,7 @@ struct greeting {
 
 struct want_line {
   origin_id origin;
-  version have;  ///< the version that the sender has; 0 requests all registrations
+  version known_version;  ///< the version that the sender has; 0 requests all registrations
 
   friend bool operator==(const want_line&, const want_line&) = default;
 };

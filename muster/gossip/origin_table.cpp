@@ -107,7 +107,7 @@ bool origin_table::try_add(origin_record& origin, const registration& registrati
     const bool is_too_long = registration.key.size() > options_.key_bytes_max ||
                              registration.entry.path.size() > options_.path_bytes_max ||
                              registration.entry.type.size() > options_.type_bytes_max;
-    origin.may_heal = (origin.complete || origin.may_heal) && !is_too_long;
+    origin.is_repairable = (origin.complete || origin.is_repairable) && !is_too_long;
     origin.complete = false;
     last_rejection_ = std::move(reason);
     ++left_out_total_;
@@ -179,7 +179,7 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
     out = outcome::left_out;
   } else if (was_complete && running_mark != after) {
     origin.complete = false;
-    origin.may_heal = true;
+    origin.is_repairable = true;
     out = outcome::diverged;
   } else if (!was_complete && origin.stored.count == after.count && origin.checksum == after.checksum) {
     origin.complete = true;  // the origin has removed the registrations that were left out
@@ -195,7 +195,7 @@ origin_table::outcome origin_table::install(origin_record& origin, std::span<con
   const bool was_complete = origin.complete;
   const std::uint64_t left_out_before = left_out_total_;
   origin.complete = true;
-  origin.may_heal = false;
+  origin.is_repairable = false;
   origin.last_logged = 0;
   for (const registration& registration : content) {
     const std::uint64_t hash = hash_of(registration.key.view(), registration.entry);
@@ -208,7 +208,7 @@ origin_table::outcome origin_table::install(origin_record& origin, std::span<con
   if (left_out_total_ != left_out_before) return outcome::left_out;
   if (origin.stored.count != snapshot_mark.count || origin.checksum != snapshot_mark.checksum) {
     origin.complete = false;
-    origin.may_heal = true;
+    origin.is_repairable = true;
     return outcome::diverged;
   }
   return was_complete ? outcome::done : outcome::complete_again;

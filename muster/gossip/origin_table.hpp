@@ -33,7 +33,7 @@ struct origin_record {
   /// sent to peers.
   bool complete{true};
   /// Whether fetching the origin again may complete the copy. False if a registration was too long.
-  bool may_heal{false};
+  bool is_repairable{false};
 };
 
 /// The registrations of all origins as known to this node: the state that gossip replicates. It has no notion of peers

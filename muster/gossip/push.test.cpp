@@ -38,12 +38,12 @@ TEST_F(push, a_change_goes_to_every_peer_as_one_message_and_needs_no_timer) {
   net_.add("B", "db");
   net_.settle();
   for (const char* const name : {"A", "B", "C", "D"}) {
-    EXPECT_TRUE(net_.shows(name, "db")) << name;
+    EXPECT_TRUE(net_.has_key(name, "db")) << name;
   }
   net_.remove("B", "db");
   net_.settle();
   for (const char* const name : {"A", "B", "C", "D"}) {
-    EXPECT_FALSE(net_.shows(name, "db")) << name;
+    EXPECT_FALSE(net_.has_key(name, "db")) << name;
   }
 }
 
@@ -103,7 +103,7 @@ TEST_F(push, a_registration_from_before_joining_reaches_the_peers) {
   net_.start("B");
   net_.join_all();
   net_.settle();
-  EXPECT_TRUE(net_.shows("B", "early"));
+  EXPECT_TRUE(net_.has_key("B", "early"));
 }
 
 TEST_F(push, a_registration_made_while_joining_arrives_whichever_node_learns_of_the_other_first) {
@@ -117,8 +117,8 @@ TEST_F(push, a_registration_made_while_joining_arrives_whichever_node_learns_of_
     net.add("B", "more");
     net.introduce(is_newcomer_first ? "A" : "B", is_newcomer_first ? "B" : "A");
     net.settle();
-    EXPECT_TRUE(net.shows("A", "fresh")) << is_newcomer_first;
-    EXPECT_TRUE(net.shows("A", "more")) << is_newcomer_first;
+    EXPECT_TRUE(net.has_key("A", "fresh")) << is_newcomer_first;
+    EXPECT_TRUE(net.has_key("A", "more")) << is_newcomer_first;
   }
 }
 
@@ -145,10 +145,10 @@ TEST_F(push, a_registration_after_a_deregistration_is_not_held_back) {
   for (int i = 0; i < 3; ++i) {
     net_.add("A", "again");
     net_.settle();
-    EXPECT_TRUE(net_.shows("B", "again"));
+    EXPECT_TRUE(net_.has_key("B", "again"));
     net_.remove("A", "again");
     net_.settle();
-    EXPECT_FALSE(net_.shows("B", "again"));
+    EXPECT_FALSE(net_.has_key("B", "again"));
   }
 }
 
@@ -164,7 +164,7 @@ TEST_F(push, a_deregistration_is_not_lost_among_changes_of_others_or_while_a_pee
   net_.introduce("A", "C");
   net_.run(seconds{5});
   for (const char* const name : {"A", "B", "C"}) {
-    EXPECT_FALSE(net_.shows(name, "goes")) << name;
+    EXPECT_FALSE(net_.has_key(name, "goes")) << name;
     EXPECT_EQ(net_.gossip(name).entry_count("concurrent"), 2U) << name;
   }
 }
@@ -185,7 +185,7 @@ TEST_F(push, an_entry_that_was_removed_never_comes_back_through_late_updates) {
   for (int round = 0; round < 2; ++round) {
     for (const update& stale : updates) {
       net_.inject("B", net_.at("C").id, stale);
-      EXPECT_FALSE(net_.shows("B", "flips"));
+      EXPECT_FALSE(net_.has_key("B", "flips"));
     }
     std::ranges::reverse(updates);
   }
@@ -206,11 +206,11 @@ TEST_F(push, a_silent_unreachable_peer_gets_nothing_and_keeps_its_registrations)
   net_.add("A", "new");
   net_.run(seconds{10});
   EXPECT_EQ(messages_to_c, 0U);
-  EXPECT_TRUE(net_.shows("A", "stays"));
-  EXPECT_FALSE(net_.shows("C", "new"));
+  EXPECT_TRUE(net_.has_key("A", "stays"));
+  EXPECT_FALSE(net_.has_key("C", "new"));
   net_.introduce("A", "C");
   net_.settle();
-  EXPECT_TRUE(net_.shows("C", "new"));
+  EXPECT_TRUE(net_.has_key("C", "new"));
 }
 
 /// With more peers than `push_peers_max`, a node sends a change to only a few of them, which pass it on.

@@ -146,8 +146,8 @@ void replicator::state::handle(const origin_id& from, const want& message, insta
   std::size_t budget_bytes = options_.reply_bytes_max;
   for (const want_line& line : message.lines) {
     const origin_record* const record = table_.find(line.origin.node);
-    if (record != nullptr && record->id == line.origin && record->current.version > line.have) {
-      send_missing(from, *record, line.have, budget_bytes, now);
+    if (record != nullptr && record->id == line.origin && record->current.version > line.known_version) {
+      send_missing(from, *record, line.known_version, budget_bytes, now);
     }
   }
 }
@@ -252,7 +252,7 @@ void replicator::state::heal(instant now) {
   constexpr duration retry_delay{std::chrono::minutes{1}};
   for (auto i = to_heal_.begin(); i != to_heal_.end();) {
     const origin_record* const record = table_.find(i->first);
-    if (record == nullptr || record->complete || !record->may_heal) {
+    if (record == nullptr || record->complete || !record->is_repairable) {
       i = to_heal_.erase(i);
       continue;
     }

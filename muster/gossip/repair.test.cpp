@@ -58,8 +58,8 @@ TEST_F(repair, equal_states_cost_the_same_few_bytes_for_any_number_of_registrati
 TEST_F(repair, a_lost_change_is_found_by_the_next_comparisons) {
   net_.start_all(3);
   add_silently("A", 0, 1);
-  EXPECT_FALSE(net_.shows("B", "key-0"));
-  EXPECT_TRUE(net_.run_until([&] { return net_.shows("B", "key-0") && net_.shows("C", "key-0"); }, seconds{8}));
+  EXPECT_FALSE(net_.has_key("B", "key-0"));
+  EXPECT_TRUE(net_.run_until([&] { return net_.has_key("B", "key-0") && net_.has_key("C", "key-0"); }, seconds{8}));
 }
 
 TEST_F(repair, a_gap_is_filled_immediately_by_the_sender) {
@@ -69,8 +69,8 @@ TEST_F(repair, a_gap_is_filled_immediately_by_the_sender) {
   add_silently("A", 0, 1);
   net_.add("A", "next");
   net_.settle();
-  EXPECT_TRUE(net_.shows("B", "key-0"));
-  EXPECT_TRUE(net_.shows("B", "next"));
+  EXPECT_TRUE(net_.has_key("B", "key-0"));
+  EXPECT_TRUE(net_.has_key("B", "next"));
   EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
 }
 
@@ -113,7 +113,7 @@ TEST_F(repair, reordered_changes_are_applied_in_order) {
   net_.add("A", "flips");
   net_.settle();
   net_.run(seconds{3});
-  EXPECT_TRUE(net_.shows("B", "flips"));
+  EXPECT_TRUE(net_.has_key("B", "flips"));
   EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->version, version{61});
   EXPECT_FALSE(net_.inconsistent);
 }
@@ -278,7 +278,7 @@ TEST_F(in_chunks, a_receiver_ahead_of_the_old_snapshot_gets_a_new_one) {
   ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 3000; }, seconds{10}));
   net_.add("A", "beyond");
   net_.settle();
-  ASSERT_TRUE(net_.shows("B", "beyond"));
+  ASSERT_TRUE(net_.has_key("B", "beyond"));
   net_.link_faults.lost_percent = 100;
   for (int i = 0; i < 3100; ++i) {
     net_.remove("A", "beyond");
@@ -298,7 +298,7 @@ TEST_F(in_chunks, chunks_with_a_wrong_count_or_checksum_are_dropped_and_fetched_
               chunk{net_.at("A").id, {version{900}, 5, 77}, 0, 1, {{shared_text{"forged"}, some_entry("/x")}}});
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
   net_.run(seconds{3});
-  EXPECT_FALSE(net_.shows("B", "forged"));
+  EXPECT_FALSE(net_.has_key("B", "forged"));
   EXPECT_EQ(count_on("B"), 300U);
 }
 
@@ -327,7 +327,7 @@ TEST_F(repair, peers_relay_the_changes_of_an_unreachable_origin) {
   net_.start_all(3);
   net_.cut("A", "C");
   net_.add("A", "through-b");
-  EXPECT_TRUE(net_.run_until([&] { return net_.shows("C", "through-b"); }, seconds{8}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.has_key("C", "through-b"); }, seconds{8}));
 }
 
 TEST_F(repair, a_long_partition_heals) {

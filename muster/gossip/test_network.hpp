@@ -42,7 +42,7 @@ class network {
     bool paused{false};
     std::vector<std::pair<origin_id, bytes>> missed;  // messages received while paused
     /// The result of applying all changes that the replicator has reported. Must equal the replicator's registrations.
-    std::set<std::tuple<std::string, origin_id, entry>> shown;
+    std::set<std::tuple<std::string, origin_id, entry>> visible_entries;
     std::vector<event> events;
     std::optional<gossip::forgotten_self> forgotten_self;
     std::size_t changes{0};
@@ -134,7 +134,8 @@ class network {
     for (change& change : effects.changes) {
       ++node.changes;
       auto item = std::tuple{std::string{change.key.view()}, change.origin, change.entry};
-      const bool is_consistent = change.vanished ? node.shown.erase(item) == 1 : node.shown.insert(item).second;
+      const bool is_consistent =
+          change.vanished ? node.visible_entries.erase(item) == 1 : node.visible_entries.insert(item).second;
       inconsistent = inconsistent || !is_consistent;
     }
     for (outgoing& effect : effects.messages) {
@@ -208,7 +209,9 @@ class network {
     });
     return out;
   }
-  [[nodiscard]] bool shows(const std::string& name, std::string_view key) { return gossip(name).entry_count(key) > 0; }
+  [[nodiscard]] bool has_key(const std::string& name, std::string_view key) {
+    return gossip(name).entry_count(key) > 0;
+  }
   [[nodiscard]] bool all_equal() {
     return std::ranges::all_of(nodes_, [&](const auto& entry) {
       return entry.second.gossip->root_hash() == nodes_.begin()->second.gossip->root_hash() &&

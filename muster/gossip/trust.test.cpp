@@ -73,7 +73,7 @@ TEST_F(trust, forged_registrations_are_not_shown) {
   // The origin's own changes are still accepted.
   net_.add("A", "next");
   net_.settle();
-  EXPECT_TRUE(net_.shows("B", "next"));
+  EXPECT_TRUE(net_.has_key("B", "next"));
   EXPECT_TRUE(net_.all_equal());
 }
 
@@ -89,7 +89,7 @@ TEST_F(trust, forged_registrations_are_accepted_if_the_news_source_is_any_member
                        {{forged, false}},
                        {version{1}, 1, hash_of("forged", forged.entry)},
                        0}}});
-  EXPECT_TRUE(net_.shows("B", "forged"));
+  EXPECT_TRUE(net_.has_key("B", "forged"));
 }
 
 TEST_F(trust, a_lost_change_is_fetched_only_from_its_origin) {
@@ -97,12 +97,12 @@ TEST_F(trust, a_lost_change_is_fetched_only_from_its_origin) {
   net_.cut("A", "D");
   net_.add("A", "api");
   net_.settle();
-  ASSERT_FALSE(net_.shows("D", "api"));
+  ASSERT_FALSE(net_.has_key("D", "api"));
   // B and C must not relay the change. D gets it once it can reach A.
   net_.run(seconds{10});
-  EXPECT_FALSE(net_.shows("D", "api"));
+  EXPECT_FALSE(net_.has_key("D", "api"));
   net_.heal_all();
-  EXPECT_TRUE(net_.run_until([&] { return net_.shows("D", "api"); }, seconds{4}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.has_key("D", "api"); }, seconds{4}));
   EXPECT_EQ(relayed_, 0U);
 }
 
@@ -125,7 +125,7 @@ TEST_F(trust, a_change_goes_to_every_peer_directly_however_many_there_are) {
   EXPECT_EQ(net_.at("A").messages_sent - before, 19U);
   net_.settle();
   for (const auto& [name, node_entry] : net_.nodes()) {
-    EXPECT_TRUE(net_.shows(name, "api")) << name;
+    EXPECT_TRUE(net_.has_key(name, "api")) << name;
   }
 }
 

@@ -145,7 +145,7 @@ TEST(gossip_codec, refuses_inconsistent_fields) {
   EXPECT_FALSE(decode(encode(chunk{make_origin("A", 1), {}, 3, 3, {}}))) << "a chunk beyond the last";
   EXPECT_FALSE(decode(encode(want_chunks{make_origin("A", 1), {}, {wire_chunks_max}})));
   update update{0, {{make_origin("A", 1), true, version{}, {{{shared_text{"k"}, {}}, true}}, {}, 0}}};
-  EXPECT_FALSE(decode(encode(update))) << "a removal in a part with is_whole set";
+  EXPECT_FALSE(decode(encode(update))) << "a removal in a part with is_snapshot set";
   update.parts[0].is_snapshot = false;
   update.parts[0].base = version{~std::uint64_t{0}};
   EXPECT_FALSE(decode(encode(update))) << "the version overflows";

@@ -222,7 +222,7 @@ void node::settle_assignments() {
   while (!assignments_.empty() && assignments_.front().unsettled_servers.empty()) {
     shared_.answers.push_back({assignments_.front().link, std::move(assignments_.front().answer)});
     assignments_.erase(assignments_.begin());
-    has_servers_ = true;
+    has_applied_assignment_ = true;
   }
 }
 

@@ -43,7 +43,7 @@ class node {
   [[nodiscard]] instant next_deadline() const noexcept;
 
   /// The node has carried out its first `assignment`, the message in which a replica lists the servers to run.
-  [[nodiscard]] bool has_servers() const noexcept { return has_servers_; }
+  [[nodiscard]] bool has_applied_assignment() const noexcept { return has_applied_assignment_; }
   /// The process may end once the driver has performed the last effects.
   [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
   /// The reason why the node stops. Empty if it was asked to stop.
@@ -100,7 +100,7 @@ class node {
   std::set<std::string> undecided_removals_;  ///< dropped servers whose data a later assignment may still delete
   std::vector<link_id> reported_links_;       ///< the links on which the node has sent its first report
 
-  bool has_servers_{false};
+  bool has_applied_assignment_{false};
   bool has_stopped_{false};
   std::string failure_;
 };

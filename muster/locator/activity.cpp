@@ -10,8 +10,9 @@ startability activity::startability_of(const descriptor::adapter_entry& adapter)
   if (node->presence == node_presence::awaited) return startability::awaited;
   const auto* server = servers.find(adapter.server);
   if (server == nullptr) return startability::last_resort;
-  return node->presence == node_presence::silent && server->start != startability::none ? startability::last_resort
-                                                                                        : server->start;
+  return node->presence == node_presence::silent && server->startability != startability::none
+             ? startability::last_resort
+             : server->startability;
 }
 
 float activity::load_of(const descriptor::adapter_entry& adapter, std::size_t sample) const noexcept {

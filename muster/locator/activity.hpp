@@ -39,14 +39,17 @@ struct node_activity final : catalog::counted<node_activity> {
 };
 
 struct server_activity final : catalog::counted<server_activity> {
-  server_activity(std::string in_name, bool in_is_enabled, startability in_start, float in_load_factor)
-      : name{std::move(in_name)}, is_enabled{in_is_enabled}, start{in_start}, load_factor{in_load_factor} {}
+  server_activity(std::string in_name, bool in_is_enabled, locator::startability in_startability, float in_load_factor)
+      : name{std::move(in_name)},
+        is_enabled{in_is_enabled},
+        startability{in_startability},
+        load_factor{in_load_factor} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return name; }
 
   std::string name;
   bool is_enabled;
-  startability start;
+  locator::startability startability;
   float load_factor;  ///< multiplies the load of its node
 };
 

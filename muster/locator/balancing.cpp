@@ -26,17 +26,17 @@ struct usable_members {
   candidates last_resort;
 };
 
-usable_members usable_members_of(const catalog::replica_group& group, const activity& running, encoding requested) {
+usable_members usable_members_of(const catalog::replica_group& group, const activity& activity, encoding requested) {
   usable_members members;
   for (const auto& member : group.deployed_members) {
     const auto& adapter = member.entry;
-    if (const auto* active = running.adapters.find(adapter.id)) {
+    if (const auto* active = activity.adapters.find(adapter.id)) {
       const auto proxy = catalog::trusted_view(active->proxy());
       if (proxy.is_null() || !supports_encoding(proxy, requested)) continue;
-      const auto* node = running.nodes.find(adapter.node);
+      const auto* node = activity.nodes.find(adapter.node);
       const bool is_silent = node != nullptr && node->presence == node_presence::silent;
       (is_silent ? members.last_resort : members.preferred).push_back({&adapter, proxy});
-    } else if (const auto start = running.startability_of(adapter); start == startability::last_resort) {
+    } else if (const auto start = activity.startability_of(adapter); start == startability::last_resort) {
       members.last_resort.push_back({&adapter});
     } else if (start != startability::none) {
       members.preferred.push_back({.adapter = &adapter, .is_startable = start == startability::startable});
@@ -69,7 +69,7 @@ bool has_precedence(const candidate& left, const candidate& right) {
   return left.adapter->priority < right.adapter->priority;
 }
 
-void order_by_policy(candidates& list, const descriptor::replica_group_entry& settings, const activity& running,
+void order_by_policy(candidates& list, const descriptor::replica_group_entry& settings, const activity& activity,
                      std::uint64_t turn, prng& random) {
   if (list.size() < 2) return;
   switch (settings.policy) {
@@ -79,7 +79,7 @@ void order_by_policy(candidates& list, const descriptor::replica_group_entry& se
       return;
     case load_balancing::adaptive:
       for (auto& member : list) {
-        member.load = running.load_of(*member.adapter, load_index_of(settings.load_sample));
+        member.load = activity.load_of(*member.adapter, load_index_of(settings.load_sample));
         member.tie_breaker = random();
       }
       std::sort(list.begin(), list.end(), [](const candidate& left, const candidate& right) {
@@ -98,12 +98,12 @@ void order_by_policy(candidates& list, const descriptor::replica_group_entry& se
 
 }  // namespace
 
-selection select_members(const catalog::replica_group& group, const activity& running, encoding requested,
+selection select_members(const catalog::replica_group& group, const activity& activity, encoding requested,
                          round_robin_counters* counters, prng& random) {
   const auto& settings = settings_of(group);
   const auto replica_count = settings.n_replicas == 0 ? group.deployed_members.size()
                                                       : static_cast<std::size_t>(std::max(settings.n_replicas, 1));
-  auto members = usable_members_of(group, running, requested);
+  auto members = usable_members_of(group, activity, requested);
   selection selected;
   if (members.preferred.empty() && members.last_resort.empty()) return selected;
   const bool uses_counter = settings.policy == load_balancing::round_robin && counters != nullptr;
@@ -111,21 +111,21 @@ selection select_members(const catalog::replica_group& group, const activity& ru
 
   for (auto* list : {&members.preferred, &members.last_resort}) {
     if (!selected.proxies.empty()) break;
-    order_by_policy(*list, settings, running, turn, random);
+    order_by_policy(*list, settings, activity, turn, random);
     for (const auto& member : *list) {
       if (!member.proxy.is_null() && selected.proxies.size() < replica_count) selected.proxies.push_back(member.proxy);
     }
   }
 
-  auto& missing = selected.missing;
-  missing.concurrency = replica_count;
+  auto& to_activate = selected.to_activate;
+  to_activate.concurrency = replica_count;
   if (selected.proxies.empty()) {
-    for (const auto& member : members.preferred) missing.adapters.push_back(member.adapter->id);
-    for (const auto& member : members.last_resort) missing.adapters.push_back(member.adapter->id);
+    for (const auto& member : members.preferred) to_activate.adapters.push_back(member.adapter->id);
+    for (const auto& member : members.last_resort) to_activate.adapters.push_back(member.adapter->id);
     return selected;
   }
   for (std::size_t i = 0; i < std::min(replica_count, members.preferred.size()); ++i) {
-    if (members.preferred[i].is_startable) missing.adapters.push_back(members.preferred[i].adapter->id);
+    if (members.preferred[i].is_startable) to_activate.adapters.push_back(members.preferred[i].adapter->id);
   }
   return selected;
 }

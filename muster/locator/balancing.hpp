@@ -21,13 +21,13 @@ struct selection {
   boost::container::small_vector<catalog::proxy_view, 8> proxies;
   /// The inactive members that the policy chose and that can start. If `proxies` is empty, this lists all members that
   /// may become active.
-  activation_candidates missing;
+  activation_candidates to_activate;
 };
 
 /// Orders the active and startable members by the group's policy, and selects the first active ones. Members whose node
 /// has missed several pings, or whose server has just failed, are a last resort. If `counters` is null, round robin
 /// begins at a random member.
-[[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& running, encoding requested,
-                                       round_robin_counters* counters, prng& random);
+[[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& activity,
+                                       encoding requested, round_robin_counters* counters, prng& random);
 
 }  // namespace muster::locator

@@ -75,7 +75,7 @@ adapter_entry entry_of(const catalog::adapter& adapter) {
 }
 
 adapter_entry entry_of(const view& current, const catalog::deployed_adapter& adapter) {
-  const auto* active = current.running.adapters.find(adapter.id());
+  const auto* active = current.activity.adapters.find(adapter.id());
   return {adapter.id(), active == nullptr ? byte_view{null_proxy} : active->proxy(), adapter.entry.replica_group};
 }
 

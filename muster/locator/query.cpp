@@ -23,9 +23,9 @@ constexpr float unreachable_load = std::numeric_limits<float>::infinity();
 
 // Whether the object's server is disabled. `proxy` must belong to an object that an application defines.
 bool has_disabled_server(const view& current, byte_view proxy) {
-  if (current.running.disabled_servers == 0) return false;
+  if (current.activity.disabled_servers == 0) return false;
   const auto* adapter = current.state.find_deployed_adapter(catalog::trusted_view(proxy).adapter_id);
-  const auto* server = adapter != nullptr ? current.running.servers.find(adapter->entry.server) : nullptr;
+  const auto* server = adapter != nullptr ? current.activity.servers.find(adapter->entry.server) : nullptr;
   return server != nullptr && !server->is_enabled;
 }
 
@@ -48,12 +48,12 @@ float load_of(const view& current, byte_view proxy, load_sample sample) {
   const std::string_view id = catalog::trusted_view(proxy).adapter_id;
   if (id.empty()) return assumed_load;
   if (const auto* adapter = current.state.find_deployed_adapter(id))
-    return current.running.load_of(adapter->entry, index);
+    return current.activity.load_of(adapter->entry, index);
   const auto* group = current.state.find_replica_group(id);
   if (group == nullptr || (!group->is_deployed() && group->deployed_members.empty())) return assumed_load;
   float lowest_load = unreachable_load;
   for (const auto& member : group->deployed_members)
-    lowest_load = std::min(lowest_load, current.running.load_of(member.entry, index));
+    lowest_load = std::min(lowest_load, current.activity.load_of(member.entry, index));
   return lowest_load;
 }
 

@@ -17,8 +17,8 @@ namespace {
 using catalog::proxy_view;
 
 locate_result unknown() noexcept { return {}; }
-locate_result unavailable() noexcept { return {locate_result::status::unavailable, null_proxy}; }
-locate_result found(byte_view proxy) noexcept { return {locate_result::status::found, proxy}; }
+locate_result unavailable() noexcept { return {locate_result::status_code::unavailable, null_proxy}; }
+locate_result found(byte_view proxy) noexcept { return {locate_result::status_code::found, proxy}; }
 
 // The start of a combined proxy, before its endpoints: identity "dummy", default facet, twoway, not secure, protocol
 // 1.0, encoding 1.1. Clients use only the endpoints.
@@ -88,20 +88,21 @@ locate_result merge_deployed(std::span<const proxy_view> members, bytes& buffer)
 locate_result find_group(const view& current, const catalog::replica_group& group, encoding requested,
                          round_robin_counters* counters, prng& random, bytes& buffer) {
   if (!group.is_deployed() && group.deployed_members.empty()) return merge_dynamic(group, requested, buffer);
-  auto selected = select_members(group, current.running, requested, counters, random);
+  auto selected = select_members(group, current.activity, requested, counters, random);
   auto answer = merge_deployed({selected.proxies.data(), selected.proxies.size()}, buffer);
-  answer.missing = std::move(selected.missing);
+  answer.to_activate = std::move(selected.to_activate);
   return answer;
 }
 
 locate_result find_deployed(const view& current, const descriptor::adapter_entry& adapter, encoding requested,
                             bytes& buffer) {
-  if (const auto* active = current.running.adapters.find(adapter.id)) {
+  if (const auto* active = current.activity.adapters.find(adapter.id)) {
     const proxy_view proxy = catalog::trusted_view(active->proxy());
     return !proxy.is_null() && supports_encoding(proxy, requested) ? found_as_dummy(proxy, buffer) : unavailable();
   }
   auto answer = unavailable();
-  if (current.running.startability_of(adapter) != startability::none) answer.missing.adapters.push_back(adapter.id);
+  if (current.activity.startability_of(adapter) != startability::none)
+    answer.to_activate.adapters.push_back(adapter.id);
   return answer;
 }
 
@@ -134,8 +135,8 @@ locate_result resolver::find_adapter(const view& current, std::string_view id, e
   return find_adapter_or_group(current, id, requested, &counters_, random, buffer);
 }
 
-locate_result resolver::find_adapter_again(const view& current, std::string_view id, encoding requested, prng& random,
-                                           bytes& buffer) {
+locate_result resolver::find_adapter_after_waiting(const view& current, std::string_view id, encoding requested,
+                                                   prng& random, bytes& buffer) {
   return find_adapter_or_group(current, id, requested, nullptr, random, buffer);
 }
 

@@ -15,22 +15,22 @@ namespace muster::locator {
 /// The answer to a locate request. Clients treat the last two statuses differently: they retry an unavailable name, and
 /// report an unknown one as an error.
 struct locate_result {
-  enum class status : std::uint8_t {
+  enum class status_code : std::uint8_t {
     found,        ///< reply with `proxy`
     unavailable,  ///< known, but without endpoints now: reply with the null proxy
     unknown,      ///< reply with the operation's exception
   };
 
-  status answer{status::unknown};
+  status_code status{status_code::unknown};
   /// The encoded proxy, which is in the view or in the caller's buffer. The null proxy if unavailable; empty if
   /// unknown.
   byte_view proxy;
   bool is_group{false};  ///< the id is that of a replica group
-  /// The adapters to activate. If the answer is `unavailable`, the request should wait for them.
-  activation_candidates missing{};
+  /// The adapters to activate. If the status is `unavailable`, the request should wait for them.
+  activation_candidates to_activate{};
 
-  [[nodiscard]] bool should_wait() const noexcept { return !is_found() && !missing.adapters.empty(); }
-  [[nodiscard]] bool is_found() const noexcept { return answer == status::found; }
+  [[nodiscard]] bool should_wait() const noexcept { return !is_found() && !to_activate.adapters.empty(); }
+  [[nodiscard]] bool is_found() const noexcept { return status == status_code::found; }
 };
 
 /// Answers locate requests with the semantics of IceGrid 3.7. It reads the given view and never waits. Any number of
@@ -55,8 +55,8 @@ class resolver {
 
   /// Like `find_adapter`, for a request that has waited for adapters to become active. The first attempt has already
   /// advanced the group's round-robin counter, so this function does not advance it again.
-  [[nodiscard]] static locate_result find_adapter_again(const view& current, std::string_view id, encoding requested,
-                                                        prng& random, bytes& buffer);
+  [[nodiscard]] static locate_result find_adapter_after_waiting(const view& current, std::string_view id,
+                                                                encoding requested, prng& random, bytes& buffer);
 
  private:
   round_robin_counters counters_;

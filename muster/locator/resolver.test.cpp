@@ -15,7 +15,7 @@
 namespace muster::locator {
 namespace {
 
-using status = locate_result::status;
+using status = locate_result::status_code;
 using testing::application;
 using testing::direct;
 using testing::dummy;
@@ -36,7 +36,7 @@ class resolver_client {
   }
   std::vector<int> ports(std::string_view id, encoding requested = encoding::v1_1) {
     const locate_result answer = adapter(id, requested);
-    EXPECT_EQ(answer.answer, status::found) << id;
+    EXPECT_EQ(answer.status, status::found) << id;
     return answer.is_found() ? ports_of(answer.proxy) : std::vector<int>{};
   }
 
@@ -59,9 +59,9 @@ TEST(find_object, gives_the_registered_proxy_byte_for_byte) {
 TEST(find_object, answers_unknown_for_another_category_or_an_empty_identity) {
   view_builder registry;
   registry.object(direct({"hello", "demo"}, {1}), "t");
-  EXPECT_EQ(resolver::find_object(registry, {"hello", ""}).answer, status::unknown);
-  EXPECT_EQ(resolver::find_object(registry, {"demo", "hello"}).answer, status::unknown);
-  EXPECT_EQ(resolver::find_object(registry, {"", ""}).answer, status::unknown);
+  EXPECT_EQ(resolver::find_object(registry, {"hello", ""}).status, status::unknown);
+  EXPECT_EQ(resolver::find_object(registry, {"demo", "hello"}).status, status::unknown);
+  EXPECT_EQ(resolver::find_object(registry, {"", ""}).status, status::unknown);
 }
 
 TEST(find_object, finds_names_that_are_very_long_or_have_special_characters) {
@@ -70,7 +70,7 @@ TEST(find_object, finds_names_that_are_very_long_or_have_special_characters) {
                                   std::string{"\xc3\xa4\xe2\x82\xac"}, std::string{"nul\0l", 5}, long_name}) {
     view_builder registry;
     registry.object(direct({name, name}, {1}), name);
-    EXPECT_EQ(resolver::find_object(registry, {name, name}).answer, status::found);
+    EXPECT_EQ(resolver::find_object(registry, {name, name}).status, status::found);
   }
 }
 
@@ -89,8 +89,8 @@ TEST(find_adapter, answers_unknown_for_an_id_that_was_never_registered) {
   view_builder registry;
   registry.adapter("A", "", dummy({1}));
   resolver_client client{registry};
-  EXPECT_EQ(client.adapter("B").answer, status::unknown);
-  EXPECT_EQ(client.adapter("").answer, status::unknown);
+  EXPECT_EQ(client.adapter("B").status, status::unknown);
+  EXPECT_EQ(client.adapter("").status, status::unknown);
   EXPECT_TRUE(client.adapter("B").proxy.empty());
 }
 
@@ -102,7 +102,7 @@ TEST(find_adapter, gives_a_dynamic_adapter_as_its_server_registered_it) {
   resolver_client client{registry};
   EXPECT_EQ(copy(client.adapter("A").proxy), copy(old_proxy.content()))
       << "even if it does not support the request's encoding";
-  EXPECT_EQ(client.adapter("E").answer, status::found) << "the proxy is not checked for endpoints";
+  EXPECT_EQ(client.adapter("E").status, status::found) << "the proxy is not checked for endpoints";
   EXPECT_EQ(copy(client.adapter("E").proxy), copy(without_endpoints.content()));
 }
 
@@ -135,8 +135,8 @@ TEST(find_adapter, answers_null_for_a_dynamic_group_whose_members_have_no_endpoi
   view_builder registry;
   registry.adapter("old", "G", dummy({1}, encoding::v1_0)).adapter("bare", "B", dummy({}));
   resolver_client client{registry};
-  EXPECT_EQ(client.adapter("G").answer, status::unavailable);
-  EXPECT_EQ(client.adapter("B").answer, status::unavailable);
+  EXPECT_EQ(client.adapter("G").status, status::unavailable);
+  EXPECT_EQ(client.adapter("B").status, status::unavailable);
   EXPECT_EQ(copy(client.adapter("B").proxy), (bytes{0, 0}));
 }
 
@@ -144,15 +144,15 @@ TEST(find_adapter, forgets_a_dynamic_group_with_its_last_member) {
   view_builder registry;
   registry.adapter("m", "G", dummy({1})).apply(catalog::unset_adapter{"m"});
   resolver_client client{registry};
-  EXPECT_EQ(client.adapter("G").answer, status::unknown);
-  EXPECT_EQ(client.adapter("m").answer, status::unknown);
+  EXPECT_EQ(client.adapter("G").status, status::unknown);
+  EXPECT_EQ(client.adapter("m").status, status::unknown);
 }
 
 TEST(find_adapter, answers_null_for_an_adapter_of_an_application_whose_server_does_not_run) {
   view_builder registry;
   registry.application(application("app", "", nullptr, {{.adapter = "A"}}));
   resolver_client client{registry};
-  EXPECT_EQ(client.adapter("A").answer, status::unavailable);
+  EXPECT_EQ(client.adapter("A").status, status::unavailable);
 }
 
 TEST(find_adapter, gives_an_active_adapter_of_an_application_as_a_proxy_with_the_identity_dummy) {
@@ -163,7 +163,7 @@ TEST(find_adapter, gives_an_active_adapter_of_an_application_as_a_proxy_with_the
   resolver_client client{registry};
   EXPECT_EQ(identity_of(client.adapter("A").proxy), "dummy");
   EXPECT_EQ(client.ports("A"), std::vector{7});
-  EXPECT_EQ(client.adapter("Old").answer, status::unavailable) << "the server does not support 1.1";
+  EXPECT_EQ(client.adapter("Old").status, status::unavailable) << "the server does not support 1.1";
   EXPECT_EQ(client.ports("Old", encoding::v1_0), std::vector{8});
 }
 
@@ -183,9 +183,9 @@ view_builder three_members(std::shared_ptr<IceGrid::LoadBalancingPolicy> balanci
 TEST(find_adapter, answers_null_for_a_deployed_group_without_active_members) {
   view_builder empty;
   empty.application(application("app", "G", policy<IceGrid::RandomLoadBalancingPolicy>("1"), {}));
-  EXPECT_EQ(resolver_client{empty}.adapter("G").answer, status::unavailable);
+  EXPECT_EQ(resolver_client{empty}.adapter("G").status, status::unavailable);
   const auto all_inactive = three_members(policy<IceGrid::RoundRobinLoadBalancingPolicy>("0"), {});
-  EXPECT_EQ(resolver_client{all_inactive}.adapter("G").answer, status::unavailable);
+  EXPECT_EQ(resolver_client{all_inactive}.adapter("G").status, status::unavailable);
 }
 
 TEST(find_adapter, takes_turns_round_robin) {
@@ -261,7 +261,7 @@ TEST(find_adapter, waits_only_for_an_adapter_that_may_become_active) {
   registry.node("n", node_presence::awaited);
   EXPECT_TRUE(client.adapter("m1").should_wait());
   registry.node("n", node_presence::responsive).reported("m1", startability::startable).disabled("m2");
-  EXPECT_EQ(client.adapter("m1").missing.adapters, ids{"m1"});
+  EXPECT_EQ(client.adapter("m1").to_activate.adapters, ids{"m1"});
   EXPECT_FALSE(client.adapter("m2").should_wait());
 }
 
@@ -274,7 +274,7 @@ TEST(find_adapter, answers_with_an_active_member_and_activates_the_inactive_one_
   for (const auto& activated : {ids{}, ids{"m2"}, ids{}}) {
     const auto answer = client.adapter("G");
     EXPECT_EQ(ports_of(answer.proxy), std::vector{1});
-    EXPECT_EQ(answer.missing.adapters, activated);
+    EXPECT_EQ(answer.to_activate.adapters, activated);
   }
 }
 
@@ -282,9 +282,9 @@ TEST(find_adapter, tries_a_failing_member_last_and_not_at_all_while_another_is_a
   auto registry = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("1"), {});
   registry.node("n", node_presence::responsive).reported("m3", startability::last_resort);
   registry.reported("m1", startability::startable).reported("m2", startability::startable);
-  EXPECT_EQ(resolver_client{registry}.adapter("G").missing.adapters, (ids{"m2", "m1", "m3"}));
+  EXPECT_EQ(resolver_client{registry}.adapter("G").to_activate.adapters, (ids{"m2", "m1", "m3"}));
   registry.active("m2", dummy({2}));
-  EXPECT_EQ(resolver_client{registry}.adapter("G").missing.adapters, ids{});
+  EXPECT_EQ(resolver_client{registry}.adapter("G").to_activate.adapters, ids{});
 }
 
 TEST(find_adapter, orders_by_load_times_load_factor_and_avoids_nodes_that_do_not_answer_pings) {
@@ -329,7 +329,7 @@ RC_GTEST_PROP(find_adapter, answers_with_a_proxy_made_of_members, ()) {
   resolver_client client{registry};
   for (const auto& [group, expected] : groups) {
     const locate_result answer = client.adapter(group);
-    RC_ASSERT(answer.answer == (expected.empty() ? status::unavailable : status::found));
+    RC_ASSERT(answer.status == (expected.empty() ? status::unavailable : status::found));
     if (!answer.is_found()) continue;
     const auto ports = ports_of(answer.proxy);
     RC_ASSERT(std::set<int>(ports.begin(), ports.end()) == expected);

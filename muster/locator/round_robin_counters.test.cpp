@@ -10,7 +10,7 @@
 namespace muster::locator {
 namespace {
 
-TEST(turn_counters, count_each_group_separately) {
+TEST(round_robin_counters, count_each_group_separately) {
   round_robin_counters counters;
   EXPECT_EQ(counters.next("a"), 0U);
   EXPECT_EQ(counters.next("b"), 0U);
@@ -20,7 +20,7 @@ TEST(turn_counters, count_each_group_separately) {
   EXPECT_EQ(counters.next(""), 0U);
 }
 
-TEST(turn_counters, never_give_the_same_number_to_two_threads) {
+TEST(round_robin_counters, never_give_the_same_number_to_two_threads) {
   round_robin_counters counters;
   constexpr std::uint32_t turns_per_thread = 10'000;
   std::vector<std::vector<std::uint32_t>> turns_by_thread(4);
@@ -38,7 +38,7 @@ TEST(turn_counters, never_give_the_same_number_to_two_threads) {
   for (std::uint32_t i = 0; i < all_turns.size(); ++i) ASSERT_EQ(all_turns[i], i);
 }
 
-TEST(turn_counters, keep_counting_when_there_are_more_groups_than_counters) {
+TEST(round_robin_counters, keep_counting_when_there_are_more_groups_than_counters) {
   round_robin_counters counters;
   for (std::size_t i = 0; i < 4 * round_robin_counters::capacity; ++i)
     (void)counters.next("group " + std::to_string(i));

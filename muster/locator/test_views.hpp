@@ -33,24 +33,24 @@ class view_builder {
 
   /// A node reports that the adapter of a deployed server is active.
   view_builder& active(const std::string& id, const catalog::encoded_proxy& proxy) {
-    view_.running.adapters.set(catalog::adapter::make(id, "", proxy.content(), 0));
+    view_.activity.adapters.set(catalog::adapter::make(id, "", proxy.content(), 0));
     return *this;
   }
 
   view_builder& node(const std::string& name, node_presence presence, const std::array<float, 3>& load = {}) {
-    view_.running.nodes.set(new node_activity{name, presence, load});
+    view_.activity.nodes.set(new node_activity{name, presence, load});
     return *this;
   }
 
   /// A node reports that the server of this adapter is enabled.
   view_builder& reported(const std::string& adapter, startability start, float load_factor = 1) {
-    view_.running.servers.set(new server_activity{"server of " + adapter, true, start, load_factor});
+    view_.activity.servers.set(new server_activity{"server of " + adapter, true, start, load_factor});
     return *this;
   }
 
   view_builder& disabled(const std::string& adapter) {
-    view_.running.servers.set(new server_activity{"server of " + adapter, false, startability::none, 1});
-    ++view_.running.disabled_servers;
+    view_.activity.servers.set(new server_activity{"server of " + adapter, false, startability::none, 1});
+    ++view_.activity.disabled_servers;
     return *this;
   }
 

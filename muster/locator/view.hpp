@@ -19,7 +19,7 @@ struct view {
 
   /// The nodes and their servers. An adapter that is deployed in `state` but not active here is reported as
   /// unavailable, not as unknown.
-  activity running;
+  locator::activity activity;
 };
 
 }  // namespace muster::locator

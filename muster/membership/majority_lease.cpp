@@ -87,7 +87,7 @@ bool majority_lease::may_support(const member& asker, instant now) const {
          !votes_.must_withhold_support(asker, now);
 }
 
-std::size_t majority_lease::size_to_remember() const {
+std::size_t majority_lease::former_size() const {
   const auto running_count = std::ranges::count_if(voters_, [](const auto& entry) { return !entry.second.is_stopped; });
   return std::max(former_size_, 1 + static_cast<std::size_t>(running_count) + absent_.size());
 }

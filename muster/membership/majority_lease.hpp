@@ -48,7 +48,7 @@ class majority_lease {
   /// Whether this participant, when it answers `asker`, may support it: vote that `asker` may serve.
   [[nodiscard]] bool may_support(const member& asker, instant now) const;
   /// The number of members to pass as `options::former_size` when this process rejoins as a new incarnation.
-  [[nodiscard]] std::size_t size_to_remember() const;
+  [[nodiscard]] std::size_t former_size() const;
 
   struct vote_request {
     std::uint64_t sequence{0};

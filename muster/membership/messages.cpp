@@ -18,7 +18,7 @@ bool operator==(const introduction& left, const introduction& right) noexcept {
          std::ranges::equal(left.meta, right.meta) && left.counter == right.counter;
 }
 
-bool may_come_from_stranger(const body& content) noexcept {
+bool is_allowed_from_non_member(const body& content) noexcept {
   return std::holds_alternative<hello>(content) || std::holds_alternative<refused>(content) ||
          std::holds_alternative<digest>(content) || std::holds_alternative<records>(content) ||
          std::holds_alternative<removed_notice>(content);

@@ -176,6 +176,6 @@ struct message {
 };
 
 /// Whether a non-member may send this kind of message.
-[[nodiscard]] bool may_come_from_stranger(const body& content) noexcept;
+[[nodiscard]] bool is_allowed_from_non_member(const body& content) noexcept;
 
 }  // namespace muster::membership

@@ -47,7 +47,7 @@ void participant::protocol::start_probe(slot index, bool is_urgent, bool is_chal
   new_probe.target = target.member;
   // A member that does not know us would drop a ping, so it gets a `hello` instead. The exception is a *challenge*: a
   // probe that carries a suspicion for the member to refute. Only a ping can carry that.
-  new_probe.introduced = !target.knows_us && !is_challenge;
+  new_probe.is_hello = !target.knows_us && !is_challenge;
   new_probe.challenge = is_challenge;
   probe_by_target_.emplace(target.member.get(), sequence);
   send_probe(sequence);
@@ -64,7 +64,7 @@ void participant::protocol::start_probe(slot index, bool is_urgent, bool is_chal
 void participant::protocol::send_probe(std::uint64_t sequence) {
   const probe& probe = probes_.at(sequence);
   const member_ptr target = probe.target;
-  if (probe.introduced) {
+  if (probe.is_hello) {
     send_handshake(target, {}, target->incarnation,
                    hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
                    traffic::probe);
@@ -83,8 +83,8 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
 
 void participant::protocol::repeat_probe(std::uint64_t sequence) {
   constexpr std::uint8_t resends_max = 3;  // the connection may break on every attempt
-  if (probe& probe = probes_.at(sequence); probe.repeated < resends_max) {
-    ++probe.repeated;
+  if (probe& probe = probes_.at(sequence); probe.resend_count < resends_max) {
+    ++probe.resend_count;
     send_probe(sequence);
   }
 }
@@ -166,8 +166,9 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   if (found == probes_.end() || !found->second.refused || !found->second.asked_relays) return;
   constexpr std::size_t relays_max = 16;  // in total, including replacements for dead relays
   const auto all_relays_gone = [](const probe& probe) {
-    return !probe.relays.empty() &&
-           std::ranges::all_of(probe.relays, [](const relay& relay) { return relay.reply == relay::answer::gone; });
+    return !probe.relays.empty() && std::ranges::all_of(probe.relays, [](const relay& relay) {
+      return relay.reply == relay::answer::relay_down;
+    });
   };
   if (probe& pending = found->second; all_relays_gone(pending) && pending.relays.size() < relays_max) {
     const std::size_t before = pending.relays.size();
@@ -177,7 +178,7 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   }
   const probe& pending = found->second;
   const bool all_refused = std::ranges::all_of(pending.relays, [](const relay& relay) {
-    return relay.reply == relay::answer::refused || relay.reply == relay::answer::gone;
+    return relay.reply == relay::answer::refused || relay.reply == relay::answer::relay_down;
   });
   if (!all_refused) return;
   const slot index = table_.find(*pending.target);
@@ -253,7 +254,7 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
   for (auto& [sequence, probe] : probes_) {
     for (relay& relay : probe.relays) {
       if (relay.member->address == address && relay.reply == relay::answer::waiting) {
-        relay.reply = relay::answer::gone;
+        relay.reply = relay::answer::relay_down;
         sequences.push_back(sequence);
       }
     }

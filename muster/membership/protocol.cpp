@@ -70,7 +70,7 @@ instant participant::protocol::next_internal_deadline() const {
   if (phase_ == phase::ended) return instant_never;
   instant deadline = std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_, next_join_,
                                next_leave_, leave_deadline_, majority_deadline_, departed_.next_expiry()});
-  if (!timers_.empty()) deadline = std::min(deadline, timers_.top().at);
+  if (!timers_.empty()) deadline = std::min(deadline, timers_.top().deadline);
   return deadline;
 }
 
@@ -81,7 +81,7 @@ instant participant::protocol::next_deadline() const {
 }
 
 void participant::protocol::set_timer(instant deadline, timer_kind kind, std::uint64_t id) {
-  timers_.push({.at = deadline, .kind = kind, .id = id});
+  timers_.push({.deadline = deadline, .kind = kind, .id = id});
 }
 
 duration participant::protocol::jittered(duration mean) {
@@ -91,7 +91,7 @@ duration participant::protocol::jittered(duration mean) {
 
 void participant::protocol::run_timers() {
   while (phase_ != phase::ended && next_internal_deadline() <= now_) {
-    if (!timers_.empty() && timers_.top().at <= now_) {
+    if (!timers_.empty() && timers_.top().deadline <= now_) {
       const timer expired = timers_.top();
       timers_.pop();
       fire(expired);
@@ -300,7 +300,7 @@ membership::status participant::protocol::status() const {
           .remembered = departed_.size(),
           .pending_news = news_.size(),
           .awareness = awareness_.score(),
-          .size_to_remember = lease_ ? lease_->size_to_remember() : 0,
+          .size_to_remember = lease_ ? lease_->former_size() : 0,
           .counters = counters_};
 }
 

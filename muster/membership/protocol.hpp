@@ -69,15 +69,15 @@ class participant::protocol {
   enum class timer_kind : std::uint8_t { probe_indirectly, probe_ends, relay_ends, suspicion_ends, removal };
 
   struct timer {
-    instant at;
+    instant deadline;
     timer_kind kind{};
     std::uint64_t id{0};  ///< a sequence number or a slot; may be stale when the timer fires
 
-    friend bool operator>(const timer& left, const timer& right) noexcept { return left.at > right.at; }
+    friend bool operator>(const timer& left, const timer& right) noexcept { return left.deadline > right.deadline; }
   };
 
   struct relay {
-    enum class answer : std::uint8_t { waiting, nacked, refused, gone };
+    enum class answer : std::uint8_t { waiting, nacked, refused, relay_down };
 
     member_ptr member;
     answer reply{answer::waiting};
@@ -86,11 +86,11 @@ class participant::protocol {
   /// One probe under way.
   struct probe {
     member_ptr target;
-    bool introduced{false};    ///< the probe is a `hello`, which carries no claim
-    bool challenge{false};     ///< the probe carries a suspicion for the target to refute
-    bool asked_relays{false};  ///< indirect probes were requested
-    bool refused{false};       ///< our own connection to the target was refused
-    std::uint8_t repeated{0};  ///< resends after a broken connection
+    bool is_hello{false};          ///< the probe is a `hello`, which carries no claim
+    bool challenge{false};         ///< the probe carries a suspicion for the target to refute
+    bool asked_relays{false};      ///< indirect probes were requested
+    bool refused{false};           ///< our own connection to the target was refused
+    std::uint8_t resend_count{0};  ///< resends after a broken connection
     std::vector<relay> relays;
   };
 
@@ -106,7 +106,7 @@ class participant::protocol {
     hello_purpose purpose{};
     std::string address;
     instant asked_at;
-    bool alone{false};  ///< this participant knew no other member when it asked
+    bool was_alone{false};  ///< this participant knew no other member when it asked
   };
 
   struct seed {

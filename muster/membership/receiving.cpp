@@ -88,7 +88,7 @@ void participant::protocol::receive_from_member(slot from, const message& messag
   const member_ptr sender = table_.at(from).member;
   if (message.from.to.value() != 0) {
     table_.set_knows_us(from, true);
-    is_accepted_ = is_accepted_ || !may_come_from_stranger(message.body);
+    is_accepted_ = is_accepted_ || !is_allowed_from_non_member(message.body);
   }
   table_.prefetch(message.news);
   for (const claim& claim : message.news) {
@@ -157,7 +157,7 @@ void participant::protocol::handle(const member_ptr& from, const ack& answer) {
   }
   if (const auto found = probes_.find(answer.sequence); found != probes_.end()) {
     const member_ptr target = found->second.target;
-    const bool was_hello = found->second.introduced;
+    const bool was_hello = found->second.is_hello;
     end_probe(answer.sequence);
     awareness_.lower_score();
     // This probe was a `hello`, which cannot tell the target that it is suspected. So send a ping that carries the

@@ -28,10 +28,10 @@ void participant::protocol::send_hello(const member_ptr& to, const std::string& 
   std::erase_if(pending_hellos_, [&](const auto& entry) { return entry.second.asked_at + hello_lifetime <= now_; });
   if (pending_hellos_.size() >= pending_hellos_max) return;
   const std::uint64_t sequence = ++sequence_;
-  pending_hellos_.emplace(
-      sequence,
-      pending_hello{
-          .purpose = purpose, .address = to ? to->address : address, .asked_at = now_, .alone = table_.size() == 1});
+  pending_hellos_.emplace(sequence, pending_hello{.purpose = purpose,
+                                                  .address = to ? to->address : address,
+                                                  .asked_at = now_,
+                                                  .was_alone = table_.size() == 1});
   send_handshake(to, address, incarnation{},
                  hello{.purpose = purpose, .sequence = sequence, .sender = own_introduction(), .root = table_.root()},
                  traffic::bulk);
@@ -222,7 +222,7 @@ void participant::protocol::handle_records(const message& message, const records
     return;
   }
   const bool is_join = is_answer && pending->second.purpose == hello_purpose::join;
-  const bool was_alone = is_join && pending->second.alone;
+  const bool was_alone = is_join && pending->second.was_alone;
   const slot index = admit(message.from, part.sender);
   if (index == none) return;
   is_accepted_ = true;

@@ -37,7 +37,7 @@ class network {
     // For each run of the process, from its start to its end:
     std::unique_ptr<prng> random;
     std::unique_ptr<membership::participant> participant;
-    std::uint64_t life{0};  ///< counts the runs; events for an earlier run are dropped
+    std::uint64_t run_number{0};  ///< counts the runs; events for an earlier run are dropped
     bool paused{false};
     std::vector<std::function<void()>> missed;
     instant wakes_at{instant_never};
@@ -101,7 +101,7 @@ class network {
     process& process = processes_[alias.empty() ? settings.name : alias];
     process.name = alias.empty() ? settings.name : alias;
     if (process.participant) crash(process.name);
-    ++process.life;
+    ++process.run_number;
     process.settings = settings;
     process.random = std::make_unique<prng>(random_());
     if (settings.incarnation.value() == 0) {
@@ -208,7 +208,7 @@ class network {
 
   void run(duration time) {
     const instant end = now_ + time;
-    while (!queue_.empty() && queue_.top().when <= end) {
+    while (!queue_.empty() && queue_.top().due_at <= end) {
       step();
     }
     now_ = end;
@@ -218,7 +218,7 @@ class network {
   bool run_until(const std::function<bool()>& done, duration timeout) {
     const instant end = now_ + timeout;
     while (!done()) {
-      if (queue_.empty() || queue_.top().when > end) {
+      if (queue_.empty() || queue_.top().due_at > end) {
         now_ = end;
         return done();
       }
@@ -296,12 +296,12 @@ class network {
 
  private:
   struct scheduled_action {
-    instant when;
+    instant due_at;
     std::uint64_t order{0};
     std::function<void()> action;
 
     friend bool operator>(const scheduled_action& left, const scheduled_action& right) {
-      return std::pair{left.when, left.order} > std::pair{right.when, right.order};
+      return std::pair{left.due_at, left.order} > std::pair{right.due_at, right.order};
     }
   };
 
@@ -314,12 +314,13 @@ class network {
 
   /// Schedules an action for the current run of a process. A pause delays it.
   void schedule_for(duration delay, process& to, std::function<void(process&)> callback) {
-    schedule(now_ + delay,
-             [this, &to, run_number = to.life, callback = std::move(callback)] { deliver(to, run_number, callback); });
+    schedule(now_ + delay, [this, &to, run_number = to.run_number, callback = std::move(callback)] {
+      deliver(to, run_number, callback);
+    });
   }
 
   void deliver(process& to, std::uint64_t run_number, const std::function<void(process&)>& callback) {
-    if (!to.participant || to.life != run_number) return;
+    if (!to.participant || to.run_number != run_number) return;
     if (to.paused) {
       to.missed.push_back([this, &to, run_number, callback] { deliver(to, run_number, callback); });
       return;
@@ -330,7 +331,7 @@ class network {
 
   void stop(process& process) {
     process.participant.reset();
-    ++process.life;
+    ++process.run_number;
     process.wakes_at = instant_never;
     if (const auto found = by_address_.find(process.settings.address);
         found != by_address_.end() && found->second == process.name) {
@@ -346,8 +347,9 @@ class network {
     }
     process.wakes_at = deadline;
     if (deadline != instant_never) {
-      schedule(deadline, [this, &process, run_number = process.life, deadline] {
-        if (process.participant && process.life == run_number && !process.paused && process.wakes_at == deadline) {
+      schedule(deadline, [this, &process, run_number = process.run_number, deadline] {
+        if (process.participant && process.run_number == run_number && !process.paused &&
+            process.wakes_at == deadline) {
           process.wakes_at = instant_never;
           process.participant->handle_tick(now_);
           pump(process);
@@ -359,7 +361,7 @@ class network {
   void step() {
     const scheduled_action next = queue_.top();
     queue_.pop();
-    now_ = std::max(now_, next.when);
+    now_ = std::max(now_, next.due_at);
     next.action();
   }
 

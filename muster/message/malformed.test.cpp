@@ -149,7 +149,7 @@ TEST(malformed_content, truncated_at_any_byte_is_rejected) {
   message.text = std::string(300, 't');
   message.points = {{1, 2}, {3, 4}};
   message.either = point{5, 6};
-  message.grown = {"a", {{"b", {}, {}}}, {{"c", {"d", {}, {}}}}};
+  message.root = {"a", {{"b", {}, {}}}, {{"c", {"d", {}, {}}}}};
   const bytes content = content_of(message);
   ASSERT_TRUE(message_of<sample>(content));
   for (std::size_t size = 0; size < content.size(); ++size) {
@@ -164,7 +164,7 @@ TEST(malformed_content, with_random_bytes_is_read_safely) {
   sample message;
   message.points = {{1, 2}, {3, 4}};
   message.table = {{"a", "b"}, {}, {"c"}};
-  message.grown = {"a", {{"b", {}, {}}}, {{"c", {"d", {}, {}}}}};
+  message.root = {"a", {{"b", {}, {}}}, {{"c", {"d", {}, {}}}}};
   const bytes valid = content_of(message);
   std::size_t accepted_count = 0;
   for (int i = 0; i < 20'000; ++i) {

@@ -47,7 +47,7 @@ struct content_codec {
   [[nodiscard]] static std::optional<T> read(reader& from) {
     std::optional<T> out;
     const bool is_valid = read_content(from, &out, [](reader& in, void* value) {
-      static_cast<std::optional<T>*>(value)->emplace(take<encoding::message, T>(in));
+      static_cast<std::optional<T>*>(value)->emplace(read_value<encoding::message, T>(in));
     });
     if (!is_valid) out.reset();
     return out;

@@ -41,7 +41,7 @@ struct point {
 };
 
 struct numbers {
-  bool yes{false};
+  bool flag{false};
   char letter{'a'};
   std::int8_t i8{0};
   std::uint8_t u8{0};
@@ -62,7 +62,7 @@ struct numbers {
 struct tree {
   std::string name;
   std::vector<tree> branches;
-  std::map<std::string, tree> named;
+  std::map<std::string, tree> branches_by_name;
 
   friend bool operator==(const tree&, const tree&) = default;
 };
@@ -71,7 +71,7 @@ struct tree {
 struct sample {
   static constexpr std::string_view message_name = "test.sample";
 
-  numbers all;
+  numbers scalars;
   colour paint{colour::red};
   plain_number plain{zero};
   handle_number handle{};
@@ -97,11 +97,11 @@ struct sample {
   std::tuple<bool, double, std::string> tuple;
   std::chrono::milliseconds ms{0};
   std::chrono::duration<double> seconds{0};
-  std::chrono::system_clock::time_point at;
+  std::chrono::system_clock::time_point timestamp;
   std::chrono::sys_days day;
   order_id order;
   std::monostate nothing;
-  tree grown;
+  tree root;
 
   friend bool operator==(const sample&, const sample&) = default;
 };

@@ -33,17 +33,17 @@ void make_decodable() noexcept;
 template <encoding Encoding, typename T>
 void put(writer& into, const T& value);
 template <encoding Encoding, typename T>
-void get(reader& from, T& value);
+void read_into(reader& from, T& value);
 
 template <encoding Encoding, typename T>
-[[nodiscard]] T take(reader& from) {
+[[nodiscard]] T read_value(reader& from) {
   if constexpr (kind_of<T>() == kind::custom_codec) {
     static_assert(valid_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
     const reader::block scope{from};
     return codec<T>::read(from);
   } else {
     T out{};
-    get<Encoding>(from, out);
+    read_into<Encoding>(from, out);
     return out;
   }
 }
@@ -64,7 +64,7 @@ void put_number(writer& into, Number value) {
 }
 
 template <typename Number>
-[[nodiscard]] Number take_number(reader& from) {
+[[nodiscard]] Number read_number(reader& from) {
   if constexpr (sizeof(Number) == 1) {
     return static_cast<Number>(from.u8());
   } else if constexpr (sizeof(Number) == 2) {
@@ -87,7 +87,7 @@ void put_enumerator(writer& into, E value) {
 }
 
 template <encoding Encoding, typename E>
-[[nodiscard]] E take_enumerator(reader& from) {
+[[nodiscard]] E read_enumerator(reader& from) {
   using number = std::underlying_type_t<E>;
   number value{};
   if constexpr (Encoding == encoding::slice) {
@@ -97,7 +97,7 @@ template <encoding Encoding, typename E>
   } else if constexpr (std::is_same_v<number, bool>) {
     value = from.boolean();
   } else {
-    value = take_number<number>(from);
+    value = read_number<number>(from);
   }
   // Values above INT64_MAX are outside the range that `enumerators` scans, so they are accepted unchecked.
   if (static_cast<std::uint64_t>(value) <= INT64_MAX || std::is_signed_v<number>) {
@@ -117,7 +117,7 @@ void put_ticks(writer& into, Rep ticks) {
 }
 
 template <typename Rep>
-[[nodiscard]] Rep take_ticks(reader& from) {
+[[nodiscard]] Rep read_ticks(reader& from) {
   if constexpr (std::is_floating_point_v<Rep>) {
     return static_cast<Rep>(from.f64());
   } else {
@@ -139,7 +139,7 @@ concept packed_numbers = std::endian::native == std::endian::little&& requires(T
 &&(kind_of<typename T::value_type>() == kind::number || kind_of<typename T::value_type>() == kind::real);
 
 template <encoding Encoding, typename T>
-void get_sequence(reader& from, T& value) {
+void read_into_sequence(reader& from, T& value) {
   using item = typename T::value_type;
   value.clear();
   if constexpr (packed_numbers<T>) {
@@ -151,20 +151,20 @@ void get_sequence(reader& from, T& value) {
     for (std::size_t remaining = from.count(bytes_min<Encoding, item>()); remaining != 0 && !from.failed();
          --remaining) {
       from.keep(sizeof(item));
-      value.push_back(take<Encoding, item>(from));
+      value.push_back(read_value<Encoding, item>(from));
     }
   }
 }
 
 template <encoding Encoding, typename T>
-void get_map(reader& from, T& value) {
+void read_into_map(reader& from, T& value) {
   using key = typename T::key_type;
   value.clear();
   for (std::size_t remaining = from.count(bytes_min<Encoding, key>()); remaining != 0 && !from.failed(); --remaining) {
     from.keep(sizeof(typename T::value_type));
     // A separate statement, so that the key is read before the value.
-    key item_key = take<Encoding, key>(from);
-    auto inserted = value.emplace(std::move(item_key), take<Encoding, typename T::mapped_type>(from));
+    key item_key = read_value<Encoding, key>(from);
+    auto inserted = value.emplace(std::move(item_key), read_value<Encoding, typename T::mapped_type>(from));
     if constexpr (requires { inserted.second; }) {
       if (!inserted.second) from.set_failed();  // duplicate key
     }
@@ -172,12 +172,12 @@ void get_map(reader& from, T& value) {
 }
 
 template <encoding Encoding, typename T>
-void get_set(reader& from, T& value) {
+void read_into_set(reader& from, T& value) {
   using item = typename T::value_type;
   value.clear();
   for (std::size_t remaining = from.count(bytes_min<Encoding, item>()); remaining != 0 && !from.failed(); --remaining) {
     from.keep(sizeof(item));
-    auto inserted = value.insert(take<Encoding, item>(from));
+    auto inserted = value.insert(read_value<Encoding, item>(from));
     if constexpr (requires { inserted.second; }) {
       if (!inserted.second) from.set_failed();
     }
@@ -185,10 +185,10 @@ void get_set(reader& from, T& value) {
 }
 
 template <encoding Encoding, typename... Alternatives>
-void get_variant(reader& from, std::variant<Alternatives...>& value) {
+void read_into_variant(reader& from, std::variant<Alternatives...>& value) {
   const std::size_t index = from.size();
   const bool is_valid_index = [&]<std::size_t... I>(std::index_sequence<I...>) {
-    return ((index == I && (value.template emplace<I>(take<Encoding, Alternatives>(from)), true)) || ...);
+    return ((index == I && (value.template emplace<I>(read_value<Encoding, Alternatives>(from)), true)) || ...);
   }
   (std::index_sequence_for<Alternatives...>{});
   if (!is_valid_index) from.set_failed();
@@ -209,10 +209,10 @@ void put_slice(writer& into, const T& value) {
 }
 
 template <encoding Encoding, typename T>
-void get_slice(reader& from, T& value) {
+void read_into_slice(reader& from, T& value) {
   // `ice_tuple` returns const references, but `value` is not const, so the cast is safe.
   const auto read_member = [&]<typename Member>(const Member& member) {
-    if (Encoding == encoding::slice || !from.at_end()) get<encoding::slice>(from, const_cast<Member&>(member));
+    if (Encoding == encoding::slice || !from.at_end()) read_into<encoding::slice>(from, const_cast<Member&>(member));
   };
   const auto read_members = [&] {
     std::apply([&](const auto&... parts) { (read_member(parts), ...); }, value.ice_tuple());
@@ -247,7 +247,7 @@ void put_proxy(writer& into, const T& value) {
 }
 
 template <encoding Encoding, typename T>
-void get_proxy(reader& from, T& value) {
+void read_into_proxy(reader& from, T& value) {
   const ice_read_function read = [](auto& stream, void* erased) { stream.read(*static_cast<T*>(erased)); };
   value = nullptr;
   if constexpr (Encoding == encoding::slice) {
@@ -259,7 +259,7 @@ void get_proxy(reader& from, T& value) {
 }
 
 template <typename T>
-void get_graph(reader& from, T& value) {
+void read_into_graph(reader& from, T& value) {
   struct read_target {
     T& value;
     const T initial;
@@ -359,15 +359,15 @@ void put(writer& into, const T& value) {
 }
 
 template <encoding Encoding, typename T>
-void get(reader& from, T& value) {
+void read_into(reader& from, T& value) {
   constexpr kind value_kind = kind_of<T>();
   static_assert(value_kind != kind::none, "this type cannot be read: see docs/guide-messages.md");
   if constexpr (value_kind == kind::custom_codec) {
-    value = take<Encoding, T>(from);
+    value = read_value<Encoding, T>(from);
   } else if constexpr (value_kind == kind::boolean) {
     value = from.boolean();
   } else if constexpr (value_kind == kind::number) {
-    value = take_number<T>(from);
+    value = read_number<T>(from);
   } else if constexpr (value_kind == kind::real) {
     if constexpr (sizeof(T) == 4) {
       value = from.f32();
@@ -375,45 +375,45 @@ void get(reader& from, T& value) {
       value = from.f64();
     }
   } else if constexpr (value_kind == kind::enumerator) {
-    value = take_enumerator<Encoding, T>(from);
+    value = read_enumerator<Encoding, T>(from);
   } else if constexpr (value_kind == kind::text) {
     value = from.string();
   } else if constexpr (value_kind == kind::duration) {
-    value = T{take_ticks<typename T::rep>(from)};
+    value = T{read_ticks<typename T::rep>(from)};
   } else if constexpr (value_kind == kind::time_point) {
-    value = T{typename T::duration{take_ticks<typename T::rep>(from)}};
+    value = T{typename T::duration{read_ticks<typename T::rep>(from)}};
   } else if constexpr (value_kind == kind::optional) {
     value.reset();
-    if (from.boolean()) value.emplace(take<Encoding, typename T::value_type>(from));
+    if (from.boolean()) value.emplace(read_value<Encoding, typename T::value_type>(from));
   } else if constexpr (value_kind == kind::variant) {
-    get_variant<Encoding>(from, value);
+    read_into_variant<Encoding>(from, value);
   } else if constexpr (value_kind == kind::array) {
-    for (auto& item : value) get<Encoding>(from, item);
+    for (auto& item : value) read_into<Encoding>(from, item);
   } else if constexpr (value_kind == kind::tuple) {
-    std::apply([&](auto&... parts) { (get<Encoding>(from, parts), ...); }, value);
+    std::apply([&](auto&... parts) { (read_into<Encoding>(from, parts), ...); }, value);
   } else if constexpr (value_kind == kind::sequence) {
-    get_sequence<Encoding>(from, value);
+    read_into_sequence<Encoding>(from, value);
   } else if constexpr (value_kind == kind::set) {
-    get_set<Encoding>(from, value);
+    read_into_set<Encoding>(from, value);
   } else if constexpr (value_kind == kind::map) {
-    get_map<Encoding>(from, value);
+    read_into_map<Encoding>(from, value);
   } else if constexpr (value_kind == kind::strong) {
-    value = T{take<Encoding, typename T::value_type>(from)};
+    value = T{read_value<Encoding, typename T::value_type>(from)};
   } else if constexpr (value_kind == kind::actor_ref) {
     make_decodable<typename T::message_type>();
     value = read_ref<typename T::message_type>(from);
   } else if constexpr (value_kind == kind::any_ref) {
     value = read_any_ref(from);
   } else if constexpr (value_kind == kind::slice) {
-    get_slice<Encoding>(from, value);
+    read_into_slice<Encoding>(from, value);
   } else if constexpr (value_kind == kind::proxy) {
-    get_proxy<Encoding>(from, value);
+    read_into_proxy<Encoding>(from, value);
   } else if constexpr (value_kind == kind::graph) {
-    get_graph(from, value);
+    read_into_graph(from, value);
   } else if constexpr (value_kind == kind::aggregate) {
     const reader::block scope{from};
     for_each_member(value, [&](auto& member) {
-      if (!from.at_end()) get<Encoding>(from, member);
+      if (!from.at_end()) read_into<Encoding>(from, member);
     });
   }
 }
@@ -425,7 +425,7 @@ void write(writer& into, const T& value) {
 }
 template <serialisable T>
 [[nodiscard]] T read(reader& from) {
-  return take<encoding::message, T>(from);
+  return read_value<encoding::message, T>(from);
 }
 
 }  // namespace muster::message

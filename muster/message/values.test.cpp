@@ -28,7 +28,7 @@ tree any_tree(int depth) {
   tree out{any<std::string>(), {}, {}};
   if (depth == 0) return out;
   for (int i = *rc::gen::inRange(0, 3); i > 0; --i) out.branches.push_back(any_tree(depth - 1));
-  for (int i = *rc::gen::inRange(0, 3); i > 0; --i) out.named[any<std::string>()] = any_tree(depth - 1);
+  for (int i = *rc::gen::inRange(0, 3); i > 0; --i) out.branches_by_name[any<std::string>()] = any_tree(depth - 1);
   return out;
 }
 
@@ -43,7 +43,7 @@ colour any_colour() { return *rc::gen::element(colour::red, colour::green, colou
 
 sample any_sample() {
   sample out;
-  out.all = {
+  out.scalars = {
       any<bool>(),         any<char>(),          any<std::int8_t>(),  any<std::uint8_t>(),
       any<std::int16_t>(), any<std::uint16_t>(), any<std::int32_t>(), any<std::uint32_t>(),
       any<std::int64_t>(), any<std::uint64_t>(), any<long long>(),    static_cast<float>(any<std::int16_t>()) / 8,
@@ -79,10 +79,10 @@ sample any_sample() {
   out.tuple = {any<bool>(), any_real(), any<std::string>()};
   out.ms = std::chrono::milliseconds{any<std::int64_t>()};
   out.seconds = std::chrono::duration<double>{any_real()};
-  out.at = std::chrono::system_clock::time_point{std::chrono::nanoseconds{any<std::int64_t>()}};
+  out.timestamp = std::chrono::system_clock::time_point{std::chrono::nanoseconds{any<std::int64_t>()}};
   out.day = std::chrono::sys_days{std::chrono::days{any<std::int32_t>()}};
   out.order = order_id{any<std::uint32_t>()};
-  out.grown = any_tree(2);
+  out.root = any_tree(2);
   return out;
 }
 

@@ -42,7 +42,7 @@ struct snapshot {
 
 /// The first notification of a subscription: the whole state of its topic.
 struct initial_state {
-  topic subject{};
+  observation::topic topic{};
   std::shared_ptr<const snapshot> state;
 };
 

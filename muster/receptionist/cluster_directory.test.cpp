@@ -16,12 +16,12 @@ TEST_P(receptionists_of, show_a_registration_to_a_remote_subscriber_within_one_h
   nodes.start_all(GetParam());
   (void)nodes.take_listings("B");
   nodes.add("A", "one");
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
-  nodes.c.run(milliseconds{1});
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  nodes.cluster.run(milliseconds{1});
   const auto listings = nodes.take_listings("B");
   ASSERT_EQ(listings.size(), 1U);
   EXPECT_EQ(paths_of(listings[0].refs), paths{"A/user/one"});
-  EXPECT_EQ(listings[0].refs[0].address().node, nodes.c.at("A").handle->self());
+  EXPECT_EQ(listings[0].refs[0].address().node, nodes.cluster.at("A").handle->self());
 }
 
 TEST_P(receptionists_of, answer_find_with_the_registrations_of_other_nodes) {
@@ -29,10 +29,10 @@ TEST_P(receptionists_of, answer_find_with_the_registrations_of_other_nodes) {
   nodes.start_all(GetParam());
   nodes.add("A", "one");
   nodes.add("B", "two");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(2); }, nodes.hop_time()));
-  probe<listing<text_message>> asker{nodes.c.system("B")};
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(2); }, nodes.hop_time()));
+  probe<listing<text_message>> asker{nodes.cluster.system("B")};
   nodes.at("B").tell(find{texts_key, asker.ref()});
-  nodes.c.run(milliseconds{1});
+  nodes.cluster.run(milliseconds{1});
   ASSERT_EQ(asker.messages().size(), 1U);
   EXPECT_EQ(paths_of(asker.messages()[0].refs), (paths{"A/user/one", "/user/two"}));
 }
@@ -41,10 +41,10 @@ TEST_P(receptionists_of, take_a_deregistered_actor_out_of_every_listing) {
   receptionists nodes;
   nodes.start_all(GetParam());
   const auto service = nodes.add("A", "one").ref();
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
-  probe<deregistered> answers{nodes.c.system("A")};
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  probe<deregistered> answers{nodes.cluster.system("A")};
   nodes.at("A").tell(deregister{texts_key, service, answers.ref()});
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(0); }, nodes.hop_time()));
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(0); }, nodes.hop_time()));
   EXPECT_EQ(answers.messages().size(), 1U);
   EXPECT_FALSE(service.is_stopped());
 }
@@ -54,9 +54,9 @@ TEST_P(receptionists_of, list_an_actor_registered_while_alive_until_it_stops) {
   nodes.start_all(GetParam());
   const auto service = nodes.actor("A", "one").ref();
   nodes.at("A").tell(register_{texts_key, service}.while_alive());
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
-  nodes.c.system("A").stop(service);
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(0); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  nodes.cluster.system("A").stop(service);
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(0); }, nodes.hop_time()));
 }
 
 TEST_P(receptionists_of, send_one_listing_for_registrations_that_are_made_together) {
@@ -64,8 +64,8 @@ TEST_P(receptionists_of, send_one_listing_for_registrations_that_are_made_togeth
   nodes.start_all(GetParam());
   (void)nodes.take_listings("B");
   for (const std::string name : {"one", "two", "three"}) nodes.add("A", name);
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(3); }, nodes.hop_time()));
-  nodes.c.run(seconds{3});
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(3); }, nodes.hop_time()));
+  nodes.cluster.run(seconds{3});
   EXPECT_EQ(nodes.take_listings("B").size(), 1U) << "later gossip rounds cause no further listing";
 }
 
@@ -75,22 +75,22 @@ TEST(refs_of_a_remote_listing, can_be_sent_to_and_watched) {
   receptionists nodes;
   nodes.start_all(2);
   probe<text_message>& service = nodes.add("A", "one");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
   const auto remote = nodes.at("B").lookup(texts_key).refs[0];
   std::vector<std::string> received;
-  const auto watcher = nodes.c.system("B").spawn<text_message>(
+  const auto watcher = nodes.cluster.system("B").spawn<text_message>(
       "watcher", [&](actor_context<text_message>& self, const text_message& sent) {
         received.push_back(sent.text);
         if (sent.text == "go") self.watch(remote, text_message{"ended"});
       });
   watcher.tell(text_message{"go"});
   remote.tell(text_message{"hello"});
-  ASSERT_TRUE(nodes.c.run_until([&] { return !service.messages().empty(); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return !service.messages().empty(); }, nodes.hop_time()));
   EXPECT_EQ(service.messages()[0].text, "hello");
-  nodes.c.run(seconds{1});
-  nodes.c.system("A").stop(service.ref());
-  EXPECT_TRUE(nodes.c.run_until([&] { return received == paths{"go", "ended"}; }, seconds{1}));
-  nodes.c.run(seconds{3});
+  nodes.cluster.run(seconds{1});
+  nodes.cluster.system("A").stop(service.ref());
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return received == paths{"go", "ended"}; }, seconds{1}));
+  nodes.cluster.run(seconds{3});
   EXPECT_EQ(received, (paths{"go", "ended"})) << "the end is reported once";
   EXPECT_EQ(nodes.refs("B"), paths{"A/user/one"}) << "without while_alive(), a stopped actor stays registered";
 }
@@ -99,9 +99,9 @@ TEST(refs_of_a_remote_listing, equal_those_that_arrive_in_a_message) {
   receptionists nodes;
   nodes.start_all(2);
   probe<text_message>& service = nodes.add("A", "one");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
   const auto decoded =
-      muster::message::remote_ref_of<text_message>(nodes.c.system("B").kernel(), service.ref().address());
+      muster::message::remote_ref_of<text_message>(nodes.cluster.system("B").kernel(), service.ref().address());
   EXPECT_EQ(any_ref{nodes.at("B").lookup(texts_key).refs[0]}, any_ref{decoded});
 }
 
@@ -112,16 +112,17 @@ TEST(a_node_that_is_removed, leaves_a_smaller_listing) {
   nodes.start_all(3);
   nodes.add("A", "stays");
   nodes.add("C", "goes");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(2); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(2); }, nodes.hop_time()));
   nodes.kill("C");
   EXPECT_TRUE(nodes.run_until_refs("B", {"A/user/stays"}, milliseconds{100}))
       << "the killed node is unreachable immediately";
   EXPECT_EQ(nodes.all_refs("B").size(), 2U);
-  nodes.c.run(milliseconds{1});
+  nodes.cluster.run(milliseconds{1});
   (void)nodes.take_listings("B");
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_refs("B").size() == 1 && nodes.all_refs("A").size() == 1; },
-                                nodes.c.settings.membership.removal_timeout + seconds{5}));
-  nodes.c.run(milliseconds{1});
+  EXPECT_TRUE(
+      nodes.cluster.run_until([&] { return nodes.all_refs("B").size() == 1 && nodes.all_refs("A").size() == 1; },
+                              nodes.cluster.settings.membership.removal_timeout + seconds{5}));
+  nodes.cluster.run(milliseconds{1});
   const auto listings = nodes.take_listings("B");
   ASSERT_EQ(listings.size(), 1U);
   EXPECT_EQ(paths_of(listings[0].all_refs), paths{"A/user/stays"});
@@ -131,10 +132,10 @@ TEST(a_node_that_leaves, has_its_registrations_removed_immediately) {
   receptionists nodes;
   nodes.start_all(3);
   nodes.add("C", "goes");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
-  nodes.c.leave("C");
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  nodes.cluster.leave("C");
   EXPECT_TRUE(
-      nodes.c.run_until([&] { return nodes.all_refs("A").empty() && nodes.all_refs("B").empty(); }, seconds{1}));
+      nodes.cluster.run_until([&] { return nodes.all_refs("A").empty() && nodes.all_refs("B").empty(); }, seconds{1}));
   EXPECT_EQ(nodes.refs("C"), paths{"/user/goes"}) << "the node still lists its own actor";
 }
 
@@ -142,14 +143,14 @@ TEST(a_node_that_cannot_be_reached, is_listed_only_in_all_refs_until_it_is_reach
   receptionists nodes;
   nodes.start_all(3);
   nodes.add("C", "far");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
   (void)nodes.take_listings("A");
-  nodes.c.split({"C"});
+  nodes.cluster.split({"C"});
   ASSERT_TRUE(nodes.run_until_refs("A", {}, seconds{3}));
   EXPECT_EQ(nodes.all_refs("A"), paths{"C/user/far"});
-  nodes.c.network.heal_all();
+  nodes.cluster.network.heal_all();
   EXPECT_TRUE(nodes.run_until_refs("A", {"C/user/far"}, seconds{8}));
-  nodes.c.run(seconds{3});
+  nodes.cluster.run(seconds{3});
   const auto listings = nodes.take_listings("A");
   ASSERT_EQ(listings.size(), 2U) << "one listing for each real change";
   EXPECT_TRUE(listings[0].refs.empty());
@@ -161,16 +162,16 @@ TEST(a_link_that_flaps, causes_no_flood_of_listings) {
   receptionists nodes;
   nodes.start_all(3);
   nodes.add("C", "far");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
   (void)nodes.take_listings("A");
   for (int i = 0; i < 50; ++i) {
-    nodes.c.network.break_connection("at-A", "at-C");
-    nodes.c.network.cut("at-A", "at-C");
-    nodes.c.run(milliseconds{50});
-    nodes.c.network.heal_all();
-    nodes.c.run(milliseconds{50});
+    nodes.cluster.network.break_connection("at-A", "at-C");
+    nodes.cluster.network.cut("at-A", "at-C");
+    nodes.cluster.run(milliseconds{50});
+    nodes.cluster.network.heal_all();
+    nodes.cluster.run(milliseconds{50});
   }
-  nodes.c.run(seconds{5});
+  nodes.cluster.run(seconds{5});
   EXPECT_TRUE(nodes.take_listings("A").empty());
   EXPECT_EQ(nodes.refs("A"), paths{"C/user/far"});
 }
@@ -181,20 +182,20 @@ TEST(a_registration_before_joining, is_listed_everywhere_after_the_join) {
   nodes.add("A", "one");
   nodes.start("B", {"A"});
   nodes.add("B", "two");
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(2); }, seconds{5}));
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(2); }, seconds{5}));
 }
 
 TEST(a_registration_at_the_instant_of_joining, notifies_subscribers) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     receptionists nodes{seed};
     nodes.start("A");
-    nodes.c.run(seconds{1});
+    nodes.cluster.run(seconds{1});
     nodes.start("B", {"A"});
-    nodes.c.run(duration{static_cast<duration::rep>(nodes.c.random().below(5'000'000))});
+    nodes.cluster.run(duration{static_cast<duration::rep>(nodes.cluster.random().below(5'000'000))});
     nodes.add("A", "here");
     nodes.add("B", "there");
-    EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(2); }, seconds{2})) << "seed " << seed;
-    nodes.c.run(milliseconds{1});
+    EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(2); }, seconds{2})) << "seed " << seed;
+    nodes.cluster.run(milliseconds{1});
     EXPECT_EQ(nodes.take_listings("A").back().refs.size(), 2U);
     EXPECT_EQ(nodes.take_listings("B").back().refs.size(), 2U);
   }
@@ -205,12 +206,12 @@ TEST(an_actor_stopped_and_respawned_under_its_name, is_registered_with_its_new_a
   nodes.start_all(2);
   const auto before = nodes.actor("A", "one").ref();
   nodes.at("A").tell(register_{texts_key, before}.while_alive());
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
-  nodes.c.system("A").stop(before);
-  ASSERT_TRUE(nodes.c.run_until([&] { return before.is_stopped(); }, seconds{1}));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  nodes.cluster.system("A").stop(before);
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return before.is_stopped(); }, seconds{1}));
   const auto after = nodes.actor("A", "one").ref();
   nodes.at("A").tell(register_{texts_key, after}.while_alive());
-  nodes.c.run(seconds{1});
+  nodes.cluster.run(seconds{1});
   const auto refs = nodes.at("B").lookup(texts_key).refs;
   ASSERT_EQ(refs.size(), 1U);
   EXPECT_EQ(refs[0].address(), after.address());
@@ -221,44 +222,45 @@ TEST(a_node_restarted_at_the_same_address, leaves_nothing_stale) {
   receptionists nodes;
   nodes.start_all(3);
   nodes.add("C", "old");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
   nodes.kill("C", true);
   nodes.start("C", {"A"});
   nodes.add("C", "new");
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_refs("A") == paths{"C/user/new"}; }, seconds{1}));
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_refs("B") == paths{"C/user/new"}; }, seconds{1}));
-  EXPECT_EQ(nodes.at("A").lookup(texts_key).refs[0].address().node, nodes.c.at("C").handle->self());
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_refs("A") == paths{"C/user/new"}; }, seconds{1}));
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_refs("B") == paths{"C/user/new"}; }, seconds{1}));
+  EXPECT_EQ(nodes.at("A").lookup(texts_key).refs[0].address().node, nodes.cluster.at("C").handle->self());
 }
 
 TEST(a_registration_after_a_deregistration, is_not_blocked) {
   receptionists nodes;
   nodes.start_all(2);
   const auto service = nodes.add("A", "one").ref();
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
   for (int i = 0; i < 10; ++i) {
     nodes.at("A").tell(deregister{texts_key, service});
-    if (i % 2 == 0) nodes.c.run(milliseconds{i});
+    if (i % 2 == 0) nodes.cluster.run(milliseconds{i});
     nodes.at("A").tell(register_{texts_key, service});
-    EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+    EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
   }
   nodes.at("A").tell(deregister{texts_key, service});
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(0); }, nodes.hop_time()));
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(0); }, nodes.hop_time()));
 }
 
 TEST(a_node_that_comes_back_under_a_new_incarnation, changes_nothing_for_its_own_subscribers) {
   receptionists nodes;
   nodes.start_all(3);
   nodes.add("C", "one");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
-  const auto before = nodes.c.at("C").handle->self();
-  nodes.c.split({"C"});
-  nodes.c.run(nodes.c.settings.membership.removal_timeout + seconds{8});
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  const auto before = nodes.cluster.at("C").handle->self();
+  nodes.cluster.split({"C"});
+  nodes.cluster.run(nodes.cluster.settings.membership.removal_timeout + seconds{8});
   ASSERT_TRUE(nodes.all_refs("A").empty());
   (void)nodes.take_listings("C");
-  nodes.c.network.heal_all();
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1) && nodes.c.all_joined(); }, minutes{1}));
-  nodes.c.run(seconds{2});
-  const auto after = nodes.c.at("C").handle->self();
+  nodes.cluster.network.heal_all();
+  ASSERT_TRUE(
+      nodes.cluster.run_until([&] { return nodes.all_nodes_list(1) && nodes.cluster.all_joined(); }, minutes{1}));
+  nodes.cluster.run(seconds{2});
+  const auto after = nodes.cluster.at("C").handle->self();
   EXPECT_GT(after.incarnation, before.incarnation);
   EXPECT_EQ(nodes.at("A").lookup(texts_key).refs[0].address().node, after);
   EXPECT_TRUE(nodes.take_listings("C").empty());
@@ -273,7 +275,7 @@ TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     receptionists nodes{seed};
     nodes.start_all(3);
-    nodes.c.network.link_faults = {
+    nodes.cluster.network.link_faults = {
         .lost_percent = 10, .duplicated_percent = 10, .delay_max = milliseconds{30}, .in_order = false};
     std::map<std::string, std::set<std::string>> listed_at;
     std::map<std::string, std::set<std::string>> removed_at;
@@ -295,22 +297,22 @@ TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
     };
     std::vector<std::pair<std::string, actor_ref<text_message>>> registrations;
     for (int step = 0; step < 150; ++step) {
-      const std::string node = test_cluster::name_of(static_cast<std::size_t>(nodes.c.random().below(3)));
-      if (registrations.empty() || nodes.c.random().chance(3, 5)) {
+      const std::string node = test_cluster::name_of(static_cast<std::size_t>(nodes.cluster.random().below(3)));
+      if (registrations.empty() || nodes.cluster.random().chance(3, 5)) {
         registrations.emplace_back(node, nodes.add(node, "actor" + std::to_string(step)).ref());
       } else {
         const auto it =
-            registrations.begin() + static_cast<std::ptrdiff_t>(nodes.c.random().below(registrations.size()));
+            registrations.begin() + static_cast<std::ptrdiff_t>(nodes.cluster.random().below(registrations.size()));
         nodes.at(it->first).tell(deregister{texts_key, it->second});
         registrations.erase(it);
       }
-      nodes.c.run(duration{static_cast<duration::rep>(nodes.c.random().below(60'000'000))});
+      nodes.cluster.run(duration{static_cast<duration::rep>(nodes.cluster.random().below(60'000'000))});
       check_listings();
     }
-    nodes.c.network.link_faults = {};
+    nodes.cluster.network.link_faults = {};
     std::set<std::string> expected;
     for (const auto& [node, ref] : registrations) expected.insert(fmt::format("{}", ref.address()));
-    EXPECT_TRUE(nodes.c.run_until(
+    EXPECT_TRUE(nodes.cluster.run_until(
         [&] {
           check_listings();
           return listed_at["A"] == expected && listed_at["B"] == expected && listed_at["C"] == expected;
@@ -325,10 +327,11 @@ TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
 TEST(starting_a_receptionist, twice_with_the_same_node_gives_the_same_one) {
   receptionists nodes;
   nodes.start("A");
-  const auto second = start(nodes.c.system("A"), nodes.c.at("A").handle, options{}.max_subscribers_per_key(7));
+  const auto second =
+      start(nodes.cluster.system("A"), nodes.cluster.at("A").handle, options{}.max_subscribers_per_key(7));
   EXPECT_EQ(second, nodes.at("A"));
   EXPECT_EQ(second.settings().max_subscribers_per_key, 1000U) << "its options stay as they are";
-  const auto local = try_start(nodes.c.system("A"), nullptr);
+  const auto local = try_start(nodes.cluster.system("A"), nullptr);
   ASSERT_TRUE(local);
   EXPECT_EQ(*local, second);
 }
@@ -348,7 +351,7 @@ TEST(starting_a_receptionist, for_a_standalone_node_and_then_with_a_cluster_fail
 TEST(starting_a_receptionist, with_the_node_of_another_system_is_an_error) {
   receptionists nodes;
   nodes.start_all(2);
-  EXPECT_EQ(try_start(nodes.c.system("A"), nodes.c.at("B").handle).error().code, errc::conflict);
+  EXPECT_EQ(try_start(nodes.cluster.system("A"), nodes.cluster.at("B").handle).error().code, errc::conflict);
 }
 
 // --- stopping ---
@@ -359,15 +362,15 @@ TEST(a_receptionist_that_is_stopped, withdraws_its_registrations_immediately_whi
   nodes.add("A", "one");
   nodes.add("A", "two");
   nodes.add("B", "other");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(3); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(3); }, nodes.hop_time()));
   (void)nodes.take_listings("B");
-  nodes.c.system("A").stop(nodes.at("A").ref());
+  nodes.cluster.system("A").stop(nodes.at("A").ref());
   EXPECT_TRUE(nodes.run_until_refs("B", {"/user/other"}, nodes.hop_time()));
-  nodes.c.run(seconds{3});
+  nodes.cluster.run(seconds{3});
   const auto listings = nodes.take_listings("B");
   ASSERT_EQ(listings.size(), 1U);
   EXPECT_EQ(paths_of(listings[0].all_refs), paths{"/user/other"});
-  EXPECT_TRUE(nodes.c.all_joined());
+  EXPECT_TRUE(nodes.cluster.all_joined());
 }
 
 TEST(a_receptionist_that_is_stopped, can_be_replaced_by_a_new_one_on_its_node) {
@@ -375,15 +378,15 @@ TEST(a_receptionist_that_is_stopped, can_be_replaced_by_a_new_one_on_its_node) {
   nodes.start_all(2);
   const auto survivor = nodes.add("A", "kept").ref();
   nodes.add("A", "old");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(2); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(2); }, nodes.hop_time()));
   const auto first = nodes.at("A");
-  nodes.c.system("A").stop(first.ref());
-  ASSERT_TRUE(nodes.c.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
+  nodes.cluster.system("A").stop(first.ref());
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
   nodes.open("A");
   EXPECT_NE(nodes.at("A"), first);
   nodes.at("A").tell(register_{texts_key, survivor});
   EXPECT_TRUE(nodes.run_until_refs("B", {"A/user/kept"}, seconds{1}));
-  nodes.c.run(seconds{3});
+  nodes.cluster.run(seconds{3});
   EXPECT_EQ(nodes.refs("B"), paths{"A/user/kept"});
   EXPECT_EQ(nodes.refs("A"), paths{"/user/kept"});
 }
@@ -396,17 +399,17 @@ TEST(a_receptionist_that_is_stopped, withdraws_many_registrations_but_not_those_
   for (std::size_t i = 0; i < key_count; ++i)
     nodes.at("A").tell(register_{service_key<text_message>{fmt::format("k{}", i)}, service});
   const auto count_at = [&](const std::string& name) {
-    return nodes.c.inspect(name,
-                           [](const cluster::node_core& core) { return core.registrations().registration_count(); });
+    return nodes.cluster.inspect(
+        name, [](const cluster::node_core& core) { return core.registrations().registration_count(); });
   };
-  ASSERT_TRUE(nodes.c.run_until([&] { return count_at("B") == key_count; }, seconds{5}));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return count_at("B") == key_count; }, seconds{5}));
   const auto first = nodes.at("A");
-  nodes.c.system("A").stop(first.ref());
-  ASSERT_TRUE(nodes.c.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
+  nodes.cluster.system("A").stop(first.ref());
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
   nodes.open("A");
   nodes.at("A").tell(register_{service_key<text_message>{"k17"}, service});
-  EXPECT_TRUE(nodes.c.run_until([&] { return count_at("A") == 1 && count_at("B") == 1; }, seconds{5}));
-  nodes.c.run(seconds{3});
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return count_at("A") == 1 && count_at("B") == 1; }, seconds{5}));
+  nodes.cluster.run(seconds{3});
   EXPECT_EQ(nodes.at("B").lookup(service_key<text_message>{"k17"}).refs.size(), 1U);
 }
 
@@ -414,9 +417,9 @@ TEST(a_system_that_shuts_down_without_leaving_first, has_its_registrations_remov
   receptionists nodes;
   nodes.start_all(2);
   nodes.add("A", "one");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
-  nodes.c.system("A").begin_shutdown();
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.all_refs("B").empty(); }, seconds{1}));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  nodes.cluster.system("A").begin_shutdown();
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_refs("B").empty(); }, seconds{1}));
 }
 
 // --- the gossip interval ---
@@ -426,16 +429,16 @@ TEST(the_gossip_interval, that_is_given_to_the_receptionist_is_used_by_its_node)
   nodes.start("A", {}, options{}.gossip_interval(milliseconds{100}));
   nodes.start("B", {"A"}, options{}.configuration({{"cluster.receptionist.gossip-interval", "100ms"}}));
   nodes.start("C", {"A"});
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.c.all_joined(); }, seconds{20}));
-  EXPECT_EQ(nodes.c.at("B").handle->gossip_interval(), milliseconds{100});
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.cluster.all_joined(); }, seconds{20}));
+  EXPECT_EQ(nodes.cluster.at("B").handle->gossip_interval(), milliseconds{100});
   EXPECT_EQ(nodes.at("C").settings().gossip_interval, seconds{1});
   const auto comparisons = [&](const std::string& name) {
-    return nodes.c.inspect(
+    return nodes.cluster.inspect(
         name, [](const cluster::node_core& core) { return core.registrations().counters().comparisons_begun; });
   };
   const auto a_before = comparisons("A");
   const auto c_before = comparisons("C");
-  nodes.c.run(seconds{10});
+  nodes.cluster.run(seconds{10});
   EXPECT_NEAR(static_cast<double>(comparisons("A") - a_before), 100, 12);
   EXPECT_NEAR(static_cast<double>(comparisons("C") - c_before), 10, 2);
 }
@@ -492,10 +495,10 @@ TEST(group_routers_by_hash, choose_the_same_actor_on_all_nodes) {
     (void)nodes.add(name, "two");
   }
   const auto temporary = nodes.add("B", "brief").ref();
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(7); }, seconds{1}));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(7); }, seconds{1}));
   nodes.at("B").tell(deregister{texts_key, temporary});
   nodes.start("D", {"A"});
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(6); }, seconds{20}));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(6); }, seconds{20}));
   std::set<actor_address> used;
   for (int i = 0; i < 300; ++i) {
     const text_message sent{std::to_string(i)};
@@ -513,20 +516,20 @@ TEST(group_routers_by_hash, choose_the_same_actor_on_all_nodes) {
 
 TEST(a_registration_over_a_cluster_wide_limit, is_withdrawn_with_an_error_in_the_log) {
   receptionists nodes;
-  nodes.c.settings.gossip.keys_max = 2;
+  nodes.cluster.settings.gossip.keys_max = 2;
   nodes.start_all(2);
   nodes.add("B", "theirs");
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
   const auto service = nodes.actor("A", "mine").ref();
   for (const std::string id : {"k1", "k2"}) nodes.at("A").tell(register_{service_key<text_message>{id}, service});
-  nodes.c.run(seconds{1});
-  EXPECT_EQ(nodes.c.at("A").log.values("registration_withdrawn", "key"), paths{"k2"});
+  nodes.cluster.run(seconds{1});
+  EXPECT_EQ(nodes.cluster.at("A").log.values("registration_withdrawn", "key"), paths{"k2"});
   EXPECT_EQ(nodes.at("A").lookup(service_key<text_message>{"k1"}).refs.size(), 1U);
   EXPECT_TRUE(nodes.at("A").lookup(service_key<text_message>{"k2"}).refs.empty());
   nodes.at("A").tell(deregister{service_key<text_message>{"k1"}, service});
   nodes.at("A").tell(register_{service_key<text_message>{"k2"}, service});
-  EXPECT_TRUE(nodes.c.run_until([&] { return nodes.at("B").lookup(service_key<text_message>{"k2"}).refs.size() == 1; },
-                                seconds{1}))
+  EXPECT_TRUE(nodes.cluster.run_until(
+      [&] { return nodes.at("B").lookup(service_key<text_message>{"k2"}).refs.size() == 1; }, seconds{1}))
       << "there is room again";
 }
 

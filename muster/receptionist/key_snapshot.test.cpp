@@ -15,7 +15,7 @@
 namespace muster::receptionist {
 namespace {
 
-class a_roster : public ::testing::Test {
+class a_key_snapshot : public ::testing::Test {
  protected:
   [[nodiscard]] row row_of(std::uint64_t number, std::string_view type = "t") const {
     return {origin_, path_, number, gossip::shared_text{type}};
@@ -40,7 +40,7 @@ class a_roster : public ::testing::Test {
   const origin_ptr origin_{new origin_record{gossip::make_origin("n", 1), false, nullptr}};
 };
 
-TEST_F(a_roster, of_100000_rows_shares_all_but_one_chunk_with_a_copy_that_has_one_more_row) {
+TEST_F(a_key_snapshot, of_100000_rows_shares_all_but_one_chunk_with_a_copy_that_has_one_more_row) {
   const auto before = make_snapshot(100'000);
   const auto after = edited(before, {{row_of(77'777), false}});
   EXPECT_EQ(after->size(), 100'001U);
@@ -50,7 +50,7 @@ TEST_F(a_roster, of_100000_rows_shares_all_but_one_chunk_with_a_copy_that_has_on
   EXPECT_LE(after->items().size(), 100'000U / 100);
 }
 
-TEST_F(a_roster, that_has_lost_most_rows_has_few_chunks) {
+TEST_F(a_key_snapshot, that_has_lost_most_rows_has_few_chunks) {
   const auto before = make_snapshot(100'000);
   std::vector<edit> edits;
   for (std::uint64_t i = 0; i < 100'000; ++i) {
@@ -61,12 +61,12 @@ TEST_F(a_roster, that_has_lost_most_rows_has_few_chunks) {
   EXPECT_LE(after->items().size(), 1000U / 32 + 1);
 }
 
-TEST_F(a_roster, that_has_lost_all_rows_is_null) {
+TEST_F(a_key_snapshot, that_has_lost_all_rows_is_null) {
   EXPECT_EQ(edited(make_snapshot(1), {{row_of(0), true}}), nullptr);
   EXPECT_EQ(edited(nullptr, {}), nullptr);
 }
 
-TEST_F(a_roster, of_one_row_needs_no_chunk_and_behaves_like_any_other) {
+TEST_F(a_key_snapshot, of_one_row_needs_no_chunk_and_behaves_like_any_other) {
   const auto single = edited(nullptr, {{row_of(5), false}});
   EXPECT_TRUE(single->items().empty());
   EXPECT_EQ(single->size(), 1U);
@@ -95,7 +95,7 @@ TEST_F(a_roster, of_one_row_needs_no_chunk_and_behaves_like_any_other) {
   EXPECT_FALSE(same_content(origin_down, single));
 }
 
-TEST_F(a_roster, is_compared_by_content_regardless_of_its_history) {
+TEST_F(a_key_snapshot, is_compared_by_content_regardless_of_its_history) {
   const auto a = make_snapshot(1000);
   const auto b = edited(edited(a, {{row_of(501), false}}), {{row_of(501), true}});
   EXPECT_TRUE(same_content(a, b));
@@ -108,7 +108,7 @@ TEST_F(a_roster, is_compared_by_content_regardless_of_its_history) {
   EXPECT_FALSE(same_content(a, key_snapshot::merged(key_, a, {}, unreachable)));
 }
 
-TEST_F(a_roster, knows_whether_its_rows_are_of_one_type) {
+TEST_F(a_key_snapshot, knows_whether_its_rows_are_of_one_type) {
   const auto one_type = make_snapshot(500);
   EXPECT_FALSE(one_type->is_mixed());
   const auto two_types = edited(one_type, {{row_of(333, "other"), false}});
@@ -117,7 +117,7 @@ TEST_F(a_roster, knows_whether_its_rows_are_of_one_type) {
   EXPECT_TRUE(edited(nullptr, {{row_of(1, ""), false}})->is_mixed()) << "a remote unnamed type matches no type";
 }
 
-TEST_F(a_roster, caches_one_view_of_each_kind) {
+TEST_F(a_key_snapshot, caches_one_view_of_each_kind) {
   struct marked final : snapshot_view {
     explicit marked(const void* kind) : snapshot_view{kind} {}
   };
@@ -129,7 +129,7 @@ TEST_F(a_roster, caches_one_view_of_each_kind) {
   EXPECT_EQ(&rows->view(&kinds[0], [&] { return std::make_unique<marked>(&kinds[0]); }), &first);
 }
 
-TEST_F(a_roster, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {
+TEST_F(a_key_snapshot, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {
   const origin_ptr other{new origin_record{gossip::make_origin("o", 1), false, nullptr}};
   const boost::intrusive_ptr<unreachable_origins> without_other{new unreachable_origins};
   without_other->origins = {other};

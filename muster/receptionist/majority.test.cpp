@@ -11,17 +11,17 @@ class election : public ::testing::Test {
  protected:
   void start_nodes(std::uint64_t seed, std::size_t count) {
     nodes_ = std::make_unique<receptionists>(seed);
-    nodes_->c.settings.membership.keep_majority = true;
-    nodes_->c.settings.membership.majority_delay = seconds{4};
+    nodes_->cluster.settings.membership.keep_majority = true;
+    nodes_->cluster.settings.membership.majority_delay = seconds{4};
     nodes_->start_all(count);
     for (std::size_t i = 0; i < count; ++i) nodes_->add(test_cluster::name_of(i), "candidate");
-    ASSERT_TRUE(nodes_->c.run_until([&] { return nodes_->all_nodes_list(count); }, seconds{2}));
-    nodes_->c.run(seconds{5});
+    ASSERT_TRUE(nodes_->cluster.run_until([&] { return nodes_->all_nodes_list(count); }, seconds{2}));
+    nodes_->cluster.run(seconds{5});
   }
   /// The nodes whose own actor is the first of their listing.
   [[nodiscard]] std::set<std::string> leaders() const {
     std::set<std::string> out;
-    for (const std::string& name : nodes_->c.running()) {
+    for (const std::string& name : nodes_->cluster.running()) {
       const auto refs = nodes_->at(name).lookup(texts_key).refs;
       if (!refs.empty() && !refs[0].is_remote()) out.insert(name);
     }
@@ -30,7 +30,7 @@ class election : public ::testing::Test {
   /// Checks that there are never two leaders during that time.
   void expect_at_most_one_leader(duration period, std::uint64_t seed) {
     for (duration elapsed{0}; elapsed < period; elapsed += milliseconds{10}) {
-      nodes_->c.run(milliseconds{10});
+      nodes_->cluster.run(milliseconds{10});
       ASSERT_LE(leaders().size(), 1U) << "seed " << seed << ": " << *leaders().begin() << " and "
                                       << *leaders().rbegin();
     }
@@ -43,37 +43,37 @@ TEST_F(election, never_has_two_leaders_when_a_split_puts_the_leader_on_the_small
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     start_nodes(seed, 5);
     ASSERT_EQ(leaders(), std::set<std::string>{"A"});
-    nodes_->c.split({"A", "E"});
+    nodes_->cluster.split({"A", "E"});
     expect_at_most_one_leader(seconds{20}, seed);
     EXPECT_EQ(leaders(), std::set<std::string>{"B"}) << "the majority has a new leader, seed " << seed;
     EXPECT_TRUE(nodes_->refs("A").empty());
-    nodes_->c.network.heal_all();
+    nodes_->cluster.network.heal_all();
     expect_at_most_one_leader(seconds{20}, seed);
   }
 }
 
 TEST_F(election, has_no_second_leader_when_the_smaller_side_joins_again_during_the_split) {
   start_nodes(1, 5);
-  nodes_->c.split({"A", "E"});
+  nodes_->cluster.split({"A", "E"});
   expect_at_most_one_leader(seconds{20}, 1);
-  nodes_->c.join_again("A", {"B", "E"});
-  nodes_->c.join_again("E", {"A", "B"});
+  nodes_->cluster.join_again("A", {"B", "E"});
+  nodes_->cluster.join_again("E", {"A", "B"});
   expect_at_most_one_leader(seconds{10}, 1);
-  nodes_->c.network.heal_all();
-  EXPECT_TRUE(nodes_->c.run_until([&] { return nodes_->all_nodes_list(5); }, seconds{60}));
+  nodes_->cluster.network.heal_all();
+  EXPECT_TRUE(nodes_->cluster.run_until([&] { return nodes_->all_nodes_list(5); }, seconds{60}));
 }
 
 TEST_F(election, has_a_new_leader_immediately_when_the_leader_is_killed) {
   start_nodes(1, 5);
   nodes_->kill("A");
-  EXPECT_TRUE(nodes_->c.run_until([&] { return leaders() == std::set<std::string>{"B"}; }, seconds{1}));
+  EXPECT_TRUE(nodes_->cluster.run_until([&] { return leaders() == std::set<std::string>{"B"}; }, seconds{1}));
 }
 
 TEST_F(election, lists_all_candidates_again_when_a_short_split_heals) {
   start_nodes(1, 5);
-  nodes_->c.split({"A", "B"});
+  nodes_->cluster.split({"A", "B"});
   expect_at_most_one_leader(seconds{5}, 1);
-  nodes_->c.network.heal_all();
+  nodes_->cluster.network.heal_all();
   expect_at_most_one_leader(seconds{20}, 1);
   EXPECT_TRUE(nodes_->all_nodes_list(5));
   EXPECT_EQ(leaders(), std::set<std::string>{"A"});

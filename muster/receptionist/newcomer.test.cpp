@@ -11,7 +11,7 @@ namespace {
 class greeter {
  public:
   greeter(receptionists& nodes, const std::string& node)
-      : ref_{nodes.c.system(node).spawn<listing<text_message>>(
+      : ref_{nodes.cluster.system(node).spawn<listing<text_message>>(
             "greeter",
             [sent = sent_, node, greeted = std::set<any_ref>{}](const listing<text_message>& update) mutable {
               for (const auto& ref : update.refs) {
@@ -37,25 +37,25 @@ std::string node_number(std::size_t number) { return "N" + std::to_string(number
 void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t newcomers, bool in_order,
                           std::size_t host_step = 1) {
   receptionists nodes{seed};
-  nodes.c.network.link_faults.in_order = in_order;
-  nodes.c.network.link_faults.delay_max = milliseconds{5};
+  nodes.cluster.network.link_faults.in_order = in_order;
+  nodes.cluster.network.link_faults.delay_max = milliseconds{5};
   std::map<std::string, greeter> greeters;
   std::map<std::string, const probe<text_message>*> hosts;
   const auto start = [&](std::size_t number) {
     const std::string name = node_number(number);
-    nodes.start(name, {node_number(number < settled ? 0 : nodes.c.random().below(settled))});
+    nodes.start(name, {node_number(number < settled ? 0 : nodes.cluster.random().below(settled))});
     if (number % host_step == 0) hosts.emplace(name, &nodes.add(name, "host"));
     greeters.emplace(name, greeter{nodes, name});
   };
   const std::size_t node_count = settled + newcomers;
   for (std::size_t i = 0; i < settled; ++i) start(i);
-  ASSERT_TRUE(nodes.c.run_until([&] { return nodes.all_nodes_list(hosts.size()); }, seconds{30}));
-  nodes.c.run(seconds{5});
+  ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(hosts.size()); }, seconds{30}));
+  nodes.cluster.run(seconds{5});
   for (std::size_t i = settled; i < node_count; ++i) start(i);
   // Wait for up to a minute. `run_until` would check all nodes after every turn, which is slow with many nodes.
-  for (int i = 0; i < 600 && !nodes.all_nodes_list(hosts.size()); ++i) nodes.c.run(milliseconds{100});
+  for (int i = 0; i < 600 && !nodes.all_nodes_list(hosts.size()); ++i) nodes.cluster.run(milliseconds{100});
   ASSERT_TRUE(nodes.all_nodes_list(hosts.size())) << "seed " << seed;
-  nodes.c.run(seconds{3});
+  nodes.cluster.run(seconds{3});
 
   std::set<std::string> undelivered;
   for (const auto& [name, sender] : greeters) undelivered.insert(sender.sent().begin(), sender.sent().end());

@@ -20,13 +20,14 @@ class questions : public ::testing::Test {
   /// Registers an actor on node B, and returns the ref to it that node A looks up.
   template <typename Function>
   actor_ref<question> register_on_b(Function&& function) {
-    const auto service = nodes_.c.system("B").spawn<question>("", std::forward<Function>(function));
+    const auto service = nodes_.cluster.system("B").spawn<question>("", std::forward<Function>(function));
     nodes_.at("B").tell(register_{question_key, service});
-    EXPECT_TRUE(nodes_.c.run_until([&] { return !nodes_.at("A").lookup(question_key).refs.empty(); }, seconds{1}));
+    EXPECT_TRUE(
+        nodes_.cluster.run_until([&] { return !nodes_.at("A").lookup(question_key).refs.empty(); }, seconds{1}));
     return nodes_.at("A").lookup(question_key).refs[0];
   }
   std::future<result<std::int64_t>> ask(const actor_ref<question>& target) {
-    return nodes_.c.system("A").ask<std::int64_t>(
+    return nodes_.cluster.system("A").ask<std::int64_t>(
         target,
         [](auto to) {
           return question{21, to};
@@ -36,14 +37,14 @@ class questions : public ::testing::Test {
   /// Returns nullopt while the ask is pending.
   std::optional<result<std::int64_t>> outcome_within(std::future<result<std::int64_t>>& answer, duration timeout) {
     const auto is_ready = [&] { return answer.wait_for(seconds{0}) == std::future_status::ready; };
-    return nodes_.c.run_until(is_ready, timeout) ? std::optional{answer.get()} : std::nullopt;
+    return nodes_.cluster.run_until(is_ready, timeout) ? std::optional{answer.get()} : std::nullopt;
   }
 
   receptionists nodes_;
 };
 
 TEST_F(questions, are_answered_when_the_asked_actor_forwards_them_and_stops) {
-  muster::testing::probe<question> worker{nodes_.c.system("B")};
+  muster::testing::probe<question> worker{nodes_.cluster.system("B")};
   const auto front = register_on_b([to = worker.ref()](actor_context<question>& self, const question& received) {
     to.tell(received);
     self.stop();
@@ -77,7 +78,7 @@ TEST_F(questions, to_a_silent_actor_time_out) {
 }
 
 TEST_F(questions, to_a_killed_node_fail_immediately_whether_pending_or_new) {
-  muster::testing::probe<question> worker{nodes_.c.system("B")};
+  muster::testing::probe<question> worker{nodes_.cluster.system("B")};
   const auto remote = register_on_b([to = worker.ref()](const question& received) { to.tell(received); });
   auto waiting = ask(remote);
   EXPECT_FALSE(outcome_within(waiting, seconds{1}));
@@ -90,7 +91,7 @@ TEST_F(questions, to_a_killed_node_fail_immediately_whether_pending_or_new) {
   const auto refused = outcome_within(retry, milliseconds{1});
   ASSERT_TRUE(refused && !*refused);
   EXPECT_EQ(remote.try_tell({1, {}}).error().code, errc::unavailable);
-  auto& dead_letter_sink = nodes_.c.system("A").dead_letters();
+  auto& dead_letter_sink = nodes_.cluster.system("A").dead_letters();
   const auto before = dead_letter_sink.count(dead_letter_reason::unreachable);
   remote.tell({2, {}});
   EXPECT_EQ(dead_letter_sink.count(dead_letter_reason::unreachable), before + 1);

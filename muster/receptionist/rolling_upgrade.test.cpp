@@ -44,19 +44,20 @@ const service_key<later::order> later_key{"orders"};
 class rolling_upgrade : public ::testing::Test {
  protected:
   void SetUp() override {
-    const auto later_codecs = nodes_.c.codecs;
+    const auto later_codecs = nodes_.cluster.codecs;
     const auto earlier_codecs = std::make_shared<cluster::inbound_codecs>();
     earlier_codecs->add(message_name<earlier::order>, &muster::message::deliver<earlier::order>);
-    nodes_.c.codecs = earlier_codecs;
+    nodes_.cluster.codecs = earlier_codecs;
     nodes_.start("A");
-    nodes_.c.codecs = later_codecs;
+    nodes_.cluster.codecs = later_codecs;
     nodes_.start("B", {"A"});
-    EXPECT_TRUE(nodes_.c.run_until([&] { return nodes_.c.all_joined(); }, seconds{20}));
-    old_actor_ = std::make_unique<probe<earlier::order>>(nodes_.c.system("A"), spawn_options{.name = "old"});
-    new_actor_ = std::make_unique<probe<later::order>>(nodes_.c.system("B"), spawn_options{.name = "new"});
+    EXPECT_TRUE(nodes_.cluster.run_until([&] { return nodes_.cluster.all_joined(); }, seconds{20}));
+    old_actor_ = std::make_unique<probe<earlier::order>>(nodes_.cluster.system("A"), spawn_options{.name = "old"});
+    new_actor_ = std::make_unique<probe<later::order>>(nodes_.cluster.system("B"), spawn_options{.name = "new"});
     nodes_.at("A").tell(register_{earlier_key, old_actor_->ref()});
     nodes_.at("B").tell(register_{later_key, new_actor_->ref()});
-    EXPECT_TRUE(nodes_.c.run_until([&] { return refs_on_a().size() == 2 && refs_on_b().size() == 2; }, seconds{2}));
+    EXPECT_TRUE(
+        nodes_.cluster.run_until([&] { return refs_on_a().size() == 2 && refs_on_b().size() == 2; }, seconds{2}));
   }
   ref_list<earlier::order> refs_on_a() { return nodes_.at("A").lookup(earlier_key).refs; }
   ref_list<later::order> refs_on_b() { return nodes_.at("B").lookup(later_key).refs; }
@@ -71,7 +72,7 @@ TEST_F(rolling_upgrade, lets_both_builds_see_all_actors_of_the_service) {
   EXPECT_EQ(paths_of(refs_on_b()), (paths{"A/user/old", "/user/new"}));
   for (const std::string name : {"A", "B"}) {
     EXPECT_EQ(nodes_.at(name).counters().mismatched_types, 0U) << name;
-    EXPECT_TRUE(nodes_.c.at(name).log.values("service_type_differs", "key").empty()) << name;
+    EXPECT_TRUE(nodes_.cluster.at(name).log.values("service_type_differs", "key").empty()) << name;
   }
 }
 
@@ -80,7 +81,7 @@ TEST_F(rolling_upgrade, lets_each_build_decode_the_messages_of_the_other) {
   ASSERT_EQ(refs_on_b().size(), 2U);
   for (const auto& to : refs_on_a()) to.tell(earlier::order{"ann"});
   for (const auto& to : refs_on_b()) to.tell(later::order{"bob", "USD"});
-  EXPECT_TRUE(nodes_.c.run_until(
+  EXPECT_TRUE(nodes_.cluster.run_until(
       [&] { return old_actor_->messages().size() == 2 && new_actor_->messages().size() == 2; }, seconds{1}));
   EXPECT_EQ(old_actor_->messages()[0].customer + old_actor_->messages()[1].customer, "annbob");
   for (const auto& received : new_actor_->messages()) {

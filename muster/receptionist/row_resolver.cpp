@@ -22,8 +22,8 @@ actor_address row_resolver::address_of(const row& registration) const {
   return {std::move(node), std::string{registration.path.view()}, actor_incarnation{registration.incarnation}};
 }
 
-void row_resolver::record_mismatch(const gossip::shared_text& key, std::string_view requested_type,
-                                   const row& registration) {
+void row_resolver::note_mismatch(const gossip::shared_text& key, std::string_view requested_type,
+                                 const row& registration) {
   constexpr std::size_t logged_max = 4096;
   const bool is_new = logged_.with([&](auto& logged) {
     return logged.size() < logged_max && logged.emplace(key.view(), requested_type, registration.type.view()).second;

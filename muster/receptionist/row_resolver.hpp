@@ -43,7 +43,7 @@ class row_resolver {
   [[nodiscard]] actor_kernel::endpoint_ptr find_own(const row& registration) const;
 
   /// Records a registration whose type differs from the requested one. Logs once for each combination of key and types.
-  void record_mismatch(const gossip::shared_text& key, std::string_view requested_type, const row& registration);
+  void note_mismatch(const gossip::shared_text& key, std::string_view requested_type, const row& registration);
   [[nodiscard]] std::uint64_t mismatches() const noexcept { return mismatches_.load(std::memory_order_relaxed); }
 
  private:

@@ -20,12 +20,12 @@ snapshot_ptr rows_of(const any_key& key, const origin_ptr& origin, std::uint64_t
   return key_snapshot::merged(key.text(), nullptr, edits, nullptr);
 }
 
-class published_rosters : public ::testing::Test {
+class published_snapshots : public ::testing::Test {
  protected:
   origin_ptr origin_{new origin_record{gossip::make_origin("n", 1), false, nullptr}};
 };
 
-TEST_F(published_rosters, are_found_by_key_until_they_are_removed) {
+TEST_F(published_snapshots, are_found_by_key_until_they_are_removed) {
   snapshot_table table;
   EXPECT_EQ(table.find(any_key{"a"}), nullptr);
   std::vector<snapshot_ptr> rows;
@@ -42,7 +42,7 @@ TEST_F(published_rosters, are_found_by_key_until_they_are_removed) {
   EXPECT_EQ(table.key_count(), 500U);
 }
 
-TEST_F(published_rosters, are_found_while_the_table_changes_its_size) {
+TEST_F(published_snapshots, are_found_while_the_table_changes_its_size) {
   snapshot_table table;
   const auto all_found = [&](int first, int last, int step) {
     for (int i = first; i < last; i += step) {
@@ -66,7 +66,7 @@ TEST_F(published_rosters, are_found_while_the_table_changes_its_size) {
   EXPECT_LT(table.bucket_count(), largest / 4);
 }
 
-TEST_F(published_rosters, are_freed_when_no_reader_holds_them) {
+TEST_F(published_snapshots, are_freed_when_no_reader_holds_them) {
   snapshot_table table;
   for (std::uint64_t i = 0; i < 1000; ++i) {
     table.put(any_key{"a"}, rows_of(any_key{"a"}, origin_, i + 1, 3));
@@ -80,7 +80,7 @@ TEST_F(published_rosters, are_freed_when_no_reader_holds_them) {
   EXPECT_EQ(origin_->use_count(), 1U) << "no row is left anywhere";
 }
 
-TEST_F(published_rosters, show_the_current_reachability_to_any_thread) {
+TEST_F(published_snapshots, show_the_current_reachability_to_any_thread) {
   snapshot_table table;
   const any_key key{"a"};
   const origin_ptr other{new origin_record{gossip::make_origin("m", 1), false, nullptr}};
@@ -115,7 +115,7 @@ TEST_F(published_rosters, show_the_current_reachability_to_any_thread) {
   rows->for_each([&](const row& value) { EXPECT_TRUE(rows->is_reachable(value)); });
 }
 
-TEST_F(published_rosters, may_be_read_by_any_thread_while_they_change) {
+TEST_F(published_snapshots, may_be_read_by_any_thread_while_they_change) {
   snapshot_table table;
   constexpr std::size_t key_count = 64;
   std::vector<any_key> keys;

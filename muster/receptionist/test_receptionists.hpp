@@ -29,35 +29,37 @@ inline const service_key<text_message> texts_key{"words"};
 /// A cluster whose nodes have receptionists, each with a subscriber to `texts_key` that records all its listings.
 class receptionists {
  public:
-  explicit receptionists(std::uint64_t seed = 1) : c{seed} { c.codecs = muster::message::inbound_messages(); }
+  explicit receptionists(std::uint64_t seed = 1) : cluster{seed} {
+    cluster.codecs = muster::message::inbound_messages();
+  }
 
   /// Starts a process that joins through these seeds, and starts its receptionist.
   void start(const std::string& name, const std::vector<std::string>& seeds = {}, const options& limits = {}) {
     forget(name);
-    c.start(name, seeds);
+    cluster.start(name, seeds);
     open(name, limits);
   }
   /// Starts the receptionist and the subscriber of a process that is already running.
   void open(const std::string& name, const options& limits = {}) {
-    handles_.insert_or_assign(name, receptionist::start(c.system(name), c.at(name).handle, limits));
-    subscribers_.insert_or_assign(name, std::make_unique<probe<listing<text_message>>>(c.system(name)));
+    handles_.insert_or_assign(name, receptionist::start(cluster.system(name), cluster.at(name).handle, limits));
+    subscribers_.insert_or_assign(name, std::make_unique<probe<listing<text_message>>>(cluster.system(name)));
     at(name).tell(subscribe{texts_key, subscribers_.at(name)->ref()});
   }
   void start_all(std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) start(test_cluster::name_of(i), {test_cluster::name_of(0)});
-    EXPECT_TRUE(c.run_until([&] { return c.all_joined(); }, seconds{20}));
-    c.run(seconds{2});
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.all_joined(); }, seconds{20}));
+    cluster.run(seconds{2});
   }
   void kill(const std::string& name, bool quietly = false) {
     forget(name);
-    c.kill(name, quietly);
+    cluster.kill(name, quietly);
   }
 
   [[nodiscard]] const handle& at(const std::string& name) const { return handles_.at(name); }
   [[nodiscard]] probe<listing<text_message>>& subscriber(const std::string& name) { return *subscribers_.at(name); }
   /// The listings that the node's subscriber received since the last call.
   [[nodiscard]] std::vector<listing<text_message>> take_listings(const std::string& name) {
-    (void)c.executor->run();  // the subscriber may not have had its turn yet
+    (void)cluster.executor->run();  // the subscriber may not have had its turn yet
     return subscriber(name).take();
   }
 
@@ -69,14 +71,14 @@ class receptionists {
                                [&](const auto& entry) { return entry.second.lookup(texts_key).refs.size() == count; });
   }
   bool run_until_refs(const std::string& node, const paths& expected, duration timeout) {
-    return c.run_until([&] { return refs(node) == expected; }, timeout);
+    return cluster.run_until([&] { return refs(node) == expected; }, timeout);
   }
 
   /// Spawns an actor that records its messages.
   probe<text_message>& actor(const std::string& node, const std::string& name) {
     return *actors_
-                .insert_or_assign({node, name},
-                                  std::make_unique<probe<text_message>>(c.system(node), spawn_options{.name = name}))
+                .insert_or_assign({node, name}, std::make_unique<probe<text_message>>(cluster.system(node),
+                                                                                      spawn_options{.name = name}))
                 .first->second;
   }
   probe<text_message>& add(const std::string& node, const std::string& name) {
@@ -86,9 +88,9 @@ class receptionists {
   }
 
   /// The longest time for one frame to be sent and handled.
-  [[nodiscard]] duration hop_time() const { return c.network.link_faults.delay_max + milliseconds{1}; }
+  [[nodiscard]] duration hop_time() const { return cluster.network.link_faults.delay_max + milliseconds{1}; }
 
-  test_cluster c;
+  test_cluster cluster;
 
  private:
   void forget(const std::string& name) {

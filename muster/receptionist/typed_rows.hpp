@@ -58,7 +58,7 @@ class typed_rows final : public snapshot_view {
     void record(const row& registration) {
       if (last_ != nullptr && last_->type == registration.type) return;
       last_ = &registration;
-      registration.origin->resolver->record_mismatch(rows_.key(), actor_kernel::type_of<T>.log_name, registration);
+      registration.origin->resolver->note_mismatch(rows_.key(), actor_kernel::type_of<T>.log_name, registration);
     }
 
    private:

@@ -17,7 +17,7 @@ bool is_disabled(const locator::server_activity* server) { return server != null
 
 availability availability_of(const locator::node_activity* node) {
   if (node == nullptr || node->presence == locator::node_presence::silent) return availability::unreachable;
-  return node->presence == locator::node_presence::awaited ? availability::awaited : availability::ready;
+  return node->presence == locator::node_presence::awaited ? availability::node_awaited : availability::ready;
 }
 
 availability availability_of(const descriptor::server_entry& server, const locator::activity& activity) {
@@ -38,7 +38,7 @@ session::offer offer_of(const locator::view& view) {
   for (auto& [id, objects] : by_server) {
     const auto& entry = view.state.find_server(id)->entry;
     const bool is_exclusive = entry.server->allocatable || descriptor::has_session_activation(entry);
-    servers.push_back({entry.id, is_exclusive, availability_of(entry, view.running), std::move(objects)});
+    servers.push_back({entry.id, is_exclusive, availability_of(entry, view.activity), std::move(objects)});
   }
   return servers;
 }
@@ -46,11 +46,11 @@ session::offer offer_of(const locator::view& view) {
 bool have_same_offer(const locator::view& left, const locator::view& right) {
   if (!left.state.applications().is_same_as(right.state.applications())) return false;
   bool is_same = true;
-  observation::for_each_difference(left.running.servers, right.running.servers,
+  observation::for_each_difference(left.activity.servers, right.activity.servers,
                                    [&](const auto* old_server, const auto* new_server) {
                                      if (is_disabled(old_server) != is_disabled(new_server)) is_same = false;
                                    });
-  observation::for_each_difference(left.running.nodes, right.running.nodes,
+  observation::for_each_difference(left.activity.nodes, right.activity.nodes,
                                    [&](const auto* old_node, const auto* new_node) {
                                      if (availability_of(old_node) != availability_of(new_node)) is_same = false;
                                    });

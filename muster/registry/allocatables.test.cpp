@@ -11,12 +11,12 @@ using locator::server_activity;
 using locator::startability;
 
 locator::view with_server(locator::view view, bool is_enabled, startability start) {
-  view.running.servers.set(catalog::ref<server_activity>{new server_activity{"a", is_enabled, start, 1.0F}});
+  view.activity.servers.set(catalog::ref<server_activity>{new server_activity{"a", is_enabled, start, 1.0F}});
   return view;
 }
 
 locator::view with_node(locator::view view, node_presence presence, float load) {
-  view.running.nodes.set(catalog::ref<node_activity>{new node_activity{"node1", presence, {load, load, load}}});
+  view.activity.nodes.set(catalog::ref<node_activity>{new node_activity{"node1", presence, {load, load, load}}});
   return view;
 }
 

@@ -9,11 +9,11 @@ namespace {
 
 deployment::replica_state to_replica_state(const published_state& state, const replication::history& history) {
   deployment::replica_state replica{
-      .contents = state.view.state, .is_serving = state.is_serving, .accepts_changes = state.accepts_changes};
+      .catalog = state.view.state, .is_serving = state.is_serving, .accepts_changes = state.accepts_changes};
   replica.status.is_master = state.role == replication::role::master && !state.master_name.empty();
   replica.status.log_position = {history.database, history.terms.current().number, history.last.value()};
   for (const auto& endpoints : state.replicas->replicas) {
-    replica.status.replicas.push_back({endpoints.objects.name, endpoints.objects.internal});
+    replica.status.replicas.push_back({endpoints.published.name, endpoints.published.internal});
   }
   return replica;
 }

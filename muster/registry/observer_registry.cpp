@@ -26,7 +26,7 @@ void observer_registry::handle_published(const published_state& state) {
   if (state.replicas == replicas_) return;
   replicas_ = state.replicas;
   observation::replica_hosts hosts;
-  for (const auto& replica : replicas_->replicas) hosts.emplace(replica.objects.name, replica.host);
+  for (const auto& replica : replicas_->replicas) hosts.emplace(replica.published.name, replica.host);
   feed_.handle_replicas(std::move(hosts), *state.view.builtins);
 }
 

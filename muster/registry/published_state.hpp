@@ -18,7 +18,7 @@ struct replica_list {
 
   [[nodiscard]] const replica_endpoints* find(std::string_view name) const noexcept {
     for (const auto& replica : replicas) {
-      if (replica.objects.name == name) return &replica;
+      if (replica.published.name == name) return &replica;
     }
     return nullptr;
   }

@@ -11,7 +11,7 @@ namespace muster::registry {
 publisher::publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver,
                      event_log& log)
     : instance_name_{std::move(instance_name)},
-      name_{endpoints.objects.name},
+      name_{endpoints.published.name},
       own_endpoints_{std::move(endpoints)},
       driver_{driver},
       log_{log},
@@ -33,7 +33,7 @@ void publisher::republish() {
   auto state = std::make_shared<published_state>();
   state->view.state = driver_.machine().published();
   state->view.builtins = own_objects_;
-  state->view.running = nodes_.activity;
+  state->view.activity = nodes_.activity;
   state->nodes = nodes_;
   state->replicas = replicas_;
   state->role = replica.own_role();
@@ -84,29 +84,29 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
                      .with("message", endpoints.error().message));
       continue;
     }
-    endpoints->objects.name = info.name;
-    endpoints->objects.is_master = index == 0 && replica_set_->master_first;
-    active_replicas.push_back(endpoints->objects);
+    endpoints->published.name = info.name;
+    endpoints->published.is_master = index == 0 && replica_set_->master_first;
+    active_replicas.push_back(endpoints->published);
     list->replicas.push_back(std::move(*endpoints));
   }
   // `replica_set_` may lack this replica or show its old endpoints. That happens before this replica meets a master,
   // while its new endpoints spread, and after it has stepped down as a master. So this replica's entry always comes
   // from `own_endpoints_`.
   const auto own_entry =
-      std::ranges::find(active_replicas, own_endpoints_.objects.name, &locator::active_replica::name);
+      std::ranges::find(active_replicas, own_endpoints_.published.name, &locator::active_replica::name);
   auto current_endpoints = own_endpoints_;
-  current_endpoints.objects.is_master = driver_.replica().own_role() == replication::role::master;
+  current_endpoints.published.is_master = driver_.replica().own_role() == replication::role::master;
   if (own_entry == active_replicas.end()) {
-    active_replicas.push_back(current_endpoints.objects);
+    active_replicas.push_back(current_endpoints.published);
     list->replicas.push_back(std::move(current_endpoints));
   } else {
-    *own_entry = current_endpoints.objects;
+    *own_entry = current_endpoints.published;
     list->replicas[static_cast<std::size_t>(own_entry - active_replicas.begin())] = std::move(current_endpoints);
   }
   replicas_ = std::move(list);
   const auto last_master = endpoints_of_last_master();
-  own_objects_ =
-      locator::well_known::make(instance_name_, name_, active_replicas, last_master ? &last_master->objects : nullptr);
+  own_objects_ = locator::well_known::make(instance_name_, name_, active_replicas,
+                                           last_master ? &last_master->published : nullptr);
   republish();
 }
 

@@ -19,7 +19,7 @@ class publisher {
  public:
   using observer = std::function<void(const published_state&)>;
 
-  /// `endpoints.objects.name` is this replica's name.
+  /// `endpoints.published.name` is this replica's name.
   publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver, event_log& log);
 
   /// Publishes the first state. Call it once the driver has loaded the store. `on_published` gets each state.

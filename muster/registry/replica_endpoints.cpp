@@ -15,13 +15,13 @@ constexpr std::uint8_t endpoints_version = 1;
 bytes encode(const replica_endpoints& endpoints) {
   byte_writer out;
   out.u8(endpoints_version);
-  out.string(endpoints.objects.name);
+  out.string(endpoints.published.name);
   out.string(endpoints.host);
-  for (const auto* proxy : {&endpoints.objects.client, &endpoints.objects.server, &endpoints.objects.internal,
-                            &endpoints.objects.session_manager, &endpoints.objects.admin_session_manager}) {
+  for (const auto* proxy : {&endpoints.published.client, &endpoints.published.server, &endpoints.published.internal,
+                            &endpoints.published.session_manager, &endpoints.published.admin_session_manager}) {
     out.blob(proxy->content());
   }
-  out.u8(endpoints.objects.has_user_account_mapper ? 1 : 0);
+  out.u8(endpoints.published.has_user_account_mapper ? 1 : 0);
   return std::move(out).take();
 }
 
@@ -31,16 +31,16 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   if (const auto version = in.u8(); version < endpoints_version) {
     return fail(errc::corrupt, "the encoded endpoints of a replica have no version");
   }
-  endpoints.objects.name = in.string();
+  endpoints.published.name = in.string();
   endpoints.host = in.string();
-  for (auto* proxy : {&endpoints.objects.client, &endpoints.objects.server, &endpoints.objects.internal,
-                      &endpoints.objects.session_manager, &endpoints.objects.admin_session_manager}) {
+  for (auto* proxy : {&endpoints.published.client, &endpoints.published.server, &endpoints.published.internal,
+                      &endpoints.published.session_manager, &endpoints.published.admin_session_manager}) {
     auto decoded = catalog::encoded_proxy::read(in.blob());
     if (in.failed()) break;
     if (!decoded) return fail(std::move(decoded).error());
     *proxy = std::move(*decoded);
   }
-  endpoints.objects.has_user_account_mapper = in.u8() != 0;
+  endpoints.published.has_user_account_mapper = in.u8() != 0;
   if (in.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica end too early");
   return endpoints;
 }

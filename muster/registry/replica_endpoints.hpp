@@ -12,7 +12,7 @@ namespace muster::registry {
 /// `replication::replica_info::endpoints`, which is opaque to the replication core.
 struct replica_endpoints {
   /// `is_master` is not encoded: the receiver sets it from the list of serving replicas (`replication::replica_set`).
-  locator::active_replica objects;
+  locator::active_replica published;
   std::string host;  ///< the machine's name, for `IceGrid::RegistryInfo`
 };
 

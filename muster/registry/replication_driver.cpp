@@ -92,7 +92,7 @@ bool replication_driver::is_serving() const {
   using enum replication::phase;
   const auto phase = replica_->current_phase();
   const bool is_started =
-      phase != asking && phase != copying && phase != beginning && phase != start_refused && phase != failed;
+      phase != asking && phase != copying && phase != storing_role && phase != start_refused && phase != failed;
   return is_started && replica_->has_copy();
 }
 
@@ -172,7 +172,7 @@ void replication_driver::perform(replication::ready& effects) {
   if (effects.replicas) observers_.on_replica_set(std::move(effects.replicas));
   for (const auto& event : effects.events) report(event);
   answer(std::move(effects.completions));
-  if (effects.ask) peers_.discover(std::move(*effects.ask));
+  if (effects.discovery) peers_.discover(std::move(*effects.discovery));
   if (effects.tail) {
     auto saved = tails_.save(*effects.tail);
     if (saved) metrics_.count_saved_tail();

@@ -12,12 +12,12 @@ namespace {
 std::string format_endpoints(byte_view encoded) {
   const auto endpoints = decode_replica_endpoints(encoded);
   if (!endpoints) return {};
-  const auto& objects = endpoints->objects;
-  return catalog::endpoints_text((objects.client.is_null() ? objects.internal : objects.client).view());
+  const auto& published = endpoints->published;
+  return catalog::endpoints_text((published.client.is_null() ? published.internal : published.client).view());
 }
 
 replica_endpoints with_name(replica_endpoints endpoints, const std::string& name) {
-  endpoints.objects.name = name;
+  endpoints.published.name = name;
   return endpoints;
 }
 
@@ -41,7 +41,7 @@ service::service(const service_options& options, const ports& dependencies, std:
           {dependencies.strand, dependencies.store, dependencies.peers, dependencies.tails, dependencies.log, metrics_},
           options.replica_trace,
           seed},
-      publisher_{options.instance_name, with_name(options.own, name_), driver_, dependencies.log},
+      publisher_{options.instance_name, with_name(options.own_endpoints, name_), driver_, dependencies.log},
       nodes_{dependencies.strand, dependencies.log, dependencies.metrics, options.nodes,
              [this](const deployment::grid_state& grid) { publisher_.set_nodes(grid); }},
       registrar_{{name_, options.dynamic_registration},
@@ -53,7 +53,7 @@ service::service(const service_options& options, const ports& dependencies, std:
 service::~service() = default;
 
 result<std::unique_ptr<service>> service::make(service_options options, const ports& dependencies, std::uint64_t seed) {
-  options.replication.endpoints = encode(options.own);
+  options.replication.endpoints = encode(options.own_endpoints);
   options.replication.format_endpoints = format_endpoints;
   options.nodes.replica_name = options.replication.name;
   std::unique_ptr<service> instance{new service{options, dependencies, seed}};

@@ -26,9 +26,9 @@ class allocations;
 
 struct service_options {
   std::string instance_name;
-  replica_endpoints own;  ///< this replica's endpoints at the start; `set_endpoints` replaces them
+  replica_endpoints own_endpoints;  ///< this replica's endpoints at the start; `set_endpoints` replaces them
   bool dynamic_registration{false};
-  replication::options replication;  ///< its `endpoints` are filled in from `own`
+  replication::options replication;  ///< its `endpoints` are filled in from `own_endpoints`
   session::session_options sessions;
   deployment::options nodes{};  ///< its `replica_name` is filled in from `replication`
   int replica_trace{0};  ///< the level that selects which messages between replicas the log shows (replica_trace.hpp)

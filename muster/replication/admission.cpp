@@ -120,15 +120,15 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
   slave.matched = verdict.fork;
   // The log may hold more than `log_entries_max` changes. If the slave missed more than that number, a snapshot is
   // faster, even if the log has all of them.
-  const std::uint64_t missed = shared_.position().last.value() - verdict.fork.value();
+  const std::uint64_t missed = shared_.history().last.value() - verdict.fork.value();
   const bool uses_log = received.purpose == open_purpose::follow && received.from.history.has_copy() &&
                         !received.wants_snapshot && !verdict.has_tail && missed <= shared_.options.log_entries_max &&
                         shared_.journal.log().reaches_back_to(verdict.fork);
   slave.plan = uses_log ? catch_up_plan::log : catch_up_plan::snapshot;
 
   std::string method = uses_log
-                           ? fmt::format("using the log from change {} to {}", verdict.fork, shared_.position().last)
-                           : fmt::format("using a snapshot at change {} or later", shared_.position().last);
+                           ? fmt::format("using the log from change {} to {}", verdict.fork, shared_.history().last)
+                           : fmt::format("using a snapshot at change {} or later", shared_.history().last);
   if (received.purpose == open_purpose::copy) {
     shared_.report(event_kind::slave_opened, slave.info.name,
                    fmt::format("replica '{}' copies this database", slave.info.name));

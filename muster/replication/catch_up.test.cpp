@@ -32,7 +32,7 @@ class catch_up : public ::testing::Test {
   }
   void expect_equal(const std::string& a, const std::string& b) {
     EXPECT_EQ(cluster_.at(a).machine->published, cluster_.at(b).machine->published);
-    EXPECT_EQ(cluster_.at(a).disk.present.rows, cluster_.at(b).disk.present.rows);
+    EXPECT_EQ(cluster_.at(a).disk.present_copy.rows, cluster_.at(b).disk.present_copy.rows);
     EXPECT_EQ(cluster_.at(a).replica->history().last, cluster_.at(b).replica->history().last);
     EXPECT_EQ(cluster_.at(a).replica->history().terms, cluster_.at(b).replica->history().terms);
   }
@@ -208,7 +208,7 @@ TEST_F(catch_up, a_crash_midway_leaves_the_old_copy_serving) {
       [&] { return cluster_.at("A").disk.replacement && cluster_.at("A").disk.replacement->rows.size() > 20; },
       seconds{5}));
   cluster_.crash("A");
-  EXPECT_EQ(cluster_.at("A").disk.present.rows.size(), 10U);
+  EXPECT_EQ(cluster_.at("A").disk.present_copy.rows.size(), 10U);
   cluster_.cut("A", "M");
   start_slave("A");
   cluster_.run(seconds{3});
@@ -380,11 +380,11 @@ TEST_F(catch_up, a_message_of_another_term_is_ignored_within_a_session) {
   ASSERT_TRUE(becomes_active("A"));
   append forged;
   forged.session = session;
-  forged.current = {.number = 1, .id = {}};
+  forged.master_term = {.number = 1, .id = {}};
   forged.entries = {{serial{1}, shared_bytes{text("forged=1")}}};
   cluster_.inject("A", *cluster_.at("M").process, forged);
   EXPECT_TRUE(cluster_.at("A").machine->published.empty());
-  forged.current = cluster_.at("M").replica->history().terms.current();
+  forged.master_term = cluster_.at("M").replica->history().terms.current();
   cluster_.inject("A", peer_id{1'000'000}, forged);
   EXPECT_TRUE(cluster_.at("A").machine->published.empty()) << "a message from another peer is ignored, too";
 }
@@ -491,7 +491,7 @@ TEST_F(catch_up, initdb_from_a_replica_that_does_not_answer_changes_nothing) {
   const std::string event_text = cluster_.last_event_message("A", event_kind::start_refused);
   EXPECT_NE(event_text.find("'Nobody'"), std::string::npos);
   EXPECT_NE(event_text.find("'M'"), std::string::npos);
-  EXPECT_FALSE(cluster_.at("A").disk.present.meta);
+  EXPECT_FALSE(cluster_.at("A").disk.present_copy.meta);
 }
 
 TEST_F(catch_up, new_endpoints_reach_every_replica) {
@@ -524,7 +524,7 @@ TEST_F(catch_up, new_endpoints_survive_a_crash_shortly_after_the_change) {
   for (const auto& [name, expected] :
        {std::pair{"M", replica_info{"A", text("moved")}}, std::pair{"A", replica_info{"M", text("master-moved")}}}) {
     cluster_.crash(name);
-    const auto recorded = decode_meta(*cluster_.at(name).disk.present.meta)->known_replicas;
+    const auto recorded = decode_meta(*cluster_.at(name).disk.present_copy.meta)->known_replicas;
     EXPECT_NE(std::ranges::find(recorded, expected), recorded.end()) << name;
   }
 }

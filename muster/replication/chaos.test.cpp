@@ -80,7 +80,7 @@ class chaos {
   /// Whether this replica's disk holds every change that was confirmed to a caller.
   bool holds_all_acknowledged(const std::string& name) {
     std::set<std::string> keys;
-    for (const auto& [row_key, row] : cluster_.at(name).disk.present.rows) {
+    for (const auto& [row_key, row] : cluster_.at(name).disk.present_copy.rows) {
       byte_reader in{row};
       keys.insert(std::string{in.string()});
     }
@@ -161,12 +161,12 @@ class chaos {
       rows[value.written_at.value()] = row_of(key, value.value);
     }
     std::map<std::uint64_t, bytes> stored_rows;
-    for (const auto& [key, value] : node.disk.present.rows) {
+    for (const auto& [key, value] : node.disk.present_copy.rows) {
       stored_rows[key.second] = value;
     }
     EXPECT_EQ(rows, stored_rows) << node.name;
     // Each serial of a term belongs to the same change on all replicas, at all times.
-    for (const auto& [number, change] : node.disk.present.log) {
+    for (const auto& [number, change] : node.disk.present_copy.log) {
       const auto it = changes_.try_emplace({own_history.terms.term_of(number).id, number}, text(change.view())).first;
       EXPECT_EQ(it->second, text(change.view())) << node.name << " at " << number.value();
     }

@@ -11,8 +11,8 @@ void discovery::begin(shared_state& shared, instant now, duration timeout) {
   is_complete_ = false;
   deadline_ = now + timeout;
   answers_.clear();
-  shared.effects.ask = discover{.question = {.round = round_, .from = shared.describe_self()},
-                                .recorded = shared.journal.meta().known_replicas};
+  shared.effects.discovery = discover{.question = {.round = round_, .from = shared.describe_self()},
+                                      .known_replicas = shared.journal.meta().known_replicas};
 }
 
 void discovery::handle_description(peer_id from, const description& received, instant now) {

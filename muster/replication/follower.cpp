@@ -48,7 +48,7 @@ void follower::handle_description(peer_id from, const description& received, ins
 }
 
 bool follower::is_suitable(const self_description& master) const {
-  const history& own_history = shared_.position();
+  const history& own_history = shared_.history();
   return is_serving_master(master) && (!own_history.has_copy() || master.history.database == own_history.database) &&
          master.history.terms.current().number >= own_history.terms.current().number;
 }
@@ -140,7 +140,7 @@ std::optional<discovery::answer> follower::choose_source(instant now) {
 void follower::list_answering_replicas() {
   std::vector<replica_info> serving{{shared_.options.name, shared_.options.endpoints}};
   for (const auto& answer : round_.answers()) {
-    if (answer.replica.history.has_copy() && answer.replica.history.database == shared_.position().database) {
+    if (answer.replica.history.has_copy() && answer.replica.history.database == shared_.history().database) {
       serving.push_back({answer.replica.name, answer.replica.endpoints});
     }
   }
@@ -214,7 +214,7 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
         event_kind::tail_not_saved, shared_.options.name,
         fmt::format("this replica drops changes {} to {}, which '{}' does not have. They are not saved, because its "
                     "log does not hold them any more",
-                    next(verdict.fork), shared_.position().last, received.from.name));
+                    next(verdict.fork), shared_.history().last, received.from.name));
     verdict.has_tail = false;
   }
   if (verdict.has_tail) {
@@ -274,13 +274,13 @@ void follower::save_tail_after(serial fork, const self_description& master) {
   const change_log& log = shared_.journal.log();
   diverged_tail tail;
   tail.replica = shared_.options.name;
-  tail.dropped = shared_.position();
+  tail.dropped = shared_.history();
   tail.master_term = master.history.terms.current();
   // Copy the whole tail without a size limit, because any change that is not copied would be lost.
   log.copy_after(std::max(fork, serial{log.first().value() - 1}), std::numeric_limits<std::size_t>::max(),
                  tail.entries);
   tail_message_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
-                              shared_.position().last, master.name);
+                              shared_.history().last, master.name);
   if (!log.reaches_back_to(fork)) {
     tail_message_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
   }

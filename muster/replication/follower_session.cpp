@@ -55,7 +55,7 @@ void follower::acknowledge(instant now) {
                  session_->version);
   } else {
     appended out{
-        .session = session_->id, .last = shared_.position().last, .replica_set_version = session_->replica_set_version};
+        .session = session_->id, .last = shared_.history().last, .replica_set_version = session_->replica_set_version};
     if (session_->endpoints_changed && !replica_set_shows_own_endpoints()) out.endpoints = shared_.options.endpoints;
     shared_.send(session_->peer, std::move(out), session_->version);
   }
@@ -68,7 +68,7 @@ bool follower::replica_set_shows_own_endpoints() const {
 }
 
 void follower::handle_append(peer_id from, append received, instant now) {
-  if (!in_session(received.session, from) || received.current != session_->master.history.terms.current()) return;
+  if (!in_session(received.session, from) || received.master_term != session_->master.history.terms.current()) return;
   session_->last_received = now;
   if (step_ != step::following) {
     return;  // an old duplicate: the master sends no changes until this replica is ready for them
@@ -101,7 +101,7 @@ void follower::update_from_master(const append& received, instant now) {
     reset_failures();
     shared_.report(event_kind::slave_caught_up, session_->master.name,
                    fmt::format("'{}' has caught up with master '{}' at change {}", shared_.options.name,
-                               session_->master.name, shared_.position().last));
+                               session_->master.name, shared_.history().last));
   }
 }
 
@@ -112,13 +112,13 @@ void follower::reset_failures() {
 }
 
 void follower::apply(append received, instant now) {
-  const serial last = shared_.position().last;
+  const serial last = shared_.history().last;
   std::erase_if(received.entries, [&](const log_entry& entry) { return entry.number <= last; });
   if (received.entries.empty() || received.entries.front().number != next(last)) {
     // There are no new changes, or a lost message has left a gap. The acknowledgement tells the master where to
     // continue.
     shared_.journal.advance_acknowledged(std::min(session_->acknowledged, last), now);
-    shared_.journal.advance_replicated(shared_.position().acknowledged, now);
+    shared_.journal.advance_replicated(shared_.history().acknowledged, now);
     acknowledge(now);
     return;
   }
@@ -224,7 +224,7 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
     shared_.machine.install(std::move(*receiver_).take_sink());
     shared_.report(
         event_kind::snapshot_installed, session_ ? session_->master.name : std::string{},
-        fmt::format("'{}' has installed a snapshot at change {}", shared_.options.name, shared_.position().last));
+        fmt::format("'{}' has installed a snapshot at change {}", shared_.options.name, shared_.history().last));
     wants_snapshot_ = false;
     if (!copy_from_.empty()) copy_outcome_ = result<void>{};
   }
@@ -290,7 +290,7 @@ void follower::lose_master(const std::string& text, instant now) {
   } else {
     shared_.report(event_kind::master_lost, upstream_.replica.name,
                    fmt::format("'{}' has lost master '{}' at change {}: {}", shared_.options.name,
-                               upstream_.replica.name, shared_.position().last, text));
+                               upstream_.replica.name, shared_.history().last, text));
     if (shared_.replica_set.master_first) {
       std::vector<replica_info> remaining = shared_.replica_set.replicas;
       std::erase_if(remaining, [&](const replica_info& replica) { return replica.name == upstream_.replica.name; });

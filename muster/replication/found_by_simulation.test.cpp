@@ -79,7 +79,7 @@ TEST(found_by_simulation, a_change_stored_after_another_master_took_over_was_dro
   grid.propose("M", "lost=1");
   ASSERT_TRUE(
       grid.run_until([&] { return grid.at("A").storing && !grid.at("A").storing->log_append.empty(); }, seconds{5}));
-  grid.at("A").stored_at = grid.now() + seconds{20};
+  grid.at("A").commit_ends_at = grid.now() + seconds{20};
   grid.crash("M");
   grid.crash("B");
   grid.start(cluster::defaults("B", role::master));

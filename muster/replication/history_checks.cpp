@@ -220,7 +220,7 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   const term own_term = self.history.terms.current();
   const term other_term = other.history.terms.current();
   const bool is_starting =
-      other.phase == phase::asking || other.phase == phase::beginning || other.phase == phase::read_only;
+      other.phase == phase::asking || other.phase == phase::storing_role || other.phase == phase::read_only;
   if (other.role == role::master && is_starting) return std::nullopt;
   if (other_term.number > own_term.number) {
     return fmt::format(

@@ -15,10 +15,10 @@
 
 namespace muster::replication {
 
-/// The log of this replica, its *position* (a `history`: which changes it has stored), and the write to the store that
-/// may be in progress. One such write, a `commit`, is called a *step*.
+/// The log of this replica, its `history` (which changes it has stored), and the write to the store that may be in
+/// progress. One such write, a `commit`, is called a *step*.
 ///
-/// `position().last` and the log always equal the store's content. Some other values, such as `history::acknowledged`
+/// `history().last` and the log always equal the store's content. Some other values, such as `history::acknowledged`
 /// and the known replicas, may be newer here than in the store. The next step stores them. If no step begins before
 /// `flush_due`, an extra step stores them.
 class journal {
@@ -26,7 +26,7 @@ class journal {
   journal(durable_meta meta, change_log log, const options& options);
 
   [[nodiscard]] const durable_meta& meta() const noexcept { return meta_; }
-  [[nodiscard]] const history& position() const noexcept { return meta_.history; }
+  [[nodiscard]] const replication::history& history() const noexcept { return meta_.history; }
   [[nodiscard]] const change_log& log() const noexcept { return log_; }
   /// The value that the acknowledged serial will have when the step in progress is durable.
   [[nodiscard]] serial pending_acknowledged() const noexcept {

@@ -16,7 +16,7 @@ void leader::start(instant now) {
   watch_due_ = now;  // announce this master immediately, because slaves may search only at long intervals
   shared_.report(event_kind::master_serving, shared_.options.name,
                  fmt::format("'{}' is the master in term {} with {} changes{}", shared_.options.name,
-                             shared_.position().terms.current(), shared_.position().last,
+                             shared_.history().terms.current(), shared_.history().last,
                              shared_.options.read_only ? ", and accepts no more (--readonly)" : ""));
   slaves_.refresh_replica_set(now);
   advance(now);
@@ -49,7 +49,7 @@ void leader::handle_barrier(ticket id, instant now) {
     proposals_.add_barrier(id);
     return;
   }
-  proposals_.answer_after(id, shared_.position().last, shared_.position().last);
+  proposals_.answer_after(id, shared_.history().last, shared_.history().last);
   advance(now);
 }
 
@@ -160,7 +160,7 @@ void leader::advance(instant now) {
 }
 
 void leader::answer_callers(instant now) {
-  if (const std::size_t answered_count = proposals_.release(shared_.position().acknowledged); answered_count > 0) {
+  if (const std::size_t answered_count = proposals_.release(shared_.history().acknowledged); answered_count > 0) {
     // The next batch waits for further changes from the callers who were just answered, but at most half as long as the
     // last batch took. A caller that sends no further change then costs the others little time.
     gather_until_ = now + std::min((now - batch_start_time_) / 2, shared_.options.gather_time_max);

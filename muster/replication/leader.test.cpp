@@ -31,13 +31,13 @@ TEST(leader, without_slaves_answers_when_the_change_is_durable) {
   ASSERT_TRUE(grid.is_answered(ticket));
   EXPECT_EQ(*grid.answer("M", ticket), serial{1});
   EXPECT_EQ(grid.at("M").machine->published.at("a").value, "1");
-  EXPECT_EQ(grid.at("M").disk.present.rows.size(), 1U);
+  EXPECT_EQ(grid.at("M").disk.present_copy.rows.size(), 1U);
 }
 
 TEST(leader, without_slaves_marks_a_change_acknowledged_in_the_same_commit) {
   running_cluster grid{{}};
   grid.propose("M", "a=1");
-  EXPECT_EQ(decode_meta(*grid.at("M").disk.present.meta)->history.acknowledged, serial{1});
+  EXPECT_EQ(decode_meta(*grid.at("M").disk.present_copy.meta)->history.acknowledged, serial{1});
 }
 
 TEST(leader, commits_waiting_proposals_together_and_a_lone_one_immediately) {
@@ -346,7 +346,7 @@ TEST(leader, accepts_a_new_slave_after_a_restart_even_if_lack_of_space_has_short
     grid.run(milliseconds{20});
   }
   grid.crash("M");
-  ASSERT_EQ(decode_meta(*grid.at("M").disk.present.meta)->history.acknowledged, serial{0});
+  ASSERT_EQ(decode_meta(*grid.at("M").disk.present_copy.meta)->history.acknowledged, serial{0});
   auto options = cluster::defaults("M", role::master);
   options.active_slaves_min = 1;
   ASSERT_TRUE(grid.start(options));
@@ -383,7 +383,7 @@ TEST(leader, sends_the_acknowledged_serial_to_slaves_and_all_persist_it_when_idl
   grid.propose("M", "a=1");
   grid.run(seconds{3});
   for (const auto* name : {"M", "A"}) {
-    const auto meta = decode_meta(*grid.at(name).disk.present.meta);
+    const auto meta = decode_meta(*grid.at(name).disk.present_copy.meta);
     ASSERT_TRUE(meta) << name;
     EXPECT_EQ(meta->history.acknowledged, serial{1}) << name;
   }

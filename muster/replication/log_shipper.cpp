@@ -31,11 +31,11 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
       (slave->stage == session_stage::waiting && slave->plan == catch_up_plan::snapshot)) {
     return;
   }
-  if (received.last > shared_.position().last || received.last < slave->matched) {
-    if (received.last > shared_.position().last) {
+  if (received.last > shared_.history().last || received.last < slave->matched) {
+    if (received.last > shared_.history().last) {
       close_session(*slave, refusal::cannot_apply,
                     fmt::format("the slave acknowledges change {}, but this master has only {}", received.last,
-                                shared_.position().last),
+                                shared_.history().last),
                     now);
     }
     return;
@@ -87,8 +87,8 @@ void log_shipper::start_snapshot(slave_session& slave, instant now) {
   // The snapshot is sent with all changes after `acknowledged`, that is, those not yet confirmed to their callers. The
   // log always has them (see `journal::begin_changes`). No size limit is needed here: the queue of proposals limits
   // their number, and their bytes are shared with the log, not copied.
-  shared_.journal.log().copy_after(shared_.position().acknowledged, std::numeric_limits<std::size_t>::max(), recent);
-  slave.snapshot = std::make_unique<snapshot_sender>(shared_.machine.capture(), shared_.position(), std::move(recent),
+  shared_.journal.log().copy_after(shared_.history().acknowledged, std::numeric_limits<std::size_t>::max(), recent);
+  slave.snapshot = std::make_unique<snapshot_sender>(shared_.machine.capture(), shared_.history(), std::move(recent),
                                                      shared_.options);
   slave.snapshot->start(now);
   slave.matched = slave.snapshot->last_serial();
@@ -190,7 +190,7 @@ void log_shipper::delay_join(const std::string& name, instant now) {
 }
 
 void log_shipper::ship_all(instant now) {
-  undelivered_.push_back({shared_.position().last, now});
+  undelivered_.push_back({shared_.history().last, now});
   forget_delivered_commits();
   for (auto it = sessions_.begin(); it != sessions_.end();) {
     ship((it++)->second, now);
@@ -228,11 +228,11 @@ bool log_shipper::ensure_log_covers(slave_session& slave, instant now) {
 void log_shipper::send_append(slave_session& slave, std::vector<log_entry> entries, instant now) {
   append out;
   out.session = slave.id;
-  out.current = shared_.position().terms.current();
+  out.master_term = shared_.history().terms.current();
   out.previous = slave.matched;
   if (entries.empty() && !slave.heartbeat_since) slave.heartbeat_since = now;
   out.entries = std::move(entries);
-  out.acknowledged = shared_.position().acknowledged;
+  out.acknowledged = shared_.history().acknowledged;
   out.active = slave.stage == session_stage::active;
   out.replica_set_version = shared_.replica_set.version;
   if (slave.known_replica_set_version < shared_.replica_set.version) out.replicas = shared_.replica_set;
@@ -245,8 +245,7 @@ bool log_shipper::may_be_active(const slave_session& slave, instant now) const {
   // must also hold the changes whose callers still wait for other slaves. Otherwise these callers would immediately
   // wait for this slave too. A few such slaves could then take turns and make callers wait forever.
   const serial acknowledged = shared_.journal.pending_acknowledged();
-  return slave.matched >=
-         (now < slave.join_not_before ? std::max(acknowledged, shared_.position().last) : acknowledged);
+  return slave.matched >= (now < slave.join_not_before ? std::max(acknowledged, shared_.history().last) : acknowledged);
 }
 
 void log_shipper::become_active(slave_session& slave, instant now) {
@@ -298,7 +297,7 @@ void log_shipper::close_all(refusal reason, const std::string& text) {
 }
 
 serial log_shipper::matched_by_all() const {
-  serial out = shared_.position().last;
+  serial out = shared_.history().last;
   for (const auto& [id, slave] : sessions_) {
     if (slave.must_acknowledge()) out = std::min(out, slave.matched);
   }
@@ -315,7 +314,7 @@ std::size_t log_shipper::active_count() const {
 }
 
 serial log_shipper::log_needed_after() const {
-  serial out = shared_.position().last;
+  serial out = shared_.history().last;
   for (const auto& [id, slave] : sessions_) {
     const bool needs_log = slave.stage != session_stage::waiting || slave.plan == catch_up_plan::log;
     if (needs_log && slave.purpose == open_purpose::follow) out = std::min(out, slave.matched);

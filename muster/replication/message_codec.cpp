@@ -174,7 +174,7 @@ void get(byte_reader& in, opened& out) {
 
 void put(byte_writer& out, const append& content) {
   out.u64(content.session.value());
-  encode(out, content.current);
+  encode(out, content.master_term);
   out.size(content.previous.value());
   out.size(content.acknowledged.value());
   out.u8(content.active ? 1 : 0);
@@ -186,7 +186,7 @@ void put(byte_writer& out, const append& content) {
 
 void get(byte_reader& in, append& out) {
   out.session = session_id{in.u64()};
-  out.current = decode_term(in);
+  out.master_term = decode_term(in);
   out.previous = serial{in.size()};
   out.acknowledged = serial{in.size()};
   out.active = get_bool(in);

@@ -10,7 +10,7 @@ std::string_view to_string(phase value) noexcept {
   switch (value) {
     case phase::asking: return "asking";
     case phase::copying: return "copying";
-    case phase::beginning: return "beginning";
+    case phase::storing_role: return "beginning";
     case phase::serving: return "serving";
     case phase::stepped_down: return "stepped_down";
     case phase::searching: return "searching";

@@ -30,7 +30,7 @@ enum class role : std::uint8_t { master, slave };
 enum class phase : std::uint8_t {
   asking,         ///< master: asks the replicas that it knows whether it may serve
   copying,        ///< both, with initdb_from_replica: copies another replica's database before anything else
-  beginning,      ///< both: persists its role; a master also persists its database id and term
+  storing_role,   ///< both: stores its role (a master also its database id and term); printed as "beginning"
   serving,        ///< master: accepts changes
   stepped_down,   ///< master: has met another master, and only answers reads until an operator decides
   searching,      ///< slave: looks for the master of the highest term
@@ -170,7 +170,7 @@ inline constexpr std::size_t message_entries_max = 65'536;
 /// Changes in order, or none (a heartbeat). The slave answers with `appended`.
 struct append {
   session_id session;
-  term current;                         ///< the master's term
+  term master_term;
   serial previous;                      ///< the serial before the first entry
   std::vector<log_entry> entries;       ///< numbered from next(previous) on without a gap
   serial acknowledged;                  ///< the master's `history::acknowledged`; may exceed this slave's last change

@@ -35,7 +35,7 @@ void proposals::answer_after(ticket id, serial after, result<serial> outcome) {
 proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t bytes_max) {
   MUSTER_INVARIANT(staged_.empty(), "one batch is committed at a time");
   batch out;
-  serial last = shared_.position().last;
+  serial last = shared_.history().last;
   std::size_t batch_bytes = 0;
   while (!queued_.empty() && out.entries.size() < changes_max &&
          (out.entries.empty() || batch_bytes + queued_.front().change.size() <= bytes_max)) {
@@ -75,7 +75,7 @@ void proposals::batch_failed(const error& cause) {
   for (auto& call : staged_) {
     // A call that was staged before the batch's first log entry wrote nothing and does not depend on the failed batch,
     // so it keeps its answer.
-    if (call.after == shared_.position().last) {
+    if (call.after == shared_.history().last) {
       waiting_.push_back(std::move(call));
     } else {
       finish(call, fail(cause));

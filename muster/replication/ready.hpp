@@ -40,10 +40,10 @@ struct completion {
 };
 
 /// Asks the driver to send `question` to every replica that it can reach: those of the default locator, those that
-/// multicast discovery finds, and those in `recorded`, which this replica has met before.
+/// multicast discovery finds, and those in `known_replicas`, which this replica has met before.
 struct discover {
   describe question;
-  std::vector<replica_info> recorded;
+  std::vector<replica_info> known_replicas;
 };
 
 /// A diverged tail: changes that this replica is about to drop. The driver writes them durably to a new file beside the
@@ -105,14 +105,14 @@ struct ready {
   std::shared_ptr<const replica_set> replicas;
   /// Call `handle_discovery_complete` once all replicas have answered the question or failed. Otherwise this replica
   /// waits for more answers until a timeout.
-  std::optional<discover> ask;
+  std::optional<discover> discovery;
   /// Report the outcome to `handle_tail_saved`. The next `tail` comes only after that.
   std::optional<save_tail> tail;
   /// Report the outcome to `handle_committed`. The next `persist` comes only after that.
   std::optional<commit> persist;
 
   [[nodiscard]] bool empty() const noexcept {
-    return messages.empty() && completions.empty() && events.empty() && !replicas && !ask && !tail && !persist;
+    return messages.empty() && completions.empty() && events.empty() && !replicas && !discovery && !tail && !persist;
   }
 };
 

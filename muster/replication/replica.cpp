@@ -201,7 +201,7 @@ class replica::state {
     replication::status out;
     out.role = shared_.options.role;
     out.phase = shared_.phase;
-    out.history = shared_.position();
+    out.history = shared_.history();
     out.log_first = shared_.journal.log().first();
     out.log_entries = shared_.journal.log().size();
     out.log_bytes = shared_.journal.log().held_bytes();
@@ -437,7 +437,7 @@ ready replica::poll_ready(instant now) {
 instant replica::next_deadline() const { return state_->next_deadline(); }
 role replica::own_role() const noexcept { return state_->shared().options.role; }
 phase replica::current_phase() const noexcept { return state_->shared().phase; }
-const history& replica::history() const noexcept { return state_->shared().position(); }
+const history& replica::history() const noexcept { return state_->shared().history(); }
 bool replica::has_copy() const noexcept { return history().has_copy(); }
 bool replica::accepts_changes() const noexcept { return current_phase() == phase::serving; }
 bool replica::has_queued_proposals() const noexcept { return state_->has_queued_proposals(); }

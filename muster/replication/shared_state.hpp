@@ -52,7 +52,7 @@ struct shared_state {
   step_owner current_step_owner{step_owner::none};
   std::uint64_t last_round{0};
 
-  [[nodiscard]] const history& position() const noexcept { return journal.position(); }
+  [[nodiscard]] const replication::history& history() const noexcept { return journal.history(); }
   /// True if this replica has started as master and has met no later master (one of a higher term). This includes a
   /// master that accepts no changes because of `options::read_only`.
   [[nodiscard]] bool is_master_now() const noexcept { return phase == phase::serving || phase == phase::read_only; }
@@ -63,7 +63,7 @@ struct shared_state {
             .incarnation = incarnation,
             .role = options.role,
             .phase = phase,
-            .history = position(),
+            .history = history(),
             .endpoints = options.endpoints};
   }
 
@@ -81,7 +81,7 @@ struct shared_state {
 
   void report(event_kind kind, std::string replica_name, std::string text,
               std::optional<refusal> reason = std::nullopt) {
-    effects.events.push_back({kind, std::move(replica_name), position().last, std::move(text), reason});
+    effects.events.push_back({kind, std::move(replica_name), history().last, std::move(text), reason});
   }
 
   void begin_step(step_owner owner, commit step) {

@@ -89,9 +89,9 @@ TEST_F(start, of_a_slaves_database_as_master_begins_the_next_term_before_it_serv
   ASSERT_TRUE(serves("A"));
   EXPECT_EQ(term_of("A").number, before.number + 1);
   EXPECT_NE(term_of("A").id, before.id);
-  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.present.meta)->history.terms.current(), term_of("A"));
+  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.present_copy.meta)->history.terms.current(), term_of("A"));
   cluster_.crash("A");
-  const auto stored_terms = decode_meta(*cluster_.at("A").disk.present.meta)->history.terms;
+  const auto stored_terms = decode_meta(*cluster_.at("A").disk.present_copy.meta)->history.terms;
   start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
   EXPECT_EQ(cluster_.at("A").replica->history().terms, stored_terms);
@@ -101,7 +101,7 @@ TEST_F(start, of_a_slaves_database_as_read_only_master_keeps_its_stored_role) {
   start_master_and_slave();
   cluster_.crash("M");
   cluster_.crash("A");
-  const auto before = cluster_.at("A").disk.present.meta;
+  const auto before = cluster_.at("A").disk.present_copy.meta;
   for (const bool force : {false, true}) {
     auto options = cluster::defaults("A", role::master);
     options.read_only = true;
@@ -111,7 +111,7 @@ TEST_F(start, of_a_slaves_database_as_read_only_master_keeps_its_stored_role) {
     EXPECT_EQ(cluster_.at("A").machine->published.size(), 2U);
     cluster_.run(seconds{5});
     cluster_.stop("A");
-    EXPECT_EQ(cluster_.at("A").disk.present.meta, before) << force;
+    EXPECT_EQ(cluster_.at("A").disk.present_copy.meta, before) << force;
   }
   // The database is still a slave's, so the next start as master is a promotion.
   const auto term = decode_meta(*before)->history.terms.current();
@@ -124,16 +124,16 @@ TEST_F(start, as_read_only_master_does_not_mark_unacknowledged_changes_as_acknow
   start_master_and_slave();
   cluster_.crash("M");
   cluster_.crash("A");
-  auto meta = *decode_meta(*cluster_.at("A").disk.present.meta);
+  auto meta = *decode_meta(*cluster_.at("A").disk.present_copy.meta);
   meta.history.acknowledged = serial{1};
-  cluster_.at("A").disk.present.meta = encode(meta);
+  cluster_.at("A").disk.present_copy.meta = encode(meta);
   auto options = cluster::defaults("A", role::master);
   options.read_only = true;
   cluster_.start(options);
   ASSERT_TRUE(serves_read_only("A"));
   cluster_.run(seconds{5});
   cluster_.stop("A");
-  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.present.meta)->history.acknowledged, serial{1});
+  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.present_copy.meta)->history.acknowledged, serial{1});
 }
 
 TEST_F(start, as_read_only_master_does_not_disturb_the_real_master_when_they_meet) {
@@ -461,12 +461,12 @@ TEST_F(start, is_refused_while_a_replica_with_its_name_runs_even_with_force) {
   auto created = replica::make(options, {}, machine, random, cluster_.now());
   ASSERT_TRUE(created);
   ready effects = (*created)->poll_ready(cluster_.now());
-  ASSERT_TRUE(effects.ask);
+  ASSERT_TRUE(effects.discovery);
   self_description other;
   other.name = "A";
   other.incarnation = uuid::random(random);
-  (*created)->handle_message(peer_id{1}, description{effects.ask->question.round, other}, cluster_.now());
-  (*created)->handle_discovery_complete(effects.ask->question.round, cluster_.now());
+  (*created)->handle_message(peer_id{1}, description{effects.discovery->question.round, other}, cluster_.now());
+  (*created)->handle_discovery_complete(effects.discovery->question.round, cluster_.now());
   EXPECT_EQ((*created)->current_phase(), phase::start_refused);
 }
 
@@ -483,7 +483,7 @@ TEST_F(start, of_a_promoted_slave_under_its_masters_name_reports_that_the_old_ma
 TEST_F(start, of_a_fresh_master_beside_replicas_with_data_is_refused) {
   start_master_and_slave();
   cluster_.crash("M");
-  cluster_.at("M").disk.present = {};  // its disk was lost
+  cluster_.at("M").disk.present_copy = {};  // its disk was lost
   start_replica("M", role::master);
   ASSERT_TRUE(is_refused("M"));
   EXPECT_NE(cluster_.last_event_message("M", event_kind::start_refused).find("--initdb-from-replica A"),
@@ -510,7 +510,7 @@ TEST_F(start, of_a_restored_database_begins_a_new_term) {
   start_master_and_slave();
   cluster_.crash("M");
   cluster_.crash("A");
-  auto& meta = *cluster_.at("M").disk.present.meta;
+  auto& meta = *cluster_.at("M").disk.present_copy.meta;
   meta = *mark_restored(meta);
   start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));

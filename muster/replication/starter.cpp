@@ -18,7 +18,7 @@ void starter::start(instant now) {
     round_.begin(shared_, now, shared_.options.startup_check_timeout);
     return;
   }
-  shared_.phase = phase::beginning;
+  shared_.phase = phase::storing_role;
   // From now on this is a slave's database, so a later start as master must begin a new term. A slave that has no data
   // yet stores no role.
   if (new_meta_.history.has_copy()) {
@@ -84,7 +84,7 @@ void starter::decide() {
   if (shared_.options.read_only && verdict.kind != start_kind::fresh) {
     // A read-only start does not change the role of the database. If a new term is needed, the next start without
     // --readonly begins it.
-    shared_.phase = phase::beginning;
+    shared_.phase = phase::storing_role;
     step_ = step::done;
     return;
   }
@@ -104,7 +104,7 @@ void starter::decide() {
     term_begun_message_ = fmt::format("term {} begins after change {}: {}", new_term, new_meta_.history.last, cause);
   }
   new_meta_.last_role = role::master;
-  shared_.phase = phase::beginning;
+  shared_.phase = phase::storing_role;
   step_ = new_meta_ == shared_.journal.meta() ? step::done : step::ready_to_persist;
 }
 

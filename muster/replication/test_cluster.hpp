@@ -38,9 +38,9 @@ class cluster {
     std::unique_ptr<key_value_machine> machine;
     std::unique_ptr<replication::replica> replica;
     bool paused{false};
-    std::vector<std::function<void()>> missed;  // inputs that arrived while the process was paused
+    std::vector<std::function<void()>> deferred_inputs;  // inputs that arrived while the process was paused
     std::optional<commit> storing;
-    instant stored_at{};
+    instant commit_ends_at{};
     replica_set replicas;
     // Collected from all processes that have run on this node:
     std::vector<event> events;
@@ -115,7 +115,7 @@ class cluster {
     const peer_id dead_process = *std::exchange(target.process, std::nullopt);
     names_by_process_.erase(dead_process);
     target.paused = false;
-    target.missed.clear();
+    target.deferred_inputs.clear();
     if (connections_break) {
       for (auto& [other, peer] : nodes_) {
         deliver(peer, [this, dead_process, &peer = peer] { peer.replica->handle_peer_gone(dead_process, now_); });
@@ -135,7 +135,7 @@ class cluster {
   void resume(const std::string& name) {
     node& target = nodes_.at(name);
     target.paused = false;
-    for (auto& input : std::exchange(target.missed, {})) {
+    for (auto& input : std::exchange(target.deferred_inputs, {})) {
       input();
       pump(target);
     }
@@ -235,7 +235,7 @@ class cluster {
   void deliver(node& target, std::function<void()> input) {
     if (!target.replica) return;
     if (target.paused) {
-      target.missed.push_back(std::move(input));
+      target.deferred_inputs.push_back(std::move(input));
       return;
     }
     input();
@@ -257,7 +257,7 @@ class cluster {
         target.events.push_back(std::move(event));
       }
       if (effects.replicas) target.replicas = *effects.replicas;
-      if (effects.ask) ask_all(target, *effects.ask);
+      if (effects.discovery) ask_all(target, *effects.discovery);
       if (effects.tail) {
         target.tails.push_back(*effects.tail);
         target.replica->handle_tail_saved("/tmp/" + effects.tail->suggested_name, now_);
@@ -267,7 +267,7 @@ class cluster {
           target.replica->handle_committed(target.disk.commit(*std::move(effects.persist)), now_);
         } else {
           target.storing = std::move(effects.persist);
-          target.stored_at =
+          target.commit_ends_at =
               now_ +
               duration{static_cast<duration::rep>(random_.below(static_cast<std::uint64_t>(faults.store_max.count())))};
         }
@@ -324,7 +324,7 @@ class cluster {
     }
     for (auto& [name, target] : nodes_) {
       if (target.replica && !target.paused) {
-        out = std::min({out, target.replica->next_deadline(), target.storing ? target.stored_at : instant_never});
+        out = std::min({out, target.replica->next_deadline(), target.storing ? target.commit_ends_at : instant_never});
       }
     }
     return out;
@@ -349,7 +349,7 @@ class cluster {
     }
     for (auto& [name, target] : nodes_) {
       if (!target.replica || target.paused) continue;
-      if (target.storing && target.stored_at <= now_) {
+      if (target.storing && target.commit_ends_at <= now_) {
         commit step = *std::exchange(target.storing, std::nullopt);
         target.replica->handle_committed(target.disk.commit(std::move(step)), now_);
         pump(target);

@@ -132,7 +132,7 @@ class memory_store final : public store {
     std::optional<bytes> meta;
   };
 
-  copy present;
+  copy present_copy;
   std::optional<copy> replacement;
   std::optional<error> commit_error;  ///< if set, every step fails with this error
   int steps{0};                       ///< the successful steps, without those of kind `replacement_rows`
@@ -144,7 +144,7 @@ class memory_store final : public store {
       return fail(*commit_error);
     }
     if (step.operation != commit::kind::changes && (step.replacement_begins || !replacement)) replacement.emplace();
-    copy& target = step.operation == commit::kind::changes ? present : *replacement;
+    copy& target = step.operation == commit::kind::changes ? present_copy : *replacement;
     for (auto& row : step.rows) {
       if (row.value) {
         target.rows[{row.table, row.key}] = *std::move(row.value);
@@ -161,19 +161,19 @@ class memory_store final : public store {
       target.log.erase(target.log.begin(), target.log.lower_bound(step.log_needed_from));
     }
     target.meta = std::move(step.meta);
-    if (step.operation == commit::kind::replacement_swap) present = *std::exchange(replacement, std::nullopt);
+    if (step.operation == commit::kind::replacement_swap) present_copy = *std::exchange(replacement, std::nullopt);
     ++steps;
     return {};
   }
 
   result<void> load(load_visitor& visitor) override {
     replacement.reset();
-    if (!present.meta) return {};
-    if (auto visited = visitor.meta(*present.meta); !visited) return visited;
-    for (const auto& [key, value] : present.rows) {
+    if (!present_copy.meta) return {};
+    if (auto visited = visitor.meta(*present_copy.meta); !visited) return visited;
+    for (const auto& [key, value] : present_copy.rows) {
       if (auto visited = visitor.row(key.first, key.second, value); !visited) return visited;
     }
-    for (const auto& [number, change] : present.log) {
+    for (const auto& [number, change] : present_copy.log) {
       if (auto visited = visitor.log(number, change.view()); !visited) return visited;
     }
     return {};

@@ -65,7 +65,7 @@ message some_message() {
     case 5: {
       append out;
       out.session = session;
-      out.current.number = number();
+      out.master_term.number = number();
       out.previous = serial{static_cast<std::uint64_t>(*rc::gen::inRange(0, 1'000'000))};
       out.entries = some_entries(out.previous);
       out.acknowledged = serial{number()};

@@ -16,16 +16,16 @@ class path_routing : public routing_test {
  protected:
   text_router router_on(const std::string& name, std::string role = {},
                         text_router::choice strategy = text_router::round_robin()) {
-    return {c.system(name), c.at(name).handle, worker_path, std::move(role), std::move(strategy)};
+    return {cluster.system(name), cluster.at(name).handle, worker_path, std::move(role), std::move(strategy)};
   }
   probe<text_message>& worker_on(const std::string& name) { return nodes.actor(name, "worker"); }
   void start_workers(std::size_t count) {
     nodes.start_all(count);
-    for (const std::string& name : c.running()) worker_on(name);
+    for (const std::string& name : cluster.running()) worker_on(name);
   }
   /// Runs until the routees are on exactly these nodes, such as "AC".
   bool settles_on(const text_router& workers, std::string_view expected) {
-    return c.run_until(
+    return cluster.run_until(
         [&] {
           const auto current = workers.routees();
           std::string names;
@@ -43,14 +43,14 @@ TEST_F(path_routing, reaches_every_member_immediately_and_without_a_registration
   for (int i = 0; i < 6; ++i) workers.tell({"in turn"});
   ASSERT_TRUE(settles_on(workers, "ABC"));
   EXPECT_EQ(workers.broadcast({"all"}), 3U);
-  c.run(seconds{1});
-  for (const auto* worker : probes) EXPECT_EQ(texts(*worker), (words{"in turn", "in turn", "all"}));
-  EXPECT_TRUE(c.view_of("A").all.empty());
+  cluster.run(seconds{1});
+  for (const auto* worker : probes) EXPECT_EQ(texts(*worker), (strings{"in turn", "in turn", "all"}));
+  EXPECT_TRUE(cluster.view_of("A").rows.empty());
 }
 
 TEST_F(path_routing, with_a_role_neither_asks_nor_chooses_members_without_that_role) {
   start_workers(2);
-  c.settings.roles = {"web", "heavy"};
+  cluster.settings.roles = {"web", "heavy"};
   nodes.start("C", {"A"});
   worker_on("C");
   EXPECT_TRUE(settles_on(router_on("A", "heavy"), "C"));
@@ -62,26 +62,26 @@ TEST_F(path_routing, a_member_without_the_actor_answers_once_and_gets_no_more_fr
   const auto& worker = worker_on("C");
   const auto workers = router_on("A");
   ASSERT_TRUE(settles_on(workers, "C"));
-  c.run(seconds{1});
+  cluster.run(seconds{1});
   const std::size_t before = frames_to("B");
   for (int i = 0; i < 10; ++i) workers.tell({"job"});
-  c.run(minutes{1});
+  cluster.run(minutes{1});
   EXPECT_EQ(worker.messages().size(), 10U);
   EXPECT_EQ(frames_to("B"), before);
-  EXPECT_EQ(c.inspect("B", [](const cluster::node_core& core) { return core.counters().actors.sent; }), 1U);
+  EXPECT_EQ(cluster.inspect("B", [](const cluster::node_core& core) { return core.counters().actors.sent; }), 1U);
   EXPECT_EQ(dead_letters_of("A"), 0U);
 }
 
 TEST_F(path_routing, follows_actors_that_start_and_stop_though_frames_are_lost) {
   nodes.start_all(2);
-  c.network.link_faults.lost_percent = 20;
+  cluster.network.link_faults.lost_percent = 20;
   const auto workers = router_on("A");
   for (const char* name : {"A", "B", "B", "B", "A", "B", "B", "B"}) {
     ASSERT_TRUE(settles_on(workers, ""));
     const auto worker = worker_on(name).ref();
     ASSERT_TRUE(settles_on(workers, name));
     EXPECT_EQ(workers.pick({}).address(), worker.address());
-    c.system(name).stop(worker);
+    cluster.system(name).stop(worker);
   }
 }
 
@@ -89,7 +89,7 @@ TEST_F(path_routing, does_not_choose_a_newcomer_before_it_has_the_actor) {
   start_workers(1);
   const auto workers = router_on("A");
   nodes.start("B", {"A"});
-  EXPECT_FALSE(c.run_until([&] { return workers.routees().view().size() != 1; }, seconds{2}));
+  EXPECT_FALSE(cluster.run_until([&] { return workers.routees().view().size() != 1; }, seconds{2}));
   worker_on("B");
   EXPECT_TRUE(settles_on(workers, "AB"));
 }
@@ -100,14 +100,14 @@ TEST_F(path_routing, loses_no_message_when_a_member_leaves_and_does_not_delay_th
   const auto workers = router_on("A");
   const auto router_on_b = router_on("B");
   // B becomes idle and has no registrations. When it leaves, it must still wait for the messages on their way to it.
-  c.run(seconds{5});
-  c.network.link_faults.delay_min = c.network.link_faults.delay_max = std::chrono::milliseconds{10};
-  c.system("B").begin_shutdown();
+  cluster.run(seconds{5});
+  cluster.network.link_faults.delay_min = cluster.network.link_faults.delay_max = std::chrono::milliseconds{10};
+  cluster.system("B").begin_shutdown();
   for (int i = 0; i < 1000; ++i) {
     workers.tell({"job"});
-    c.run(std::chrono::microseconds{500});
+    cluster.run(std::chrono::microseconds{500});
   }
-  EXPECT_TRUE(c.system("B").has_stopped());
+  EXPECT_TRUE(cluster.system("B").has_stopped());
   EXPECT_EQ(probes[0]->messages().size() + probes[1]->messages().size(), 1000U);
   EXPECT_FALSE(router_on_b.pick({}));
 }
@@ -116,10 +116,10 @@ TEST_F(path_routing, skips_members_that_are_cut_off_or_killed_until_they_return)
   start_workers(3);
   const auto workers = router_on("A");
   for (const duration split_duration : {seconds{0}, seconds{30}}) {  // shorter and longer than the removal timeout
-    c.split({"C"});
+    cluster.split({"C"});
     EXPECT_TRUE(settles_on(workers, "AB"));
-    c.run(split_duration);
-    c.network.heal_all();
+    cluster.run(split_duration);
+    cluster.network.heal_all();
     EXPECT_TRUE(settles_on(workers, "ABC"));
   }
   nodes.kill("B");
@@ -127,17 +127,17 @@ TEST_F(path_routing, skips_members_that_are_cut_off_or_killed_until_they_return)
 }
 
 TEST_F(path_routing, has_no_routees_without_a_majority_and_resumes_when_the_node_joins_again) {
-  c.settings.membership.keep_majority = true;
-  c.settings.membership.majority_delay = seconds{3};
+  cluster.settings.membership.keep_majority = true;
+  cluster.settings.membership.majority_delay = seconds{3};
   start_workers(3);
   const auto earlier_router = router_on("C");
-  c.split({"C"});
+  cluster.split({"C"});
   EXPECT_TRUE(settles_on(earlier_router, ""));
-  c.run(seconds{30});
+  cluster.run(seconds{30});
   const auto later_router = router_on("C");
-  c.run(seconds{1});
-  c.network.heal_all();
-  c.join_again("C", {"A"});
+  cluster.run(seconds{1});
+  cluster.network.heal_all();
+  cluster.join_again("C", {"A"});
   EXPECT_TRUE(settles_on(earlier_router, "ABC"));
   EXPECT_TRUE(settles_on(later_router, "ABC"));
 }
@@ -160,22 +160,22 @@ TEST_F(path_routing, chooses_by_hash_identically_on_all_nodes_and_can_choose_by_
 }
 
 TEST_F(path_routing, limits_its_questions_when_watches_are_refused) {
-  c.settings.watches_per_node_max = 1;
+  cluster.settings.watches_per_node_max = 1;
   start_workers(2);
   const auto workers = router_on("A");
-  c.run(seconds{5});
+  cluster.run(seconds{5});
   EXPECT_LT(frames_to("B"), 50U);
 }
 
 TEST_F(path_routing, removes_its_actor_and_its_watches_when_destroyed) {
   start_workers(2);
-  const std::size_t actors_before = c.system("A").actor_count();
+  const std::size_t actors_before = cluster.system("A").actor_count();
   ASSERT_TRUE(settles_on(router_on("A"), "AB"));
-  c.run(seconds{1});
-  EXPECT_EQ(c.system("A").actor_count(), actors_before);
+  cluster.run(seconds{1});
+  EXPECT_EQ(cluster.system("A").actor_count(), actors_before);
   const std::size_t before = frames_to("A");
-  c.system("B").stop(c.system("B").find(worker_path.text()));
-  c.run(seconds{1});
+  cluster.system("B").stop(cluster.system("B").find(worker_path.text()));
+  cluster.run(seconds{1});
   EXPECT_EQ(frames_to("A"), before);
 }
 
@@ -183,10 +183,10 @@ TEST_F(path_routing, destroying_routers_just_before_shutdown_makes_no_dead_lette
   start_workers(2);
   std::vector<text_router> routers;
   while (routers.size() < 50) routers.push_back(router_on("A"));
-  c.run(seconds{1});
+  cluster.run(seconds{1});
   routers.clear();
-  c.system("A").begin_shutdown();
-  c.run(seconds{5});
+  cluster.system("A").begin_shutdown();
+  cluster.run(seconds{5});
   EXPECT_EQ(dead_letters_of("A"), 0U);
 }
 
@@ -198,10 +198,11 @@ TEST_F(path_routing, reports_missing_routees_and_invalid_arguments) {
   workers.tell({});
   EXPECT_EQ(dead_letters_of("A"), 1U);
   for (const char* path : {"worker", "/user/", "/user/a//b", "/user/a b", "/system/cluster/node"}) {
-    EXPECT_THROW(text_router(c.system("A"), c.at("A").handle, well_known_path<text_message>{path}), refused) << path;
+    EXPECT_THROW(text_router(cluster.system("A"), cluster.at("A").handle, well_known_path<text_message>{path}), refused)
+        << path;
   }
   EXPECT_THROW(router_on("A", "a,b"), refused);
-  EXPECT_THROW(text_router(c.system("A"), nullptr, worker_path), refused);
+  EXPECT_THROW(text_router(cluster.system("A"), nullptr, worker_path), refused);
 }
 
 template <typename Message>

@@ -15,10 +15,10 @@ using muster::testing::probe;
 using receptionist::testing::text_message;
 using std::chrono::minutes;
 using std::chrono::seconds;
-using words = std::vector<std::string>;
+using strings = std::vector<std::string>;
 
-[[nodiscard]] inline words texts(const probe<text_message>& receiver) {
-  words received_texts;
+[[nodiscard]] inline strings texts(const probe<text_message>& receiver) {
+  strings received_texts;
   for (const text_message& received : receiver.messages()) received_texts.push_back(received.text);
   return received_texts;
 }
@@ -29,7 +29,8 @@ class routing_test : public ::testing::Test {
 
  public:
   routing_test() {
-    c.network.on_send = [this](const std::string&, const std::string& to, cluster::channel used_channel, const bytes&) {
+    cluster.network.on_send = [this](const std::string&, const std::string& to, cluster::channel used_channel,
+                                     const bytes&) {
       if (used_channel == cluster::channel::actors) ++frames_by_address_[to];
     };
   }
@@ -37,10 +38,10 @@ class routing_test : public ::testing::Test {
   std::size_t frames_to(const std::string& name) {
     return frames_by_address_[cluster::testing::test_cluster::address_of(name)];
   }
-  std::uint64_t dead_letters_of(const std::string& name) { return c.system(name).dead_letters().count(); }
+  std::uint64_t dead_letters_of(const std::string& name) { return cluster.system(name).dead_letters().count(); }
 
   receptionist::testing::receptionists nodes;
-  cluster::testing::test_cluster& c{nodes.c};
+  cluster::testing::test_cluster& cluster{nodes.cluster};
 };
 
 }  // namespace muster::routing::testing

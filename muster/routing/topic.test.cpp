@@ -37,24 +37,24 @@ class publishing : public routing_test {
  protected:
   topic<text_message> topic_on(const std::string& name) { return {nodes.at(name), "news"}; }
   probe<text_message> subscriber_on(const std::string& name, const spawn_options& options = {}) {
-    probe<text_message> subscriber{c.system(name), options};
+    probe<text_message> subscriber{cluster.system(name), options};
     EXPECT_TRUE(topic_on(name).subscribe(subscriber.ref()));
     return subscriber;
   }
   bool sees_nodes(const std::string& name, std::size_t count) {
-    return c.run_until([&] { return topic_on(name).node_count() == count; }, seconds{30});
+    return cluster.run_until([&] { return topic_on(name).node_count() == count; }, seconds{30});
   }
 };
 
 TEST_F(publishing, to_1000_subscribers_on_four_nodes_takes_one_frame_for_each_node) {
   nodes.start_all(6);
-  const words hosts{"B", "C", "D", "E"};
+  const strings hosts{"B", "C", "D", "E"};
   std::vector<probe<text_message>> subscribers;
   while (subscribers.size() < 1000) subscribers.push_back(subscriber_on(hosts[subscribers.size() % 4]));
-  c.run(seconds{5});
+  cluster.run(seconds{5});
   EXPECT_EQ(topic_on("A").publish({"hello"}), 4U);
-  c.run(seconds{1});
-  for (const auto& subscriber : subscribers) ASSERT_EQ(texts(subscriber), words{"hello"});
+  cluster.run(seconds{1});
+  for (const auto& subscriber : subscribers) ASSERT_EQ(texts(subscriber), strings{"hello"});
   for (const std::string& host : hosts) EXPECT_EQ(frames_to(host), 1U);
   EXPECT_EQ(frames_to("A") + frames_to("F"), 0U);
 }
@@ -64,14 +64,14 @@ TEST_F(publishing, delivers_in_order_and_once_although_the_network_reorders_and_
   const auto remote = subscriber_on("B");
   ASSERT_TRUE(topic_on("B").subscribe(remote.ref()));
   ASSERT_TRUE(sees_nodes("A", 1));
-  c.network.link_faults = {.duplicated_percent = 30, .in_order = false};
+  cluster.network.link_faults = {.duplicated_percent = 30, .in_order = false};
   const auto local = subscriber_on("A");
-  words sent;
+  strings sent;
   while (sent.size() < 200) {
     topic_on("A").publish({sent.emplace_back(std::to_string(sent.size()))});
-    c.run(std::chrono::microseconds{50});
+    cluster.run(std::chrono::microseconds{50});
   }
-  c.run(seconds{1});
+  cluster.run(seconds{1});
   EXPECT_EQ(texts(local), sent);
   EXPECT_EQ(texts(remote), sent);
 }
@@ -95,15 +95,15 @@ TEST_F(publishing, reaches_a_node_only_while_it_has_subscribers) {
     const auto leaving = subscriber_on("B");
     ASSERT_TRUE(sees_nodes("A", 1));
     topic_on("A").publish({"in time"});
-    c.run(seconds{5});
-    const std::size_t actors_before = c.system("B").actor_count();
-    c.system("B").stop(stopping.ref());
+    cluster.run(seconds{5});
+    const std::size_t actors_before = cluster.system("B").actor_count();
+    cluster.system("B").stop(stopping.ref());
     topic_on("B").unsubscribe(leaving.ref());
     EXPECT_EQ(topic_on("A").publish({"too late"}), 1U);
-    c.run(pause);
+    cluster.run(pause);
     EXPECT_EQ(topic_on("A").node_count(), 0U);
-    EXPECT_EQ(texts(leaving), words{"in time"});
-    EXPECT_EQ(actors_before - c.system("B").actor_count(), pause == seconds{1} ? 1U : 2U);
+    EXPECT_EQ(texts(leaving), strings{"in time"});
+    EXPECT_EQ(actors_before - cluster.system("B").actor_count(), pause == seconds{1} ? 1U : 2U);
   }
   EXPECT_EQ(dead_letters_of("A") + dead_letters_of("B"), 0U);
 }
@@ -121,8 +121,8 @@ TEST_F(publishing, rejects_a_subscriber_beyond_a_bound_and_names_the_bound) {
   EXPECT_TRUE(arts_topic.subscribe(late).error().message.ends_with(
       "2 is reached (cluster.receptionist.max-subscribers-total)"));
   EXPECT_TRUE(topic_on("A").subscribe(first.ref()));
-  c.system("A").stop(first.ref());
-  c.run(seconds{1});
+  cluster.system("A").stop(first.ref());
+  cluster.run(seconds{1});
   EXPECT_TRUE(topic_on("A").subscribe(late));
   EXPECT_TRUE(arts_topic.subscribe(late));
 }
@@ -133,7 +133,7 @@ TEST_F(publishing, refuses_invalid_names_and_subscribers) {
   EXPECT_THROW(topic<text_message>(nodes.at("A"), std::string(257, 'x')), refused);
   const auto foreign = nodes.actor("B", "foreign").ref();
   for (const auto& invalid : {actor_ref<text_message>{}, foreign,
-                              message::remote_ref_of<text_message>(c.system("A").kernel(), foreign.address())}) {
+                              message::remote_ref_of<text_message>(cluster.system("A").kernel(), foreign.address())}) {
     EXPECT_EQ(topic_on("A").subscribe(invalid).error().code, errc::invalid_argument);
   }
 }
@@ -143,7 +143,7 @@ TEST_F(publishing, to_a_full_mailbox_is_a_dead_letter_for_that_subscriber_alone)
   const auto slow = subscriber_on("A", {.mailbox = {.capacity = 2}});
   const auto quick = subscriber_on("A");
   for (int i = 0; i < 10; ++i) topic_on("A").publish({});
-  c.run(seconds{1});
+  cluster.run(seconds{1});
   EXPECT_EQ(quick.messages().size(), 10U);
   EXPECT_EQ(slow.messages().size(), 2U);
   EXPECT_EQ(dead_letters_of("A"), 8U);
@@ -151,12 +151,12 @@ TEST_F(publishing, to_a_full_mailbox_is_a_dead_letter_for_that_subscriber_alone)
 
 TEST_F(publishing, reaches_an_actor_that_subscribed_while_its_node_was_not_a_member) {
   nodes.start_all(2);
-  c.leave("B");
-  c.run(seconds{5});
+  cluster.leave("B");
+  cluster.run(seconds{5});
   subscriber_on("B");
-  c.run(seconds{10});
-  EXPECT_EQ(c.at("B").log.values("topic_stays_on_this_node", "topic"), words{"news"});
-  c.join_again("B", {"A"});
+  cluster.run(seconds{10});
+  EXPECT_EQ(cluster.at("B").log.values("topic_stays_on_this_node", "topic"), strings{"news"});
+  cluster.join_again("B", {"A"});
   EXPECT_TRUE(sees_nodes("A", 1));
 }
 

@@ -96,8 +96,8 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   from.time("drain-timeout", node.drain_timeout, duration{0});
   from.flag("keep-majority", membership.keep_majority);
   from.time("majority-delay", membership.majority_delay);
-  from.bytes("frame-bytes-max", node.frame_bytes_max, frame_limit_min, frame_limit_max,
-             fmt::format("a number of bytes from {} to {}", frame_limit_min, frame_limit_max));
+  from.bytes("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
+             fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
   // The user cannot set these limits by a property, so raise them here until the largest frame fits.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, 2 * node.frame_bytes_max);

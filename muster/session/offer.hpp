@@ -11,8 +11,8 @@ namespace muster::session {
 /// Decides whether an allocation by type may choose a server's objects. An allocation by identity ignores it.
 enum class availability : std::uint8_t {
   ready,
-  awaited,      ///< the server's node is expected to report its state soon, so allocation requests wait
-  unreachable,  ///< chosen only while no server of the type is ready or awaited
+  node_awaited,  ///< the server's node is expected to report its state soon, so allocation requests wait
+  unreachable,   ///< chosen only while no server of the type is `ready` or `node_awaited`
   disabled,
 };
 

@@ -53,7 +53,7 @@ result<void> check_node(const node& sim_node, const grid& sim) {
   if (sim_node.core() == nullptr) return fail(errc::conflict, "{} is not running", name);
   if (sim_node.has_unanswered_requests()) return fail(errc::conflict, "{} has left a request without a reply", name);
   const auto statuses = sim_node.core()->statuses();
-  const auto& desired = sim.committed.desired();
+  const auto& desired = sim.catalog_history.desired();
   const auto desired_count = std::ranges::count(desired, name, [](const auto& server) { return server.second.node; });
   if (std::ssize(statuses) != desired_count) {
     return fail(errc::conflict, "{} has {} servers instead of {}", name, statuses.size(), desired_count);
@@ -87,7 +87,7 @@ result<void> check_converged(const grid& sim) {
     if (sim_replica.has_open_calls())
       return fail(errc::conflict, "{} has left a call without an answer", sim_replica.name());
     const auto& view = sim_replica.grid_state();
-    if (view.nodes.size() != sim.nodes.size() || view.servers.size() != sim.committed.desired().size() ||
+    if (view.nodes.size() != sim.nodes.size() || view.servers.size() != sim.catalog_history.desired().size() ||
         !view.leaving_servers.empty()) {
       return fail(errc::conflict, "{} has an incorrect view of the nodes", sim_replica.name());
     }

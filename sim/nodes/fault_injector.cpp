@@ -6,34 +6,34 @@ namespace muster::sim::nodes {
 namespace {
 
 void restart_later(grid& sim, replica& sim_replica) {
-  sim.clock().after(fault_length(sim.context.random, std::chrono::seconds{6}), [&sim_replica] { sim_replica.start(); });
+  sim.clock().after(fault_length(sim.run.random, std::chrono::seconds{6}), [&sim_replica] { sim_replica.start(); });
 }
 
 // Simulates a safe promotion: the old master is down, and the new master has every change.
 void promote(grid& sim, node_index successor) {
-  for (const auto index : {sim.committed.master(), successor}) {
+  for (const auto index : {sim.catalog_history.master(), successor}) {
     sim.replicas[index].kill();
     restart_later(sim, sim.replicas[index]);
   }
-  sim.context.log_line(sim.replicas[successor].name(), "** is promoted");
-  sim.committed.promote(successor);
+  sim.run.log_line(sim.replicas[successor].name(), "** is promoted");
+  sim.catalog_history.promote(successor);
 }
 
 void cut_link(grid& sim, node_index from, node_index to) {
-  const bool is_mutual = sim.context.random.chance(1, 2);
-  if (sim.context.random.chance(1, 2)) std::swap(from, to);
+  const bool is_mutual = sim.run.random.chance(1, 2);
+  if (sim.run.random.chance(1, 2)) std::swap(from, to);
   const auto set_cut = [&sim, from, to, is_mutual](bool is_cut) {
-    sim.context.log_line("net", "** {} {} {} {}", is_cut ? "cuts" : "heals", from, is_mutual ? "<->" : "->", to);
+    sim.run.log_line("net", "** {} {} {} {}", is_cut ? "cuts" : "heals", from, is_mutual ? "<->" : "->", to);
     sim.net.cuts().set_cut(from, to, is_cut);
     if (is_mutual) sim.net.cuts().set_cut(to, from, is_cut);
   };
   set_cut(true);
-  sim.clock().after(fault_length(sim.context.random, std::chrono::seconds{14}), [set_cut] { set_cut(false); });
+  sim.clock().after(fault_length(sim.run.random, std::chrono::seconds{14}), [set_cut] { set_cut(false); });
 }
 
 void inject_fault(grid& sim, fault kind) {
-  const auto node_number = sim.context.random.below(sim.nodes.size());
-  const auto replica_number = sim.context.random.below(sim.replicas.size());
+  const auto node_number = sim.run.random.below(sim.nodes.size());
+  const auto replica_number = sim.run.random.below(sim.replicas.size());
   auto& random_node = sim.nodes[node_number];
   auto& random_replica = sim.replicas[replica_number];
   switch (kind) {
@@ -51,20 +51,20 @@ void inject_fault(grid& sim, fault kind) {
     case fault::promotion: promote(sim, replica_number); break;
     case fault::cut: cut_link(sim, replica_number, sim.replicas.size() + node_number); break;
     case fault::reset:
-      sim.context.log_line("net", "** resets connections");
+      sim.run.log_line("net", "** resets connections");
       sim.net.reset_some();
       break;
-    case fault::server_crash: random_node.host().crash(sim.committed.random_server_id()); break;
+    case fault::server_crash: random_node.host().crash(sim.catalog_history.random_server_id()); break;
   }
 }
 
 }  // namespace
 
 void start_faults(grid& sim) {
-  sim.clock().after(until_next_fault(sim.context.random, sim.context.settings.fault_interval), [&sim] {
-    const auto& faults = sim.context.settings.faults;
-    if (sim.context.is_fault_free || faults.empty()) return;
-    inject_fault(sim, faults[sim.context.random.below(faults.size())]);
+  sim.clock().after(until_next_fault(sim.run.random, sim.run.settings.fault_interval), [&sim] {
+    const auto& faults = sim.run.settings.faults;
+    if (sim.run.is_fault_free || faults.empty()) return;
+    inject_fault(sim, faults[sim.run.random.below(faults.size())]);
     start_faults(sim);
   });
 }

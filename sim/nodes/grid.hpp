@@ -8,19 +8,19 @@ namespace muster::sim::nodes {
 
 /// All registry replicas and grid nodes of one simulation run.
 struct grid {
-  explicit grid(run_state& run) : context{run} {
-    for (std::size_t i = 0; i < context.settings.replicas; ++i) replicas.emplace_back(context, committed, i).start();
-    for (std::size_t i = 0; i < context.settings.nodes; ++i)
-      nodes.emplace_back(context, committed, replicas, net, i).start();
+  explicit grid(run_state& state) : run{state} {
+    for (std::size_t i = 0; i < run.settings.replicas; ++i) replicas.emplace_back(run, catalog_history, i).start();
+    for (std::size_t i = 0; i < run.settings.nodes; ++i)
+      nodes.emplace_back(run, catalog_history, replicas, net, i).start();
   }
 
-  [[nodiscard]] scheduler& clock() noexcept { return context.clock; }
+  [[nodiscard]] scheduler& clock() noexcept { return run.clock; }
   /// Runs the next event. Returns false once a check has failed.
-  [[nodiscard]] bool step() { return context.violation.empty() && context.clock.run_one(); }
+  [[nodiscard]] bool step() { return run.violation.empty() && run.clock.run_one(); }
 
-  run_state& context;
-  history committed{context};
-  network net{context};
+  run_state& run;
+  history catalog_history{run};
+  network net{run};
   replica_list replicas;
   std::deque<node> nodes;
 };

@@ -68,7 +68,7 @@ void history::commit() {
 
   std::vector<catalog::row> rows;
   const auto outcome = catalog::apply(states_.emplace_back(), catalog::add_application{"id", {}, application}, 1, rows);
-  if (!outcome) run_.violate("the catalog refuses the application: {}", outcome.error().message);
+  if (!outcome) run_.report_violation("the catalog refuses the application: {}", outcome.error().message);
 }
 
 }  // namespace muster::sim::nodes

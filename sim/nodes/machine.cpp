@@ -10,10 +10,10 @@ std::string setting_of(const descriptor::server_plan& plan) {
   return std::ranges::find(properties, setting_name, &descriptor::property::name)->value;
 }
 
-machine::machine(run_state& run, const history& committed, replica_list& replicas, std::size_t number,
+machine::machine(run_state& run, const history& catalog_history, replica_list& replicas, std::size_t number,
                  std::function<void(const grid_node::process_ended&)> on_ended)
     : run_{run},
-      history_{committed},
+      history_{catalog_history},
       replicas_{replicas},
       name_{fmt::format("n{}", number)},
       on_ended_{std::move(on_ended)},
@@ -72,9 +72,9 @@ std::vector<grid_node::found_server> machine::scan() const {
 
 void machine::erase(const std::string& server) {
   const auto entry = directories_.extract(server);
-  if (processes_.contains(server)) run_.violate("{} erases the data of {} while it runs", name_, server);
+  if (processes_.contains(server)) run_.report_violation("{} erases the data of {} while it runs", name_, server);
   if (entry && entry.mapped().installed && !history_.is_removed(entry.mapped().generation)) {
-    run_.violate("{} erases the data of {}, which no administrator has removed", name_, server);
+    run_.report_violation("{} erases the data of {}, which no administrator has removed", name_, server);
   }
 }
 
@@ -84,9 +84,9 @@ std::int32_t machine::spawn(const descriptor::server_plan& plan) {
   const auto pid = ++last_pid_;
   const auto installed_plan = directories_[plan.id].installed;
   if (!installed_plan) {
-    run_.violate("{} starts {} without its files", name_, plan.id);
+    run_.report_violation("{} starts {} without its files", name_, plan.id);
   } else if (!processes_.try_emplace(plan.id, process{pid, plan.executable, setting_of(*installed_plan)}).second) {
-    run_.violate("{} starts a second process of {}", name_, plan.id);
+    run_.report_violation("{} starts a second process of {}", name_, plan.id);
   }
   send_registration(
       plan.id, pid, node_protocol::register_process{plan.id, proxy_at(pid)}, [this, server = plan.id, pid] {

@@ -30,7 +30,7 @@ class machine {
     bool is_enabled{true};
   };
 
-  machine(run_state& run, const history& committed, replica_list& replicas, std::size_t number,
+  machine(run_state& run, const history& catalog_history, replica_list& replicas, std::size_t number,
           std::function<void(const grid_node::process_ended&)> on_ended);
 
   [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);

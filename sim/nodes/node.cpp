@@ -5,12 +5,12 @@
 
 namespace muster::sim::nodes {
 
-node::node(run_state& run, const history& committed, replica_list& replicas, network& net, std::size_t number)
+node::node(run_state& run, const history& catalog_history, replica_list& replicas, network& net, std::size_t number)
     : run_{run},
       replicas_{replicas},
       network_{net},
       index_{run.settings.replicas + number},
-      machine_{run, committed, replicas, number, [this](const auto& ended) { handle_ended(ended); }},
+      machine_{run, catalog_history, replicas, number, [this](const auto& ended) { handle_ended(ended); }},
       timer_{run.clock, [this] { turn(); }} {}
 
 // --- Start and stop ---
@@ -74,8 +74,9 @@ void node::turn() {
   if (effects.wants_search) search();
   timer_.wake_at(core_->next_deadline());
   if (!core_->has_stopped()) return;
-  if (!core_->failure().empty()) run_.violate("{} gives up: {}", machine_.name(), core_->failure());
-  if (!machine_.processes().empty()) run_.violate("{} has stopped but left a process running", machine_.name());
+  if (!core_->failure().empty()) run_.report_violation("{} gives up: {}", machine_.name(), core_->failure());
+  if (!machine_.processes().empty())
+    run_.report_violation("{} has stopped but left a process running", machine_.name());
   kill();
 }
 
@@ -143,7 +144,7 @@ void node::send(grid_node::outgoing message) {
   if (found == links_.end()) return;
   const auto* reply = std::get_if<node_protocol::reply>(&message.message);
   if (reply != nullptr && found->second.unanswered.erase(reply->request) == 0) {
-    run_.violate("{} answers request {} twice", machine_.name(), reply->request);
+    run_.report_violation("{} answers request {} twice", machine_.name(), reply->request);
   }
   found->second.conn->to_replica.send(std::move(message.message));
 }

@@ -14,7 +14,7 @@ namespace muster::sim::nodes {
 /// It checks that the core answers no request twice.
 class node {
  public:
-  node(run_state& run, const history& committed, replica_list& replicas, network& net, std::size_t number);
+  node(run_state& run, const history& catalog_history, replica_list& replicas, network& net, std::size_t number);
 
   void start();
   /// Stops the node cleanly. A simulated service manager starts the node again after every stop or kill.

@@ -43,7 +43,7 @@ void observer::turn() {
     return turn();
   }
   if (is_busy_) {
-    if (!effects.deliveries.empty()) run_.violate("an observer gets two deliveries at once");
+    if (!effects.deliveries.empty()) run_.report_violation("an observer gets two deliveries at once");
     return;
   }
   for (const auto& delivery : effects.deliveries) {
@@ -55,7 +55,7 @@ void observer::turn() {
       turn();
     });
   }
-  if (observed_facts_ != facts_of(current_state_)) run_.violate("an observer has missed a change");
+  if (observed_facts_ != facts_of(current_state_)) run_.report_violation("an observer has missed a change");
 }
 
 void observer::receive(const observation::notification& notification) {
@@ -81,7 +81,7 @@ void observer::receive(const observation::notification& notification) {
 
 void observer::update_fact(const facts::key_type& key, const std::string& value) {
   if (std::exchange(observed_facts_[key], value) == value) {
-    run_.violate("an observer is told twice about '{}' on {}", key.second, key.first);
+    run_.report_violation("an observer is told twice about '{}' on {}", key.second, key.first);
   }
   if (value.empty()) observed_facts_.erase(key);
 }

@@ -16,9 +16,9 @@ catalog::encoded_proxy proxy_of(const locator::locate_result& answer) {
 
 }  // namespace
 
-replica::replica(run_state& run, const history& committed, node_index index)
+replica::replica(run_state& run, const history& catalog_history, node_index index)
     : run_{run},
-      history_{committed},
+      history_{catalog_history},
       index_{index},
       name_{fmt::format("r{}", index)},
       address_{proxy_at(static_cast<std::int32_t>(index))},
@@ -43,7 +43,7 @@ void replica::stop() {
   if (!is_running()) return;
   tracker_->handle_stop(run_.clock.now());
   turn();
-  if (has_open_calls()) run_.violate("{} has stopped and left a call without an answer", name_);
+  if (has_open_calls()) run_.report_violation("{} has stopped and left a call without an answer", name_);
   kill();
 }
 
@@ -68,7 +68,7 @@ void replica::catch_up(std::uint64_t serial) {
 void replica::publish() {
   const bool is_master = history_.master() == index_;
   view_.state = history_.state_at(position_.serial);
-  tracker_->handle_replica({.contents = view_.state,
+  tracker_->handle_replica({.catalog = view_.state,
                             .status = {is_master, position_, {{name_, address_}}},
                             .is_serving = true,
                             .accepts_changes = is_master},
@@ -102,7 +102,7 @@ void replica::turn() {
   auto effects = tracker_->poll_ready(run_.clock.now());
   if (effects.grid_state) {
     grid_state_ = *effects.grid_state;
-    view_.running = grid_state_.activity;
+    view_.activity = grid_state_.activity;
     observer_.handle_grid_state(grid_state_);
   }
   for (auto& message : effects.messages) send(std::move(message));
@@ -141,16 +141,17 @@ void replica::locate(const std::string& id, const locate_done& done) {
   bytes merge_buffer;
   auto lookup = resolver_.find_adapter(view_, id, locator::encoding::v1_1, run_.random, merge_buffer);
   if (!lookup.should_wait()) {
-    for (const auto& adapter : lookup.missing.adapters) tracker_->handle_activate(adapter, run_.clock.now());
+    for (const auto& adapter : lookup.to_activate.adapters) tracker_->handle_activate(adapter, run_.clock.now());
     timer_.wake();
     done(proxy_of(lookup));
     return;
   }
   const auto caller = register_call([this, id, done](bool /*has_succeeded*/) {
     bytes buffer;
-    done(proxy_of(locator::resolver::find_adapter_again(view_, id, locator::encoding::v1_1, run_.random, buffer)));
+    done(proxy_of(
+        locator::resolver::find_adapter_after_waiting(view_, id, locator::encoding::v1_1, run_.random, buffer)));
   });
-  tracker_->handle_locate(caller, id, std::move(lookup.missing), run_.clock.now());
+  tracker_->handle_locate(caller, id, std::move(lookup.to_activate), run_.clock.now());
 }
 
 void replica::await_applied() {
@@ -161,7 +162,7 @@ deployment::ticket replica::register_call(call_done done) {
   const deployment::ticket caller{++last_number_};
   calls_.emplace(caller, std::move(done));
   run_.clock.after(answer_timeout, [this, caller] {
-    if (calls_.contains(caller)) run_.violate("{} has left call {} without an answer", name_, caller);
+    if (calls_.contains(caller)) run_.report_violation("{} has left call {} without an answer", name_, caller);
   });
   timer_.wake();
   return caller;
@@ -171,7 +172,7 @@ void replica::answer(deployment::ticket caller, bool has_succeeded) {
   if (run_.defect == sabotage::loses_answers && run_.random.chance(1, 20)) return;
   const auto call = calls_.extract(caller);
   if (call.empty()) {
-    run_.violate("{} answers call {} twice", name_, caller);
+    run_.report_violation("{} answers call {} twice", name_, caller);
     return;
   }
   if (has_succeeded) ++successes_;

@@ -22,7 +22,7 @@ class replica {
   /// Gets the null proxy if the request failed.
   using locate_done = std::function<void(const catalog::encoded_proxy&)>;
 
-  replica(run_state& run, const history& committed, node_index index);
+  replica(run_state& run, const history& catalog_history, node_index index);
 
   void start();
   void stop();

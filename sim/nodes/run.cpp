@@ -16,8 +16,8 @@ void run_for(grid& sim, duration time) {
 
 void end_faults(grid& sim) {
   using std::chrono::seconds;
-  sim.context.log_line("sim", "** the faults end");
-  sim.context.is_fault_free = true;
+  sim.run.log_line("sim", "** the faults end");
+  sim.run.is_fault_free = true;
   sim.net.cuts().heal_all();
   for (auto& sim_replica : sim.replicas) sim_replica.start();
   // Wait first: `check_converged` could pass too early, while delayed messages and slow processes are still under way.
@@ -25,32 +25,32 @@ void end_faults(grid& sim) {
   if (step_until(
           sim, [&] { return check_converged(sim).has_value(); }, seconds{100}, seconds{1}))
     return;
-  if (const auto outcome = check_converged(sim); !outcome) sim.context.violate("{}", outcome.error().message);
+  if (const auto outcome = check_converged(sim); !outcome) sim.run.report_violation("{}", outcome.error().message);
 }
 
 void expect_located(run_state& run, replica& sim_replica, const machine& host, const std::string& server) {
   sim_replica.locate(server, [&run, &sim_replica, &host, server](const catalog::encoded_proxy& proxy) {
     const auto process = host.processes().find(server);
     if (process == host.processes().end() || proxy != proxy_at(process->second.pid)) {
-      run.violate("{} cannot locate {}", sim_replica.name(), server);
+      run.report_violation("{} cannot locate {}", sim_replica.name(), server);
     }
   });
 }
 
 void locate_all(grid& sim) {
-  if (sim.replicas.size() > 1) sim.replicas[sim.committed.master()].kill();
+  if (sim.replicas.size() > 1) sim.replicas[sim.catalog_history.master()].kill();
   for (const auto& sim_node : sim.nodes) {
     for (const auto& status : sim_node.core()->statuses()) {
       if (!status.is_enabled || !status.starts_on_demand) continue;
       for (auto& sim_replica : sim.replicas) {
-        if (sim_replica.is_running()) expect_located(sim.context, sim_replica, sim_node.host(), status.id);
+        if (sim_replica.is_running()) expect_located(sim.run, sim_replica, sim_node.host(), status.id);
       }
     }
   }
   run_for(sim, std::chrono::seconds{1});
   for (const auto& sim_replica : sim.replicas) {
     if (sim_replica.has_open_calls())
-      sim.context.violate("{} has left a locate request without an answer", sim_replica.name());
+      sim.run.report_violation("{} has left a locate request without an answer", sim_replica.name());
   }
 }
 

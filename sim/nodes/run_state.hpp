@@ -32,7 +32,7 @@ struct run_state {
   void log_events(std::string_view source, const std::vector<event>& events);
 
   template <typename... Args>
-  void violate(fmt::format_string<Args...> text, Args&&... args) {
+  void report_violation(fmt::format_string<Args...> text, Args&&... args) {
     if (violation.empty()) violation = fmt::format(text, std::forward<Args>(args)...);
   }
 };

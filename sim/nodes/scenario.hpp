@@ -21,7 +21,7 @@ enum class sabotage : std::uint8_t {
   loses_notifications,  ///< an observer misses some notifications
   loses_answers,        ///< a replica leaves some callers without an answer
 };
-inline constexpr std::size_t sabotages = static_cast<std::size_t>(sabotage::loses_answers) + 1;
+inline constexpr std::size_t sabotage_count = static_cast<std::size_t>(sabotage::loses_answers) + 1;
 
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
 

@@ -6,29 +6,28 @@ namespace muster::sim::nodes {
 namespace {
 
 void change_application(grid& sim) {
-  auto& master = sim.replicas[sim.committed.master()];
+  auto& master = sim.replicas[sim.catalog_history.master()];
   if (!master.is_running()) return;
-  sim.committed.commit_change();
-  const auto serial = sim.committed.last_serial();
+  sim.catalog_history.commit_change();
+  const auto serial = sim.catalog_history.last_serial();
   master.catch_up(serial);
   master.await_applied();
   for (auto& slave : sim.replicas) {
-    sim.clock().after(sim.context.delay(sim.context.settings.slave_lag_max),
-                      [&slave, serial] { slave.catch_up(serial); });
+    sim.clock().after(sim.run.delay(sim.run.settings.slave_lag_max), [&slave, serial] { slave.catch_up(serial); });
   }
 }
 
 void make_random_call(grid& sim, replica& sim_replica) {
-  const auto server = sim.committed.random_server_id();
+  const auto server = sim.catalog_history.random_server_id();
   const auto request = [&](std::string_view verb, node_protocol::command command) {
-    sim.context.log_line(sim_replica.name(), "** {} {}", verb, server);
+    sim.run.log_line(sim_replica.name(), "** {} {}", verb, server);
     sim_replica.request(server, std::move(command), [](bool) {});
   };
   const auto locate = [&](const std::string& id) {
-    sim.context.log_line(sim_replica.name(), "** locate {}", id);
+    sim.run.log_line(sim_replica.name(), "** locate {}", id);
     sim_replica.locate(id, [](const catalog::encoded_proxy&) {});
   };
-  switch (sim.context.random.below(12)) {
+  switch (sim.run.random.below(12)) {
     case 0:
     case 1: change_application(sim); break;
     case 2: request("start", node_protocol::start_server{server}); break;
@@ -46,9 +45,9 @@ void make_random_call(grid& sim, replica& sim_replica) {
 }  // namespace
 
 void start_workload(grid& sim) {
-  sim.clock().after(until_next_fault(sim.context.random, sim.context.settings.call_interval), [&sim] {
-    if (sim.context.is_fault_free) return;
-    if (auto* sim_replica = any_running(sim.replicas, sim.context.random)) make_random_call(sim, *sim_replica);
+  sim.clock().after(until_next_fault(sim.run.random, sim.run.settings.call_interval), [&sim] {
+    if (sim.run.is_fault_free) return;
+    if (auto* sim_replica = any_running(sim.replicas, sim.run.random)) make_random_call(sim, *sim_replica);
     start_workload(sim);
   });
 }

@@ -301,16 +301,18 @@ void checker::check_reachability(view& state, const cluster::node_core& core, co
     const reach latest =
         last_reach.at(name) == reach::gone && came_up.contains(name) ? reach::reachable : last_reach.at(name);
     require(is_member == (latest != reach::gone) &&
-                (!is_member || core.hidden().contains(node_entry.node) == (latest != reach::reachable)),
+                (!is_member || core.reported_unreachable().contains(node_entry.node) == (latest != reach::reachable)),
             state, "its news and its events disagree about {}#{}", node_entry.node.name, node_entry.node.incarnation);
   }
   for (const auto& [name, member] : state.members) {
-    const bool is_hidden = core.hidden().contains({name, node_incarnation{member.incarnation}});
+    const bool is_reported_unreachable =
+        core.reported_unreachable().contains({name, node_incarnation{member.incarnation}});
     // With keep_majority the listings keep showing an unreachable member until it has certainly stopped serving.
-    require(is_hidden ? !core.serves() || !member.is_reachable
-                      : core.serves() && (member.is_reachable || settings_.node_options.membership.keep_majority),
+    require(is_reported_unreachable
+                ? !core.serves() || !member.is_reachable
+                : core.serves() && (member.is_reachable || settings_.node_options.membership.keep_majority),
             state, "member {} is {} in its listings, although that member is {}reachable", name,
-            is_hidden ? "hidden" : "shown", member.is_reachable ? "" : "un");
+            is_reported_unreachable ? "hidden" : "shown", member.is_reachable ? "" : "un");
   }
 }
 

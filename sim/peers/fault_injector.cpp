@@ -154,7 +154,7 @@ void fault_injector::shift_clock() {
   const std::uint64_t span = spans_ms[run_.random().below(spans_ms.size())];
   const auto forward_ms = static_cast<std::int64_t>(run_.random().below(2 * span)) - static_cast<std::int64_t>(span);
   log_fault(name_of(index), fmt::format("has its clock shifted by {} ms", forward_ms));
-  run_.at(index).set_wall_clock(forward_ms);
+  run_.at(index).shift_wall_clock(forward_ms);
 }
 
 void fault_injector::move_one() {

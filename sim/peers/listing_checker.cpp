@@ -64,7 +64,7 @@ void listing_checker::on_local_change(const any_key& key, const gossip::entry& e
   apply_change(key, {own_, entry}, is_withdrawn);
 }
 
-void listing_checker::on_news(const receptionist::directory_update& update) {
+void listing_checker::on_directory_update(const receptionist::directory_update& update) {
   for (const gossip::change& item : update.changes) {
     if (item.origin.node != own_.node) apply_change(any_key{item.key}, {item.origin, item.entry}, item.vanished);
   }

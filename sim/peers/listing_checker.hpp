@@ -35,11 +35,12 @@ class listing_checker {
         own_{std::move(own_node), gossip::incarnation{0}},
         on_violation_{std::move(on_violation)} {}
 
-  /// Queues the expected sum of the hashes of all remote rows. Each call of `on_news` checks the oldest queued sum.
+  /// Queues the expected sum of the hashes of all remote rows. Each call of `on_directory_update` checks the oldest
+  /// queued sum.
   void expect(std::uint64_t sum) { expected_sums_.push_back(sum); }
 
   void on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
-  void on_news(const receptionist::directory_update& update);
+  void on_directory_update(const receptionist::directory_update& update);
   void on_subscribed(const any_key& key, subscriber_id subscriber,
                      const receptionist::listing_table::subscribe_result& outcome);
   void on_unsubscribed(const any_key& key, subscriber_id subscriber);

@@ -45,7 +45,7 @@ void network::arrive(node_index from, node_index to, std::uint64_t process_id, c
   }
   if (process_id != 0 && process_id != target.process_id)
     return;  // The frame was lost with the connection to the previous process.
-  if (options_.ends_noticed_percent > 0 && machines_[from].process_id != 0) target.connected.insert(from);
+  if (options_.disconnects_reported_percent > 0 && machines_[from].process_id != 0) target.connected.insert(from);
   receiver_.deliver(to, frame);
 }
 
@@ -55,7 +55,7 @@ void network::break_connection(node_index from, node_index to) {
 }
 
 void network::report_lost(node_index observer, node_index peer) {
-  if (!random_.chance(options_.ends_noticed_percent, 100)) return;
+  if (!random_.chance(options_.disconnects_reported_percent, 100)) return;
   clock_.after(links_.delay(), [this, observer, peer, process_id = machines_[observer].process_id] {
     if (process_id == 0 || process_id != machines_[observer].process_id || links_.is_cut(peer, observer)) return;
     receiver_.connection_lost(observer, peer);
@@ -63,7 +63,7 @@ void network::report_lost(node_index observer, node_index peer) {
 }
 
 void network::report_refused(node_index observer, node_index peer) {
-  if (!random_.chance(options_.ends_noticed_percent, 100)) return;
+  if (!random_.chance(options_.disconnects_reported_percent, 100)) return;
   clock_.after(links_.delay(), [this, observer, peer, process_id = machines_[observer].process_id] {
     if (process_id == 0 || process_id != machines_[observer].process_id || links_.is_cut(peer, observer)) return;
     receiver_.connection_refused(observer, peer);

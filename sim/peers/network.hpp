@@ -31,7 +31,7 @@ class network {
     /// If true, a channel behaves like TCP: frames keep their order and are lost with the connection. Otherwise frames
     /// are independent, and a frame sent before its receiver restarted may reach the new process.
     bool keeps_order{false};
-    std::uint32_t ends_noticed_percent{100};  ///< how often a broken or refused connection is reported
+    std::uint32_t disconnects_reported_percent{100};  ///< how often a broken or refused connection is reported
   };
 
   network(const options& settings, scheduler& clock, prng& random, receiver& destination)
@@ -51,7 +51,7 @@ class network {
   /// Simulates a connection reset, which both ends may notice.
   void break_connection(node_index from, node_index to);
   /// From now on, broken and refused connections are always reported.
-  void always_report_disconnects() noexcept { options_.ends_noticed_percent = 100; }
+  void always_report_disconnects() noexcept { options_.disconnects_reported_percent = 100; }
 
  private:
   struct machine {

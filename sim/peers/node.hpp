@@ -62,7 +62,7 @@ class node {
   void leave();
   void pause(bool stops_clock = false);
   void resume();
-  void set_wall_clock(std::int64_t forward_ms) noexcept { wall_offset_ms_ += forward_ms; }
+  void shift_wall_clock(std::int64_t forward_ms) noexcept { wall_offset_ms_ += forward_ms; }
 
   void deliver(const cluster::shared_frame& frame);
   void connection_lost(node_index to_host);

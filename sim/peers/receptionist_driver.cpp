@@ -76,7 +76,7 @@ void receptionist_driver::forget(subscriber_id subscriber) {
 void receptionist_driver::find(const any_key& key) { checker_.on_find(key, table_.current(key)); }
 
 void receptionist_driver::handle(const receptionist::directory_update& update) {
-  checker_.on_news(update);
+  checker_.on_directory_update(update);
   table_.handle(update);
   for (const receptionist::reachability& reach : update.reachability_changes) {
     if (reach.status != receptionist::reachability::state::reachable) known_origins_.erase(reach.origin);

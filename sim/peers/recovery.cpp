@@ -140,7 +140,7 @@ void recovery::run() {
   run_.log().line(run_.clock().now(), "sim", "** all faults end");
   heal();
   const instant start_time = run_.clock().now();
-  if (run_.settings().has_tight_bounds()) workload_.make_room();
+  if (run_.settings().has_tight_bounds()) workload_.reduce_registrations();
   // Let pending calls and leaves finish.
   static_cast<void>(wait_until([] { return false; }, departure_timeout(run_.settings())));
   const auto has_converged = [this] {

@@ -59,7 +59,7 @@ TEST_P(sabotaged_simulation_of_peers, is_detected) {
 
 std::vector<sabotage> every_sabotage() {
   std::vector<sabotage> out;
-  for (std::size_t i = 1; i < sabotages; ++i) out.push_back(static_cast<sabotage>(i));
+  for (std::size_t i = 1; i < sabotage_count; ++i) out.push_back(static_cast<sabotage>(i));
   return out;
 }
 

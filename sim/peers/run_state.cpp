@@ -17,7 +17,7 @@ run_state::run_state(const scenario& settings, sabotage defect, prng& random, tr
       log_{log},
       net_{{.nodes = settings.nodes + settings.spare_addresses,
             .keeps_order = settings.keeps_order,
-            .ends_noticed_percent = settings.ends_noticed_percent},
+            .disconnects_reported_percent = settings.disconnects_reported_percent},
            clock_,
            random,
            *this},

@@ -42,7 +42,10 @@ class large_cluster final : private network::receiver {
  public:
   explicit large_cluster(const scale_options& settings)
       : random_{settings.seed},
-        net_{{.nodes = settings.nodes + 1, .keeps_order = false, .ends_noticed_percent = 0}, clock_, random_, *this},
+        net_{{.nodes = settings.nodes + 1, .keeps_order = false, .disconnects_reported_percent = 0},
+             clock_,
+             random_,
+             *this},
         nodes_(settings.nodes + 1) {
     settings_.membership.pool = &pool_;
     settings_.known_nodes = &known_nodes_;

@@ -133,7 +133,7 @@ scenario scenario::from_seed(prng& random, bool is_long) {
     out.quality.duplicated_per_thousand = one_of(random, std::array<std::uint32_t, 3>{5, 50, 200});
   }
   out.keeps_order = random.chance(2, 5);
-  out.ends_noticed_percent = one_of(random, std::array<std::uint32_t, 4>{100, 100, 50, 0});
+  out.disconnects_reported_percent = one_of(random, std::array<std::uint32_t, 4>{100, 100, 50, 0});
 
   out.turn_time_max = one_of(random, std::array<duration, 3>{duration{}, microseconds{100}, milliseconds{20}});
   out.hop_time_max = one_of(random, std::array<duration, 3>{microseconds{1}, microseconds{100}, milliseconds{20}});
@@ -181,12 +181,12 @@ std::string scenario::describe() const {
       "and {}, window {}, transfers {}, of an origin {}, of all {}, keys {}{}; subscribers {} per key, {} in all; "
       "{} ms",
       nodes, seeds, keeps_order ? "in order" : "out of order", us(quality.delay_max), quality.lost_per_thousand,
-      quality.duplicated_per_thousand, ends_noticed_percent, ms(fault_interval), ms(fault_length_max), weights.kill,
-      weights.lose_host, weights.kill_many, weights.leave, weights.pause, weights.suspend, weights.partition,
-      weights.cut_link, weights.reset, weights.degrade, weights.clock_jump, weights.move, weights.swap,
-      ms(restart_after_max), us(turn_time_max), us(hop_time_max), clock_drift_ppm_max, ms(call_interval), burst_max,
-      keys, actors, path_bytes, greets_newcomers ? ", newcomers are greeted" : "", calls.watch, calls.unwatch,
-      calls.stop_watched, node_options.watches_per_node_max, ms(membership.removal_timeout),
+      quality.duplicated_per_thousand, disconnects_reported_percent, ms(fault_interval), ms(fault_length_max),
+      weights.kill, weights.lose_host, weights.kill_many, weights.leave, weights.pause, weights.suspend,
+      weights.partition, weights.cut_link, weights.reset, weights.degrade, weights.clock_jump, weights.move,
+      weights.swap, ms(restart_after_max), us(turn_time_max), us(hop_time_max), clock_drift_ppm_max, ms(call_interval),
+      burst_max, keys, actors, path_bytes, greets_newcomers ? ", newcomers are greeted" : "", calls.watch,
+      calls.unwatch, calls.stop_watched, node_options.watches_per_node_max, ms(membership.removal_timeout),
       membership.keep_majority ? " keep_majority" : "", membership.message_bytes_max, membership.chunk_bytes_max,
       gossip_options.message_bytes_max, gossip_options.reply_bytes_max, gossip_options.log_operations_max,
       gossip_options.log_bytes_max, gossip_options.push_peers_max, gossip_options.push_fan_out,

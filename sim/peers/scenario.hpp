@@ -39,7 +39,7 @@ enum class sabotage : std::uint8_t {
   leaves_at_once,          ///< a leaving node does not wait for messages in flight
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
-inline constexpr std::size_t sabotages = 21;
+inline constexpr std::size_t sabotage_count = 21;
 
 /// The relative frequency of each kind of fault; 0 excludes it from this seed.
 struct fault_weights {
@@ -94,7 +94,7 @@ struct scenario {
 
   link_quality quality;
   bool keeps_order{false};
-  std::uint32_t ends_noticed_percent{100};
+  std::uint32_t disconnects_reported_percent{100};
 
   duration turn_time_max{};  ///< the longest delay from an input until its effects are polled
   duration hop_time_max{};   ///< the longest delay of a message between cluster node and receptionist in a process

@@ -118,7 +118,7 @@ void workload::withdraw_all(node_index index) {
   });
 }
 
-void workload::make_room() {
+void workload::reduce_registrations() {
   for (node_index i = 0; i < run_.size(); ++i) {
     withdraw_all(i);
     run_.at(i).call([](receptionist_driver& driver) {

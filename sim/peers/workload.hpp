@@ -17,7 +17,7 @@ class workload {
   void end() noexcept { is_active_ = false; }
   /// Replaces each machine's registrations with a single one, so that nodes with low limits on registrations or keys
   /// can converge.
-  void make_room();
+  void reduce_registrations();
   /// Removes all registrations of this machine.
   void withdraw_all(node_index index);
   /// Stops every actor that may be watched.

@@ -15,7 +15,7 @@ std::size_t checker::handle_start(const std::string& key, const programs::proces
   // After a fault, the former actor may still exist in a paused process. If `is_exclusive_` is set, that actor must
   // never run again; `handle_turn` checks this.
   if (!is_first && former.is_alive() && run_.is_fault_free(now, now)) {
-    run_.violate("{} has two actors, on {} and {}", key, former.host->name, host.name);
+    run_.report_violation("{} has two actors, on {} and {}", key, former.host->name, host.name);
   }
   return number;
 }
@@ -24,8 +24,8 @@ void checker::handle_turn(std::size_t actor_number) {
   const instance& running = actors_[actor_number];
   if (!is_exclusive_ || !running.is_alive()) return;
   if (const std::size_t latest = latest_actor_.at(running.key); latest != actor_number) {
-    run_.violate("{} runs on {} after its successor has started on {}", running.key, running.host->name,
-                 actors_[latest].host->name);
+    run_.report_violation("{} runs on {} after its successor has started on {}", running.key, running.host->name,
+                          actors_[latest].host->name);
   }
 }
 
@@ -47,11 +47,12 @@ void checker::handle_receipt(std::size_t actor_number, std::size_t message_numbe
   run_.log.line(run_.clock.now(), receiver.host->name, "handles message {}", message_number);
   ++run_.work_done;
   sent_message& sent = messages_[message_number];
-  if (sent.key != receiver.key) run_.violate("message {} for {} reaches {}", message_number, sent.key, receiver.key);
-  if (std::exchange(sent.is_handled, true)) run_.violate("message {} is handled twice", message_number);
+  if (sent.key != receiver.key)
+    run_.report_violation("message {} for {} reaches {}", message_number, sent.key, receiver.key);
+  if (std::exchange(sent.is_handled, true)) run_.report_violation("message {} is handled twice", message_number);
   const std::size_t previous = std::exchange(latest_handled_[{sent.key, sent.sender}], message_number);
   if (previous > message_number && run_.is_fault_free(sent.sent_at, run_.clock.now())) {
-    run_.violate("message {} overtakes message {}", previous, message_number);
+    run_.report_violation("message {} overtakes message {}", previous, message_number);
   }
 }
 
@@ -61,13 +62,13 @@ void checker::check_at_end() {
   for (std::size_t number = 0; number < messages_.size(); ++number) {
     const sent_message& sent = messages_[number];
     if (!sent.is_handled && run_.is_fault_free(sent.sent_at, sent.sent_at + std::chrono::seconds{1})) {
-      run_.violate("message {} from {} to {} is lost without a fault", number, sent.sender->name, sent.key);
+      run_.report_violation("message {} from {} to {} is lost without a fault", number, sent.sender->name, sent.key);
     }
   }
   std::set<std::string> keys;
   for (const instance& entry : actors_) {
     if (entry.is_alive() && !keys.insert(entry.key).second)
-      run_.violate("{} still has two actors at the end", entry.key);
+      run_.report_violation("{} still has two actors at the end", entry.key);
   }
 }
 

@@ -65,7 +65,7 @@ class placement_workload final : public programs::workload {
     for (std::uint64_t target = 0; target <= entity_count; ++target) send(from, target);
     const auto found = handles_.find(&from);
     if (found != handles_.end() && found->second.services.lookup(key_).refs.size() != 1) {
-      run_.violate("{} does not list exactly one singleton", from.name);
+      run_.report_violation("{} does not list exactly one singleton", from.name);
     }
   }
 

@@ -107,7 +107,7 @@ class fault_injector {
       if (run_.processes.size() != process_count) work_in_burst();
       work_for(100ms);
       if (!fleet_.is_healthy()) healthy_since = run_.clock.now();
-      if (healthy_since > deadline) run_.violate("the cluster has not recovered within 120 s");
+      if (healthy_since > deadline) run_.report_violation("the cluster has not recovered within 120 s");
     }
   }
 

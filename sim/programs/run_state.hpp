@@ -49,7 +49,7 @@ struct run_state {
     return std::ranges::none_of(faults, [&](const auto& fault) { return fault.first <= to && from <= fault.second; });
   }
   template <typename... Args>
-  void violate(fmt::format_string<Args...> format, Args&&... args) {
+  void report_violation(fmt::format_string<Args...> format, Args&&... args) {
     if (violation.empty()) violation = fmt::format(format, std::forward<Args>(args)...);
   }
 };

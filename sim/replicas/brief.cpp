@@ -37,7 +37,7 @@ struct brief_visitor {
                        message.plan == catch_up_plan::log ? "log" : "snapshot", describe_replica(message.from));
   }
   std::string operator()(const append& message) const {
-    return fmt::format("append {:x} {}+{} acknowledged {}{} roster {}", message.session, message.previous,
+    return fmt::format("append {:x} {}+{} acknowledged {}{} replica set {}", message.session, message.previous,
                        message.entries.size(), message.acknowledged, message.active ? " active" : "",
                        message.replica_set_version);
   }

@@ -351,7 +351,7 @@ void checker::check_log_bound(node_index index, const durable_step& step) {
 
 // --- The end ---
 
-bool checker::holds_all_answered(node_index index) const {
+bool checker::holds_all_confirmed_changes(node_index index) const {
   const history& disk_history = views_[index].history;
   return std::ranges::all_of(answered_, [&](const ledger::position& change) {
     return disk_history.last.value() >= change.number &&

@@ -63,7 +63,7 @@ class checker {
   /// The history on a machine's disk.
   [[nodiscard]] const replication::history& durable_history(node_index index) const { return views_[index].history; }
   /// Whether the machine's disk holds every change that was ever confirmed to a caller.
-  [[nodiscard]] bool holds_all_answered(node_index index) const;
+  [[nodiscard]] bool holds_all_confirmed_changes(node_index index) const;
   /// Whether the two histories justify that `master` refuses `slave`.
   [[nodiscard]] bool may_be_refused(node_index slave, node_index master) const;
   /// Compares the published state with the disk and with the `ledger` of all durable changes. O(state).

@@ -53,7 +53,7 @@ class cluster final : private network::receiver, private node_observer {
   /// Proposes one change on a machine, and returns its ticket.
   ticket call(node_index index);
   /// The number of events of each kind (replication::event_kind).
-  [[nodiscard]] const std::vector<std::uint64_t>& events() const noexcept { return event_counts_; }
+  [[nodiscard]] const std::vector<std::uint64_t>& event_counts() const noexcept { return event_counts_; }
   /// Whether this call has succeeded.
   [[nodiscard]] bool succeeded(ticket id) const { return succeeded_.contains(id); }
 

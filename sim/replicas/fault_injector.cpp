@@ -123,7 +123,8 @@ void fault_injector::promote_carefully() {
   cluster_.at(old_master).kill();
   std::vector<node_index> candidates;
   for (node_index i = 0; i < cluster_.size(); ++i) {
-    if (i != old_master && cluster_.checks().durable_history(i).has_copy() && cluster_.checks().holds_all_answered(i)) {
+    if (i != old_master && cluster_.checks().durable_history(i).has_copy() &&
+        cluster_.checks().holds_all_confirmed_changes(i)) {
       candidates.push_back(i);
     }
   }
@@ -172,7 +173,7 @@ void fault_injector::handle_refused_start(node_index index) {
   // the replica with the highest term.
   const auto rank = [&](node_index i) {
     const auto& history = cluster_.checks().durable_history(i);
-    return std::tuple{is_careful && cluster_.checks().holds_all_answered(i), history.terms.current().number,
+    return std::tuple{is_careful && cluster_.checks().holds_all_confirmed_changes(i), history.terms.current().number,
                       history.last, i == index};
   };
   node_index best = index;
@@ -211,11 +212,11 @@ void fault_injector::break_disk() {
 void fault_injector::slow_disk() {
   const node_index index = random_node();
   log_fault(index, "has a slow disk");
-  cluster_.at(index).set_commit_time(seconds{1});
+  cluster_.at(index).set_commit_time_max(seconds{1});
   cluster_.clock().after(random_length(), [this, index] {
     if (!is_active_) return;
     log_fault(index, "has a fast disk again");
-    cluster_.at(index).set_commit_time(cluster_.settings().commit_time_max);
+    cluster_.at(index).set_commit_time_max(cluster_.settings().commit_time_max);
   });
 }
 

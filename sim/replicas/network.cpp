@@ -112,7 +112,8 @@ void network::break_connection(std::size_t index) {
   if (std::exchange(connections_[index].is_broken, true)) return;
   for (std::size_t side = 0; side < 2; ++side) {
     const end& end = connections_[index].ends[side];
-    if (end.knows_broken || end.process_id == 0 || !random_.chance(options_.ends_noticed_percent, 100)) continue;
+    if (end.knows_broken || end.process_id == 0 || !random_.chance(options_.disconnects_reported_percent, 100))
+      continue;
     clock_.after(links_.delay(), [this, receiver_end = endpoint{index, side}] { report_disconnect(receiver_end, 0); });
   }
 }
@@ -140,7 +141,7 @@ void network::break_random_connection() {
 }
 
 void network::always_report_disconnects() {
-  options_.ends_noticed_percent = 100;
+  options_.disconnects_reported_percent = 100;
   for (std::size_t index = 0; index < connections_.size(); ++index) {
     for (std::size_t side = 0; side < 2; ++side) {
       if (connections_[index].is_broken && !connections_[index].ends[side].knows_broken) {

@@ -37,7 +37,7 @@ class network {
     std::size_t nodes{0};
     network::style style{network::style::datagrams};
     /// The chance, in percent, that the peers of a process learn that it has ended. Otherwise they notice only silence.
-    std::uint32_t ends_noticed_percent{100};
+    std::uint32_t disconnects_reported_percent{100};
     /// A stream breaks after a cut of this length.
     duration stalled_stream_timeout{std::chrono::seconds{8}};
   };

@@ -337,7 +337,7 @@ void node::perform_effects() {
                       event.message);
       world_.observer.on_event(index_, event);
     }
-    if (effects.ask) begin_discovery(*effects.ask);
+    if (effects.discovery) begin_discovery(*effects.discovery);
     if (effects.tail) save_tail(std::move(*effects.tail));
     if (effects.persist) {
       begin_commit(std::move(*effects.persist));
@@ -442,7 +442,7 @@ void node::begin_discovery(const replication::discover& request) {
   if (options_.role == replication::role::slave || options_.copy_from || world_.settings.masters_know_locator) {
     for (node_index other = 0; other < world_.settings.nodes; ++other) targets.insert(other);
   }
-  for (const auto& info : request.recorded) {
+  for (const auto& info : request.known_replicas) {
     if (const auto target = node_of_endpoints(info.endpoints)) targets.insert(*target);
   }
   targets.erase(index_);

@@ -98,7 +98,7 @@ class node {
   void resume();
   /// The maximum duration of a commit.
   [[nodiscard]] duration commit_time_max() const noexcept { return commit_time_max_; }
-  void set_commit_time(duration limit) noexcept { commit_time_max_ = limit; }
+  void set_commit_time_max(duration limit) noexcept { commit_time_max_ = limit; }
   [[nodiscard]] std::uint64_t endpoints_version() const noexcept { return endpoints_version_; }
   /// Sets whether writing files beside the database fails now and then.
   void set_files_fail(bool fails) noexcept { files_fail_ = fails; }

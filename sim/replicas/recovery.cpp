@@ -46,7 +46,7 @@ void recovery::heal() {
   cluster_.net().links().set_quality({});
   for (node_index i = 0; i < cluster_.size(); ++i) {
     cluster_.at(i).storage().set_fault(disk::fault::none);
-    cluster_.at(i).set_commit_time(milliseconds{1});
+    cluster_.at(i).set_commit_time_max(milliseconds{1});
     cluster_.at(i).set_files_fail(false);
     cluster_.at(i).resume();
   }
@@ -56,8 +56,8 @@ node_index recovery::choose_master() {
   const auto rank = [this](node_index i) {
     const auto& history = cluster_.checks().durable_history(i);
     const bool is_serving = cluster_.at(i).is_running() && cluster_.at(i).replica()->accepts_changes();
-    return std::tuple{history.has_copy() && cluster_.checks().holds_all_answered(i), history.terms.current().number,
-                      is_serving, history.acknowledged, history.last};
+    return std::tuple{history.has_copy() && cluster_.checks().holds_all_confirmed_changes(i),
+                      history.terms.current().number, is_serving, history.acknowledged, history.last};
   };
   node_index best = 0;
   for (node_index i = 1; i < cluster_.size(); ++i) {

@@ -92,7 +92,7 @@ scenario scenario::from_seed(prng& random, bool is_long) {
 
   out.transport = random.chance(3, 5) ? network::style::datagrams : network::style::streams;
   out.quality = draw_quality(random);
-  out.ends_noticed_percent = one_of(random, std::array<std::uint32_t, 4>{100, 100, 50, 0});
+  out.disconnects_reported_percent = one_of(random, std::array<std::uint32_t, 4>{100, 100, 50, 0});
   out.frame_bytes_max = one_of(random, std::array<std::size_t, 3>{150, 262'144, 262'144});
   out.reports_discovery_complete = random.chance(1, 2);
   out.masters_know_locator = random.chance(2, 3);
@@ -131,7 +131,7 @@ std::string scenario::describe() const {
       "proposals {} log {} entries {} B hard {} B, active_slaves_min {}; {} ms",
       nodes, policy == operator_policy::careful ? "careful" : "reckless",
       transport == network::style::datagrams ? "datagrams" : "streams", ms(quality.delay_max),
-      quality.lost_per_thousand, quality.duplicated_per_thousand, ends_noticed_percent, frame_bytes_max,
+      quality.lost_per_thousand, quality.duplicated_per_thousand, disconnects_reported_percent, frame_bytes_max,
       ms(fault_interval), ms(fault_length_max), weights.kill, weights.kill_all, weights.stop, weights.pause,
       weights.partition, weights.reset_connection, weights.promote, weights.disk_full, weights.disk_broken,
       weights.disk_slow, weights.stage_fails, weights.copy_database, weights.new_endpoints, weights.restore_backup,

@@ -25,7 +25,7 @@ enum class sabotage : std::uint8_t {
   loses_completions,       ///< the replication core answers a call, but the caller never gets the answer
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
-inline constexpr std::size_t sabotages = 10;
+inline constexpr std::size_t sabotage_count = 10;
 
 /// The relative frequency of each kind of fault; 0 excludes it from this seed.
 struct fault_weights {
@@ -69,7 +69,7 @@ struct scenario {
 
   network::style transport{network::style::datagrams};
   link_quality quality;
-  std::uint32_t ends_noticed_percent{100};
+  std::uint32_t disconnects_reported_percent{100};
   std::size_t frame_bytes_max{262'144};  ///< longer messages travel as several frames
   bool reports_discovery_complete{true};
   bool masters_know_locator{true};

@@ -38,7 +38,7 @@ std::uint64_t checker::handle_job(const process& sender, const any_ref& routee) 
     if (!run_.violation.empty()) return;  // the run is over, and the systems may be gone
     if (!messages_[number].handled_by.empty() || !run_.is_fault_free(sent_at, run_.clock.now())) return;
     if (worker != nullptr && worker->is_retired && count_dead_letters() > dead_letters_before) return;
-    run_.violate("job {} is lost without a fault", number);
+    run_.report_violation("job {} is lost without a fault", number);
   });
   return number;
 }
@@ -52,7 +52,7 @@ std::uint64_t checker::handle_publication(const process& sender) {
     for (const receiver& target : receivers_) {
       if (target.is_worker || !is_established(target, sender, sent_at)) continue;
       if (std::ranges::count(messages_[number].handled_by, &target) == 0) {
-        run_.violate("{} misses publication {} without a fault", target.ref.address(), number);
+        run_.report_violation("{} misses publication {} without a fault", target.ref.address(), number);
       }
     }
   });
@@ -65,14 +65,14 @@ void checker::handle_receipt(receiver& target, std::uint64_t number) {
   ++run_.work_done;
   sent_message& sent = messages_.at(number);
   if (target.is_worker ? !sent.handled_by.empty() : std::ranges::count(sent.handled_by, &target) > 0) {
-    run_.violate("message {} is handled twice", number);
+    run_.report_violation("message {} is handled twice", number);
   }
   sent.handled_by.push_back(&target);
   if (target.is_worker && !programs_.at(target.host).has_role) {
-    run_.violate("job {} went to {}, which lacks the role", number, target.host->name);
+    run_.report_violation("job {} went to {}, which lacks the role", number, target.host->name);
   }
   if (const std::uint64_t last = std::exchange(target.last_number_from[sent.sender], number); last > number) {
-    run_.violate("{} gets {} after {}, out of order", target.ref.address(), number, last);
+    run_.report_violation("{} gets {} after {}, out of order", target.ref.address(), number, last);
   }
 }
 
@@ -80,7 +80,7 @@ void checker::check_routees(const process& owner, std::span<const any_ref> route
   for (const receiver& target : receivers_) {
     if (!target.is_worker || !is_established(target, owner, run_.clock.now())) continue;
     if (std::ranges::count(routees, target.ref.address(), &any_ref::address) != 1) {
-      run_.violate("the router of {} does not list {}", owner.name, target.ref.address());
+      run_.report_violation("the router of {} does not list {}", owner.name, target.ref.address());
     }
   }
 }
@@ -92,8 +92,8 @@ void checker::check_at_quiet(const process& owner, std::size_t routee_count, std
     if (is_eligible(target)) (target.is_worker ? worker_hosts : subscriber_hosts).insert(target.host);
   }
   if (routee_count != worker_hosts.size() || topic_node_count != subscriber_hosts.size()) {
-    run_.violate("in the quiet cluster, {} routes to {} of {} workers and publishes to {} of {} nodes", owner.name,
-                 routee_count, worker_hosts.size(), topic_node_count, subscriber_hosts.size());
+    run_.report_violation("in the quiet cluster, {} routes to {} of {} workers and publishes to {} of {} nodes",
+                          owner.name, routee_count, worker_hosts.size(), topic_node_count, subscriber_hosts.size());
   }
 }
 

@@ -76,7 +76,7 @@ class routing_workload final : public programs::workload {
     added.ref = ref;
     app.slots.at(slot) = &added;
     run_.log.line(run_.clock.now(), host.name, "starts {}", ref);
-    if (!is_worker && !app.publications.subscribe(ref)) run_.violate("{} cannot subscribe", ref.address());
+    if (!is_worker && !app.publications.subscribe(ref)) run_.report_violation("{} cannot subscribe", ref.address());
   }
 
   void send_job(const process& sender) {

@@ -126,7 +126,7 @@ class SessionActivationTest(AllocationTest):
     def test_each_allocation_gets_a_process_of_its_own(self) -> None:
         self.allocate(has_slave=True)
         self.wait_state("a", State.Active, self.slave)
-        self.assertEqual(self.ask("a.Hello", self.slave, about="Owner"), "ann")
+        self.assertEqual(self.ask("a.Hello", self.slave, property_name="Owner"), "ann")
         self.assertEqual(self.admin.getServerInfo("a").sessionId, "ann")
         self.ann.releaseObject(SEAT)
         self.assertFalse(is_alive(self.pid))

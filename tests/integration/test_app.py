@@ -13,7 +13,7 @@ from support.ice_client import IceGrid
 from support.nodes import NodeGrid
 
 SAMPLES = Path(__file__).resolve().parent / "descriptors"
-EVERYTHING = str(SAMPLES / "everything.xml")
+EVERYTHING_XML = str(SAMPLES / "everything.xml")
 DEFAULTS = str(SAMPLES / "default_templates.xml")
 
 
@@ -21,13 +21,13 @@ def server(name: str, exe: str = "run", colour: str = "red", content: str = "") 
     return f'<server id="{name}" exe="{exe}"><property name="Colour" value="{colour}"/>{content}</server>'
 
 
-def plain(value: Any) -> Any:
+def to_comparable(value: Any) -> Any:
     """Converts a descriptor to lists and dictionaries. Ice compares class instances by identity, not by value."""
     if isinstance(value, list):
-        return [plain(element) for element in value]
+        return [to_comparable(element) for element in value]
     if isinstance(value, dict):
-        return {key: plain(element) for key, element in value.items()}
-    return {type(value).__name__: plain(vars(value))} if hasattr(value, "__dict__") else value
+        return {key: to_comparable(element) for key, element in value.items()}
+    return {type(value).__name__: to_comparable(vars(value))} if hasattr(value, "__dict__") else value
 
 
 class AppTest(unittest.TestCase):
@@ -83,7 +83,7 @@ class WithoutARegistry(AppTest):
                          ".*part.xml:2:2: .*exe.*\n.*A.xml:5:3: .*Missing")
 
     def test_show_expands_templates_and_variables(self) -> None:
-        arguments = ("show", EVERYTHING, "debug", "city=Graz", "--default-templates", DEFAULTS)
+        arguments = ("show", EVERYTHING_XML, "debug", "city=Graz", "--default-templates", DEFAULTS)
         servers = self.results(*arguments)[0]["servers"]
         self.assertEqual([servers["Desk"]["properties"][name] for name in ("City", "Debug", "Price")],
                          ["Graz", "1", "${literal}"])
@@ -122,7 +122,7 @@ class WithoutARegistry(AppTest):
         self.assertIn("A.xml:2:1: a byte order mark", self.refusal("validate", file.name))
 
     def test_errors_say_what_is_missing(self) -> None:
-        self.assertIn("--default-templates FILE", self.refusal("validate", EVERYTHING))
+        self.assertIn("--default-templates FILE", self.refusal("validate", EVERYTHING_XML))
         self.assertIn("--locator", self.refusal("list"))
         self.assertIn("FILE is required", self.app("add", status=2).stderr)
         self.grid.add("Master")
@@ -224,7 +224,7 @@ class WithARegistry(AppTest):
             self.assertRaises(IceGrid.PatchException, patch, "Distributed", False)
 
     def test_default_templates_come_from_the_registry(self) -> None:
-        self.app("add", EVERYTHING)
+        self.app("add", EVERYTHING_XML)
         self.assertIn("Clock", self.grid.admin().getAllServerIds())
 
     def test_a_slave_answers_queries_but_refuses_changes(self) -> None:
@@ -268,18 +268,18 @@ class WithAStockRegistry(AppTest):
     def take_library(self) -> Any:
         descriptor = self.grid.admin().getApplicationInfo("Library").descriptor
         self.app("remove", "Library")
-        return plain(descriptor)
+        return to_comparable(descriptor)
 
     def test_adding_a_file_stores_the_same_descriptor_as_icegridadmin(self) -> None:
         descriptors = []
         for arguments in ([], ["debug", "verbose"], ["Library.east.debug"], ["Library.west.Box.Search.debug"],
                           ["verbose", "city=Graz", "extra=a=b"]):
             with self.subTest(arguments):
-                self.grid.icegridadmin(f"application add -n '{EVERYTHING}' {' '.join(arguments)}")
+                self.grid.icegridadmin(f"application add -n '{EVERYTHING_XML}' {' '.join(arguments)}")
                 expected = self.take_library()
                 self.assertNotIn(expected, descriptors)
                 descriptors.append(expected)
-                self.app("add", EVERYTHING, *arguments)
+                self.app("add", EVERYTHING_XML, *arguments)
                 self.assertEqual(self.take_library(), expected)
 
     def test_list_and_describe_show_the_problems_of_a_stored_application(self) -> None:

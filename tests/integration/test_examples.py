@@ -53,15 +53,16 @@ class CachesTest(ExampleTest):
         bert = self.start("caches", "serve", name="bert", seed=anna.address)
         carl, dora = clients = [self.start("caches", "use", name=name, seed=anna.address) for name in ("carl", "dora")]
         for client in clients:
-            wait_until(lambda: client.say("?") or "2 caches, 2 subscribed" in client.lines, "both caches are found")
-        carl.say("apple")
+            wait_until(lambda: client.write_line("?") or "2 caches, 2 subscribed" in client.lines,
+                       "both caches are found")
+        carl.write_line("apple")
         owner = carl.wait_line("^apple: 5, computed by (anna|bert)$")[1]
-        dora.say("apple")
+        dora.write_line("apple")
         dora.wait_line(f"^apple: 5, remembered by {owner}$")
-        carl.say("!")
+        carl.write_line("!")
         for cache in (anna, bert):
             cache.wait_line("^cleared by carl$")
-        dora.say("apple")
+        dora.write_line("apple")
         dora.wait_line(f"^apple: 5, computed by {owner}$")
         self.end(anna, bert, *clients)
 
@@ -125,13 +126,13 @@ class CartsTest(ExampleTest):
         anna = self.start("carts", file, name="anna")
         bert = self.start("carts", file, name="bert", seed=anna.address)
         for key in range(1000):
-            bert.say(f"{key} tea")
+            bert.write_line(f"{key} tea")
             if bert.wait_line(rf"^cart {key}: tea \(on (.*)\)$")[1] == "anna":
                 break
         else:
             self.fail("no cart is on anna")
         self.end(anna)
-        bert.say(f"{key} milk")
+        bert.write_line(f"{key} milk")
         bert.wait_line(rf"^cart {key}: tea, milk \(on bert\)$")
         self.end(bert)
 
@@ -143,7 +144,7 @@ class CartsTest(ExampleTest):
         with contextlib.closing(sqlite3.connect(file)) as database, database:
             database.executemany("INSERT INTO items VALUES (?, ?, 'x')", ((key, n) for key in keys for n in range(500)))
         for key in keys:
-            nodes[key % len(nodes)].say(f"{key} tea")
+            nodes[key % len(nodes)].write_line(f"{key} tea")
         for key in keys:
             self.assertIn(", tea (on ", nodes[key % len(nodes)].wait_line(f"^cart {key}: .*")[0])
         self.end(*nodes)

@@ -11,7 +11,7 @@ from support.commands import muster, run
 from support.grid import MUSTER, Replica
 from support.node_test import IS_SANITIZED
 from support.nodes import NodeGrid
-from test_app import DEFAULTS, EVERYTHING, plain
+from test_app import DEFAULTS, EVERYTHING_XML, to_comparable
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "export-import.md"
 EXAMPLE = PAGE.read_text(encoding="utf-8").split("```json\n")[1].split("```")[0]
@@ -20,7 +20,7 @@ EXAMPLE = PAGE.read_text(encoding="utf-8").split("```json\n")[1].split("```")[0]
 def content(replica: Replica) -> list[Any]:
     """The applications, objects and adapters that an administrator sees, without the registry's own objects."""
     admin = replica.grid.admin(replica)
-    return [[plain(admin.getApplicationInfo(name)) for name in sorted(admin.getAllApplicationNames())],
+    return [[to_comparable(admin.getApplicationInfo(name)) for name in sorted(admin.getAllApplicationNames())],
             {(str(info.proxy), info.type) for info in admin.getAllObjectInfos("")
              if info.proxy.ice_getIdentity().category != replica.grid.instance},
             sorted(admin.getAllAdapterIds()),
@@ -46,7 +46,7 @@ class StockTest(TransferTest):
         super().setUp()
         self.stock_grid = self.enterContext(NodeGrid(is_stock=True))
         self.stock = self.stock_grid.add("Master").start(**{"IceGrid.Registry.DefaultTemplates": DEFAULTS})
-        self.stock_grid.icegridadmin(f"application add -n {EVERYTHING}")
+        self.stock_grid.icegridadmin(f"application add -n {EVERYTHING_XML}")
         client, admin = self.stock_grid.client(), self.stock_grid.admin()
         # An export is sorted by name, so application "a", which uses the group, comes before "z", which defines it.
         admin.addApplication(descriptors.application("z", [descriptors.group()]))

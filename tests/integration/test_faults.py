@@ -173,19 +173,19 @@ class KilledMasterTest(unittest.TestCase):
     def test_every_acknowledged_object_is_there_after_each_kill_9(self):
         with Grid() as grid:
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
-            acknowledged, begun = set(), set()
+            acknowledged, attempted = set(), set()
             for round_number in range(self.ROUNDS):
                 wait_active_slaves(master, 1)
                 with Stream(master, f"round{round_number}") as stream:
                     stream.wait_acknowledged(100 + 70 * round_number)
                     master.kill()
                 acknowledged |= stream.acknowledged
-                begun |= stream.begun
+                attempted |= stream.attempted
                 self.assertEqual(acknowledged - names(slave), set(), "the slave has lost these objects")
                 master.start()
                 stored = names(master)
                 self.assertEqual(acknowledged - stored, set(), "the master has lost these objects")
-                self.assertEqual(stored - begun, set(), "no client has added these objects")
+                self.assertEqual(stored - attempted, set(), "no client has added these objects")
 
 
 class FullMapTest(unittest.TestCase):
@@ -383,7 +383,7 @@ class BackupTest(unittest.TestCase):
             restored.start()
             stored = names(restored)
             self.assertEqual(before - stored, set(), "these objects are missing from the backup")
-            self.assertEqual(stored - stream.begun, set())
+            self.assertEqual(stored - stream.attempted, set())
             add(restored, "after")
             self.assertIn("after", names(restored))
 

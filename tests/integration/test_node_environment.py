@@ -29,14 +29,14 @@ class ConfigurationTest(NodeTest):
         settings = {"Ice.Default.Locator": self.grid.locator_of(self.slave), "Ice.Admin.Endpoints": "tcp -h 127.0.0.1"}
         self.deploy(server("a", settings), server("b", {"Ice.Admin.Enabled": "0"}))
         for name, value in settings.items():
-            self.assertEqual(self.ask("a.Hello", self.master, about=name), value)
+            self.assertEqual(self.ask("a.Hello", self.master, property_name=name), value)
         self.assertNotIn("Ice.Admin.Endpoints", self.node.server_properties("b"))
 
     def test_special_characters_reach_the_server_unchanged(self) -> None:
         self.start_grid()
         properties = {"a b": "  padded  ", "a=b": "x=y", "a#b": "no # comment", "path": r"\\host\share", "ü": "日本"}
         self.deploy(server("a", properties))
-        self.assertEqual({name: self.ask("a.Hello", about=name) for name in properties}, properties)
+        self.assertEqual({name: self.ask("a.Hello", property_name=name) for name in properties}, properties)
 
     def test_variables_and_node_info_describe_the_machine(self) -> None:
         self.start_grid(IceGrid__Node__ProcessorSocketCount=7, IceGrid__Node__Data="data")
@@ -46,8 +46,8 @@ class ConfigurationTest(NodeTest):
         self.deploy(server("a", {name: "${node.%s}" % name for name in [*facts, "data"]}))
         info = self.admin.getNodeInfo("node1")
         for name, value in facts.items():
-            self.assertEqual((self.ask("a.Hello", about=name), getattr(info, name)), (value, value))
-        self.assertEqual({self.ask("a.Hello", about="data"), info.dataDir}, {str(self.node.data)})
+            self.assertEqual((self.ask("a.Hello", property_name=name), getattr(info, name)), (value, value))
+        self.assertEqual({self.ask("a.Hello", property_name="data"), info.dataDir}, {str(self.node.data)})
         self.assertEqual(info.nProcessors, os.cpu_count())
         self.assertEqual(self.admin.getNodeProcessorSocketCount("node1"), 7)
         self.assertAlmostEqual(self.admin.getNodeLoad("node1").avg15, os.getloadavg()[2], delta=0.5)
@@ -58,7 +58,7 @@ class ConfigurationTest(NodeTest):
         self.assertEqual(self.node.server_properties("box")["IceBox.LoadOrder"].split(), ["Z", "A"])
         for name in ("Z", "A"):
             data = self.node.server_directory("box") / f"data_{name}"
-            self.assertEqual(self.ask(f"box.{name}", about="Data"), str(data))
+            self.assertEqual(self.ask(f"box.{name}", property_name="Data"), str(data))
             self.assertTrue(data.is_dir())
             properties = self.node.server_properties("box", f"config_{name}")
             self.assertEqual((properties["Everywhere"], properties["Ice.Default.Locator"]), ("1", self.grid.locator))
@@ -67,7 +67,7 @@ class ConfigurationTest(NodeTest):
         self.start_grid()
         self.deploy(icebox("box", [service("A"), service("B", {"Of.B": "b"}, adapters=[])], {
             "IceBox.UseSharedCommunicator.A": "1", "IceBox.UseSharedCommunicator.B": "1"}))
-        self.assertEqual(self.ask("box.A", about="Of.B"), "b")
+        self.assertEqual(self.ask("box.A", property_name="Of.B"), "b")
 
 
 class ScriptTest(NodeTest):

@@ -115,7 +115,7 @@ class CollocatedTest(NodeTest):
     def test_deploy_adds_the_application_and_the_next_start_updates_it(self) -> None:
         for targets, volume in (([], ""), (["loud"], "11")):
             self.start("--deploy", str(self.file), *targets)
-            self.assertEqual(self.ask("a.Hello", about="Volume"), volume)
+            self.assertEqual(self.ask("a.Hello", property_name="Volume"), volume)
             pid = self.admin.getServerPid("a")
             with self.takes():
                 self.assertEqual(self.node.stop(), 0)

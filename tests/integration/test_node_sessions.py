@@ -76,7 +76,8 @@ class FindingTest(NodeTest):
         self.assertEqual(node.server_properties("a").get("IceLocatorDiscovery.Interface"), "127.0.0.1")
         master.kill()
         for adapter in ("a.Hello", "box.One"):
-            self.assertEqual(self.ask(adapter, slave, about="IceLocatorDiscovery.InstanceName"), self.grid.instance)
+            self.assertEqual(self.ask(adapter, slave, property_name="IceLocatorDiscovery.InstanceName"),
+                             self.grid.instance)
         for name in ("a", "box"):
             self.wait_state(name, State.Active, slave)
         self.assertNotIn("server_ended", node.log())

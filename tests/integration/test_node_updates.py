@@ -29,7 +29,7 @@ class UpdateTest(NodeTest):
         self.grid.icegridadmin(f"application add {file}", "server start a")
         pid = self.admin.getServerPid("a")
         self.grid.icegridadmin(f"application update -n {file} loud", "server template instantiate app node1 Hello id=b")
-        self.assertEqual([self.ask(f"{name}.Hello", self.slave, about="Volume") for name in "ab"], ["11", "11"])
+        self.assertEqual([self.ask(f"{name}.Hello", self.slave, property_name="Volume") for name in "ab"], ["11", "11"])
         self.assertEqual(self.grid.icegridadmin("server state a"), f"active (pid = {pid}, enabled)\n")
         self.grid.icegridadmin("application remove app")
         self.assertFalse(is_alive(pid))
@@ -58,7 +58,7 @@ class UpdateTest(NodeTest):
         for value, sync in (("1", self.admin.syncApplicationWithoutRestart), ("2", self.admin.syncApplication)):
             sync(with_properties({"Changed": value, "Added": value}))
             for adapter_id in ("a.Hello", "box.Own", "box.Shared"):
-                self.assertEqual([self.ask(adapter_id, about=name) for name in ("Changed", "Added", "Removed")],
+                self.assertEqual([self.ask(adapter_id, property_name=name) for name in ("Changed", "Added", "Removed")],
                                  [value, value, ""], adapter_id)
             self.assertEqual(self.node.server_properties("a")["Changed"], value)
             self.assertEqual(self.pids(*old_pids), old_pids)
@@ -73,7 +73,7 @@ class UpdateTest(NodeTest):
         self.grid.open_gate("a")
         start_call.result()
         sync_call.result()
-        wait_until(lambda: self.ask("a.Hello", about="A") == "1", "the server has the property")
+        wait_until(lambda: self.ask("a.Hello", property_name="A") == "1", "the server has the property")
 
     def test_sync_without_restart_is_refused_and_names_the_servers_that_would_need_a_restart(self) -> None:
         self.deploy(server("first"), server("second"), server("third"))
@@ -83,7 +83,7 @@ class UpdateTest(NodeTest):
                 server("first", envs=["A=1"]), server("second", options=["-x"]), server("third", {"A": "1"})]))
         self.assertEqual([name for name in old_pids if name in raised.exception.reason], ["first", "second"])
         self.assertEqual(self.pids(*old_pids), old_pids)
-        self.assertEqual(self.ask("third.Hello", about="A"), "")
+        self.assertEqual(self.ask("third.Hello", property_name="A"), "")
 
     def test_servers_keep_running_when_the_registry_restarts_after_an_update_without_restart(self) -> None:
         self.deploy(server("a"))
@@ -93,9 +93,9 @@ class UpdateTest(NodeTest):
             replica.stop()
             replica.start()
             self.assertEqual(self.grid.admin(replica).getServerState("a"), State.Active)
-            self.assertEqual(self.ask("a.Hello", replica, about="A"), "1")
+            self.assertEqual(self.ask("a.Hello", replica, property_name="A"), "1")
         self.sync(server("a", {"A": "2"}))
-        self.assertEqual((self.ask("a.Hello", about="A"), self.pids("a")), ("2", old_pids))
+        self.assertEqual((self.ask("a.Hello", property_name="A"), self.pids("a")), ("2", old_pids))
 
     def test_an_icebox_that_gains_an_adapter_activates_through_both_replicas(self) -> None:
         self.deploy(icebox("box", [service("One")]))
@@ -127,7 +127,7 @@ class UpdateTest(NodeTest):
         self.sync(node2=[descriptor])
         self.assertFalse(is_alive(old_pids["a"]))
         for replica in self.grid.replicas:
-            self.assertEqual(self.ask("a.Hello", replica, about="Node"), "node2")
+            self.assertEqual(self.ask("a.Hello", replica, property_name="Node"), "node2")
 
     def test_a_node_that_was_down_during_an_update_gets_it_later(self) -> None:
         self.deploy(server("a"))
@@ -135,7 +135,7 @@ class UpdateTest(NodeTest):
         with self.takes():
             self.sync(server("a", {"A": "1"}))
         self.node.start()
-        self.assertEqual(self.ask("a.Hello", about="A"), "1")
+        self.assertEqual(self.ask("a.Hello", property_name="A"), "1")
 
     def test_a_disabled_server_stays_disabled_after_an_update_but_not_after_its_removal(self) -> None:
         self.deploy(server("a"))

@@ -61,7 +61,7 @@ class DirectoryTest(StockAndMusterTest):
             with Program("sh", "-c", 'read go; exec "$@"', "sh", MUSTER, "db", subcommand, self.ours.database,
                          *arguments) as tool:
                 fcntl.lockf(lock_file, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, tool.process.pid)
-                tool.say("go")
+                tool.write_line("go")
                 self.assertEqual(tool.wait_end(), 0, tool.errors)
                 self.assertTrue(tool.lines)
         muster("db", "check", self.copy)

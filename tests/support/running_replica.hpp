@@ -117,7 +117,7 @@ class running_replica {
                                                  .on_end = [this](const std::string& reason) { log_end(reason); }}));
     registry::service_options options;
     options.instance_name = settings_.instance_name;
-    options.own = host_->endpoints();
+    options.own_endpoints = host_->endpoints();
     options.dynamic_registration = settings_.dynamic_registration;
     options.replication.name = settings_.replica_name;
     options.replication.role = settings_.is_master() ? replication::role::master : replication::role::slave;
@@ -182,13 +182,13 @@ class running_replica {
   /// Returns the text of a proxy to an object at the replica's client endpoints, for use with any communicator. The
   /// next two functions do the same for the server endpoints and the internal endpoints.
   [[nodiscard]] std::string client_proxy(const std::string& identity) const {
-    return proxy_text(identity, host_->endpoints().objects.client);
+    return proxy_text(identity, host_->endpoints().published.client);
   }
   [[nodiscard]] std::string server_proxy(const std::string& identity) const {
-    return proxy_text(identity, host_->endpoints().objects.server);
+    return proxy_text(identity, host_->endpoints().published.server);
   }
   [[nodiscard]] std::string internal_proxy(const std::string& identity) const {
-    return proxy_text(identity, host_->endpoints().objects.internal);
+    return proxy_text(identity, host_->endpoints().published.internal);
   }
 
   event_recorder log;

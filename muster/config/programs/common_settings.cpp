@@ -36,7 +36,7 @@ bool has_checked_prefix(std::string_view name) {
 result<void> check_known_property(std::string_view name, const property_spec& spec, std::string_view value,
                                   std::vector<std::string>& warnings) {
   if (auto status = check_value(name, spec, value); !status) return status;
-  if (spec.supported == support::ignored) {
+  if (spec.support_level == support::ignored) {
     warnings.push_back(fmt::format("{}={} has no effect. {}", name, value, spec.alternative));
   }
   return {};
@@ -60,7 +60,7 @@ bool is_for_other_program(std::string_view name, daemon_kind program) {
 
 bool is_node_property(std::string_view name) { return name.starts_with("IceGrid.Node."); }
 
-result<void> check_names(const property_map& properties, daemon_kind program, std::vector<std::string>& warnings) {
+result<void> check_properties(const property_map& properties, daemon_kind program, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
     if (value.empty() || (!has_checked_prefix(name) && find_property(name) == nullptr)) continue;
     if (is_for_other_program(name, program)) {

@@ -19,8 +19,8 @@ enum class daemon_kind { registry, node };
 
 /// Checks the names and values of all of the program's properties, including unused ones. Adds a warning for each node
 /// property that a registry is given, and for each registry property that a node is given.
-[[nodiscard]] result<void> check_names(const property_map& properties, daemon_kind program,
-                                       std::vector<std::string>& warnings);
+[[nodiscard]] result<void> check_properties(const property_map& properties, daemon_kind program,
+                                            std::vector<std::string>& warnings);
 
 /// Refuses an empty value.
 [[nodiscard]] result<void> require(std::string_view name, std::string_view value);

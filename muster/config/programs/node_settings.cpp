@@ -31,7 +31,7 @@ result<node_settings> read_node_values(const property_map& properties) {
   out.disable_on_failure = reader.seconds("IceGrid.Node.DisableOnFailure");
   out.allows_endpoints_override = reader.boolean("IceGrid.Node.AllowEndpointsOverride");
   out.allows_root = reader.boolean("IceGrid.Node.AllowRunningServersAsRoot");
-  out.processor_sockets = reader.count<std::int32_t>("IceGrid.Node.ProcessorSocketCount");
+  out.processor_sockets = reader.number_as<std::int32_t>("IceGrid.Node.ProcessorSocketCount");
   out.user_account_mapper = reader.text("IceGrid.Node.UserAccountMapper");
   if (out.user_account_mapper.empty()) out.user_accounts = reader.text("IceGrid.Node.UserAccounts");
   out.servers_ready_token = reader.text("IceGrid.Node.PrintServersReady");
@@ -39,10 +39,10 @@ result<node_settings> read_node_values(const property_map& properties) {
   out.instance_name = instance_name_of(reader.text("IceGrid.InstanceName"), out.locator);
   out.discovery = discovery_for_servers(properties, out.instance_name);
   out.trace = {
-      .activator = reader.count<int>("IceGrid.Node.Trace.Activator"),
-      .adapter = reader.count<int>("IceGrid.Node.Trace.Adapter"),
-      .replica = reader.count<int>("IceGrid.Node.Trace.Replica"),
-      .server = reader.count<int>("IceGrid.Node.Trace.Server"),
+      .activator = reader.number_as<int>("IceGrid.Node.Trace.Activator"),
+      .adapter = reader.number_as<int>("IceGrid.Node.Trace.Adapter"),
+      .replica = reader.number_as<int>("IceGrid.Node.Trace.Replica"),
+      .server = reader.number_as<int>("IceGrid.Node.Trace.Server"),
   };
   const std::string overrides_text = reader.text("IceGrid.Node.PropertiesOverride");
   if (auto status = reader.outcome(); !status) return fail(status.error());
@@ -115,7 +115,7 @@ result<node_settings_with_warnings> read_node_settings(const property_map& prope
   }
 
   std::vector<std::string> warnings;
-  if (auto status = check_names(for_node, daemon_kind::node, warnings); !status) return fail(status.error());
+  if (auto status = check_properties(for_node, daemon_kind::node, warnings); !status) return fail(status.error());
   auto settings = read_node_values(properties);
   if (!settings) return fail(settings.error());
   if (auto status = require("IceGrid.Node.Name", settings->name); !status) return fail(status.error());

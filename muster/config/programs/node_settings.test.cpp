@@ -40,7 +40,7 @@ TEST(node_settings, let_every_property_have_an_effect_or_a_warning) {
   for (const property_spec& spec : node_properties()) {
     if (spec.name == "IceGrid.Node.CollocateRegistry") continue;
     const auto parsed = node_with({{std::string{spec.name}, spec.kind == value_kind::endpoints ? "tcp" : "7"}}).value();
-    EXPECT_EQ(parsed.settings != defaults, spec.supported == support::supported) << spec.name;
+    EXPECT_EQ(parsed.settings != defaults, spec.support_level == support::supported) << spec.name;
     EXPECT_TRUE(parsed.settings != defaults || !parsed.warnings.empty()) << spec.name;
   }
 }

@@ -8,8 +8,8 @@
 namespace muster::config {
 namespace {
 
-std::string_view support_text(support supported) {
-  switch (supported) {
+std::string_view support_text(support support_level) {
+  switch (support_level) {
     case support::supported: return "yes";
     case support::passed_to_ice: return "passed to Ice";
     case support::ignored: return "no (a warning is logged)";
@@ -68,7 +68,7 @@ void append_table(std::string& out, std::span<const property_spec> specs) {
     if (!spec.alternative.empty()) description += fmt::format(" *{}*", spec.alternative);
     out += fmt::format("| `{}` | {} | {} | {} | {} |\n", spec.name, unit_text(spec.kind),
                        spec.default_value.empty() ? std::string{} : fmt::format("`{}`", spec.default_value),
-                       support_text(spec.supported), description);
+                       support_text(spec.support_level), description);
   }
 }
 

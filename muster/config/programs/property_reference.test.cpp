@@ -31,7 +31,7 @@ TEST(property_reference, has_one_row_for_each_name) {
     EXPECT_TRUE(names.insert(spec.name).second) << spec.name << " has two rows";
     EXPECT_EQ(find_property(spec.name), &spec) << spec.name;
     EXPECT_FALSE(spec.description.empty()) << spec.name;
-    const bool is_ignored = spec.supported == support::ignored;
+    const bool is_ignored = spec.support_level == support::ignored;
     EXPECT_EQ(is_ignored, !spec.alternative.empty())
         << spec.name << ": exactly the properties without effect must say what happens instead";
   }

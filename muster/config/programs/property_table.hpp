@@ -46,7 +46,7 @@ struct property_spec {
   std::string_view default_value;  ///< the default as text; empty if there is none
   std::int64_t min{};              ///< the smallest allowed number
   std::int64_t max{};
-  support supported{};
+  support support_level{};
   std::string_view description;  ///< the description in the documentation
   std::string_view alternative;  ///< for `ignored`: what Muster does instead
 };

@@ -31,10 +31,10 @@ database_settings read_database(value_reader& reader) {
   database_settings out;
   out.path = reader.text("IceGrid.Registry.LMDB.Path");
   out.map_bytes = static_cast<std::uint64_t>(map_mib > 0 ? map_mib : default_map_mib) * mebibyte;
-  out.map_bytes_max = reader.count<std::uint64_t>("Muster.Registry.LMDB.MapSizeMax") * mebibyte;
+  out.map_bytes_max = reader.number_as<std::uint64_t>("Muster.Registry.LMDB.MapSizeMax") * mebibyte;
   if (!reader.is_set("Muster.Registry.LMDB.MapSizeMax")) out.map_bytes_max = std::max(out.map_bytes_max, out.map_bytes);
-  out.map_warn_percent = reader.count<unsigned>("Muster.Registry.LMDB.MapWarnPercent");
-  out.event_log_bytes_max = reader.count<std::uint64_t>("Muster.Registry.EventLogSizeMax") * mebibyte;
+  out.map_warn_percent = reader.number_as<unsigned>("Muster.Registry.LMDB.MapWarnPercent");
+  out.event_log_bytes_max = reader.number_as<std::uint64_t>("Muster.Registry.EventLogSizeMax") * mebibyte;
   return out;
 }
 
@@ -45,8 +45,8 @@ session_settings read_sessions(value_reader& reader) {
   }
   out.node_session_timeout = reader.seconds("IceGrid.Registry.NodeSessionTimeout");
   out.replica_session_timeout = reader.seconds("IceGrid.Registry.ReplicaSessionTimeout");
-  out.sessions_max = reader.count<std::size_t>("Muster.Registry.SessionsMax");
-  out.observer_queue_max = reader.count<std::size_t>("Muster.Registry.ObserverQueueMax");
+  out.sessions_max = reader.number_as<std::size_t>("Muster.Registry.SessionsMax");
+  out.observer_queue_max = reader.number_as<std::size_t>("Muster.Registry.ObserverQueueMax");
   out.observer_timeout = reader.milliseconds("Muster.Registry.ObserverTimeout");
   out.filters_clients = reader.boolean("IceGrid.Registry.SessionFilters");
   out.filters_administrators = reader.boolean("IceGrid.Registry.AdminSessionFilters");
@@ -62,7 +62,7 @@ discovery_settings read_discovery(value_reader& reader) {
     const bool prefers_ipv6 = reader.raw("Ice.IPv4") == "0" || (!preference.empty() && preference != "0");
     out.address = prefers_ipv6 ? "ff15::1" : "239.255.0.1";
   }
-  out.port = reader.count<std::uint16_t>("IceGrid.Registry.Discovery.Port");
+  out.port = reader.number_as<std::uint16_t>("IceGrid.Registry.Discovery.Port");
   out.interface = reader.text("IceGrid.Registry.Discovery.Interface");
   out.endpoints = reader.text("IceGrid.Registry.Discovery.Endpoints");
   if (out.endpoints.empty()) {
@@ -74,16 +74,16 @@ discovery_settings read_discovery(value_reader& reader) {
 
 trace_settings read_trace(value_reader& reader) {
   return {
-      .adapter = reader.count<int>("IceGrid.Registry.Trace.Adapter"),
-      .admin = reader.count<int>("IceGrid.Registry.Trace.Admin"),
-      .application = reader.count<int>("IceGrid.Registry.Trace.Application"),
-      .discovery = reader.count<int>("IceGrid.Registry.Trace.Discovery"),
-      .locator = reader.count<int>("IceGrid.Registry.Trace.Locator"),
-      .node = reader.count<int>("IceGrid.Registry.Trace.Node"),
-      .object = reader.count<int>("IceGrid.Registry.Trace.Object"),
-      .replica = reader.count<int>("IceGrid.Registry.Trace.Replica"),
-      .server = reader.count<int>("IceGrid.Registry.Trace.Server"),
-      .session = reader.count<int>("IceGrid.Registry.Trace.Session"),
+      .adapter = reader.number_as<int>("IceGrid.Registry.Trace.Adapter"),
+      .admin = reader.number_as<int>("IceGrid.Registry.Trace.Admin"),
+      .application = reader.number_as<int>("IceGrid.Registry.Trace.Application"),
+      .discovery = reader.number_as<int>("IceGrid.Registry.Trace.Discovery"),
+      .locator = reader.number_as<int>("IceGrid.Registry.Trace.Locator"),
+      .node = reader.number_as<int>("IceGrid.Registry.Trace.Node"),
+      .object = reader.number_as<int>("IceGrid.Registry.Trace.Object"),
+      .replica = reader.number_as<int>("IceGrid.Registry.Trace.Replica"),
+      .server = reader.number_as<int>("IceGrid.Registry.Trace.Server"),
+      .session = reader.number_as<int>("IceGrid.Registry.Trace.Session"),
   };
 }
 
@@ -95,13 +95,13 @@ replication_settings read_replication(value_reader& reader) {
           std::min<std::chrono::milliseconds>({reader.milliseconds("Muster.Registry.MasterSilenceTimeout"),
                                                reader.seconds("IceGrid.Registry.ReplicaSessionTimeout")}),
       .discovery_timeout = reader.milliseconds("Muster.Registry.DiscoveryTimeout"),
-      .active_slaves_min = reader.count<std::size_t>("Muster.Registry.MinActiveSlaves"),
-      .slaves_max = reader.count<std::size_t>("Muster.Registry.SlavesMax"),
-      .log_changes_max = reader.count<std::uint64_t>("Muster.Registry.Log.MaxChanges"),
-      .log_bytes_max = reader.count<std::uint64_t>("Muster.Registry.Log.MaxBytes"),
-      .snapshot_chunk_bytes = reader.count<std::uint64_t>("Muster.Registry.SnapshotChunkBytes"),
-      .in_flight_bytes_max = reader.count<std::uint64_t>("Muster.Registry.InFlightBytesMax"),
-      .batch_changes_max = reader.count<std::size_t>("Muster.Registry.BatchMax"),
+      .active_slaves_min = reader.number_as<std::size_t>("Muster.Registry.MinActiveSlaves"),
+      .slaves_max = reader.number_as<std::size_t>("Muster.Registry.SlavesMax"),
+      .log_changes_max = reader.number_as<std::uint64_t>("Muster.Registry.Log.MaxChanges"),
+      .log_bytes_max = reader.number_as<std::uint64_t>("Muster.Registry.Log.MaxBytes"),
+      .snapshot_chunk_bytes = reader.number_as<std::uint64_t>("Muster.Registry.SnapshotChunkBytes"),
+      .in_flight_bytes_max = reader.number_as<std::uint64_t>("Muster.Registry.InFlightBytesMax"),
+      .batch_changes_max = reader.number_as<std::size_t>("Muster.Registry.BatchMax"),
   };
 }
 
@@ -110,7 +110,7 @@ request_settings read_requests(value_reader& reader) {
       .probe_timeout = reader.milliseconds("Muster.Registry.ProbeTimeout"),
       .verifier_timeout = reader.milliseconds("Muster.Registry.VerifierTimeout"),
       .forward_timeout = reader.milliseconds("Muster.Registry.ForwardTimeout"),
-      .changes_waiting_max = reader.count<std::size_t>("Muster.Registry.ChangesWaitingMax"),
+      .changes_waiting_max = reader.number_as<std::size_t>("Muster.Registry.ChangesWaitingMax"),
   };
 }
 
@@ -145,7 +145,7 @@ log_settings read_log(value_reader& reader) {
     out.target = log_target::file;
   }
   out.file_bytes_max = static_cast<std::uint64_t>(std::max<std::int64_t>(0, reader.number("Ice.LogFile.SizeMax")));
-  out.archives_max = reader.count<std::size_t>("Muster.Log.ArchivesMax");
+  out.archives_max = reader.number_as<std::size_t>("Muster.Log.ArchivesMax");
   out.syslog_facility = parse_syslog_facility(reader.raw("Ice.SyslogFacility")).value_or(out.syslog_facility);
   out.output_file = reader.raw("Ice.StdOut");
   out.error_file = reader.raw("Ice.StdErr");
@@ -165,7 +165,8 @@ result<log_settings> read_log_settings(const property_map& properties) {
 
 result<settings_with_warnings> read_registry_settings(const property_map& properties, const start_options& start) {
   settings_with_warnings out;
-  if (auto status = check_names(properties, daemon_kind::registry, out.warnings); !status) return fail(status.error());
+  if (auto status = check_properties(properties, daemon_kind::registry, out.warnings); !status)
+    return fail(status.error());
 
   value_reader reader{properties};
   registry_settings& settings = out.settings;

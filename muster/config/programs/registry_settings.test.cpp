@@ -145,7 +145,7 @@ TEST(registry_settings, let_every_supported_property_have_an_effect) {
     if (!spec.default_value.empty()) {
       EXPECT_TRUE(check_value(spec.name, spec, spec.default_value)) << spec.name;
     }
-    if (spec.supported != support::supported) continue;
+    if (spec.support_level != support::supported) continue;
     property_map changed = base;
     changed[std::string{spec.name}] = spec.name == "IceGrid.InstanceName" ? "Third" : other_value(spec);
     EXPECT_FALSE(settings_of(changed) == before) << spec.name;

@@ -21,9 +21,9 @@ class value_reader {
   [[nodiscard]] std::string text(std::string_view name);
   [[nodiscard]] bool boolean(std::string_view name) { return number(name) > 0; }
   [[nodiscard]] std::int64_t number(std::string_view name);
-  template <typename Unsigned>
-  [[nodiscard]] Unsigned count(std::string_view name) {
-    return static_cast<Unsigned>(number(name));
+  template <typename Integer>
+  [[nodiscard]] Integer number_as(std::string_view name) {
+    return static_cast<Integer>(number(name));
   }
   [[nodiscard]] std::chrono::seconds seconds(std::string_view name) { return std::chrono::seconds{number(name)}; }
   [[nodiscard]] std::chrono::milliseconds milliseconds(std::string_view name) {

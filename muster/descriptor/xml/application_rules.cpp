@@ -26,10 +26,10 @@ std::shared_ptr<IceGrid::LoadBalancingPolicy> read_policy(element_reader& reader
 }  // namespace
 
 void application(element_reader& reader, scope context) {
-  context.application = reader.walk().begin_application();
+  context.application = reader.current_traversal().begin_application();
   if (!context.application) return reader.refuse("this is a second <application>; give each its own file");
-  reader.walk().record_position(reader.start(), {});
-  const options& read_options = reader.walk().read_options();
+  reader.current_traversal().record_position(reader.start(), {});
+  const options& read_options = reader.current_traversal().read_options();
   if (reader.boolean("import-default-templates", false) && read_options.default_templates) {
     auto defaults = read_options.default_templates();
     if (!defaults) return reader.refuse("the default templates cannot be imported: {}", defaults.error().message);
@@ -45,9 +45,9 @@ void node(element_reader& reader, scope context) {
   const std::string name = reader.required("name");
   // A second <node> with the same name adds to the first.
   context.node = &context.application->nodes[name];
-  reader.walk().record_position(reader.start(), {application_part::kind::node, context.node});
+  reader.current_traversal().record_position(reader.start(), {application_part::kind::node, context.node});
   if (!context.node->loadFactor.empty() && !reader.has("load-factor")) {
-    reader.walk().warn(
+    reader.current_traversal().warn(
         reader.start(),
         fmt::format("node '{}' loses its load-factor, because this element does not repeat it", excerpt(name)));
   }
@@ -61,14 +61,14 @@ void variable(element_reader& reader, scope context) {
   const std::string name = reader.required("name");
   std::string value = reader.optional("value");
   auto& definitions = context.node ? context.node->variables : context.application->variables;
-  if (!reader.walk().read_options().variables.contains(name)) definitions[name] = std::move(value);
+  if (!reader.current_traversal().read_options().variables.contains(name)) definitions[name] = std::move(value);
   reader.read_children(context);
 }
 
 void description(element_reader& reader, scope context) { *context.description = reader.read_text(context); }
 
 void replica_group(element_reader& reader, scope context) {
-  reader.walk().record_position(
+  reader.current_traversal().record_position(
       reader.start(), {application_part::kind::replica_group, nullptr, context.application->replicaGroups.size()});
   auto& group = context.application->replicaGroups.emplace_back();
   group.id = reader.required("id");

@@ -96,7 +96,7 @@ class tree_builder {
   void open(std::string_view name, const char** values) {
     if (open_elements_.size() > depth_max) refuse(fmt::format("elements are nested more than {} deep", depth_max));
     if (!charge(sizeof(element) + name.size())) return;
-    open_elements_.push_back({.at = current_position(), .name = std::string{name}});
+    open_elements_.push_back({.start = current_position(), .name = std::string{name}});
     for (; *values != nullptr; values += 2) {
       const auto& attribute = open_elements_.back().attributes.emplace_back(values[0], values[1]);
       if (!charge(sizeof(attribute) + attribute.first.size() + attribute.second.size())) return;
@@ -114,7 +114,7 @@ class tree_builder {
     auto& siblings = open_elements_.back().children;
     const bool is_new_text = siblings.empty() || !siblings.back().name.empty();
     if (!charge(part.size() + (is_new_text ? sizeof(element) : 0))) return;
-    if (is_new_text) siblings.push_back({.at = current_position()});
+    if (is_new_text) siblings.push_back({.start = current_position()});
     siblings.back().text += part;
   }
 
@@ -122,7 +122,7 @@ class tree_builder {
     const auto index = XML_GetCurrentByteIndex(parser_.get()) - std::ssize(standalone_declaration);
     const std::string_view before = text_.substr(0, static_cast<std::size_t>(std::max<XML_Index>(index, 0)));
     const std::string innermost =
-        fmt::format("<{}> of line {}", excerpt(open_elements_.back().name), open_elements_.back().at.line);
+        fmt::format("<{}> of line {}", excerpt(open_elements_.back().name), open_elements_.back().start.line);
     switch (const XML_Error code = XML_GetErrorCode(parser_.get())) {
       case XML_ERROR_NO_ELEMENTS:
         if (open_elements_.size() == 1) return "the file has no element; a descriptor begins with <icegrid>";

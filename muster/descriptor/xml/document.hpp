@@ -13,7 +13,7 @@ namespace muster::descriptor::xml {
 
 /// An element of an XML file. The text between two tags is a child without a name.
 struct element {
-  position at{};
+  position start{};
   std::string name{};
   std::vector<std::pair<std::string, std::string>> attributes{};
   std::vector<element> children{};

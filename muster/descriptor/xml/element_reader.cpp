@@ -72,7 +72,7 @@ void element_reader::check_attributes() {
 void element_reader::read_children(scope context) {
   check_attributes();
   context.parent = name();
-  walk_.visit_children(element_, context);
+  traversal_.visit_children(element_, context);
 }
 
 std::string element_reader::read_text(scope context) {

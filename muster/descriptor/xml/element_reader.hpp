@@ -16,11 +16,11 @@ namespace muster::descriptor::xml {
 /// reports it to the `traversal` and returns an empty value.
 class element_reader {
  public:
-  element_reader(traversal& walk, const element& source) : walk_{walk}, element_{source} {}
+  element_reader(traversal& owner, const element& source) : traversal_{owner}, element_{source} {}
 
   [[nodiscard]] const std::string& name() const { return element_.name; }
-  [[nodiscard]] position start() const { return element_.at; }
-  [[nodiscard]] traversal& walk() const { return walk_; }
+  [[nodiscard]] position start() const { return element_.start; }
+  [[nodiscard]] traversal& current_traversal() const { return traversal_; }
 
   [[nodiscard]] bool has(const char* attribute) { return find(attribute) != nullptr; }
   /// The attribute must be present and not empty.
@@ -38,14 +38,14 @@ class element_reader {
 
   template <typename... Args>
   void refuse(fmt::format_string<Args...> message, Args&&... args) {
-    walk_.refuse(start(), fmt::format(message, std::forward<Args>(args)...));
+    traversal_.refuse(start(), fmt::format(message, std::forward<Args>(args)...));
   }
 
  private:
   [[nodiscard]] const std::string* find(std::string_view attribute);
   [[nodiscard]] bool is_known(std::string_view attribute) const;
 
-  traversal& walk_;
+  traversal& traversal_;
   const element& element_;
   std::vector<std::string_view> known_attributes_;
   bool takes_any_attribute_{};

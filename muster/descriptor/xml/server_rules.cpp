@@ -42,8 +42,8 @@ void server(element_reader& reader, scope context) {
   context.icebox = icebox.get();
   read_communicator(reader, context, *new_server);
   if (context.node) {
-    reader.walk().record_position(reader.start(),
-                                  {application_part::kind::server, context.node, context.node->servers.size()});
+    reader.current_traversal().record_position(
+        reader.start(), {application_part::kind::server, context.node, context.node->servers.size()});
     context.node->servers.push_back(new_server);
   } else {
     context.server_template->descriptor = new_server;
@@ -64,7 +64,7 @@ void service(element_reader& reader, scope context) {
 }
 
 void server_instance(element_reader& reader, scope context) {
-  reader.walk().record_position(
+  reader.current_traversal().record_position(
       reader.start(), {application_part::kind::server_instance, context.node, context.node->serverInstances.size()});
   context.server_instance = &context.node->serverInstances.emplace_back();
   context.server_instance->_cpp_template = reader.required("template");

@@ -42,7 +42,7 @@ result<loaded_application> traversal::read(const std::string& path) {
              {.parent = "icegrid"});
   if (error_) return fail(*error_);
   if (!application_) {
-    return fail(error{errc::invalid_argument, with_position(path, documents_.at(file->identity).root.at,
+    return fail(error{errc::invalid_argument, with_position(path, documents_.at(file->identity).root.start,
                                                             "<icegrid> contains no <application>")});
   }
   for (const std::string& target : read_options_.targets) {
@@ -107,7 +107,7 @@ void traversal::visit_document(const document& parsed, const scope& context) {
 }
 
 void traversal::visit_children(const element& parent, const scope& context) {
-  if (++depth_ > depth_max) refuse(parent.at, fmt::format("elements are nested more than {} deep", depth_max));
+  if (++depth_ > depth_max) refuse(parent.start, fmt::format("elements are nested more than {} deep", depth_max));
   for (const element& child : parent.children) {
     if (error_) break;
     if (child.name.empty()) {
@@ -126,7 +126,7 @@ void traversal::visit_text(const element& text, const scope& context) {
   } else if (const std::size_t begin = content.find_first_not_of(white_space); begin != std::string_view::npos) {
     const std::string_view rest = content.substr(begin);
     refuse(
-        position_after(content.substr(0, begin), text.at),
+        position_after(content.substr(0, begin), text.start),
         fmt::format("<{}> takes no text, but contains {}", context.parent,
                     rest.starts_with("\xC2\xA0") ? "a no-break space (U+00A0)" : fmt::format("'{}'", excerpt(rest))));
   }

@@ -147,7 +147,7 @@ TEST_F(admin, explains_why_it_could_not_get_an_objects_type) {
 }
 
 TEST(admin_of_a_silent_object, gives_up_in_time_and_serves_others_meanwhile) {
-  administered_replica master{accepts_all_users({{"Muster.Registry.ProbeTimeout", "2000"}})};
+  administered_replica master{open_access_properties({{"Muster.Registry.ProbeTimeout", "2000"}})};
   const administrator joe{master};
   const auto admin = joe.admin();
   const silent_listener listener;
@@ -165,7 +165,7 @@ TEST(admin_of_a_silent_object, gives_up_in_time_and_serves_others_meanwhile) {
 }
 
 TEST(admin_of_a_silent_object, does_not_delay_the_end_of_the_replica) {
-  administered_replica master{accepts_all_users({{"Muster.Registry.ProbeTimeout", "3600000"}})};
+  administered_replica master{open_access_properties({{"Muster.Registry.ProbeTimeout", "3600000"}})};
   const administrator joe{master};
   const auto admin = joe.admin();
   const silent_listener listener;
@@ -178,7 +178,7 @@ TEST(admin_of_a_silent_object, does_not_delay_the_end_of_the_replica) {
 }
 
 TEST(admin_of_a_large_catalog, sends_lists_larger_than_its_own_message_size_limit) {
-  administered_replica master{accepts_all_users({{"Ice.MessageSizeMax", "16"}})};
+  administered_replica master{open_access_properties({{"Ice.MessageSizeMax", "16"}})};
   const administrator joe{master};
   const auto admin = joe.admin();
   for (int i = 0; i < 400; ++i) {
@@ -201,7 +201,7 @@ TEST(admin_of_a_large_catalog, sends_lists_larger_than_its_own_message_size_limi
 
 TEST(admin_with_traces, logs_requests_and_changes_with_their_user) {
   administered_replica master{
-      accepts_all_users({{"IceGrid.Registry.Trace.Admin", "1"}, {"IceGrid.Registry.Trace.Object", "1"}})};
+      open_access_properties({{"IceGrid.Registry.Trace.Admin", "1"}, {"IceGrid.Registry.Trace.Object", "1"}})};
   const administrator joe{master};
   joe.admin()->addObjectWithType(joe.proxy("traced:tcp -h 127.0.0.1 -p 1"), "::T");
   EXPECT_TRUE(master.replica.log.wait_for("admin_request", "user=joe", "operation=addObjectWithType"));
@@ -256,12 +256,12 @@ TEST_F(admin, shuts_down_the_replica_that_gets_the_request) {
 TEST(admin_of_a_slave, refuses_changes_and_describes_itself) {
   auto content = std::make_shared<tests::store_content>();
   {
-    administered_replica master{accepts_all_users(), content};
+    administered_replica master{open_access_properties(), content};
     const administrator joe{master};
     joe.admin()->addObjectWithType(joe.proxy("kept:tcp -h 127.0.0.1 -p 1"), "::T");
   }
-  administered_replica slave{accepts_all_users({{"IceGrid.Registry.ReplicaName", "S1"},
-                                                {"Ice.Default.Locator", "T/Locator:tcp -h 127.0.0.1 -p 1"}}),
+  administered_replica slave{open_access_properties({{"IceGrid.Registry.ReplicaName", "S1"},
+                                                     {"Ice.Default.Locator", "T/Locator:tcp -h 127.0.0.1 -p 1"}}),
                              content};
   const administrator joe{slave, "T/Registry-S1"};
   EXPECT_THROW(joe.proxy(slave.replica.client_proxy("T/Registry"))->ice_ping(), Ice::ObjectNotExistException);

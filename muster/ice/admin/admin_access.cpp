@@ -16,7 +16,7 @@ constexpr std::size_t iterators_max = 256;
 
 admin_access::admin_access(std::shared_ptr<session_host> host, const registry::requester& session,
                            const session_host::open_request& request, std::string category,
-                           owned_object::observer on_request)
+                           owned_object::request_callback on_request)
     : host_{std::move(host)},
       session_{session.id},
       owner_{request.owner},

@@ -21,7 +21,8 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
   /// `category` is the identity category of the file iterators. It belongs to this session alone, so a Glacier2 filter
   /// can name it. `on_request` is called for each request to an iterator.
   admin_access(std::shared_ptr<session_host> host, const registry::requester& session,
-               const session_host::open_request& request, std::string category, owned_object::observer on_request);
+               const session_host::open_request& request, std::string category,
+               owned_object::request_callback on_request);
 
   /// The proxy of a process's `Ice.Admin` object, for this session's owner.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> admin_of(const registry::process_name& process) const;
@@ -43,7 +44,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
   const session_owner owner_;
   const Ice::ObjectAdapterPtr adapter_;
   const std::string category_;
-  const owned_object::observer on_request_;
+  const owned_object::request_callback on_request_;
 
   std::mutex mutex_;
   bool is_closed_{false};

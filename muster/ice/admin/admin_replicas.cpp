@@ -68,7 +68,7 @@ void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, exc
   const auto& own_name = host_->settings().replica_name;
   Ice::StringSeq names;
   for (const auto& replica : state->replicas->replicas) {
-    if (replica.objects.name != own_name) names.push_back(replica.objects.name);
+    if (replica.published.name != own_name) names.push_back(replica.published.name);
   }
   std::ranges::sort(names);
   names.push_back(own_name);

@@ -207,7 +207,7 @@ TEST_F(admin_session, leaks_no_memory_over_thousands_of_sessions_on_one_connecti
 TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
   // The Ice run time frees closed connections when it next looks for idle ones, here twice a second.
   administered_replica master{
-      accepts_all_users({{"IceGrid.Registry.Trace.Session", "0"}, {"IceGrid.Registry.Client.ACM.Timeout", "1"}})};
+      open_access_properties({{"IceGrid.Registry.Trace.Session", "0"}, {"IceGrid.Registry.Client.ACM.Timeout", "1"}})};
   const administrator joe{master};
   int number = 0;
   const auto cycle = [&] {
@@ -235,8 +235,8 @@ TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
 }
 
 TEST(admin_session_with_a_1_s_timeout, ends_without_a_keep_alive) {
-  administered_replica master{
-      accepts_all_users({{"IceGrid.Registry.SessionTimeout", "1"}, {"IceGrid.Registry.Client.ACM.Timeout", "60"}})};
+  administered_replica master{open_access_properties(
+      {{"IceGrid.Registry.SessionTimeout", "1"}, {"IceGrid.Registry.Client.ACM.Timeout", "60"}})};
   const administrator joe{master};
   EXPECT_EQ(joe.registry()->getSessionTimeout(), 1);
   const auto session = joe.session();
@@ -246,8 +246,8 @@ TEST(admin_session_with_a_1_s_timeout, ends_without_a_keep_alive) {
 }
 
 TEST(admin_session_with_a_2_s_timeout, lives_while_it_is_kept_alive_or_pinged) {
-  administered_replica master{
-      accepts_all_users({{"IceGrid.Registry.SessionTimeout", "2"}, {"IceGrid.Registry.Client.ACM.Timeout", "60"}})};
+  administered_replica master{open_access_properties(
+      {{"IceGrid.Registry.SessionTimeout", "2"}, {"IceGrid.Registry.Client.ACM.Timeout", "60"}})};
   const administrator joe{master};
   const administrator ann{master};
   const administrator bob{master};
@@ -283,9 +283,9 @@ TEST(registry_without_verifiers, names_the_missing_property) {
 
 TEST(registry_with_verifiers, explains_why_it_refuses_a_session) {
   administered_replica master{
-      accepts_all_users({{"IceGrid.Registry.AdminSSLPermissionsVerifier", "T/NullSSLPermissionsVerifier"},
-                         {"IceGrid.Registry.SSLPermissionsVerifier", "T/NullSSLPermissionsVerifier"},
-                         {"IceGrid.Registry.PermissionsVerifier", "nobody:tcp -h 127.0.0.1 -p 1"}})};
+      open_access_properties({{"IceGrid.Registry.AdminSSLPermissionsVerifier", "T/NullSSLPermissionsVerifier"},
+                              {"IceGrid.Registry.SSLPermissionsVerifier", "T/NullSSLPermissionsVerifier"},
+                              {"IceGrid.Registry.PermissionsVerifier", "nobody:tcp -h 127.0.0.1 -p 1"}})};
   const administrator joe{master};
   auto& registry = *joe.registry();
   EXPECT_EQ(reason_of<PermissionDeniedException>([&] { (void)registry.createAdminSession("", "secret"); }),
@@ -300,7 +300,7 @@ TEST(registry_with_verifiers, explains_why_it_refuses_a_session) {
 }
 
 TEST(registry_with_verifiers, limits_the_sessions_of_each_kind) {
-  administered_replica master{accepts_all_users({{"Muster.Registry.SessionsMax", "2"}})};
+  administered_replica master{open_access_properties({{"Muster.Registry.SessionsMax", "2"}})};
   const administrator joe{master};
   const auto first = joe.session();
   const auto second = joe.session();

@@ -14,7 +14,7 @@
 namespace muster::ice {
 
 /// Properties of a replica that accepts all users and logs its sessions.
-inline config::property_map accepts_all_users(const config::property_map& extra = {}) {
+inline config::property_map open_access_properties(const config::property_map& extra = {}) {
   config::property_map properties{{"IceGrid.Registry.PermissionsVerifier", "T/NullPermissionsVerifier"},
                                   {"IceGrid.Registry.AdminPermissionsVerifier", "T/NullPermissionsVerifier"},
                                   {"IceGrid.Registry.Trace.Session", "1"}};
@@ -26,7 +26,7 @@ inline config::property_map accepts_all_users(const config::property_map& extra 
 class administered_replica {
  public:
   explicit administered_replica(
-      const config::property_map& properties = accepts_all_users(),
+      const config::property_map& properties = open_access_properties(),
       std::shared_ptr<tests::store_content> content = std::make_shared<tests::store_content>())
       : replica{properties,
                 {[this](const open_adapters& adapters) {

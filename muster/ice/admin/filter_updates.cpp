@@ -19,7 +19,7 @@ void filter_updates::update(update_done done) {
 void filter_updates::begin_round() {
   is_outdated_ = false;
   this_round_ = std::exchange(next_round_, {});
-  calls_ = filter_.update(ports_.allocated());
+  calls_ = filter_.update(ports_.allocated_entries());
   advance();
 }
 

@@ -24,7 +24,7 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
   struct ports {
     executor& strand;
     std::shared_ptr<Glacier2::SessionControlPrx> control;  ///< its timeout and its locator apply to all calls
-    std::function<session::filter_entries()> allocated;
+    std::function<session::filter_entries()> allocated_entries;
     /// Called once, at the first failure. The filters are unknown from then on, so all later updates fail.
     std::function<void(const error&)> on_failed;
   };

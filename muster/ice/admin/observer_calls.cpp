@@ -112,7 +112,7 @@ struct observer_call {
   void operator()(const observation::initial_state& initial) const {
     using observation::topic;
     const auto& state = *initial.state;
-    switch (initial.subject) {
+    switch (initial.topic) {
       case topic::registries:
         observer_as<registries>()->registryInitAsync(observer_parameters::registries(state), on_returned, on_failed);
         break;

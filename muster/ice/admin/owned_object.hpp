@@ -39,9 +39,9 @@ struct session_owner {
 class owned_object final : public Ice::DispatchInterceptor {
  public:
   /// `on_request` may be empty. Otherwise it is called for each request of the owner.
-  using observer = std::function<void(const Ice::Current&)>;
+  using request_callback = std::function<void(const Ice::Current&)>;
 
-  owned_object(session_owner owner, std::shared_ptr<Ice::Object> object, observer on_request = {})
+  owned_object(session_owner owner, std::shared_ptr<Ice::Object> object, request_callback on_request = {})
       : owner_{std::move(owner)}, object_{std::move(object)}, on_request_{std::move(on_request)} {}
 
   bool dispatch(Ice::Request& request) override {
@@ -56,7 +56,7 @@ class owned_object final : public Ice::DispatchInterceptor {
  private:
   const session_owner owner_;
   const std::shared_ptr<Ice::Object> object_;
-  const observer on_request_;
+  const request_callback on_request_;
 };
 
 }  // namespace muster::ice

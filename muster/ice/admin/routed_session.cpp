@@ -74,7 +74,7 @@ void routed_session::handle_closed(const Ice::ConnectionPtr& connection) {
 
 // --- Checks ---
 
-void routed_session::handle_silence() {
+void routed_session::handle_session_timeout() {
   if (control_) return ping();
   if (strand().now() >= give_up_at_) {
     give_up(event{severity::warning, "router_lost"},
@@ -133,7 +133,7 @@ void routed_session::enable_filters(session::filter_entries permanent_entries) {
   filter_updates::ports filter_ports{
       .strand = strand(),
       .control = control_,
-      .allocated = [&service = ports_.service, id = id_] { return service.allocator().allowed_entries_of(id); },
+      .allocated_entries = [&service = ports_.service, id = id_] { return service.allocator().allowed_entries_of(id); },
       .on_failed =
           [weak = weak_from_this()](const error& cause) {
             if (const auto self = weak.lock()) {

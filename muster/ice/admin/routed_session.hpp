@@ -40,7 +40,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   void record_request(const Ice::ConnectionPtr& connection);
   /// Like `record_request`, but any thread may call it.
   void handle_request(const Ice::ConnectionPtr& connection);
-  void handle_silence();
+  void handle_session_timeout();
   void handle_ended();
 
   /// From the next `update_filters` on, the router lets the client call only `permanent_entries` and what the

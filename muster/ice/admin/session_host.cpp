@@ -127,7 +127,7 @@ void session_host::open(open_request request, open_done on_opened, exception_cal
                                                      .on_ended = [self, state] { self->end(*state); }};
   if (const auto& router = state->request.router) {
     create_request.timeout = router->check_interval;
-    create_request.on_timeout = [state] { state->objects.routed->handle_silence(); };
+    create_request.on_timeout = [state] { state->objects.routed->handle_session_timeout(); };
   }
   sessions().create(std::move(create_request), [self, state, on_opened = std::move(on_opened),
                                                 on_failed = std::move(on_failed)](result<session::session_id> id) {
@@ -179,8 +179,8 @@ void session_host::end(session_state& state) {
 std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::requester& session,
                                                           const open_request& request, session_objects& objects) {
   const bool is_traced = settings_.trace.admin > 0 && request.kind == session::session_kind::admin;
-  const owned_object::observer on_request = [watch = watch_, routed = objects.routed, is_traced, &log = log_,
-                                             user = request.user](const Ice::Current& current) {
+  const owned_object::request_callback on_request = [watch = watch_, routed = objects.routed, is_traced, &log = log_,
+                                                     user = request.user](const Ice::Current& current) {
     routed ? routed->handle_request(current.con) : watch->handle_request(current);
     if (is_traced) {
       log.write(event{severity::info, "admin_request"}.with("user", user).with("operation", current.operation));

@@ -18,8 +18,8 @@ using Glacier2::CannotCreateSessionException;
 using ::testing::HasSubstr;
 
 config::property_map with_managers(const config::property_map& extra = {}) {
-  auto properties = accepts_all_users({{"IceGrid.Registry.SessionManager.Endpoints", "tcp -h 127.0.0.1"},
-                                       {"IceGrid.Registry.AdminSessionManager.Endpoints", "tcp -h 127.0.0.1"}});
+  auto properties = open_access_properties({{"IceGrid.Registry.SessionManager.Endpoints", "tcp -h 127.0.0.1"},
+                                            {"IceGrid.Registry.AdminSessionManager.Endpoints", "tcp -h 127.0.0.1"}});
   for (const auto& [name, value] : extra) properties[name] = value;
   return properties;
 }
@@ -146,7 +146,7 @@ TEST_F(session_managers, refuse_a_certificate_that_cannot_be_read) {
 
 TEST(session_managers_of_a_slave, serve_administrators_only) {
   auto content = std::make_shared<tests::store_content>();
-  { administered_replica master{accepts_all_users(), content}; }
+  { administered_replica master{open_access_properties(), content}; }
   administered_replica slave{with_managers({{"IceGrid.Registry.ReplicaName", "S1"},
                                             {"Ice.Default.Locator", "T/Locator:tcp -h 127.0.0.1 -p 1"}}),
                              content};

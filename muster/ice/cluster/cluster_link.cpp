@@ -228,7 +228,7 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
     const std::lock_guard lock{mutex_};
     // Read the expected node name under the lock, so that no change of it is missed. If it changes later, `check_name`
     // finds the link open and checks it again.
-    expected_name = context_->expected_at(address_);
+    expected_name = context_->expected_name_at(address_);
     peer_name_ = peer_name;
     is_own_address_ = is_own_address;
     close_reason_ = reason = reason_to_refuse(expected_name);
@@ -252,7 +252,7 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
 }
 
 void cluster_link::check_name() {
-  const std::string expected_name = context_->expected_at(address_);
+  const std::string expected_name = context_->expected_name_at(address_);
   Ice::ConnectionPtr to_close;
   std::string peer_name;
   close_reason reason{};

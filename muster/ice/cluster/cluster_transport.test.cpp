@@ -39,12 +39,12 @@ TEST(cluster_transport, keeps_the_order_of_frames_queued_while_connecting) {
   for (std::size_t i = 0; i < frame_count; ++i) {
     ASSERT_EQ(a.send(b.address, fmt::format("{} {}", i, std::string(i % 997, 'x'))), send_outcome::accepted);
   }
-  ASSERT_TRUE(b.in->wait_for_frames(frame_count));
-  const auto received = b.in->received();
+  ASSERT_TRUE(b.receiver->wait_for_frames(frame_count));
+  const auto received = b.receiver->received();
   for (std::size_t i = 0; i < frame_count; ++i)
     ASSERT_TRUE(text_of(received[i]).starts_with(fmt::format("{} ", i))) << i;
-  EXPECT_EQ(a.wire->counters().connections, 1U);
-  EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(b.address, channel::gossip) == 0; }));
+  EXPECT_EQ(a.transport->counters().connections, 1U);
+  EXPECT_TRUE(eventually([&] { return a.transport->in_flight_bytes(b.address, channel::gossip) == 0; }));
 }
 
 TEST(cluster_transport, gives_each_channel_a_connection_of_its_own) {
@@ -53,20 +53,20 @@ TEST(cluster_transport, gives_each_channel_a_connection_of_its_own) {
   for (const auto kind : {channel::membership, channel::gossip, channel::actors, channel::membership}) {
     ASSERT_EQ(a.send(b.address, "x", kind), send_outcome::accepted);
   }
-  ASSERT_TRUE(b.in->wait_for_frames(4));
-  EXPECT_EQ(a.wire->counters().connections, 3U);
-  EXPECT_EQ(b.in->received().front().name, "");
+  ASSERT_TRUE(b.receiver->wait_for_frames(4));
+  EXPECT_EQ(a.transport->counters().connections, 3U);
+  EXPECT_EQ(b.receiver->received().front().name, "");
 }
 
 TEST(cluster_transport, sends_the_first_frame_over_a_connection_that_was_opened_in_advance) {
   const test_node a;
   const test_node b;
-  a.wire->connect(b.address, channel::actors);
-  ASSERT_TRUE(eventually([&] { return a.wire->counters().connections == 1; }));
-  a.wire->connect(b.address, channel::actors);
+  a.transport->connect(b.address, channel::actors);
+  ASSERT_TRUE(eventually([&] { return a.transport->counters().connections == 1; }));
+  a.transport->connect(b.address, channel::actors);
   ASSERT_EQ(a.send(b.address, "x", channel::actors), send_outcome::accepted);
-  ASSERT_TRUE(b.in->wait_for_frames(1));
-  EXPECT_EQ(a.wire->counters().connections, 1U);
+  ASSERT_TRUE(b.receiver->wait_for_frames(1));
+  EXPECT_EQ(a.transport->counters().connections, 1U);
 }
 
 TEST(cluster_transport, carries_frames_of_one_mebibyte) {
@@ -75,8 +75,8 @@ TEST(cluster_transport, carries_frames_of_one_mebibyte) {
   std::string large(mebibyte, '\0');
   for (std::size_t i = 0; i < large.size(); ++i) large[i] = static_cast<char>(i * 31 / 7);
   for (int i = 0; i < 8; ++i) ASSERT_EQ(a.send(b.address, large), send_outcome::accepted);
-  ASSERT_TRUE(b.in->wait_for_frames(8));
-  for (const auto& frame : b.in->received()) EXPECT_TRUE(text_of(frame) == large);
+  ASSERT_TRUE(b.receiver->wait_for_frames(8));
+  for (const auto& frame : b.receiver->received()) EXPECT_TRUE(text_of(frame) == large);
 }
 
 TEST(cluster_transport, drops_oversized_frames_in_both_directions) {
@@ -86,29 +86,29 @@ TEST(cluster_transport, drops_oversized_frames_in_both_directions) {
   settings.frame_bytes_max = 6000;
   const test_node high_limit{settings};
   EXPECT_EQ(low_limit.send(high_limit.address, std::string(4097, 'x')), send_outcome::refused);
-  EXPECT_EQ(low_limit.wire->counters().oversized, 1U);
+  EXPECT_EQ(low_limit.transport->counters().oversized, 1U);
 
   ASSERT_EQ(high_limit.send(low_limit.address, std::string(4097, 'x')), send_outcome::accepted);
   ASSERT_EQ(high_limit.send(low_limit.address, std::string(4096, 'y')), send_outcome::accepted);
-  ASSERT_TRUE(low_limit.in->wait_for_frames(1));
-  EXPECT_EQ(low_limit.in->received().front().frame.front(), 'y');
-  EXPECT_EQ(low_limit.wire->counters().oversized, 2U);
-  EXPECT_EQ(high_limit.wire->counters().connections, 1U);
-  EXPECT_EQ(high_limit.in->losses(), 0U);
+  ASSERT_TRUE(low_limit.receiver->wait_for_frames(1));
+  EXPECT_EQ(low_limit.receiver->received().front().frame.front(), 'y');
+  EXPECT_EQ(low_limit.transport->counters().oversized, 2U);
+  EXPECT_EQ(high_limit.transport->counters().connections, 1U);
+  EXPECT_EQ(high_limit.receiver->losses(), 0U);
 }
 
 TEST(cluster_transport, limits_the_bytes_queued_while_connecting) {
   const test_node a{with_room_for(64 * 1024)};
   const raw_peer silent;
-  EXPECT_TRUE(a.wire->has_room(silent.address(), channel::actors, 8000));
+  EXPECT_TRUE(a.transport->has_room(silent.address(), channel::actors, 8000));
   std::size_t accepted = 0;
   while (a.send(silent.address(), std::string(8000, 'x'), channel::actors) == send_outcome::accepted) ++accepted;
   EXPECT_EQ(accepted, 7U);  // 64 KiB, including the overhead per frame
-  EXPECT_FALSE(a.wire->has_room(silent.address(), channel::actors, 8000));
-  EXPECT_EQ(a.wire->counters().refused, 1U);
+  EXPECT_FALSE(a.transport->has_room(silent.address(), channel::actors, 8000));
+  EXPECT_EQ(a.transport->counters().refused, 1U);
   // Other peers and other channels still have room.
-  EXPECT_TRUE(a.wire->has_room(silent.address(), channel::gossip, 8000));
-  EXPECT_TRUE(a.wire->has_room("tcp -h 127.0.0.1 -p 1", channel::actors, 8000));
+  EXPECT_TRUE(a.transport->has_room(silent.address(), channel::gossip, 8000));
+  EXPECT_TRUE(a.transport->has_room("tcp -h 127.0.0.1 -p 1", channel::actors, 8000));
 }
 
 TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read) {
@@ -121,17 +121,17 @@ TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read)
   std::size_t refused_in_a_row = 0;
   ASSERT_TRUE(eventually([&] {
     refused_in_a_row = a.send(stalled.address(), frame) == send_outcome::refused ? refused_in_a_row + 1 : 0;
-    EXPECT_LE(a.wire->in_flight_bytes(stalled.address(), channel::gossip), mebibyte);
+    EXPECT_LE(a.transport->in_flight_bytes(stalled.address(), channel::gossip), mebibyte);
     return refused_in_a_row > 200;
   }));
-  EXPECT_GT(a.wire->in_flight_bytes(stalled.address(), channel::gossip), mebibyte / 2);
+  EXPECT_GT(a.transport->in_flight_bytes(stalled.address(), channel::gossip), mebibyte / 2);
 
   stalled.hang_up();
-  EXPECT_TRUE(a.in->wait_for_loss(stalled.address()));
-  EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(stalled.address(), channel::gossip) == 0; }));
-  EXPECT_GT(a.wire->counters().lost, 0U);
-  EXPECT_TRUE(a.in->wait_for_lost_frames(1));
-  EXPECT_TRUE(a.wire->has_room(stalled.address(), channel::gossip, frame.size()));
+  EXPECT_TRUE(a.receiver->wait_for_loss(stalled.address()));
+  EXPECT_TRUE(eventually([&] { return a.transport->in_flight_bytes(stalled.address(), channel::gossip) == 0; }));
+  EXPECT_GT(a.transport->counters().lost, 0U);
+  EXPECT_TRUE(a.receiver->wait_for_lost_frames(1));
+  EXPECT_TRUE(a.transport->has_room(stalled.address(), channel::gossip, frame.size()));
 }
 
 TEST(cluster_transport, reports_a_refused_connection) {
@@ -139,10 +139,10 @@ TEST(cluster_transport, reports_a_refused_connection) {
   raw_peer closed_port;
   closed_port.stop_listening();
   ASSERT_EQ(a.send(closed_port.address(), "x", channel::membership), send_outcome::accepted);
-  EXPECT_TRUE(a.in->wait_for_refusal(closed_port.address()));
-  EXPECT_EQ(a.in->losses(), 0U);
-  EXPECT_EQ(a.wire->in_flight_bytes(closed_port.address(), channel::membership), 0U);
-  EXPECT_EQ(a.wire->counters().lost, 1U);
+  EXPECT_TRUE(a.receiver->wait_for_refusal(closed_port.address()));
+  EXPECT_EQ(a.receiver->losses(), 0U);
+  EXPECT_EQ(a.transport->in_flight_bytes(closed_port.address(), channel::membership), 0U);
+  EXPECT_EQ(a.transport->counters().lost, 1U);
 }
 
 TEST(cluster_transport, reports_a_broken_connection) {
@@ -150,9 +150,9 @@ TEST(cluster_transport, reports_a_broken_connection) {
   raw_peer dying;
   ASSERT_EQ(a.send(dying.address(), "x"), send_outcome::accepted);
   ASSERT_NO_FATAL_FAILURE(dying.accept());
-  ASSERT_TRUE(eventually([&] { return a.wire->counters().connections == 1; }));
+  ASSERT_TRUE(eventually([&] { return a.transport->counters().connections == 1; }));
   dying.hang_up();
-  EXPECT_TRUE(a.in->wait_for_loss(dying.address()));
+  EXPECT_TRUE(a.receiver->wait_for_loss(dying.address()));
 }
 
 TEST(cluster_transport, reports_each_frame_that_it_drops_when_it_cannot_connect) {
@@ -162,8 +162,8 @@ TEST(cluster_transport, reports_each_frame_that_it_drops_when_it_cannot_connect)
   const raw_peer silent;
   ASSERT_EQ(a.send(silent.address(), "first", channel::actors), send_outcome::accepted);
   ASSERT_EQ(a.send(silent.address(), "second", channel::actors), send_outcome::accepted);
-  ASSERT_TRUE(a.in->wait_for_lost_frames(2));
-  const auto dropped = a.in->lost_frames();
+  ASSERT_TRUE(a.receiver->wait_for_lost_frames(2));
+  const auto dropped = a.receiver->lost_frames();
   ASSERT_EQ(dropped.size(), 2U);
   EXPECT_EQ(dropped[0].text, "first");
   EXPECT_EQ(dropped[1].text, "second");
@@ -172,47 +172,47 @@ TEST(cluster_transport, reports_each_frame_that_it_drops_when_it_cannot_connect)
 
 TEST(cluster_transport, refuses_a_connection_to_itself_when_another_node_is_expected_at_the_address) {
   const test_node a;
-  a.wire->expect(a.address, "b");
+  a.transport->expect(a.address, "b");
   ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(a.in->wait_for_refusal(a.address));
+  ASSERT_TRUE(a.receiver->wait_for_refusal(a.address));
   EXPECT_TRUE(a.log.wait_for("node_address_is_own", a.address, "not to 'b'"));
-  EXPECT_TRUE(a.in->received().empty());
-  EXPECT_EQ(a.in->lost_frames().size(), 1U);
-  EXPECT_EQ(a.in->losses(), 0U);
+  EXPECT_TRUE(a.receiver->received().empty());
+  EXPECT_EQ(a.receiver->lost_frames().size(), 1U);
+  EXPECT_EQ(a.receiver->losses(), 0U);
 }
 
 /// A node's own address may be one of its seeds.
 TEST(cluster_transport, connects_to_itself_when_no_node_is_expected_at_the_address) {
   const test_node a;
   ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(a.in->wait_for_frames(1));
-  EXPECT_EQ(a.in->refusals(), 0U);
+  EXPECT_TRUE(a.receiver->wait_for_frames(1));
+  EXPECT_EQ(a.receiver->refusals(), 0U);
 }
 
 TEST(cluster_transport, connects_to_an_expected_node_at_another_port_of_its_own_host) {
   const test_node a;
   const test_node b;
-  a.wire->expect(b.address, "b");
+  a.transport->expect(b.address, "b");
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(b.in->wait_for_frames(1));
-  EXPECT_EQ(a.in->refusals(), 0U);
+  EXPECT_TRUE(b.receiver->wait_for_frames(1));
+  EXPECT_EQ(a.receiver->refusals(), 0U);
 }
 
 TEST(cluster_transport, does_not_refuse_a_node_with_the_same_port_on_another_address_of_its_host) {
   const test_node a{{.listen = "tcp -h 127.0.0.1"}};
   const test_node b{{.listen = "tcp -h 127.0.0.2 -p " + a.address.substr(a.address.rfind(' ') + 1)}};
-  b.wire->expect(a.address, "a");
+  b.transport->expect(a.address, "a");
   ASSERT_EQ(b.send(a.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(a.in->wait_for_frames(1));
-  EXPECT_EQ(b.in->refusals(), 0U);
+  EXPECT_TRUE(a.receiver->wait_for_frames(1));
+  EXPECT_EQ(b.receiver->refusals(), 0U);
 }
 
 TEST(cluster_transport, does_not_keep_a_connection_to_itself_once_another_node_is_expected_at_the_address) {
   const test_node a;
   ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(a.in->wait_for_frames(1));
-  a.wire->expect(a.address, "b");
-  EXPECT_TRUE(a.in->wait_for_refusal(a.address));
+  ASSERT_TRUE(a.receiver->wait_for_frames(1));
+  a.transport->expect(a.address, "b");
+  EXPECT_TRUE(a.receiver->wait_for_refusal(a.address));
 }
 
 TEST(cluster_transport, uses_a_new_connection_on_each_channel_after_disconnect) {
@@ -220,14 +220,14 @@ TEST(cluster_transport, uses_a_new_connection_on_each_channel_after_disconnect) 
   const test_node b;
   const auto channels_used = {channel::membership, channel::gossip, channel::actors};
   for (const auto kind : channels_used) ASSERT_EQ(a.send(b.address, "before", kind), send_outcome::accepted);
-  ASSERT_TRUE(b.in->wait_for_frames(3));
-  ASSERT_EQ(a.wire->counters().connections, 3U);
+  ASSERT_TRUE(b.receiver->wait_for_frames(3));
+  ASSERT_EQ(a.transport->counters().connections, 3U);
 
-  a.wire->disconnect(b.address);
-  ASSERT_TRUE(eventually([&] { return a.in->losses() == 3; })) << "each of the three connections closes";
+  a.transport->disconnect(b.address);
+  ASSERT_TRUE(eventually([&] { return a.receiver->losses() == 3; })) << "each of the three connections closes";
   for (const auto kind : channels_used) ASSERT_EQ(a.send(b.address, "after", kind), send_outcome::accepted);
-  ASSERT_TRUE(b.in->wait_for_frames(6));
-  EXPECT_EQ(a.wire->counters().connections, 6U);
+  ASSERT_TRUE(b.receiver->wait_for_frames(6));
+  EXPECT_EQ(a.transport->counters().connections, 6U);
 }
 
 TEST(cluster_transport, does_not_report_a_graceful_close_as_a_loss) {
@@ -235,11 +235,11 @@ TEST(cluster_transport, does_not_report_a_graceful_close_as_a_loss) {
   auto b = std::make_unique<test_node>();
   const std::string address = b->address;
   ASSERT_EQ(a.send(address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(b->in->wait_for_frames(1));
+  ASSERT_TRUE(b->receiver->wait_for_frames(1));
   b.reset();
   // The connection to b has closed, so the transport tries to reconnect.
-  EXPECT_TRUE(eventually([&] { return a.send(address, "y") == send_outcome::accepted && a.in->refusals() > 0; }));
-  EXPECT_EQ(a.in->losses(), 0U);
+  EXPECT_TRUE(eventually([&] { return a.send(address, "y") == send_outcome::accepted && a.receiver->refusals() > 0; }));
+  EXPECT_EQ(a.receiver->losses(), 0U);
 }
 
 TEST(cluster_transport, connects_to_a_new_node_at_the_same_address) {
@@ -249,12 +249,12 @@ TEST(cluster_transport, connects_to_a_new_node_at_the_same_address) {
     const test_node first;
     settings.listen = first.address;
     ASSERT_EQ(a.send(first.address, "x"), send_outcome::accepted);
-    ASSERT_TRUE(first.in->wait_for_frames(1));
+    ASSERT_TRUE(first.receiver->wait_for_frames(1));
   }
   const test_node second{settings};
   ASSERT_EQ(second.address, settings.listen);
   ASSERT_TRUE(eventually(
-      [&] { return a.send(second.address, "y") == send_outcome::accepted && !second.in->received().empty(); }));
+      [&] { return a.send(second.address, "y") == send_outcome::accepted && !second.receiver->received().empty(); }));
 }
 
 TEST(cluster_transport, keeps_an_idle_connection) {
@@ -264,11 +264,11 @@ TEST(cluster_transport, keeps_an_idle_connection) {
   const test_node b{settings};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
   // There are four heartbeats per silence timeout.
-  ASSERT_TRUE(eventually([&] { return a.wire->counters().heartbeats >= 6; }));
+  ASSERT_TRUE(eventually([&] { return a.transport->counters().heartbeats >= 6; }));
   ASSERT_EQ(a.send(b.address, "y"), send_outcome::accepted);
-  ASSERT_TRUE(b.in->wait_for_frames(2));
-  EXPECT_EQ(a.wire->counters().connections, 1U);
-  EXPECT_EQ(a.in->losses(), 0U);
+  ASSERT_TRUE(b.receiver->wait_for_frames(2));
+  EXPECT_EQ(a.transport->counters().connections, 1U);
+  EXPECT_EQ(a.receiver->losses(), 0U);
 }
 
 TEST(cluster_transport, replaces_a_connection_without_heartbeats_at_its_next_use) {
@@ -279,13 +279,13 @@ TEST(cluster_transport, replaces_a_connection_without_heartbeats_at_its_next_use
   raw_peer cut_off;
   ASSERT_EQ(a.send(cut_off.address(), "x"), send_outcome::accepted);
   ASSERT_NO_FATAL_FAILURE(cut_off.accept());
-  ASSERT_TRUE(eventually([&] { return a.wire->counters().connections == 1; }));
+  ASSERT_TRUE(eventually([&] { return a.transport->counters().connections == 1; }));
   *clock_offset_s = 9;
   ASSERT_EQ(a.send(cut_off.address(), "y"), send_outcome::accepted);
-  EXPECT_TRUE(a.in->wait_for_loss(cut_off.address()));
+  EXPECT_TRUE(a.receiver->wait_for_loss(cut_off.address()));
   ASSERT_NO_FATAL_FAILURE(cut_off.accept());
-  EXPECT_TRUE(eventually([&] { return a.wire->counters().connections == 2; }));
-  EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(cut_off.address(), channel::gossip) == 0; }));
+  EXPECT_TRUE(eventually([&] { return a.transport->counters().connections == 2; }));
+  EXPECT_TRUE(eventually([&] { return a.transport->in_flight_bytes(cut_off.address(), channel::gossip) == 0; }));
 }
 
 TEST(cluster_transport, sends_accepted_frames_before_it_ends) {
@@ -293,11 +293,11 @@ TEST(cluster_transport, sends_accepted_frames_before_it_ends) {
   {
     const test_node a;
     for (int i = 0; i < 100; ++i) ASSERT_EQ(a.send(b.address, "farewell"), send_outcome::accepted);
-    a.wire->stop();
+    a.transport->stop();
     EXPECT_EQ(a.send(b.address, "too late"), send_outcome::accepted);
   }
-  ASSERT_TRUE(b.in->wait_for_frames(100));
-  EXPECT_EQ(b.in->received().size(), 100U);
+  ASSERT_TRUE(b.receiver->wait_for_frames(100));
+  EXPECT_EQ(b.receiver->received().size(), 100U);
 }
 
 TEST(cluster_transport, stops_in_bounded_time_despite_unresponsive_peers) {
@@ -310,11 +310,11 @@ TEST(cluster_transport, stops_in_bounded_time_despite_unresponsive_peers) {
   ASSERT_EQ(a->send(stalled.address(), std::string(mebibyte, 'x')), send_outcome::accepted);
   ASSERT_EQ(a->send(silent.address(), "x"), send_outcome::accepted);
   ASSERT_NO_FATAL_FAILURE(stalled.accept());
-  ASSERT_TRUE(eventually([&] { return a->wire->counters().connections == 1; }));
+  ASSERT_TRUE(eventually([&] { return a->transport->counters().connections == 1; }));
   const auto start_time = testing::steady_now();
-  a->wire->stop();
+  a->transport->stop();
   EXPECT_LT(testing::steady_now() - start_time, 500ms);
-  a->wire->stop();
+  a->transport->stop();
   a.reset();
   EXPECT_LT(testing::steady_now() - start_time, 5s);
 }
@@ -323,10 +323,10 @@ TEST(cluster_transport, releases_its_receiver_when_it_stops) {
   const test_node a;
   const test_node b;
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(b.in->wait_for_frames(1));
-  EXPECT_GT(b.in.use_count(), 1);
-  b.wire->stop();
-  EXPECT_EQ(b.in.use_count(), 1);
+  ASSERT_TRUE(b.receiver->wait_for_frames(1));
+  EXPECT_GT(b.receiver.use_count(), 1);
+  b.transport->stop();
+  EXPECT_EQ(b.receiver.use_count(), 1);
 }
 
 TEST(cluster_transport, answers_unknown_requests_with_ice_exceptions) {
@@ -348,7 +348,7 @@ TEST(cluster_transport, drops_and_logs_frames_for_an_invalid_address) {
   EXPECT_EQ(a.send("node @ adapter", "x"), send_outcome::accepted);
   EXPECT_EQ(a.send("udp -h 127.0.0.1 -p 1", "x"), send_outcome::accepted);
   EXPECT_EQ(a.send("ssl -h 127.0.0.1 -p 1", "x"), send_outcome::accepted);
-  EXPECT_EQ(a.wire->counters().unreadable_addresses, 3U);
+  EXPECT_EQ(a.transport->counters().unreadable_addresses, 3U);
   EXPECT_TRUE(a.log.wait_for("node_address_not_usable", "ssl -h 127.0.0.1 -p 1", "listens without"));
 }
 
@@ -362,7 +362,7 @@ TEST(cluster_transport, warns_when_it_listens_publicly_without_tls) {
   EXPECT_TRUE(public_node.address.starts_with("tcp -h 127.0.0.1 -p ")) << public_node.address;
   EXPECT_TRUE(loopback_node.log.lines().empty());
   ASSERT_EQ(loopback_node.send(public_node.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(public_node.in->wait_for_frames(1));
+  EXPECT_TRUE(public_node.receiver->wait_for_frames(1));
 }
 
 TEST(cluster_transport, explains_invalid_options) {

@@ -116,27 +116,27 @@ class inbox final : public cluster::transport_receiver {
 struct test_node {
   explicit test_node(cluster_transport_options settings = {}) {
     if (!settings.now) settings.now = steady_now;
-    auto transport = cluster_transport::make(std::move(settings), log);
-    if (!transport) {
-      ADD_FAILURE() << transport.error().message;
+    auto created = cluster_transport::make(std::move(settings), log);
+    if (!created) {
+      ADD_FAILURE() << created.error().message;
       return;
     }
-    wire = *std::move(transport);
-    auto started = wire->start(in);
+    transport = *std::move(created);
+    auto started = transport->start(receiver);
     EXPECT_TRUE(started) << (started ? "" : started.error().message);
     if (started) address = *started;
   }
 
   cluster::send_outcome send(const std::string& to, const std::string& text, channel kind = channel::gossip) const {
-    return wire->send(to, kind, frame_of(text));
+    return transport->send(to, kind, frame_of(text));
   }
   static cluster::shared_frame frame_of(const std::string& text) {
     return std::make_shared<const bytes>(text.begin(), text.end());
   }
 
   tests::event_recorder log;
-  std::shared_ptr<inbox> in = std::make_shared<inbox>();
-  std::shared_ptr<cluster_transport> wire;
+  std::shared_ptr<inbox> receiver = std::make_shared<inbox>();
+  std::shared_ptr<cluster_transport> transport;
   std::string address;
 };
 

@@ -35,18 +35,18 @@ TEST_F(cluster_trust, frames_come_with_the_name_in_the_senders_certificate) {
     ASSERT_EQ(a.send(b.address, "from a", kind), send_outcome::accepted);
     ASSERT_EQ(b.send(a.address, "from b", kind), send_outcome::accepted);
   }
-  ASSERT_TRUE(b.in->wait_for_frames(3));
-  ASSERT_TRUE(a.in->wait_for_frames(3));
-  for (const auto& frame : b.in->received()) EXPECT_EQ(frame.name, "a");
-  for (const auto& frame : a.in->received()) EXPECT_EQ(frame.name, "b");
+  ASSERT_TRUE(b.receiver->wait_for_frames(3));
+  ASSERT_TRUE(a.receiver->wait_for_frames(3));
+  for (const auto& frame : b.receiver->received()) EXPECT_EQ(frame.name, "a");
+  for (const auto& frame : a.receiver->received()) EXPECT_EQ(frame.name, "b");
 }
 
 TEST_F(cluster_trust, an_alternative_name_takes_precedence_over_the_common_name) {
   const test_node a{tls_options(authority().issue("/O=Test/CN=host7.example", "URI:https://example.org,URI:muster:a"))};
   const test_node b{tls_options(authority().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(b.in->wait_for_frames(1));
-  EXPECT_EQ(b.in->received().front().name, "a");
+  ASSERT_TRUE(b.receiver->wait_for_frames(1));
+  EXPECT_EQ(b.receiver->received().front().name, "a");
 }
 
 TEST_F(cluster_trust, frames_are_dropped_if_the_certificate_has_no_name) {
@@ -54,8 +54,8 @@ TEST_F(cluster_trust, frames_are_dropped_if_the_certificate_has_no_name) {
   const test_node b{tls_options(authority().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
   EXPECT_TRUE(b.log.wait_for("node_unnamed"));
-  EXPECT_EQ(b.wire->counters().unnamed, 1U);
-  EXPECT_TRUE(b.in->received().empty());
+  EXPECT_EQ(b.transport->counters().unnamed, 1U);
+  EXPECT_TRUE(b.receiver->received().empty());
 }
 
 TEST_F(cluster_trust, no_frames_are_exchanged_with_a_node_of_another_authority) {
@@ -63,12 +63,12 @@ TEST_F(cluster_trust, no_frames_are_exchanged_with_a_node_of_another_authority) 
   const test_node a{tls_options(authority().issue("/O=Test/CN=a"))};
   const test_node intruder{tls_options(other_authority.issue("/O=Test/CN=a"))};
   ASSERT_EQ(intruder.send(a.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(intruder.in->wait_for_loss(a.address));
+  EXPECT_TRUE(intruder.receiver->wait_for_loss(a.address));
   ASSERT_EQ(a.send(intruder.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(a.in->wait_for_loss(intruder.address));
+  EXPECT_TRUE(a.receiver->wait_for_loss(intruder.address));
   EXPECT_TRUE(a.log.wait_for("node_not_reached", intruder.address));
-  EXPECT_TRUE(a.in->received().empty());
-  EXPECT_TRUE(intruder.in->received().empty());
+  EXPECT_TRUE(a.receiver->received().empty());
+  EXPECT_TRUE(intruder.receiver->received().empty());
 }
 
 TEST_F(cluster_trust, a_peer_without_a_certificate_or_without_tls_is_refused) {
@@ -85,37 +85,37 @@ TEST_F(cluster_trust, a_peer_without_a_certificate_or_without_tls_is_refused) {
   const test_node plain;
   const std::string port = a.address.substr(a.address.find("-p"));
   ASSERT_EQ(plain.send("tcp -h 127.0.0.1 " + port, "x"), send_outcome::accepted);
-  EXPECT_TRUE(plain.in->wait_for_loss("tcp -h 127.0.0.1 " + port));
-  EXPECT_TRUE(a.in->received().empty());
+  EXPECT_TRUE(plain.receiver->wait_for_loss("tcp -h 127.0.0.1 " + port));
+  EXPECT_TRUE(a.receiver->received().empty());
 }
 
 TEST_F(cluster_trust, nothing_is_sent_to_a_node_with_an_unexpected_name) {
   const test_node a{tls_options(authority().issue("/O=Test/CN=a"))};
   const test_node b{tls_options(authority().issue("/O=Test/CN=b"))};
-  a.wire->expect(b.address, "c");
+  a.transport->expect(b.address, "c");
   ASSERT_EQ(a.send(b.address, "for c"), send_outcome::accepted);
   EXPECT_TRUE(a.log.wait_for("node_misnamed", b.address, "'b'", "'c'"));
-  EXPECT_TRUE(a.in->wait_for_loss(b.address));
-  EXPECT_GE(a.wire->counters().misnamed, 1U);
-  EXPECT_TRUE(b.in->received().empty());
-  EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(b.address, channel::gossip) == 0; }));
+  EXPECT_TRUE(a.receiver->wait_for_loss(b.address));
+  EXPECT_GE(a.transport->counters().misnamed, 1U);
+  EXPECT_TRUE(b.receiver->received().empty());
+  EXPECT_TRUE(eventually([&] { return a.transport->in_flight_bytes(b.address, channel::gossip) == 0; }));
 
-  a.wire->expect(b.address, "b");
-  ASSERT_TRUE(
-      eventually([&] { return a.send(b.address, "for b") == send_outcome::accepted && !b.in->received().empty(); }));
-  EXPECT_EQ(text_of(b.in->received().front()), "for b");
+  a.transport->expect(b.address, "b");
+  ASSERT_TRUE(eventually(
+      [&] { return a.send(b.address, "for b") == send_outcome::accepted && !b.receiver->received().empty(); }));
+  EXPECT_EQ(text_of(b.receiver->received().front()), "for b");
 }
 
 TEST_F(cluster_trust, a_connection_is_closed_when_the_expected_name_changes) {
   const test_node a{tls_options(authority().issue("/O=Test/CN=a"))};
   const test_node b{tls_options(authority().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(b.in->wait_for_frames(1));
-  a.wire->expect(b.address, "b");
-  EXPECT_EQ(a.wire->counters().misnamed, 0U);
-  a.wire->expect(b.address, "c");
-  EXPECT_TRUE(a.in->wait_for_loss(b.address));
-  EXPECT_EQ(a.wire->counters().misnamed, 1U);
+  ASSERT_TRUE(b.receiver->wait_for_frames(1));
+  a.transport->expect(b.address, "b");
+  EXPECT_EQ(a.transport->counters().misnamed, 0U);
+  a.transport->expect(b.address, "c");
+  EXPECT_TRUE(a.receiver->wait_for_loss(b.address));
+  EXPECT_EQ(a.transport->counters().misnamed, 1U);
 }
 
 TEST_F(cluster_trust, missing_tls_properties_are_named) {

@@ -54,7 +54,7 @@ void receiver_gate::handle_frame_lost(std::string_view address, const cluster::s
   with_receiver([&](cluster::transport_receiver& receiver) { receiver.handle_frame_lost(address, frame); });
 }
 
-std::string link_context::expected_at(const std::string& address) const {
+std::string link_context::expected_name_at(const std::string& address) const {
   const std::lock_guard lock{mutex_};
   const auto found = expected_names_.find(address);
   return found == expected_names_.end() ? std::string{} : found->second;

@@ -61,7 +61,7 @@ struct link_context {
   link_context(event_log& sink, std::function<instant()> clock) : log{sink}, now{std::move(clock)} {}
 
   /// The name of the node that should answer at this address, as set by `expect`; empty if none is set.
-  [[nodiscard]] std::string expected_at(const std::string& address) const;
+  [[nodiscard]] std::string expected_name_at(const std::string& address) const;
   void expect(const std::string& address, std::string_view name);
   /// Whether the node at this address has departed, so that a refused connection is not worth logging.
   [[nodiscard]] bool has_departed(const std::string& address) const;

@@ -20,11 +20,11 @@ constexpr std::string_view replica_object_name = "MusterReplica";
 // Enough for most replies, so that the reply buffer is allocated only once.
 constexpr std::size_t usual_reply_bytes = 256;
 
-locate_outcome outcome_of(locate_result::status status) noexcept {
+locate_outcome outcome_of(locate_result::status_code status) noexcept {
   switch (status) {
-    case locate_result::status::found: return locate_outcome::found;
-    case locate_result::status::unavailable: return locate_outcome::unavailable;
-    case locate_result::status::unknown: return locate_outcome::unknown;
+    case locate_result::status_code::found: return locate_outcome::found;
+    case locate_result::status_code::unavailable: return locate_outcome::unavailable;
+    case locate_result::status_code::unknown: return locate_outcome::unknown;
   }
   return locate_outcome::unknown;
 }
@@ -69,10 +69,10 @@ byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& r
   auto lookup = locator::resolver::find_object(state->view, request.params);
   if (!lookup.is_found() && request.params.name == replica_object_name &&
       state->view.builtins->is_reserved(request.params)) {
-    lookup = {locate_result::status::found, options_.replica.content()};
+    lookup = {locate_result::status_code::found, options_.replica.content()};
   }
-  metrics_.locates[locate_kind::object][outcome_of(lookup.answer)].add();
-  if (lookup.answer == locate_result::status::unknown) {
+  metrics_.locates[locate_kind::object][outcome_of(lookup.status)].add();
+  if (lookup.status == locate_result::status_code::unknown) {
     if (options_.logs_unknown) log_unknown("object", catalog::to_text(request.params));
     locator::append(reply, locator::exception_reply(request.version, locator_exception::object_not_found));
     return reply_kind::user_exception;
@@ -93,11 +93,11 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
   auto& buffers = scratch_of_this_thread();
   auto lookup = resolver_.find_adapter(state->view, request.params, request.version, buffers.random, buffers.merged);
   if (lookup.should_wait()) {
-    answer_later(incoming, request, std::move(lookup.missing), current);
+    answer_later(incoming, request, std::move(lookup.to_activate), current);
     return false;
   }
   write_answer(incoming, request, lookup, current);
-  if (!lookup.missing.adapters.empty()) service_.nodes().activate(std::move(lookup.missing.adapters));
+  if (!lookup.to_activate.adapters.empty()) service_.nodes().activate(std::move(lookup.to_activate.adapters));
   return true;
 }
 
@@ -115,7 +115,7 @@ void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapte
       const auto state = service_.current();
       auto& buffers = scratch_of_this_thread();
       const auto lookup =
-          locator::resolver::find_adapter_again(state->view, id, version, buffers.random, buffers.merged);
+          locator::resolver::find_adapter_after_waiting(state->view, id, version, buffers.random, buffers.merged);
       write_answer(*pending, {version, id}, lookup, current);
     } catch (const Ice::Exception&) {
       pending->completed(std::current_exception());
@@ -128,11 +128,11 @@ void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapte
 
 void locator_servant::write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,
                                    const locate_result& lookup, const Ice::Current& current) {
-  metrics_.locates[lookup.is_group ? locate_kind::replica_group : locate_kind::adapter][outcome_of(lookup.answer)]
+  metrics_.locates[lookup.is_group ? locate_kind::replica_group : locate_kind::adapter][outcome_of(lookup.status)]
       .add();
   auto& reply = scratch_of_this_thread().reply;
   reply.clear();
-  const bool is_known = lookup.answer != locate_result::status::unknown;
+  const bool is_known = lookup.status != locate_result::status_code::unknown;
   if (is_known) {
     locator::append_proxy_reply(request.version, lookup.proxy, reply);
     check_reply_size(reply, current);

@@ -86,15 +86,15 @@ registry::replica_endpoints registry_host::endpoints() const {
   registry::replica_endpoints out;
   const auto& settings = options_.settings;
   out.host = options_.host_name;
-  out.objects.name = settings.replica_name;
-  out.objects.is_master = settings.is_master();
-  out.objects.internal = published_endpoints(internal_);
-  out.objects.has_user_account_mapper = options_.user_accounts.has_value();
+  out.published.name = settings.replica_name;
+  out.published.is_master = settings.is_master();
+  out.published.internal = published_endpoints(internal_);
+  out.published.has_user_account_mapper = options_.user_accounts.has_value();
   const std::lock_guard lock{mutex_};
-  out.objects.client = published_endpoints(client_);
-  out.objects.server = published_endpoints(server_);
-  out.objects.session_manager = published_endpoints(session_manager_);
-  out.objects.admin_session_manager = published_endpoints(admin_session_manager_);
+  out.published.client = published_endpoints(client_);
+  out.published.server = published_endpoints(server_);
+  out.published.session_manager = published_endpoints(session_manager_);
+  out.published.admin_session_manager = published_endpoints(admin_session_manager_);
   return out;
 }
 

@@ -84,8 +84,8 @@ class registry_host final : public registry::listener {
 
   /// The servants for other replicas and for nodes are added to this adapter before `start`.
   [[nodiscard]] const Ice::ObjectAdapterPtr& internal_adapter() const noexcept { return internal_; }
-  /// Where this replica can be reached now, for `service_options::own`. Until the other adapters are made, only the
-  /// internal endpoints are set.
+  /// Where this replica can be reached now, for `service_options::own_endpoints`. Until the other adapters are made,
+  /// only the internal endpoints are set.
   [[nodiscard]] registry::replica_endpoints endpoints() const;
 
   /// To be called once, before `start`.

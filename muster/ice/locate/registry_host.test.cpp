@@ -322,8 +322,8 @@ config::property_map as_slave() {
 TEST(registry_host_of_a_slave, opens_nothing_to_clients_before_it_has_a_copy) {
   running_replica slave{as_slave()};
   ASSERT_TRUE(slave.log.wait_for("no_master"));
-  EXPECT_TRUE(slave.host().endpoints().objects.client.is_null());
-  EXPECT_FALSE(slave.host().endpoints().objects.internal.is_null());
+  EXPECT_TRUE(slave.host().endpoints().published.client.is_null());
+  EXPECT_FALSE(slave.host().endpoints().published.internal.is_null());
 }
 
 TEST(registry_host_of_a_slave, serves_its_copy_without_a_master_and_explains_why_it_refuses_registrations) {

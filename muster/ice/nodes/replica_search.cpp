@@ -48,7 +48,7 @@ void replica_search::ask() {
   {
     const std::lock_guard lock{mutex_};
     for (auto& [endpoint, entry] : sources_) {
-      if (!std::exchange(entry.is_asked, true)) idle.emplace_back(endpoint, entry.locator);
+      if (!std::exchange(entry.has_pending_request, true)) idle.emplace_back(endpoint, entry.locator);
     }
   }
   for (const auto& [endpoint, locator] : idle) ask(endpoint, locator);
@@ -79,7 +79,7 @@ void replica_search::finish_request(const std::string& endpoint, const std::stri
   {
     const std::lock_guard lock{mutex_};
     auto& entry = sources_.at(endpoint);
-    entry.is_asked = false;
+    entry.has_pending_request = false;
     if (std::exchange(entry.logged_failure, failure) == failure || failure.empty()) return;
   }
   log_.write(event{severity::warning, "locator_failed"}.with("endpoint", endpoint).with("message", failure));

@@ -32,7 +32,7 @@ class replica_search {
  private:
   struct source {
     std::shared_ptr<Ice::LocatorPrx> locator;
-    bool is_asked{false};
+    bool has_pending_request{false};
     std::string logged_failure{};
   };
 

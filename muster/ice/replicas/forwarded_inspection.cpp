@@ -40,7 +40,9 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
     done(fail(errc::outcome_unknown, "{}",
               cause.code == errc::incompatible ? "the replica's version cannot serve facets or files" : cause.message));
   };
-  const auto on_reply = [done](const replica_servant::array& reply) { done(decode_inspection_result(to_view(reply))); };
+  const auto on_reply = [done](const replica_servant::byte_range& reply) {
+    done(decode_inspection_result(to_view(reply)));
+  };
   try {
     link->remote()->ice_invocationTimeout(inspection_timeout_ms)->inspectAsync(to_range(encoded), on_reply, on_failure);
   } catch (const Ice::LocalException&) {
@@ -48,7 +50,7 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
   }
 }
 
-void replica_servant::inspectAsync(array request, std::function<void(const array&)> response,
+void replica_servant::inspectAsync(byte_range request, std::function<void(const byte_range&)> response,
                                    std::function<void(std::exception_ptr)>, const Ice::Current& current) {
   const auto done = [response = std::move(response)](const result<node_protocol::inspection_result>& outcome) {
     response(to_range(node_protocol::encode(node_protocol::make_reply(0, outcome))));

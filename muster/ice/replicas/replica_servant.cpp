@@ -24,7 +24,7 @@ registry::registration_done make_reply_callback(std::function<void()> response,
 
 }  // namespace
 
-void replica_servant::deliverAsync(array content, std::function<void()> response,
+void replica_servant::deliverAsync(byte_range content, std::function<void()> response,
                                    std::function<void(std::exception_ptr)>, const Ice::Current& current) {
   if (const auto transport = transport_.lock(); transport && current.con) {
     transport->handle_frame(current.con, to_view(content));
@@ -32,7 +32,7 @@ void replica_servant::deliverAsync(array content, std::function<void()> response
   response();
 }
 
-void replica_servant::setAdapterAsync(std::string adapter_id, std::string replica_group_id, array direct_proxy,
+void replica_servant::setAdapterAsync(std::string adapter_id, std::string replica_group_id, byte_range direct_proxy,
                                       std::function<void()> response, std::function<void(std::exception_ptr)> exception,
                                       const Ice::Current& current) {
   handle_registration(
@@ -44,7 +44,7 @@ void replica_servant::setAdapterAsync(std::string adapter_id, std::string replic
       std::move(response), std::move(exception), current);
 }
 
-void replica_servant::setServerProcessAsync(std::string server_id, array process, std::function<void()> response,
+void replica_servant::setServerProcessAsync(std::string server_id, byte_range process, std::function<void()> response,
                                             std::function<void(std::exception_ptr)> exception,
                                             const Ice::Current& current) {
   handle_registration(
@@ -56,7 +56,7 @@ void replica_servant::setServerProcessAsync(std::string server_id, array process
 }
 
 template <typename MakeRegistration>
-void replica_servant::handle_registration(const array& encoded, const MakeRegistration& make_registration,
+void replica_servant::handle_registration(const byte_range& encoded, const MakeRegistration& make_registration,
                                           std::function<void()> response,
                                           std::function<void(std::exception_ptr)> exception,
                                           const Ice::Current& current) {

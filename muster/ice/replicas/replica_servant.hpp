@@ -15,16 +15,16 @@ class replica_servant final : public Muster::Replica {
   explicit replica_servant(std::weak_ptr<replica_transport> transport) : transport_{std::move(transport)} {}
 
   /// A range of bytes that points into the request's buffer.
-  using array = std::pair<const Ice::Byte*, const Ice::Byte*>;
+  using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
 
-  void deliverAsync(array content, std::function<void()> response, std::function<void(std::exception_ptr)> exception,
-                    const Ice::Current& current) override;
-  void setAdapterAsync(std::string adapter_id, std::string replica_group_id, array direct_proxy,
+  void deliverAsync(byte_range content, std::function<void()> response,
+                    std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
+  void setAdapterAsync(std::string adapter_id, std::string replica_group_id, byte_range direct_proxy,
                        std::function<void()> response, std::function<void(std::exception_ptr)> exception,
                        const Ice::Current& current) override;
-  void setServerProcessAsync(std::string server_id, array process, std::function<void()> response,
+  void setServerProcessAsync(std::string server_id, byte_range process, std::function<void()> response,
                              std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
-  void inspectAsync(array request, std::function<void(const array&)> response,
+  void inspectAsync(byte_range request, std::function<void(const byte_range&)> response,
                     std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
   void shutdownAsync(std::function<void()> response, std::function<void(std::exception_ptr)> exception,
                      const Ice::Current& current) override;
@@ -32,7 +32,7 @@ class replica_servant final : public Muster::Replica {
  private:
   /// Decodes the proxy, and passes the registration that `make_registration` returns for it to the service.
   template <typename MakeRegistration>
-  void handle_registration(const array& encoded, const MakeRegistration& make_registration,
+  void handle_registration(const byte_range& encoded, const MakeRegistration& make_registration,
                            std::function<void()> response, std::function<void(std::exception_ptr)> exception,
                            const Ice::Current& current);
 

@@ -124,7 +124,9 @@ class replica_transport::discovery_round {
 
   /// Sends `describe` once more, because its connection ended before the answer came. If this process was suspended,
   /// the connection may have ended long ago, and the first `describe` never arrived.
-  static void repeat_question(const question& unanswered) { connect_and_ask(unanswered.round, unanswered.again, true); }
+  static void repeat_question(const question& unanswered) {
+    connect_and_ask(unanswered.round, unanswered.retry_target, true);
+  }
 
  private:
   template <typename Start>
@@ -364,19 +366,19 @@ void replica_transport::discover(replication::discover request) {
     const std::lock_guard lock{mutex_};
     dropped.swap(pending_questions_);
   }
-  for (const auto& replica : request.recorded) {
+  for (const auto& replica : request.known_replicas) {
     const auto endpoints = registry::decode_replica_endpoints(replica.endpoints);
     if (!endpoints) continue;
     const auto decode_proxy = [&](const catalog::encoded_proxy& encoded) -> std::shared_ptr<Ice::ObjectPrx> {
       if (encoded.is_null()) return nullptr;
       return to_proxy(communicator_, encoded.content()).value_or(nullptr);
     };
-    if (const auto internal = decode_proxy(endpoints->objects.internal)) {
+    if (const auto internal = decode_proxy(endpoints->published.internal)) {
       discovery_round::ask_recorded_replica(round, internal);
     }
     // The internal endpoints may have a different port after a restart of that replica. So also ask the locator at its
     // client endpoints, which have a fixed port.
-    if (const auto client = decode_proxy(endpoints->objects.client)) {
+    if (const auto client = decode_proxy(endpoints->published.client)) {
       discovery_round::ask_locator(round, client->ice_identity({"Locator", options_.instance_name}),
                                    discovery_round::source::recorded);
     }
@@ -502,7 +504,7 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
     }
   }
   service_->handle_peer_gone(peer);
-  if (unanswered.again) discovery_round::repeat_question(unanswered);
+  if (unanswered.retry_target) discovery_round::repeat_question(unanswered);
 }
 
 std::optional<std::string> replica_transport::certificate_problem(const Ice::ConnectionPtr& connection,

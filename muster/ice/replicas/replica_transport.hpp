@@ -106,7 +106,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   struct question {
     std::shared_ptr<discovery_round> round;
     std::shared_ptr<Ice::ObjectPrx>
-        again;  ///< the replica to ask again if the connection ends; null if this is already the second try
+        retry_target;  ///< the replica to ask again if the connection ends; null if this is already the second try
   };
   std::unordered_map<std::uint64_t, question> pending_questions_;  ///< by the peer that has not answered yet
   std::set<std::string> logged_failures_;                          ///< the failures of the last round

@@ -97,7 +97,7 @@ void actor_pool::execute_here(runnable& turn) {
   // Never run inline during a turn, so that turns do not nest on the stack.
   if (!tellers_help_ || turn_chain::is_running() || !has_paused()) return execute(turn);
   int chain_length = 0;
-  runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::teller, chain_length);
+  runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
   if (successor != nullptr) submit(*successor);
   // Touch no member from here on: the pool may have been destroyed after that turn.
   last_send_time = os::now();

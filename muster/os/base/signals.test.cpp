@@ -38,7 +38,7 @@ TEST(signal_listener, passes_each_signal_to_its_callback_and_stops_when_destroye
   EXPECT_TRUE(outcome) << outcome.error().message;
 }
 
-TEST(a_write, to_a_closed_pipe_returns_epipe_after_let_writes_fail) {
+TEST(a_write, to_a_closed_pipe_returns_epipe_after_ignore_write_signals) {
   const auto outcome = run_in_child("writing to a closed pipe", []() -> result<void> {
     ignore_write_signals();
     std::array<int, 2> ends{};

@@ -24,7 +24,7 @@ runnable* turn_chain::run(const void* pool, runnable& first, thread_kind kind, i
   runnable* next = &first;
   do {
     current_chain = {
-        .pool = pool, .running = next, .is_brief = next->is_brief(), .is_on_sender = kind == thread_kind::teller};
+        .pool = pool, .running = next, .is_brief = next->is_brief(), .is_on_sender = kind == thread_kind::sender};
     // The runnable may be destroyed during this call.
     next->run();
     next = current_chain.successor;

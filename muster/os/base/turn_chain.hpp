@@ -17,7 +17,7 @@ class turn_chain {
   enum class thread_kind : std::uint8_t {
     system_slot,  ///< a pool thread without a user slot: system turns only
     user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
-    teller,       ///< a sender's thread, inside `tell`: system turns only
+    sender,       ///< a sender's thread, inside `tell`: system turns only
   };
   /// The maximum length of a chain. After that many turns, the next successor goes to the pool's queue.
   static constexpr int length_max = 8;

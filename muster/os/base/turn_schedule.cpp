@@ -26,7 +26,7 @@ void turn_schedule::push_next(runnable& turn) noexcept {
   has_slot ? queue.push_front(turn) : queue.push_back(turn);
 }
 
-runnable* turn_schedule::begin(slot& turn_slot) noexcept {
+runnable* turn_schedule::start_turn(slot& turn_slot) noexcept {
   const bool can_start_user_turn = waiting_with_slot() != 0 && free_threads() >= 2;
   if (!system_.empty() && (!can_start_user_turn || system_in_a_row_ < system_in_a_row_max)) {
     ++system_in_a_row_;
@@ -45,7 +45,7 @@ runnable* turn_schedule::begin(slot& turn_slot) noexcept {
   return &chosen.waiting.pop();
 }
 
-void turn_schedule::end(slot turn_slot) noexcept {
+void turn_schedule::finish_turn(slot turn_slot) noexcept {
   --running_;
   switch (turn_slot) {
     case slot::shared: --shared_.running; break;

@@ -61,9 +61,9 @@ class turn_schedule {
   void push_next(runnable& turn) noexcept;
 
   /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
-  [[nodiscard]] runnable* begin(slot& turn_slot) noexcept;
-  void end(slot turn_slot) noexcept;
-  /// Frees the slot of a running `shared` turn. When that turn ends, pass `slot::lent` to `end`.
+  [[nodiscard]] runnable* start_turn(slot& turn_slot) noexcept;
+  void finish_turn(slot turn_slot) noexcept;
+  /// Frees the slot of a running `shared` turn. When that turn ends, pass `slot::lent` to `finish_turn`.
   void lend() noexcept;
 
   void add_thread() noexcept { ++threads_; }

@@ -23,8 +23,8 @@ struct schedule_fixture {
   }
   void push(turn_kind kind, int number) { schedule.push(turns.emplace_back(kind, number)); }
   /// The number of the turn that starts next, or 0 for none.
-  int begin() {
-    const auto* const next = static_cast<numbered_turn*>(schedule.begin(last_slot));
+  int start_turn() {
+    const auto* const next = static_cast<numbered_turn*>(schedule.start_turn(last_slot));
     return next == nullptr ? 0 : next->number;
   }
 
@@ -40,8 +40,9 @@ TEST(turn_schedule, starts_system_turns_first_and_other_turns_in_order) {
   pool.push(turn_kind::system, 3);
   pool.push(turn_kind::plain, 4);
   EXPECT_EQ(pool.schedule.startable(), 4U);
-  EXPECT_EQ((std::vector{pool.begin(), pool.begin(), pool.begin(), pool.begin(), pool.begin()}),
-            (std::vector{3, 1, 2, 4, 0}));
+  EXPECT_EQ(
+      (std::vector{pool.start_turn(), pool.start_turn(), pool.start_turn(), pool.start_turn(), pool.start_turn()}),
+      (std::vector{3, 1, 2, 4, 0}));
 }
 
 TEST(turn_schedule, always_keeps_a_thread_free_for_system_turns) {
@@ -50,10 +51,10 @@ TEST(turn_schedule, always_keeps_a_thread_free_for_system_turns) {
     pool.push(turn_kind::plain, i);
     pool.push(turn_kind::blocking, 10 + i);
   }
-  EXPECT_EQ((std::vector{pool.begin(), pool.begin(), pool.begin()}), (std::vector{11, 12, 0}));
+  EXPECT_EQ((std::vector{pool.start_turn(), pool.start_turn(), pool.start_turn()}), (std::vector{11, 12, 0}));
   EXPECT_TRUE(pool.schedule.lacks_threads());
   pool.push(turn_kind::system, 20);
-  EXPECT_EQ(pool.begin(), 20);
+  EXPECT_EQ(pool.start_turn(), 20);
   EXPECT_EQ(pool.last_slot, slot::system);
 }
 
@@ -66,7 +67,7 @@ TEST(turn_schedule, wants_one_thread_per_slot_and_one_more) {
   }
   for (; pool.schedule.lacks_threads(); ++threads) {
     pool.schedule.add_thread();
-    while (pool.begin() != 0) {
+    while (pool.start_turn() != 0) {
     }
   }
   EXPECT_EQ(threads, 2 + 3 + 1);
@@ -78,8 +79,8 @@ TEST(turn_schedule, starts_a_user_turn_despite_endless_system_turns) {
   schedule_fixture pool{1, 1, 2};
   pool.push(turn_kind::plain, 1);
   int system_turns = 0;
-  for (pool.push(turn_kind::system, 2); pool.begin() == 2; ++system_turns) {
-    pool.schedule.end(pool.last_slot);
+  for (pool.push(turn_kind::system, 2); pool.start_turn() == 2; ++system_turns) {
+    pool.schedule.finish_turn(pool.last_slot);
     pool.push(turn_kind::system, 2);
   }
   EXPECT_EQ(pool.last_slot, slot::shared);
@@ -89,15 +90,15 @@ TEST(turn_schedule, starts_a_user_turn_despite_endless_system_turns) {
 TEST(turn_schedule, starts_one_extra_turn_when_a_running_turn_lends_its_slot_and_none_when_the_lender_ends) {
   schedule_fixture pool{1, 1, 3};
   for (int i = 1; i <= 4; ++i) pool.push(turn_kind::plain, i);
-  EXPECT_EQ(pool.begin(), 1);
-  EXPECT_EQ(pool.begin(), 0);
+  EXPECT_EQ(pool.start_turn(), 1);
+  EXPECT_EQ(pool.start_turn(), 0);
   EXPECT_TRUE(pool.schedule.lacks_slots());
   pool.schedule.lend();
-  EXPECT_EQ(pool.begin(), 2);
-  pool.schedule.end(slot::lent);
-  EXPECT_EQ(pool.begin(), 0);
-  pool.schedule.end(slot::shared);
-  EXPECT_EQ(pool.begin(), 3);
+  EXPECT_EQ(pool.start_turn(), 2);
+  pool.schedule.finish_turn(slot::lent);
+  EXPECT_EQ(pool.start_turn(), 0);
+  pool.schedule.finish_turn(slot::shared);
+  EXPECT_EQ(pool.start_turn(), 3);
 }
 
 TEST(turn_schedule, does_not_count_the_system_thread_as_spare_while_others_are_blocked) {
@@ -106,12 +107,12 @@ TEST(turn_schedule, does_not_count_the_system_thread_as_spare_while_others_are_b
   pool.push(turn_kind::plain, 2);
   pool.push(turn_kind::plain, 3);
   EXPECT_TRUE(pool.schedule.has_spare_threads());
-  EXPECT_EQ((std::vector{pool.begin(), pool.begin()}), (std::vector{1, 2}));
+  EXPECT_EQ((std::vector{pool.start_turn(), pool.start_turn()}), (std::vector{1, 2}));
   pool.schedule.lend();
-  EXPECT_EQ(pool.begin(), 3);
+  EXPECT_EQ(pool.start_turn(), 3);
   EXPECT_FALSE(pool.schedule.has_spare_threads());
-  pool.schedule.end(slot::lent);
-  pool.schedule.end(slot::blocking);
+  pool.schedule.finish_turn(slot::lent);
+  pool.schedule.finish_turn(slot::blocking);
   EXPECT_TRUE(pool.schedule.has_spare_threads());
 }
 
@@ -120,11 +121,11 @@ TEST(turn_schedule, push_next_queues_a_turn_at_the_front_only_if_the_turn_can_st
   pool.push(turn_kind::plain, 1);
   numbered_turn successor{turn_kind::plain, 2};
   pool.schedule.push_next(successor);
-  EXPECT_EQ(pool.begin(), 2);
+  EXPECT_EQ(pool.start_turn(), 2);
   numbered_turn late_successor{turn_kind::plain, 3};
   pool.schedule.push_next(late_successor);
-  pool.schedule.end(slot::shared);
-  EXPECT_EQ(pool.begin(), 1);
+  pool.schedule.finish_turn(slot::shared);
+  EXPECT_EQ(pool.start_turn(), 1);
 }
 
 }  // namespace

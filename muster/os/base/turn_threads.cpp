@@ -109,7 +109,7 @@ void turn_threads::work() noexcept {
   std::unique_lock lock{mutex_};
   workers_.push_back(&self);
   while (true) {
-    runnable* const turn = schedule_.begin(self.current_slot);
+    runnable* const turn = schedule_.start_turn(self.current_slot);
     if (turn == nullptr) {
       if (sleep(self, lock)) continue;
       break;
@@ -124,7 +124,7 @@ void turn_threads::work() noexcept {
     if (to_wake != nullptr) thread_parker::wake(to_wake);
     successor = turn_chain::run(pool_, *turn, kind, chain_length);
     lock.lock();
-    schedule_.end(std::exchange(self.current_slot, slot::none));
+    schedule_.finish_turn(std::exchange(self.current_slot, slot::none));
     if (std::exchange(self.lent_while_computing, false)) --computing_lenders_;
     if (successor != nullptr && chain_length < turn_chain::length_max) {
       schedule_.push_next(*successor);

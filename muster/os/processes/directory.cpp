@@ -34,7 +34,7 @@ result<void> check_file_name(const std::string& name) {
               name, NAME_MAX);
 }
 
-result<directory> directory::open(const std::filesystem::path& location, mode_t mode) {
+result<directory> directory::open_or_make(const std::filesystem::path& location, mode_t mode) {
   std::error_code ignored;
   std::string absolute = std::filesystem::absolute(location, ignored).string();
   while (absolute.size() > 1 && absolute.ends_with('/')) absolute.pop_back();

@@ -55,15 +55,15 @@ result<void> check_no_stock_node(const directory& servers) {
 }  // namespace
 
 result<node_directory> node_directory::open(const std::filesystem::path& location) {
-  const auto top = directory::open(location);
+  const auto top = directory::open_or_make(location);
   if (!top) return fail(top.error());
-  const auto state_dir = directory::open(top->path_of("muster"), directory::private_mode);
+  const auto state_dir = directory::open_or_make(top->path_of("muster"), directory::private_mode);
   if (!state_dir) return fail(state_dir.error());
   auto lock_file = lock_for_node(*state_dir);
   if (!lock_file) return fail(lock_file.error());
 
-  auto servers_dir = directory::open(top->path_of("servers"));
-  auto distrib_dir = directory::open(top->path_of("distrib"));  // ${application.distrib} points here
+  auto servers_dir = directory::open_or_make(top->path_of("servers"));
+  auto distrib_dir = directory::open_or_make(top->path_of("distrib"));  // ${application.distrib} points here
   auto disabled_dir = state_dir->open_or_make_child("disabled", std::nullopt);
   auto processes_dir = state_dir->open_or_make_child("processes", std::nullopt);
   auto trash_dir = state_dir->open_or_make_child("trash", std::nullopt);

@@ -10,7 +10,7 @@ namespace muster::os {
 std::vector<listed_process> list_processes() {
   constexpr std::size_t status_bytes_needed = 256;
   std::vector<listed_process> processes;
-  const auto proc = directory::open("/proc");
+  const auto proc = directory::open_or_make("/proc");
   if (!proc) return processes;
   for (const std::string& entry : proc->names().value_or(std::vector<std::string>{})) {
     listed_process listed;

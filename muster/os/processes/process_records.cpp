@@ -26,7 +26,7 @@ process_records::process_records(const directory& files) : files_{files} {
   std::ifstream{"/proc/sys/kernel/random/boot_id"} >> boot_id_;
 }
 
-result<file_descriptor> process_records::begin(const std::string& server, std::int32_t deactivation_timeout_s) const {
+result<file_descriptor> process_records::create(const std::string& server, std::int32_t deactivation_timeout_s) const {
   const std::string text = fmt::format("{} {} ", boot_id_, deactivation_timeout_s);
   file_descriptor record = files_.open_file(server, O_WRONLY | O_CREAT | O_TRUNC);
   if (!record || ::write(record.get(), text.data(), text.size()) != std::ssize(text)) {

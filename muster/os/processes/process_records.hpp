@@ -11,7 +11,7 @@ namespace muster::os {
 
 struct surviving_process {
   std::string server;
-  process running;
+  os::process process;
   std::int32_t deactivation_timeout_s{};
 };
 
@@ -25,7 +25,7 @@ class process_records {
 
   /// Creates a record with the boot id and the timeout. Pass the result as `spawn_request::record`: the child process
   /// appends the rest.
-  [[nodiscard]] result<file_descriptor> begin(const std::string& server, std::int32_t deactivation_timeout_s) const;
+  [[nodiscard]] result<file_descriptor> create(const std::string& server, std::int32_t deactivation_timeout_s) const;
   void remove(const std::string& server) const;
 
   /// The recorded processes that still run. Removes all other records.

@@ -86,9 +86,9 @@ class server_host::parts {
     }
     for (const std::string& id : *disabled) by_id[id].is_enabled = false;
     for (surviving_process& survivor : *survivors) {
-      by_id[survivor.server].pid = survivor.running.pid();
+      by_id[survivor.server].pid = survivor.process.pid();
       by_id[survivor.server].deactivation_timeout_s = survivor.deactivation_timeout_s;
-      if (auto added = processes_.add(survivor.server, std::move(survivor.running), ""); !added) return added;
+      if (auto added = processes_.add(survivor.server, std::move(survivor.process), ""); !added) return added;
     }
     for (const auto& [id, server] : by_id) found_servers_.emplace_back(server).id = id;
     return {};
@@ -139,7 +139,7 @@ class server_host::parts {
     const auto user = account_for(plan.user, allows_root_);
     if (!user) return fail(user.error());
     if (auto prepared = files_.prepare_start(plan, *user); !prepared) return prepared;
-    auto record = records_.begin(server, plan.deactivation_timeout_s);
+    auto record = records_.create(server, plan.deactivation_timeout_s);
     if (!record) return fail(record.error());
 
     const auto child = launcher_.launch(plan, *user, files_.configuration_path(server), *std::move(record));
@@ -194,7 +194,7 @@ result<std::unique_ptr<server_host>> server_host::open(const options& settings, 
   if (!node) return property_error("IceGrid.Node.Data", settings.data_directory, node.error());
   std::string output;
   if (!settings.output_directory.empty()) {
-    const auto logs = directory::open(settings.output_directory);
+    const auto logs = directory::open_or_make(settings.output_directory);
     if (!logs) return property_error("IceGrid.Node.Output", settings.output_directory, logs.error());
     output = logs->path();
   }

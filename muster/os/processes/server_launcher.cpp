@@ -41,7 +41,7 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   if (path != fmt::format("{}/{}", output_directory_, name)) return file_descriptor{};
 
   // An operator may have moved the directory away since the last start.
-  const auto logs = directory::open(output_directory_);
+  const auto logs = directory::open_or_make(output_directory_);
   if (!logs) return fail(logs.error());
   file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
   // ELOOP means a symbolic link, and ENXIO means a pipe. The server opens those itself.

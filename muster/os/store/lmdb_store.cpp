@@ -473,7 +473,7 @@ result<void> lmdb_store::refuse(int status) {
   }
   {
     const std::lock_guard lock{usage_mutex_};
-    ++usage_.refused_full;
+    ++usage_.commits_refused_as_full;
   }
   if (is_disk_full(status)) {
     return fail(errc::storage_full, "the disk with the database in '{}' is full: {}", directory_.string(),

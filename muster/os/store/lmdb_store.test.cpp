@@ -260,7 +260,7 @@ TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
   EXPECT_NE(refused.error().message.find("its map has reached its limit of 1 MiB"), std::string::npos)
       << refused.error().message;
   EXPECT_GT(stored_keys.size(), 1'000U);
-  EXPECT_EQ(db->measure().refused_full, 2U);
+  EXPECT_EQ(db->measure().commits_refused_as_full, 2U);
   const store_content full_content = db.content();
   EXPECT_EQ(full_content.rows.size(), stored_keys.size());
   EXPECT_FALSE(add(1)) << "a full map must keep refusing additions";

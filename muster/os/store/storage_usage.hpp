@@ -19,7 +19,7 @@ struct storage_usage {
   std::uint64_t file_bytes = 0;       ///< the length of the data file, which never shrinks (a backup is compact)
   std::uint64_t disk_free_bytes = 0;  ///< free space for this process's user
   std::uint64_t commits = 0;          ///< since the start of the process
-  std::uint64_t refused_full = 0;     ///< commits refused because map or disk was full, since the start
+  std::uint64_t commits_refused_as_full = 0;  ///< commits refused because map or disk was full, since the start
 };
 
 /// Warns when the map or the disk fills up: once at `warn_percent`, once at 90 percent and once at 95 percent. For the

@@ -63,10 +63,10 @@ class NodeTest(unittest.TestCase):
     def locator(self, *replicas: Replica) -> Ice.LocatorPrx:
         return self.grid.client(*replicas).getDefaultLocator()
 
-    def ask(self, adapter: str, *replicas: Replica, about: str = "Ice.ProgramName") -> str:
+    def ask(self, adapter: str, *replicas: Replica, property_name: str = "Ice.ProgramName") -> str:
         """Locates an adapter or a group, and returns a property of its test server: by default, the server's name."""
         proxy = self.grid.client(*replicas).stringToProxy(f'any@"{adapter}"')
-        return Ice.PropertiesAdminPrx.uncheckedCast(proxy).getProperty(about)
+        return Ice.PropertiesAdminPrx.uncheckedCast(proxy).getProperty(property_name)
 
     def wait_state(self, server: str, state: State, replica: Replica | None = None) -> None:
         wait_until(lambda: self.grid.admin(replica).getServerState(server) == state, f"{server} is {state}")

@@ -58,7 +58,7 @@ class Stream:
     def __init__(self, replica, prefix):
         self.replica = replica
         self.prefix = prefix
-        self.begun = set()
+        self.attempted = set()
         self.acknowledged = set()
         self.lock = threading.Lock()
         self.is_stopped = threading.Event()
@@ -90,8 +90,8 @@ class Stream:
                 self.free_slots.acquire()
 
     def _start_add(self, client, admin):
-        name = f"{self.prefix}-{len(self.begun)}"
-        self.begun.add(name)
+        name = f"{self.prefix}-{len(self.attempted)}"
+        self.attempted.add(name)
 
         def on_done(future):
             if future.exception(0) is None:

@@ -76,7 +76,7 @@ class Program:
         with self._changed:
             return list(self._errors)
 
-    def say(self, line):
+    def write_line(self, line):
         self.process.stdin.write(line + "\n")
         self.process.stdin.flush()
 
