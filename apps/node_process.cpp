@@ -105,8 +105,9 @@ std::shared_ptr<Ice::LocatorPrx> node_process::use_collocated_locator() {
 result<void> node_process::deploy() {
   if (!deploy_) return {};
   auto targets_and_variables = deploy_->targets;
-  for (const auto& [name, value] : deploy_->variables)
+  for (const auto& [name, value] : deploy_->variables) {
     targets_and_variables.push_back(fmt::format("{}={}", name, value));
+  }
   const auto record_file = std::filesystem::path{settings_.data_directory} / "muster" / "deployed";
   const auto attempt = [&] {
     return deploy_application_file(communicator_, deploy_->file, targets_and_variables, record_file);
@@ -119,8 +120,9 @@ result<void> node_process::deploy() {
     warnings = attempt();
   }
   if (!warnings) return fail(warnings.error());
-  for (const auto& warning : *warnings)
+  for (const auto& warning : *warnings) {
     log_.write(event{severity::warning, "descriptor_warning"}.with("message", warning));
+  }
   return {};
 }
 

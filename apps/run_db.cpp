@@ -68,8 +68,9 @@ int run(const config::restore_database& command) {
   const auto owner = os::owner_for(command.database);
   const auto size = os::restore_database(command.folder, command.database);
   if (!size) return fail_db_command("restore", size.error());
-  if (const auto marked = begin_new_term_in(command.database); !marked)
+  if (const auto marked = begin_new_term_in(command.database); !marked) {
     return fail_db_command("restore", marked.error());
+  }
   os::set_owner(owner, command.database);
   fmt::print("{} bytes in {}; its next start as master begins a new term\n", *size, command.database);
   return 0;

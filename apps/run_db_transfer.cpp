@@ -145,8 +145,9 @@ result<bool> store_import(const config::import_database& command, const os::data
                   command.database, state_counts_text(*existing));
     }
   }
-  if (auto committed = (*store)->commit(make_replacement_commit(stored.position(), imported)); !committed)
+  if (auto committed = (*store)->commit(make_replacement_commit(stored.position(), imported)); !committed) {
     return fail(committed.error());
+  }
   return true;
 }
 

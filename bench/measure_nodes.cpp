@@ -154,8 +154,9 @@ void measure_idle(context& env) {
   idle_rows nodes{"node", length};
   std::vector<node_grid> deployments;
   deployments.reserve(env.settings.products.size());
-  for (const auto contender : env.settings.products)
+  for (const auto contender : env.settings.products) {
     deployments.push_back(start_servers(env.settings.programs, contender, env.folder, {}));
+  }
   for (const auto& deployment : deployments) {
     registries.begin(deployment.master->contender(), deployment.master->child());
     nodes.begin(deployment.master->contender(), *deployment.nodes.front());

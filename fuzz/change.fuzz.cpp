@@ -24,9 +24,7 @@ void apply_and_load(const catalog::change& decoded) {
   if (!catalog::replay(current, decoded, 1, rows)) return;
   catalog::loader loader;
   for (const auto& row : rows) {
-    if (row.value) {
-      MUSTER_INVARIANT(loader.add(row.table, row.key, *row.value).has_value(), "written rows can be read");
-    }
+    if (row.value) MUSTER_INVARIANT(loader.add(row.table, row.key, *row.value).has_value(), "written rows can be read");
   }
   const auto loaded = loader.finish();
   MUSTER_INVARIANT(loaded.has_value(), "written rows can be loaded");

@@ -37,8 +37,9 @@ void read_all(byte_view params) {
   (void)read_type_and_sample(params);
   if (const auto request = read_proxy(params)) check_reply(request->version, request->params);
   if (const auto request = read_adapter_registration(params)) check_reply(request->version, request->params.proxy);
-  if (const auto request = read_replicated_adapter_registration(params))
+  if (const auto request = read_replicated_adapter_registration(params)) {
     check_reply(request->version, request->params.proxy);
+  }
 }
 
 }  // namespace

@@ -50,8 +50,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)message_of<sample>({data, size});
   (void)message_of<muster::placement::status>({data, size});
   if (const auto list = message_of<proxy_list>({data, size})) {
-    for (const auto& proxy : list->proxies)
+    for (const auto& proxy : list->proxies) {
       MUSTER_INVARIANT(proxy == nullptr, "without a communicator only null proxies decode");
+    }
   }
   return 0;
 }

@@ -102,8 +102,9 @@ void validate_files(const config::app_command_line& line, report& out) {
 }
 
 void show_files(const config::app_command_line& line, report& out) {
-  for (const valid_file& file : check_files(line, out))
+  for (const valid_file& file : check_files(line, out)) {
     report_application(file_json(file), *file.application, file.expanded, out);
+  }
 }
 
 void list_applications(const config::app_command_line& line, report& out) {

@@ -54,8 +54,9 @@ void append_changes(json::array& out, json::array& path, const json::object& bef
     path.pop_back();
   };
   const json::value missing;
-  for (const auto& member : before)
+  for (const auto& member : before) {
     compare(member.key(), member.value(), after.contains(member.key()) ? after.at(member.key()) : missing);
+  }
   for (const auto& member : after) {
     if (!before.contains(member.key())) compare(member.key(), missing, member.value());
   }

@@ -256,8 +256,9 @@ void console::handle(const cluster::member_news& news) {
   }
   if (!std::exchange(has_members_, true)) {
     for (const auto& member : snapshot.members) {
-      if (member.node != snapshot.self)
+      if (member.node != snapshot.self) {
         show_member(member.is_reachable ? "up" : "unreachable", member.node, member.address);
+      }
     }
   }
   for (const auto& change : news.events) show_member(to_string(change.kind), change.node, change.address);

@@ -69,8 +69,9 @@ std::vector<double> time_receptionist_turns(std::size_t count) {
     (void)table.subscribe(any_key{key_of(i * count / 100)}, muster::receptionist::subscriber_id{1});
   }
   std::vector<gossip::change> changes;
-  for (std::size_t i = 0; i < count; ++i)
+  for (std::size_t i = 0; i < count; ++i) {
     changes.push_back({gossip::shared_text{key_of(i)}, leaver_origin, actor_entry(), false});
+  }
   std::vector<double> out{longest_turn_ms(table, {.changes = changes})};
   out.push_back(longest_turn_ms(table, {.reachability_changes = {{leaver_origin, reachability::state::unreachable}}}));
   for (auto& change : changes) change.vanished = true;

@@ -68,8 +68,9 @@ TEST_F(timers, that_repeat_skip_missed_ticks) {
   start([&](context& self) { self.every(1s, 5); },
         [&](context&, int) {
           // The actor is busy for three and a half periods.
-          if (received_.size() == 1)
+          if (received_.size() == 1) {
             (void)env_.executor->run_until([] { return false; }, env_.executor->now() + 3500ms);
+          }
         });
   env_.advance(1s);
   EXPECT_EQ(env_.executor->now().time_since_epoch(), 4500ms);

@@ -80,8 +80,9 @@ result<void> check_names(const state& current, const descriptor::contents& added
   for (const auto& adapter : added.adapters) {
     if (auto checked = check_id(current, "adapter", adapter, application_name); !checked) return checked;
     if (auto checked = check_objects(current, adapter, adapter.objects, application_name); !checked) return checked;
-    if (auto checked = check_objects(current, adapter, adapter.allocatables, application_name); !checked)
+    if (auto checked = check_objects(current, adapter, adapter.allocatables, application_name); !checked) {
       return checked;
+    }
   }
   for (const auto& group : added.replica_groups) {
     if (auto checked = check_id(current, "replica group", group, application_name); !checked) return checked;

@@ -52,8 +52,9 @@ void expect_consistent(const state& current) {
   std::size_t indexed_objects = 0;
   for (const auto& type : current.types()) {
     RC_ASSERT(!type.objects.empty());
-    for (const auto& record : type.objects)
+    for (const auto& record : type.objects) {
       RC_ASSERT((record.type() == type.id() && current.find_object(record.identity()) == &record));
+    }
     indexed_objects += type.objects.size();
   }
   RC_ASSERT(indexed_objects == current.objects().size());

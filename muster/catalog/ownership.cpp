@@ -59,8 +59,9 @@ class name_grants {
   void record_loss(const claim_context& context, const std::string& name, const error& reason) {
     disputed_.insert(name);
     context.app.has_lost = true;
-    if (context.app.granted.problems.size() < descriptor::diagnostics_max)
+    if (context.app.granted.problems.size() < descriptor::diagnostics_max) {
       context.app.granted.problems.push_back(reason.message);
+    }
     if (context.server != nullptr && context.server->problem.empty()) context.server->problem = reason.message;
   }
 

@@ -126,9 +126,7 @@ void state_editor::deploy(const application& application) {
   }
   for (const auto& entry : application.contents->adapters) {
     ref<deployed_adapter> adapter{new deployed_adapter{entry, application.name}};
-    if (!entry.replica_group.empty()) {
-      editable_group(state_.groups_, entry.replica_group).deployed_members.set(adapter);
-    }
+    if (!entry.replica_group.empty()) editable_group(state_.groups_, entry.replica_group).deployed_members.set(adapter);
     state_.deployed_adapters_.set(std::move(adapter));
     deploy_objects(entry.objects, entry.id, application.name);
     for (const auto& allocatable : entry.allocatables) {

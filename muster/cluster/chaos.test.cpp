@@ -68,8 +68,9 @@ class chaos {
   void expect_watches_kept(std::uint64_t seed) {
     cluster_.run(cluster_.settings.unknown_node_timeout + seconds{5});
     for (const auto& watch : watches_) {
-      if (!cluster_.is_running(watch->watcher) || incarnations_.at(watch->watcher) != watch->watcher_incarnation)
+      if (!cluster_.is_running(watch->watcher) || incarnations_.at(watch->watcher) != watch->watcher_incarnation) {
         continue;
+      }
       const auto& target_node = watch->target.node.name;
       const bool is_alive = cluster_.is_running(target_node) &&
                             cluster_.at(target_node).handle->self() == watch->target.node &&

@@ -137,8 +137,9 @@ std::shared_ptr<node_state> await_former(const actor_system& system) {
   actor_executor& executor = system.kernel()->executor();
   const std::atomic<bool> never_set{false};
   const instant deadline = executor.now() + std::chrono::seconds{5};
-  while (system.find(node_path) && executor.now() < deadline)
+  while (system.find(node_path) && executor.now() < deadline) {
     (void)executor.wait(never_set, executor.now() + std::chrono::milliseconds{1});
+  }
   return former;
 }
 
@@ -186,8 +187,9 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
   system.set_node(members->self);
   state->members.with([&](auto& snapshot) { snapshot = members; });
 
-  if (former)
+  if (former) {
     former->listeners.with([&](node_listeners& listeners) { parts.listeners = std::exchange(listeners, {}); });
+  }
   auto spawned =
       system.try_spawn_system<node_actor>({.name = std::string{node_name}, .is_brief = true}, std::ref(system), state,
                                           std::move(dependencies.codecs), std::move(parts));

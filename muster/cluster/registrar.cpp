@@ -29,8 +29,9 @@ void registrar::commit() {
       if (step.is_removal) {
         // If the registration is absent, the node has refused it and subtracted it from the count. `registrar::remove`
         // has subtracted it a second time, so undo that.
-        if (!registrations.remove(step.registration.key, step.registration.entry))
+        if (!registrations.remove(step.registration.key, step.registration.entry)) {
           count->fetch_add(1, std::memory_order_relaxed);
+        }
       } else if (const auto added = registrations.add(step.registration.key, step.registration.entry); !added) {
         count->fetch_sub(1, std::memory_order_relaxed);
         if (*on_refused) (*on_refused)(step.registration, added.error());

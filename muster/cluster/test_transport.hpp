@@ -210,8 +210,9 @@ class memory_network {
   }
 
   static void release(const flight& flight) {
-    if (flight.in_flight_bytes)
+    if (flight.in_flight_bytes) {
       (*flight.in_flight_bytes)[{flight.deliver_to, flight.channel_id}] -= flight.frame->size();
+    }
   }
 
   void report_connection_lost(const std::string& observer, const std::string& peer) {

@@ -82,8 +82,9 @@ TEST(actors_golden_file, holds_every_kind_of_message) {
   ASSERT_EQ(messages.size(), std::variant_size_v<actor_message>);
   ASSERT_EQ(messages.size(), kinds.size());
   std::map<std::string, actor_envelope> envelopes;
-  for (std::size_t i = 0; i < messages.size(); ++i)
+  for (std::size_t i = 0; i < messages.size(); ++i) {
     envelopes.emplace(kinds[i], actor_envelope{.to = 3, .sequence = 4, .message = messages[i]});
+  }
   tests::expect_golden(
       "actors-1", envelopes, [](const actor_envelope& envelope) { return encode(envelope); },
       [](const bytes& content) { return decode_actor_envelope(content); });

@@ -119,8 +119,9 @@ class hocon_reader {
     std::string name = prefix;
     if (!read_name(name, depth)) return false;
     skip_blank_lines();
-    if (cursor_.next_is("+="))
+    if (cursor_.next_is("+=")) {
       return refuse(cursor_.position(), "'+=' is not supported; write the whole list after '='");
+    }
     if (cursor_.peek() == '{') return read_value(name, depth);
     if (cursor_.peek() != '=' && cursor_.peek() != ':') {
       return refuse(cursor_.position(),
@@ -301,8 +302,9 @@ class hocon_reader {
     if (cursor_.peek() == '\n') return "the end of the line";
     const std::size_t size = utf8_length(cursor_.rest());
     const auto first_byte = static_cast<unsigned char>(cursor_.peek());
-    if (size == 1 && (first_byte < 0x20 || first_byte == 0x7f))
+    if (size == 1 && (first_byte < 0x20 || first_byte == 0x7f)) {
       return fmt::format("the character U+{:04X}", first_byte);
+    }
     return fmt::format("'{}'", cursor_.rest().substr(0, size));
   }
 

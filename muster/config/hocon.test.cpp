@@ -204,8 +204,9 @@ class random_writer {
   static std::string member(const std::string& name, const std::string& value) {
     const auto dot = name.find('.');
     const bool is_nested = dot != std::string::npos && *rc::gen::arbitrary<bool>();
-    if (is_nested)
+    if (is_nested) {
       return blank() + name.substr(0, dot) + blank() + "{" + member(name.substr(dot + 1), value) + "}" + separator();
+    }
     const std::string name_text = *rc::gen::arbitrary<bool>() ? quoted(name) : name;
     return blank() + name_text + blank() + *rc::gen::element<std::string>(":", "=") + blank() + value + separator();
   }

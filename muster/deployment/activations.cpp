@@ -63,8 +63,9 @@ void activations::fail_all(const request_failure& failure) {
 bool activations::advance(search& pending_search) {
   auto& candidates = pending_search.candidates;
   const auto& active_adapters = grid_.current().activity.adapters;
-  if (std::ranges::any_of(candidates.adapters, [&](const auto& id) { return active_adapters.find(id) != nullptr; }))
+  if (std::ranges::any_of(candidates.adapters, [&](const auto& id) { return active_adapters.find(id) != nullptr; })) {
     return false;
+  }
 
   // Start more members of the replica group over time, so that a member that hangs does not block clients.
   if (shared_.now - pending_search.doubled_at >= shared_.settings.activation_doubling_interval) {

@@ -42,8 +42,9 @@ class assignment : public tracker_fixture {
       if (message.is_complete) words.emplace_back("all");
       for (const auto& plan : message.servers) words.push_back("+" + plan.id);
       for (const auto& id : message.dropped) words.push_back("-" + id);
-      for (const auto& removal : message.removed)
+      for (const auto& removal : message.removed) {
         words.push_back(fmt::format("!{}/{}", removal.server, removal.service));
+      }
     }
     return fmt::format("{}", fmt::join(words, " "));
   }

@@ -114,8 +114,9 @@ class tracker_fixture : public ::testing::Test {
     if (effects.grid_state) last_grid_state = *effects.grid_state;
     for (const auto link : effects.links_to_close) closed.insert(link.value());
     for (const auto& answer : effects.answers) EXPECT_TRUE(answers.insert(answer).second) << "a second answer";
-    for (const auto& answer : effects.rollouts)
+    for (const auto& answer : effects.rollouts) {
       EXPECT_TRUE(rollout_outcomes.insert(answer).second) << "a second answer";
+    }
     for (const auto& entry : effects.events) log += fmt::format("{} {}\n", entry.name, entry.fields.back().value);
     for (const auto& [to, message] : effects.messages) {
       inboxes[to.value()].push_back(message);

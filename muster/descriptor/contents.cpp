@@ -80,8 +80,9 @@ class contents_builder {
     attribute_problems({application_part::kind::node, &node});
     const auto add_servers = [&](const auto& servers, application_part::kind type) {
       for (std::size_t index = 0; const auto& server : servers) {
-        if (!scope.spend(sizeof base_entry + name.size() + base_entry.application.size() + base_entry.problem.size()))
+        if (!scope.spend(sizeof base_entry + name.size() + base_entry.application.size() + base_entry.problem.size())) {
           return;
+        }
         state_.first_problem = base_entry.problem;
         add_server(scope, base_entry, expand_server(scope, server));
         attribute_problems({type, &node, index++});

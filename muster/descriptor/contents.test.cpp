@@ -140,8 +140,9 @@ TEST(contents, mark_only_the_servers_that_an_undefined_variable_affects) {
   application.nodes["node1"].servers[0]->pwd = "${x}";
   application.nodes["node2"].propertySets["set"].properties = {{"p", "${x}"}};
   std::string affected_ids;
-  for (const auto& entry : expand_application(application).servers)
+  for (const auto& entry : expand_application(application).servers) {
     affected_ids += entry.problem.empty() ? "" : entry.id + " ";
+  }
   EXPECT_EQ(affected_ids, "app-server1 app-7 ");
 }
 

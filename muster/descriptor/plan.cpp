@@ -141,8 +141,9 @@ class configuration_writer {
       plan_.registers_process = set_default("IceBox.ServiceManager.RegisterProcess", "1") != "0";
       set_default("IceBox.ServiceManager.Endpoints", "tcp -h 127.0.0.1");
     }
-    if (descriptor_properties_.contains("IceBox.ServiceManager.Endpoints"))
+    if (descriptor_properties_.contains("IceBox.ServiceManager.Endpoints")) {
       set_default("IceBox.InstanceName", server_.id);
+    }
   }
 
   void write_communicator(const IceGrid::CommunicatorDescriptor& communicator, std::string_view kind) {
@@ -179,8 +180,9 @@ class configuration_writer {
         database.dbHome.empty() ? directory_ + "/dbs/" + database.name : database.dbHome);
     if (!database.dbHome.empty()) return;
     plan_.databases.push_back({.name = database.name});
-    for (const auto& entry : database.properties)
+    for (const auto& entry : database.properties) {
       plan_.databases.back().properties.push_back({entry.name, entry.value});
+    }
   }
 
   const IceGrid::ServerDescriptor& server_;

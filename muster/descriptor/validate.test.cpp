@@ -91,8 +91,9 @@ TEST(validate, refuses_property_sets_that_are_unknown_cyclic_or_too_deep) {
             }),
             application_prefix + "property sets refer to themselves: `A' -> `B' -> `A'");
   EXPECT_EQ(error_after([](auto& app) {
-              for (int i = 0; i != 10'000; ++i)
+              for (int i = 0; i != 10'000; ++i) {
                 app.propertySets[std::to_string(i)].references = {std::to_string(i + 1)};
+              }
             }),
             application_prefix + "property set `0' nests more than 30 sets deep");
 }
@@ -105,8 +106,9 @@ TEST(validate, bounds_the_size_of_a_value_a_server_and_an_application) {
   EXPECT_EQ(error_after([&](auto& app) { first_server(app).options.assign(5, mebibyte); }),
             server_prefix + "it expands to more than 4 MiB");
   EXPECT_EQ(error_after([&](auto& app) {
-              for (int i = 0; i != 25; ++i)
+              for (int i = 0; i != 25; ++i) {
                 app.propertySets[std::to_string(i)].references.assign(2, std::to_string(i + 1));
+              }
               app.propertySets["25"].properties.push_back({"big", mebibyte});
             }),
             application_prefix + "the application expands to more than 128 MiB");

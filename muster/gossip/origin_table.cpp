@@ -81,8 +81,9 @@ std::string origin_table::rejection_reason(const origin_record& origin, std::str
                        size, size_max);
   };
   if (key.size() > options_.key_bytes_max) return too_long_reason("key", key.size(), options_.key_bytes_max);
-  if (entry.path.size() > options_.path_bytes_max)
+  if (entry.path.size() > options_.path_bytes_max) {
     return too_long_reason("path", entry.path.size(), options_.path_bytes_max);
+  }
   if (entry.type.size() > options_.type_bytes_max) {
     return too_long_reason("message type", entry.type.size(), options_.type_bytes_max);
   }

@@ -134,8 +134,9 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
 
 void replicator::state::handle(const origin_id& from, const greeting& message, instant now) {
   const version local_version = version_of(from);
-  if (message.own.version > local_version && admits(from, from, message.own.version))
+  if (message.own.version > local_version && admits(from, from, message.own.version)) {
     request_operations(from, from, local_version, now);
+  }
   if (message.wants_reply) {
     const origin_record* const own = table_.find(self_.node);
     send(from, greeting{own == nullptr ? mark{} : own->current, false});
@@ -169,8 +170,9 @@ void replicator::state::request_if_newer(const origin_id& from, const origin_id&
                                          instant now) {
   const version local_version = version_of(origin);
   const origin_id& source = is_trusted_source(from, origin) ? from : origin;
-  if (peer_version > local_version && (source == from || members_.is_up(source)))
+  if (peer_version > local_version && (source == from || members_.is_up(source))) {
     request_operations(source, origin, local_version, now);
+  }
 }
 
 void replicator::state::offer(const origin_id& to, const origin_record& origin, version peer_version,

@@ -52,8 +52,9 @@ chunk snapshot_sender::first_chunk(const origin_table& table, const origin_recor
 std::optional<chunk> snapshot_sender::chunk_of(const origin_id& origin, version snapshot_version, std::uint32_t index,
                                                instant now) {
   const auto found = std::ranges::find(snapshots_, origin, &stored_snapshot::origin);
-  if (found == snapshots_.end() || found->mark.version != snapshot_version || index >= found->chunk_starts.size())
+  if (found == snapshots_.end() || found->mark.version != snapshot_version || index >= found->chunk_starts.size()) {
     return std::nullopt;
+  }
   found->last_used = now;
   return make_chunk(*found, index);
 }

@@ -212,8 +212,9 @@ void node::settle_assignments() {
   for (auto& [link, answer, unsettled_servers] : assignments_) {
     for (const auto& id : dirty_servers_) {
       const auto& life_cycle = servers_.at(id).life_cycle;
-      if (!life_cycle.is_settled() || unsettled_servers.erase(id) == 0 || life_cycle.install_failure().empty())
+      if (!life_cycle.is_settled() || unsettled_servers.erase(id) == 0 || life_cycle.install_failure().empty()) {
         continue;
+      }
       answer.failures.push_back(fmt::format("server '{}': {}", id, life_cycle.install_failure()));
     }
   }

@@ -233,8 +233,9 @@ void server::deliver_properties() {
         .with("message", "the server has no process object; restart it to give it the changed properties");
     return;
   }
-  for (auto& [facet, values] : changes)
+  for (auto& [facet, values] : changes) {
     delivery_tickets_.insert(call_remote(set_properties{process_, facet, std::move(values)}));
+  }
 }
 
 // --- Stopping ---
@@ -283,8 +284,9 @@ void server::disable_after_failure() {
 }
 
 void server::delay_restart() {
-  if (has_mode(activation_mode::always))
+  if (has_mode(activation_mode::always)) {
     restart_at_ = shared_.now + restart_backoff_.next(restart_delay_max, shared_.random);
+  }
 }
 
 // --- Results of actions and calls ---

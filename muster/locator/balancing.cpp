@@ -74,8 +74,9 @@ void order_by_policy(candidates& list, const descriptor::replica_group_entry& se
   if (list.size() < 2) return;
   switch (settings.policy) {
     case load_balancing::random:
-      for (std::size_t remaining = list.size(); remaining > 1; --remaining)
+      for (std::size_t remaining = list.size(); remaining > 1; --remaining) {
         std::swap(list[remaining - 1], list[random.below(remaining)]);
+      }
       return;
     case load_balancing::adaptive:
       for (auto& member : list) {

@@ -66,8 +66,9 @@ void append_endpoint(const endpoint& source, encoding to, bytes& out) {
   const std::size_t start = begin_encapsulation(out, to);
   if (is_known_version && is_known_type(source.type)) {
     if (source.type == type_udp) {
-      if (append_udp(source.content, static_cast<encoding>(source.minor), to, out))
+      if (append_udp(source.content, static_cast<encoding>(source.minor), to, out)) {
         return end_encapsulation(out, start);
+      }
     } else if (is_stream_content(source.type, source.content)) {
       append(out, source.content);
       return end_encapsulation(out, start);

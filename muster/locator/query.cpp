@@ -47,13 +47,15 @@ float load_of(const view& current, byte_view proxy, load_sample sample) {
   const auto index = static_cast<std::size_t>(sample);
   const std::string_view id = catalog::trusted_view(proxy).adapter_id;
   if (id.empty()) return assumed_load;
-  if (const auto* adapter = current.state.find_deployed_adapter(id))
+  if (const auto* adapter = current.state.find_deployed_adapter(id)) {
     return current.activity.load_of(adapter->entry, index);
+  }
   const auto* group = current.state.find_replica_group(id);
   if (group == nullptr || (!group->is_deployed() && group->deployed_members.empty())) return assumed_load;
   float lowest_load = unreachable_load;
-  for (const auto& member : group->deployed_members)
+  for (const auto& member : group->deployed_members) {
     lowest_load = std::min(lowest_load, current.activity.load_of(member.entry, index));
+  }
   return lowest_load;
 }
 

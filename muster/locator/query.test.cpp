@@ -152,8 +152,9 @@ TEST(query, all_of_a_type_come_in_the_order_of_ice_3_7) {
 TEST(query, for_all_objects_of_a_type_returns_all_even_if_they_are_too_many_to_sort) {
   view_builder registry;
   registry.builtins(master_builtins());
-  for (std::size_t i = 0; i <= ordered_objects_max; ++i)
+  for (std::size_t i = 0; i <= ordered_objects_max; ++i) {
     registry.object(direct({std::to_string(i), ""}, {1}), "::IceGrid::Query");
+  }
   auto ids = identities(find_all_objects_of_type(registry, "::IceGrid::Query"));
   EXPECT_EQ(ids.size(), ordered_objects_max + 2) << "the list includes the registry's own Query object";
   std::sort(ids.begin(), ids.end());

@@ -101,8 +101,9 @@ locate_result find_deployed(const view& current, const descriptor::adapter_entry
     return !proxy.is_null() && supports_encoding(proxy, requested) ? found_as_dummy(proxy, buffer) : unavailable();
   }
   auto answer = unavailable();
-  if (current.activity.startability_of(adapter) != startability::none)
+  if (current.activity.startability_of(adapter) != startability::none) {
     answer.to_activate.adapters.push_back(adapter.id);
+  }
   return answer;
 }
 
@@ -124,8 +125,9 @@ locate_result find_adapter_or_group(const view& current, std::string_view id, en
 }  // namespace
 
 locate_result resolver::find_object(const view& current, catalog::identity_view id) noexcept {
-  if (const builtin_object* builtin = current.builtins->find(id); builtin != nullptr)
+  if (const builtin_object* builtin = current.builtins->find(id); builtin != nullptr) {
     return found(builtin->proxy.content());
+  }
   if (const catalog::object* object = current.state.find_object(id); object != nullptr) return found(object->proxy());
   return unknown();
 }

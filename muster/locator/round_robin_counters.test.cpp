@@ -40,8 +40,9 @@ TEST(round_robin_counters, never_give_the_same_number_to_two_threads) {
 
 TEST(round_robin_counters, keep_counting_when_there_are_more_groups_than_counters) {
   round_robin_counters counters;
-  for (std::size_t i = 0; i < 4 * round_robin_counters::capacity; ++i)
+  for (std::size_t i = 0; i < 4 * round_robin_counters::capacity; ++i) {
     (void)counters.next("group " + std::to_string(i));
+  }
   const auto first = counters.next("one more");
   EXPECT_EQ(counters.next("one more"), first + 1);
   EXPECT_EQ(counters.next("group 0"), 1U) << "an early group keeps its own counter";

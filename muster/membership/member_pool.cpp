@@ -13,9 +13,7 @@ member_ptr member_pool::share(std::string_view name, incarnation number, std::st
       return existing;
     }
   }
-  if (members_.size() >= purge_threshold_) {
-    purge_expired();
-  }
+  if (members_.size() >= purge_threshold_) purge_expired();
   auto new_member = make_member(name, number, address, meta);
   members_.emplace(key, new_member);
   return new_member;

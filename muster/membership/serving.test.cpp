@@ -152,8 +152,9 @@ TEST(serving, leaves_no_deadline_in_the_past_while_a_leave_is_unconfirmed) {
   net.isolate("n01");
   net.leave("n01");
   participant& leaving = *net.at("n01").participant;
-  for (instant now = net.now(); !leaving.poll_ready(now).ended(); now = leaving.next_deadline())
+  for (instant now = net.now(); !leaving.poll_ready(now).ended(); now = leaving.next_deadline()) {
     ASSERT_GT(leaving.next_deadline(), now);
+  }
 }
 
 TEST(serving, without_keep_majority_an_unreachable_member_is_silenced_immediately) {

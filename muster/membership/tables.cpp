@@ -112,8 +112,9 @@ void participant::protocol::try_to_heal() {
   }
   if (phase_ == phase::joined && !seeds_.empty()) {
     const seed& seed = seeds_[random_.below(seeds_.size())];
-    if (!seed.is_self && table_.find_address(seed.address) == none)
+    if (!seed.is_self && table_.find_address(seed.address) == none) {
       send_hello(nullptr, seed.address, hello_purpose::compare);
+    }
   }
 }
 

@@ -76,8 +76,9 @@ void region_actor::wait_for_members(context& self, const cluster::tenant_news& u
   core_.set_first_host_members_min(update.seed_count);
   if (first_host_timer_) self.cancel(*first_host_timer_);
   first_host_timer_.reset();
-  if (has_enough_members && update.lease)
+  if (has_enough_members && update.lease) {
     first_host_timer_ = self.after(update.majority_delay, region_timer::first_host);
+  }
 }
 
 void region_actor::handle(context& self, host_request& request) {

@@ -14,8 +14,9 @@ struct no_message {};
 
 any_ref ref_of(const receptionist::row& registration) {
   const receptionist::row_resolver& resolver = *registration.origin->resolver;
-  if (!registration.origin->is_own)
+  if (!registration.origin->is_own) {
     return message::remote_ref_of<no_message>(resolver.system(), resolver.address_of(registration));
+  }
   using namespace actor_kernel;
   if (endpoint_ptr target =
           resolver.system()->find(registration.path.view(), actor_incarnation{registration.incarnation})) {

@@ -39,8 +39,9 @@ class cluster_directory::listener final : public cluster::registration_observer 
     for (const gossip::change& change : news.changes) {
       if (change.origin.node != self_) out.changes.push_back(change);
     }
-    for (const auto& update : news.nodes)
+    for (const auto& update : news.nodes) {
       out.reachability_changes.push_back({cluster::to_origin(update.node), state_of(update.state)});
+    }
     // The receptionist always lists its own node under incarnation 0, so 0 is right even after the node has rejoined
     // with a new incarnation.
     if (news.serves) {
@@ -54,8 +55,9 @@ class cluster_directory::listener final : public cluster::registration_observer 
   }
 
   void notify(directory_update update) const {
-    if (const callback on_update = callback_.with([](const callback& current) { return current; }))
+    if (const callback on_update = callback_.with([](const callback& current) { return current; })) {
       (*on_update)(std::move(update));
+    }
   }
 
  private:

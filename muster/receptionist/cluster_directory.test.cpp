@@ -396,8 +396,9 @@ TEST(a_receptionist_that_is_stopped, withdraws_many_registrations_but_not_those_
   receptionists nodes;
   nodes.start_all(2);
   const auto service = nodes.actor("A", "one").ref();
-  for (std::size_t i = 0; i < key_count; ++i)
+  for (std::size_t i = 0; i < key_count; ++i) {
     nodes.at("A").tell(register_{service_key<text_message>{fmt::format("k{}", i)}, service});
+  }
   const auto count_at = [&](const std::string& name) {
     return nodes.cluster.inspect(
         name, [](const cluster::node_core& core) { return core.registrations().registration_count(); });

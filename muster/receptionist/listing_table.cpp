@@ -24,9 +24,7 @@ listing_table::origin_entry& listing_table::origin_of(const gossip::origin_id& i
 
 bool listing_table::has_row(const any_key& key, const row& value) const {
   if (const auto found = changes_.find(key); found != changes_.end()) {
-    if (const auto it = found->second.edits.find(value); it != found->second.edits.end()) {
-      return !it->second;
-    }
+    if (const auto it = found->second.edits.find(value); it != found->second.edits.end()) return !it->second;
   }
   const key_snapshot* const rows = published_->peek(key);
   return rows != nullptr && rows->contains(value);
@@ -271,8 +269,9 @@ void listing_table::rebuild_some() {
   constexpr std::size_t buckets_per_call = 2048;
   if (!rebuild_scan_ || !published_->try_finish_resize(buckets_per_call)) return;
   // A resize of the hash table moves keys between buckets, so the scan starts again.
-  if (rebuild_scan_->bucket_count != published_->bucket_count())
+  if (rebuild_scan_->bucket_count != published_->bucket_count()) {
     rebuild_scan_ = rebuild_scan{0, published_->bucket_count()};
+  }
   const auto outdated = published_->find_outdated(rebuild_scan_->next_bucket, buckets_per_call);
   for (const any_key& key : outdated.keys) {
     const snapshot_ptr before{published_->peek(key)};

@@ -180,8 +180,9 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
   std::size_t turns = 0;
   for (; table_->has_changes(); ++turns) EXPECT_TRUE(poll().empty());
   EXPECT_GT(turns, 4U) << "no turn is long";
-  for (const auto& key : keys)
+  for (const auto& key : keys) {
     ASSERT_EQ(snapshots_->find(key), snapshots_->find(key)) << "the stored snapshot was rebuilt";
+  }
   EXPECT_EQ(paths_of(before), paths{"n2/a"}) << "an earlier snapshot does not change";
 }
 
@@ -481,8 +482,9 @@ RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t 
           }
         }
         for (const auto& [subscription, last] : last_sent) RC_ASSERT(last == expected(subscription.first));
-        for (const auto& [model_key, rows] : model)
+        for (const auto& [model_key, rows] : model) {
           RC_ASSERT(paths_of(snapshots->find(any_key{model_key})) == expected(model_key));
+        }
       }
     }
     RC_ASSERT(table.subscription_count() == last_sent.size());

@@ -61,8 +61,9 @@ void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t n
   for (const auto& [name, sender] : greeters) undelivered.insert(sender.sent().begin(), sender.sent().end());
   EXPECT_EQ(undelivered.size(), node_count * hosts.size());
   for (const auto& [name, host] : hosts) {
-    for (const text_message& received : host->messages())
+    for (const text_message& received : host->messages()) {
       EXPECT_EQ(undelivered.erase(received.text), 1U) << received.text;
+    }
   }
   EXPECT_TRUE(undelivered.empty()) << "seed " << seed << ": " << undelivered.size() << " were lost, such as "
                                    << *undelivered.begin();

@@ -102,8 +102,10 @@ void receptionist_actor::end_turn(context& self) {
     for (const auto& recipient : notice.to) {
       guard(self, "telling a subscriber", [&] {
         const watched_actor& subscriber = *watched_by_id_.at(recipient.id);
-        if (!subscriber.subscriptions.at(notice.key).channel->tell_change(notice.key, recipient.previous, notice.rows))
+        if (!subscriber.subscriptions.at(notice.key)
+                 .channel->tell_change(notice.key, recipient.previous, notice.rows)) {
           return;
+        }
         increment(shared_->counters.listings_told);
       });
     }
@@ -162,8 +164,9 @@ void receptionist_actor::close(const directory_update::closing& closing) {
   closed_reason_ = closing.reason;
   if (!closing.is_failure || !withheld_.empty()) return;
   withheld_ = table_.own_registrations();
-  for (const gossip::registration& registration : withheld_)
+  for (const gossip::registration& registration : withheld_) {
     table_.remove_own_unchecked(any_key{registration.key}, registration.entry);
+  }
 }
 
 void receptionist_actor::reopen(context& self) {

@@ -116,8 +116,9 @@ void snapshot_table::put(const any_key& key, snapshot_ptr snapshot) {
     delete found;
   });
   --key_count_;
-  if (current.buckets.size() > buckets_min && key_count_ < current.buckets.size() / 8)
+  if (current.buckets.size() > buckets_min && key_count_ < current.buckets.size() / 8) {
     resize(current.buckets.size() / 4);
+  }
 }
 
 void snapshot_table::resize(std::size_t buckets) {

@@ -23,8 +23,9 @@ class subscribing : public ::testing::Test {
   /// Returns the paths in each listing that the subscriber has received since the last call.
   std::vector<paths> take_paths() {
     std::vector<paths> out;
-    for (const auto& received : subscriber_.take())
+    for (const auto& received : subscriber_.take()) {
       out.push_back(paths_of(std::get<listing<api_message>>(received).refs));
+    }
     return out;
   }
   std::vector<std::unique_ptr<probe<subscriber_message>>> add_subscribers(const service_key<api_message>& key,

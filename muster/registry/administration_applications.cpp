@@ -190,8 +190,9 @@ admin_result<IceGrid::ApplicationDescriptor> administration::default_templates()
         {errc::not_found, "no default templates configured: set IceGrid.Registry.DefaultTemplates to their file"});
   }
   auto templates = ports_.read_templates(settings_.default_templates);
-  if (!templates)
+  if (!templates) {
     return refuse({templates.error().code, "IceGrid.Registry.DefaultTemplates: " + templates.error().message});
+  }
   return *std::move(templates);
 }
 

@@ -37,8 +37,9 @@ void administration::call_facet(const requester& caller, const process_name& pro
                                   [](const admin_result<void>&) {});
     answer = [&strand = ports_.service.sessions().strand(), write_audit = std::move(write_audit),
               inner_answer = std::move(answer)](const admin_result<node_protocol::facet_reply>& outcome) {
-      if (!outcome || outcome->is_ok)
+      if (!outcome || outcome->is_ok) {
         strand.post([write_audit, audit_outcome = outcome.map([](const auto&) {})] { write_audit(audit_outcome); });
+      }
       inner_answer(outcome);
     };
   }

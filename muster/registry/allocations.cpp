@@ -88,8 +88,9 @@ void allocations::turn() {
 
 void allocations::refresh() {
   const auto previous = std::exchange(offered_state_, ports_.states.current());
-  if (!previous || !have_same_offer(previous->view, offered_state_->view))
+  if (!previous || !have_same_offer(previous->view, offered_state_->view)) {
     table_.handle_offer(offer_of(offered_state_->view));
+  }
   perform_effects();
   if (!previous || previous->view.state.applications().is_same_as(offered_state_->view.state.applications())) return;
   // The applications have changed, so an allocated server may have other adapters. The table does not track adapters

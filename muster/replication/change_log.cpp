@@ -30,8 +30,9 @@ void change_log::copy_after(serial after, std::size_t bytes_max, std::vector<log
   const std::size_t size_before = out.size();
   for (std::size_t i = after.value() + 1 - first().value(); i < entries_.size(); ++i) {
     const std::size_t entry_bytes = entries_[i].change.size_bytes();
-    if (out.size() - size_before >= count_max || (out.size() > size_before && copied_bytes + entry_bytes > bytes_max))
+    if (out.size() - size_before >= count_max || (out.size() > size_before && copied_bytes + entry_bytes > bytes_max)) {
       return;
+    }
     copied_bytes += entry_bytes;
     out.push_back(entries_[i]);
   }

@@ -188,8 +188,9 @@ class chaos {
     }
     // All replicas must run and answer, so that the last master's term is above all others.
     for (const auto& name : names_) {
-      if (is_master(name) || !is_running(name) || cluster_.is(name, phase::start_refused))
+      if (is_master(name) || !is_running(name) || cluster_.is(name, phase::start_refused)) {
         cluster_.start(options_of(name, role::slave));
+      }
     }
     cluster_.run(seconds{1});
     promote();

@@ -116,9 +116,7 @@ bool log_shipper::handle_closed(peer_id from, const closed& received, instant no
 void log_shipper::handle_peer_gone(peer_id peer, instant now) {
   for (auto it = sessions_.begin(); it != sessions_.end();) {
     slave_session& slave = (it++)->second;
-    if (slave.peer == peer) {
-      remove_session(slave, std::nullopt, "its connection broke", now);
-    }
+    if (slave.peer == peer) remove_session(slave, std::nullopt, "its connection broke", now);
   }
 }
 

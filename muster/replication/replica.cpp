@@ -242,8 +242,9 @@ class replica::state {
 
   /// Why this replica accepts no proposals; nothing on a serving master.
   [[nodiscard]] std::optional<error> reason_to_refuse_changes() const {
-    if (is_stopped_)
+    if (is_stopped_) {
       return error{errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)};
+    }
     if (shared_.is_master_now()) return std::nullopt;
     if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
     if (shared_.options.role == role::slave) {

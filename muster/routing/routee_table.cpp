@@ -113,8 +113,9 @@ void routee_table::forget(const actor_node& node) {
   const auto entry = candidates_.extract(node);
   if (entry.empty()) return;
   effects_.watches.push_back({node_actor_of(node), false});
-  if (const auto answer = entry.mapped().last_answer)
+  if (const auto answer = entry.mapped().last_answer) {
     effects_.watches.push_back({watched_answer(node, *answer), false});
+  }
 }
 
 }  // namespace muster::routing

@@ -127,8 +127,9 @@ void allocation_table::grant(const match& next_match) {
   update_owner(next_match.object->server->offered->id);
   finish(next_match.ticket, id);
   // The session's other requests for this object fail. Otherwise they would wait for an object that the session holds.
-  while (const auto duplicate = queues_.at(id).first_ticket_of(requester))
+  while (const auto duplicate = queues_.at(id).first_ticket_of(requester)) {
     finish(*duplicate, fail(already_held_error()));
+  }
 }
 
 void allocation_table::hold(session_id holder, object_state& object) {

@@ -149,8 +149,9 @@ class json_reader {
   template <typename Element>
   void read(const json::value& from, std::map<std::string, Element>& to, const std::string& path) {
     if (!from.is_object()) return refuse(path, "expected an object");
-    for (const auto& entry : from.get_object())
+    for (const auto& entry : from.get_object()) {
       read(entry.value(), to[std::string(entry.key())], member_path(path, entry.key()));
+    }
   }
 
   template <typename Base>
@@ -166,8 +167,9 @@ class json_reader {
       to = std::move(instance);
       return true;
     });
-    if (!is_known)
+    if (!is_known) {
       refuse(member_path(path, "class"), fmt::format("expected one of {}", fmt::join(allowed_classes, ", ")));
+    }
   }
 
   result<void> outcome_;

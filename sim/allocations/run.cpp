@@ -99,8 +99,9 @@ class master {
     const auto id = held_objects.empty() || random_.chance(1, 4) ? random_identity() : *held_objects.begin();
     log_.line(clock_.now(), "m", "session {} releases {}", holder, id.name);
     const bool must_succeed = checker_.handle_release(holder, id);
-    if (table_.handle_release(holder, id).has_value() != must_succeed)
+    if (table_.handle_release(holder, id).has_value() != must_succeed) {
       report_violation("a release has the wrong outcome");
+    }
     check();
   }
 

@@ -84,8 +84,9 @@ result<void> check_converged(const grid& sim) {
     if (auto outcome = check_node(sim_node, sim); !outcome) return outcome;
   }
   for (const auto& sim_replica : sim.replicas) {
-    if (sim_replica.has_open_calls())
+    if (sim_replica.has_open_calls()) {
       return fail(errc::conflict, "{} has left a call without an answer", sim_replica.name());
+    }
     const auto& view = sim_replica.grid_state();
     if (view.nodes.size() != sim.nodes.size() || view.servers.size() != sim.catalog_history.desired().size() ||
         !view.leaving_servers.empty()) {

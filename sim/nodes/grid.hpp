@@ -10,8 +10,9 @@ namespace muster::sim::nodes {
 struct grid {
   explicit grid(run_state& state) : run{state} {
     for (std::size_t i = 0; i < run.settings.replicas; ++i) replicas.emplace_back(run, catalog_history, i).start();
-    for (std::size_t i = 0; i < run.settings.nodes; ++i)
+    for (std::size_t i = 0; i < run.settings.nodes; ++i) {
       nodes.emplace_back(run, catalog_history, replicas, net, i).start();
+    }
   }
 
   [[nodiscard]] scheduler& clock() noexcept { return run.clock; }

@@ -75,8 +75,9 @@ void node::turn() {
   timer_.wake_at(core_->next_deadline());
   if (!core_->has_stopped()) return;
   if (!core_->failure().empty()) run_.report_violation("{} gives up: {}", machine_.name(), core_->failure());
-  if (!machine_.processes().empty())
+  if (!machine_.processes().empty()) {
     run_.report_violation("{} has stopped but left a process running", machine_.name());
+  }
   kill();
 }
 

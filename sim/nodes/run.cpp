@@ -49,8 +49,9 @@ void locate_all(grid& sim) {
   }
   run_for(sim, std::chrono::seconds{1});
   for (const auto& sim_replica : sim.replicas) {
-    if (sim_replica.has_open_calls())
+    if (sim_replica.has_open_calls()) {
       sim.run.report_violation("{} has left a locate request without an answer", sim_replica.name());
+    }
   }
 }
 

@@ -284,8 +284,9 @@ void checker::check_reachability(view& state, const cluster::node_core& core, co
   using reach = registration_news::reach;
   const registration_news& news = effects.news;
   std::map<std::string, reach> last_reach;
-  for (const auto& node_entry : news.nodes)
+  for (const auto& node_entry : news.nodes) {
     last_reach[fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation)] = node_entry.state;
+  }
   // A member may depart and return in one turn, as during a rejoin. It then counts as reachable.
   std::set<std::string> came_up;
   for (const auto& event : effects.events) {

@@ -43,8 +43,9 @@ void network::arrive(node_index from, node_index to, std::uint64_t process_id, c
     if (target.is_host_up) report_refused(from, to);
     return;
   }
-  if (process_id != 0 && process_id != target.process_id)
+  if (process_id != 0 && process_id != target.process_id) {
     return;  // The frame was lost with the connection to the previous process.
+  }
   if (options_.disconnects_reported_percent > 0 && machines_[from].process_id != 0) target.connected.insert(from);
   receiver_.deliver(to, frame);
 }

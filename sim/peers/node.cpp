@@ -286,8 +286,9 @@ void node::turn() {
   }
   const std::uint64_t process_id = proc.id;
   const bool is_ended = proc.core->phase() == phase::ended;
-  if (effects.is_quiet && !is_ended)
+  if (effects.is_quiet && !is_ended) {
     post_to_node([this](process& process) { process.core->handle_leave(local_now()); });
+  }
   apply_effects(effects);
   if (!process_ || process_->id != process_id) return;
   if (is_ended) {
@@ -360,10 +361,12 @@ void node::tamper(ready& effects) {
 
 void node::tamper_with_watches(ready& effects) {
   auto& terminations = effects.terminated;
-  if (sabotaged(sabotage::loses_ends))
+  if (sabotaged(sabotage::loses_ends)) {
     std::erase_if(terminations, [&](const auto&) { return env_.random.chance(1, 10); });
-  if (sabotaged(sabotage::repeats_ends) && !terminations.empty() && env_.random.chance(1, 10))
+  }
+  if (sabotaged(sabotage::repeats_ends) && !terminations.empty() && env_.random.chance(1, 10)) {
     terminations.push_back(terminations.back());
+  }
   if (sabotaged(sabotage::ends_the_unreachable)) {
     for (const auto& event : effects.events) {
       if (event.kind != cluster::member_event_kind::unreachable) continue;
@@ -490,8 +493,9 @@ void node::watch(const actor_address& target) {
     const std::size_t count_before = proc.core->actors().watch_count();
     proc.core->handle_watch(new_watch, local_now());
     // Repeating an open watch must have no effect.
-    if (proc.core->actors().watch_count() > count_before && env_.random.chance(1, 8))
+    if (proc.core->actors().watch_count() > count_before && env_.random.chance(1, 8)) {
       proc.core->handle_watch(new_watch, local_now());
+    }
   });
 }
 

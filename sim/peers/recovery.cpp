@@ -112,9 +112,7 @@ bool recovery::listings_are_correct() {
       });
     }
     if (listed_sum != expected_sum) return false;
-    if (run_.at(i).core()->registrations().root_hash() != run_.at(0).core()->registrations().root_hash()) {
-      return false;
-    }
+    if (run_.at(i).core()->registrations().root_hash() != run_.at(0).core()->registrations().root_hash()) return false;
   }
   return true;
 }

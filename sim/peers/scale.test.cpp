@@ -23,8 +23,9 @@ TEST(scale_run, spreads_every_change_without_false_alarms) {
 TEST(scale_run, of_the_same_seed_gives_the_same_figures) {
   const auto traffic_of = [](const scale_report& report) {
     std::vector<std::uint64_t> out{report.events};
-    for (const scale_phase& phase : report.phases)
+    for (const scale_phase& phase : report.phases) {
       out.insert(out.end(), {phase.frames, phase.bytes, phase.bytes_of_busiest});
+    }
     return out;
   };
   EXPECT_EQ(traffic_of(run_scale({.nodes = 30})), traffic_of(run_scale({.nodes = 30})));

@@ -14,14 +14,16 @@ void workload::begin() {
 
 void workload::schedule_next() {
   const auto mean_ticks = static_cast<std::uint64_t>(run_.settings().call_interval.count());
-  run_.clock().after(
-      duration{static_cast<duration::rep>(mean_ticks / 4 + run_.random().below(mean_ticks * 3 / 2))}, [this] {
-        if (!is_active_) return;
-        schedule_next();
-        const node_index index = run_.random().below(run_.size());
-        for (std::size_t calls_left = 1 + run_.random().below(run_.settings().burst_max); calls_left > 0; --calls_left)
-          make_random_call(index);
-      });
+  run_.clock().after(duration{static_cast<duration::rep>(mean_ticks / 4 + run_.random().below(mean_ticks * 3 / 2))},
+                     [this] {
+                       if (!is_active_) return;
+                       schedule_next();
+                       const node_index index = run_.random().below(run_.size());
+                       for (std::size_t calls_left = 1 + run_.random().below(run_.settings().burst_max); calls_left > 0;
+                            --calls_left) {
+                         make_random_call(index);
+                       }
+                     });
 }
 
 any_key workload::random_key() { return any_key{key_of(run_.random().below(run_.settings().keys))}; }

@@ -47,8 +47,9 @@ void checker::handle_receipt(std::size_t actor_number, std::size_t message_numbe
   run_.log.line(run_.clock.now(), receiver.host->name, "handles message {}", message_number);
   ++run_.work_done;
   sent_message& sent = messages_[message_number];
-  if (sent.key != receiver.key)
+  if (sent.key != receiver.key) {
     run_.report_violation("message {} for {} reaches {}", message_number, sent.key, receiver.key);
+  }
   if (std::exchange(sent.is_handled, true)) run_.report_violation("message {} is handled twice", message_number);
   const std::size_t previous = std::exchange(latest_handled_[{sent.key, sent.sender}], message_number);
   if (previous > message_number && run_.is_fault_free(sent.sent_at, run_.clock.now())) {
@@ -67,8 +68,9 @@ void checker::check_at_end() {
   }
   std::set<std::string> keys;
   for (const instance& entry : actors_) {
-    if (entry.is_alive() && !keys.insert(entry.key).second)
+    if (entry.is_alive() && !keys.insert(entry.key).second) {
       run_.report_violation("{} still has two actors at the end", entry.key);
+    }
   }
 }
 

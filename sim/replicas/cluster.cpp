@@ -99,8 +99,9 @@ void cluster::schedule_calls() {
     std::vector<node_index> targets;
     const bool is_misdirected = random_.chance(settings_.misdirected_percent, 100);
     for (const auto& node : nodes_) {
-      if (node->is_running() && (is_misdirected || node->replica()->accepts_changes()))
+      if (node->is_running() && (is_misdirected || node->replica()->accepts_changes())) {
         targets.push_back(node->index());
+      }
     }
     if (targets.empty()) return;
     const node_index target = targets[random_.below(targets.size())];

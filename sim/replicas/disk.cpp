@@ -33,8 +33,9 @@ void disk::report_violation(std::string message) {
 
 void disk::check(const replication::commit& step) {
   if (step.operation != kind::changes) {
-    if (!replacement_ && !step.replacement_begins)
+    if (!replacement_ && !step.replacement_begins) {
       report_violation("a step continues a replacement that was never begun");
+    }
     if (step.operation == kind::replacement_rows && !step.log_append.empty()) {
       report_violation("a step that only adds rows to a replacement carries log entries");
     }

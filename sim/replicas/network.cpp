@@ -112,8 +112,9 @@ void network::break_connection(std::size_t index) {
   if (std::exchange(connections_[index].is_broken, true)) return;
   for (std::size_t side = 0; side < 2; ++side) {
     const end& end = connections_[index].ends[side];
-    if (end.knows_broken || end.process_id == 0 || !random_.chance(options_.disconnects_reported_percent, 100))
+    if (end.knows_broken || end.process_id == 0 || !random_.chance(options_.disconnects_reported_percent, 100)) {
       continue;
+    }
     clock_.after(links_.delay(), [this, receiver_end = endpoint{index, side}] { report_disconnect(receiver_end, 0); });
   }
 }

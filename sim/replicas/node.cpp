@@ -251,8 +251,9 @@ bool node::intercept(peer_id from, const replication::message& message) {
   const auto* append = std::get_if<replication::append>(&message);
   if (append == nullptr) return false;
   if (has_defect(sabotage::swallows_heartbeats)) return append->entries.empty();
-  if (!has_defect(sabotage::acknowledges_unread) || append->entries.empty() || !world_.random.chance(1, 10))
+  if (!has_defect(sabotage::acknowledges_unread) || append->entries.empty() || !world_.random.chance(1, 10)) {
     return false;
+  }
   const replication::appended forged{append->session, append->entries.back().number, append->replica_set_version};
   send(from, forged, replication::supported_versions.max);
   return true;

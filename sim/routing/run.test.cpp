@@ -21,8 +21,9 @@ TEST(simulated_routing, reports_the_promise_that_each_sabotage_breaks) {
                                                       {sabotage::stays_subscribed, "in the quiet cluster"}};
   for (const auto& [defect, symptom] : symptoms) {
     run_outcome outcome;
-    while (outcome.violation.empty() && outcome.seed < 50)
+    while (outcome.violation.empty() && outcome.seed < 50) {
       outcome = run_seed(outcome.seed + 1, {static_cast<std::size_t>(defect)});
+    }
     EXPECT_NE(outcome.violation.find(symptom), std::string::npos) << symptom << ": " << outcome.violation;
   }
 }

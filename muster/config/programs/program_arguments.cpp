@@ -25,8 +25,9 @@ result<std::vector<std::pair<std::string, std::string>>> parse_arguments(CLI::Ap
   } catch (const CLI::ParseError& exception) {
     // CLI11's messages differ between its versions, so write our own message if an argument was left over.
     const std::vector<std::string> rest = app.remaining();
-    if (rest.empty())
+    if (rest.empty()) {
       return fail(errc::invalid_argument, "{}; {} --help shows what is allowed", exception.what(), program);
+    }
     if (!rest.front().starts_with("-")) return fail(errc::invalid_argument, "{}: {}", rest.front(), stray_message);
     return fail(errc::invalid_argument, "{}: no such option; {} --help lists the options", rest.front(), program);
   }

@@ -132,8 +132,9 @@ std::string no_effect_reason(const property_map& properties, std::string_view na
     const std::string manager_prefix = fmt::format("{}Manager.", session);
     const bool needs_endpoints =
         name.starts_with(manager_prefix) || (name == fmt::format("{}Filters", session) && value != "0");
-    if (needs_endpoints && !properties.contains(manager_prefix + "Endpoints"))
+    if (needs_endpoints && !properties.contains(manager_prefix + "Endpoints")) {
       return manager_prefix + "Endpoints is not set";
+    }
   }
   return {};
 }

@@ -72,8 +72,9 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
     row[0] = i;
     for (std::size_t j = 1; j <= b.size(); ++j) {
       row[j] = std::min({last_row[j] + 1, row[j - 1] + 1, last_row[j - 1] + (a[i - 1] == b[j - 1] ? 0U : 1U)});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
+      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
         row[j] = std::min(row[j], second_last_row[j - 2] + 1);
+      }
     }
     std::swap(second_last_row, last_row);
     std::swap(last_row, row);
@@ -145,8 +146,9 @@ std::string number_range(const property_spec& spec, std::string_view unit) {
   constexpr auto unbounded = std::int64_t{std::numeric_limits<std::int32_t>::max()};
   if (spec.min <= -unbounded && spec.max >= unbounded) return fmt::format("a whole number{}", unit);
   if (spec.min <= -unbounded) return fmt::format("a whole number{} up to {}", unit, spec.max);
-  if (spec.max >= unbounded && spec.max <= unbounded + 1)
+  if (spec.max >= unbounded && spec.max <= unbounded + 1) {
     return fmt::format("a whole number{} from {}", unit, spec.min);
+  }
   return fmt::format("a whole number{} from {} to {}", unit, spec.min, spec.max);
 }
 

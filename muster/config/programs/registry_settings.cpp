@@ -165,8 +165,9 @@ result<log_settings> read_log_settings(const property_map& properties) {
 
 result<settings_with_warnings> read_registry_settings(const property_map& properties, const start_options& start) {
   settings_with_warnings out;
-  if (auto status = check_properties(properties, daemon_kind::registry, out.warnings); !status)
+  if (auto status = check_properties(properties, daemon_kind::registry, out.warnings); !status) {
     return fail(status.error());
+  }
 
   value_reader reader{properties};
   registry_settings& settings = out.settings;

@@ -15,8 +15,9 @@ std::string_view handshake_failure_reason(const property_map& properties) {
   const std::string ciphers = value_of(properties, "IceSSL.Ciphers");
   for (const char* anonymous_cipher : {"ADH", "AECDH", "aNULL"}) {
     const auto offset = ciphers.find(anonymous_cipher);
-    if (offset != std::string::npos && (offset == 0 || (ciphers[offset - 1] != '!' && ciphers[offset - 1] != '-')))
+    if (offset != std::string::npos && (offset == 0 || (ciphers[offset - 1] != '!' && ciphers[offset - 1] != '-'))) {
       return {};
+    }
   }
   const auto is_set = [&](const char* name) {
     const std::string value = value_of(properties, name);

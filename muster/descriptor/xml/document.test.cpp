@@ -47,8 +47,9 @@ TEST(xml_document, never_silently_drops_an_external_entity) {
 /// Each entity uses the one before it `uses` times.
 std::string nested_entities(int count, std::size_t uses) {
   std::string text = "<!DOCTYPE a [<!ENTITY e0 'laughter'>";
-  for (int i = 1; i <= count; ++i)
+  for (int i = 1; i <= count; ++i) {
     text += fmt::format("<!ENTITY e{} '{}'>", i, repeated(fmt::format("&e{};", i - 1), uses));
+  }
   return fmt::format("{}]><a b='&e{};'/>", text, count);
 }
 

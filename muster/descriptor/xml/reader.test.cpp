@@ -33,8 +33,9 @@ TEST(xml_reader, puts_properties_from_attributes_before_property_elements) {
 
 TEST(xml_reader, selects_a_target_by_its_plain_or_qualified_name) {
   const memory_files files{{"a.xml", in_one_server("<target name='t'><option>o</option></target>")}};
-  for (const char* target : {"t", "A.t", "A.n.t", "A.n.1.t", "A.n.1.S.t"})
+  for (const char* target : {"t", "A.t", "A.n.t", "A.n.1.t", "A.n.1.S.t"}) {
     EXPECT_EQ(only_server(files, {.targets = {target}})->options.size(), 1U) << target;
+  }
   for (const char* target : {"", "tt", ".t", "At", "B.t", "n.1.t", "A.n.2.t", "A.n.1.S.x.t"}) {
     EXPECT_EQ(only_server(files, {.targets = {target}})->options.size(), 0U) << target;
     EXPECT_THAT(read_from(files, {.targets = {target}})->warnings, ElementsAre(HasSubstr("matches no <target>")));
@@ -116,8 +117,9 @@ TEST(xml_reader, names_a_cycle_of_includes) {
 /// Each of `length` files includes the next one `times` times.
 memory_files chain_of_includes(std::size_t length, std::size_t times, std::string last) {
   memory_files files{{"a.xml", in_app("<include file='0'/>")}, {std::to_string(length), std::move(last)}};
-  for (std::size_t i = 0; i < length; ++i)
+  for (std::size_t i = 0; i < length; ++i) {
     files[std::to_string(i)] = in_fragment(repeated(fmt::format("<include file='{}'/>", i + 1), times));
+  }
   return files;
 }
 

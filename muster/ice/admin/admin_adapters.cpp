@@ -15,8 +15,9 @@ namespace {
 void answer_adapters(const session_host& host, const std::vector<locator::adapter_entry>& entries,
                      const std::function<void(const IceGrid::AdapterInfoSeq&)>& response) {
   std::size_t reply_bytes = 0;
-  for (const auto& entry : entries)
+  for (const auto& entry : entries) {
     reply_bytes += entry.id.size() + entry.proxy.size() + entry.replica_group.size() + 10;
+  }
   log_if_large_reply(host.communicator(), "getAdapterInfo", reply_bytes);
   IceGrid::AdapterInfoSeq infos;
   infos.reserve(entries.size());

@@ -29,8 +29,9 @@ void admin_router::waiting_calls::add(const Ice::Identity& target) {
   const std::lock_guard lock{mutex_};
   if (total_ == waiting_calls_max) throw limit_exception(total_, "administrative objects");
   auto& target_count = count_by_target_[target];
-  if (target_count == waiting_calls_per_target_max)
+  if (target_count == waiting_calls_per_target_max) {
     throw limit_exception(target_count, fmt::format("'{}'", target.name));
+  }
   ++target_count;
   ++total_;
 }

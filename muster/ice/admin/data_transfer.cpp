@@ -50,8 +50,9 @@ std::string write_proxy_text(const Ice::CommunicatorPtr& communicator, byte_view
 
 void add_registrations(transfer::registry_data& out, const IceGrid::ObjectInfoSeq& objects,
                        const IceGrid::AdapterInfoSeq& adapters, const transfer::proxy_text_codec& proxies) {
-  for (const auto& object : objects)
+  for (const auto& object : objects) {
     out.objects.push_back({proxies.write(to_encoded(object.proxy).content()), object.type});
+  }
   for (const auto& adapter : adapters) {
     out.adapters.push_back({adapter.id, adapter.replicaGroupId, proxies.write(to_encoded(adapter.proxy).content())});
   }
@@ -73,8 +74,9 @@ IceGrid::AdapterInfoSeq dynamic_adapters(IceGrid::AdminPrx& admin, const catalog
   IceGrid::AdapterInfoSeq out;
   const auto ids = admin.getAllAdapterIds();
   for (const auto& id : std::set<std::string>{ids.begin(), ids.end()}) {
-    if (deployed_state.find_deployed_adapter(id) != nullptr || deployed_state.find_replica_group(id) != nullptr)
+    if (deployed_state.find_deployed_adapter(id) != nullptr || deployed_state.find_replica_group(id) != nullptr) {
       continue;
+    }
     try {
       // For the id of a replica group, this call returns the members. They are skipped here, because each is also
       // listed under its own id.

@@ -86,8 +86,9 @@ class change_applier {
                                              const std::shared_ptr<Ice::ObjectPrx>& replacement) const {
     try {
       for (const auto& info : admin_->getAdapterInfo(id)) {
-        if (info.id == id && info.proxy && !Ice::targetEqualTo(info.proxy, replacement))
+        if (info.id == id && info.proxy && !Ice::targetEqualTo(info.proxy, replacement)) {
           return info.proxy->ice_toString();
+        }
       }
     } catch (const IceGrid::AdapterNotExistException&) {
       // There is no adapter to replace.

@@ -41,8 +41,9 @@ TEST(cluster_transport, keeps_the_order_of_frames_queued_while_connecting) {
   }
   ASSERT_TRUE(b.receiver->wait_for_frames(frame_count));
   const auto received = b.receiver->received();
-  for (std::size_t i = 0; i < frame_count; ++i)
+  for (std::size_t i = 0; i < frame_count; ++i) {
     ASSERT_TRUE(text_of(received[i]).starts_with(fmt::format("{} ", i))) << i;
+  }
   EXPECT_EQ(a.transport->counters().connections, 1U);
   EXPECT_TRUE(eventually([&] { return a.transport->in_flight_bytes(b.address, channel::gossip) == 0; }));
 }

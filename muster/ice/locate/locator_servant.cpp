@@ -54,12 +54,15 @@ byte_servant::reply_kind locator_servant::answer(const std::string& operation, b
     locator::append_proxy_reply(request.version, pick(*state->view.builtins).content(), reply);
     return reply_kind::reply;
   };
-  if (operation == "getRegistry")
+  if (operation == "getRegistry") {
     return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.locator_registry(); });
-  if (operation == "getLocalRegistry")
+  }
+  if (operation == "getLocalRegistry") {
     return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.local_registry(); });
-  if (operation == "getLocalQuery")
+  }
+  if (operation == "getLocalQuery") {
     return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.local_query(); });
+  }
   return reply_kind::no_such_operation;
 }
 

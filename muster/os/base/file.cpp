@@ -81,8 +81,9 @@ result<void> save_file(const std::filesystem::path& file, byte_view content) {
   {
     const file_descriptor out{::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, file_mode)};
     if (!out) return storage_failure(errno, fmt::format("cannot create '{}'", temporary.string()));
-    if (auto written = write_all(out.get(), content, temporary); !written)
+    if (auto written = write_all(out.get(), content, temporary); !written) {
       return discard_and_fail(std::move(written).error());
+    }
     if (::fsync(out.get()) != 0) {
       return discard_and_fail(storage_failure(errno, fmt::format("cannot sync '{}'", temporary.string())).value());
     }

@@ -114,8 +114,9 @@ result<daemon_link> daemonise(const daemon_options& options) {
   std::error_code path_error;
   const auto pid_file =
       options.pid_file.empty() ? std::filesystem::path{} : std::filesystem::absolute(options.pid_file, path_error);
-  if (path_error)
+  if (path_error) {
     return fail(errc::invalid_argument, "--pidfile {}: {}", options.pid_file.string(), path_error.message());
+  }
 
   open_standard_streams();
   int ends[2] = {-1, -1};

@@ -44,8 +44,9 @@ TEST_F(hosted_files, that_exist_before_the_node_starts_are_adopted_with_all_thei
   ASSERT_EQ(host->found_servers().size(), 1U);
   EXPECT_EQ(host->found_servers()[0].id, "s");
   ASSERT_EQ(install(icebox_plan()), "");
-  for (const char* name : existing_files)
+  for (const char* name : existing_files) {
     EXPECT_EQ(status_of(server_dir / name).st_uid, status_of(server_dir / "data_a").st_uid) << name;
+  }
   EXPECT_FALSE(exists(server_dir / "config/config_old"));
 }
 
@@ -84,8 +85,9 @@ TEST_F(hosted_files, are_not_written_chowned_or_erased_through_a_symbolic_link) 
   const auto outside = scratch.path() / "outside/config";
   put_file(outside);
   create_directories(server_dir / "config");
-  for (const auto& link : {server_dir / "config/config", server_dir / "config/.new", logs / "s.out"})
+  for (const auto& link : {server_dir / "config/config", server_dir / "config/.new", logs / "s.out"}) {
     create_symlink(outside, link);
+  }
   create_symlink(outside.parent_path(), server_dir / "data");
   EXPECT_EQ(install(icebox_plan()), "");
   ASSERT_FALSE(start(shell("printf \" \"")).failure);

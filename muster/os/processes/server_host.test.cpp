@@ -176,8 +176,9 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
   ASSERT_GE(node, 0);
   if (node == 0) {
     host = server_host::open({data, logs}, {[](const auto&) { ::kill(::getpid(), SIGKILL); }, {}}).value();
-    for (const char* id : {"a", "b", "c", "d"})
+    for (const char* id : {"a", "b", "c", "d"}) {
       post(id, grid_node::spawn_process{configured(shell("exec sleep 300", id))});
+    }
     while (true) ::pause();
   }
   ::waitpid(node, nullptr, 0);

@@ -62,8 +62,9 @@ class child_setup {
     ::setrlimit(RLIMIT_NOFILE, &request_.open_files);
     if (request_.user && !switch_user()) give_up(spawn_step::user);
     const std::string& working_directory = request_.working_directory;
-    if (!working_directory.empty() && ::syscall(SYS_chdir, working_directory.c_str()) != 0)
+    if (!working_directory.empty() && ::syscall(SYS_chdir, working_directory.c_str()) != 0) {
       give_up(spawn_step::working_directory);
+    }
     if (::syscall(SYS_faccessat, AT_FDCWD, request_.configuration.c_str(), R_OK) != 0) {
       report(spawn_step::configuration);
     }

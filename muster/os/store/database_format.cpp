@@ -45,8 +45,9 @@ bytes encode_generation(std::uint64_t generation) {
 result<std::uint64_t> decode_generation(byte_view record) {
   byte_reader in{record};
   const std::uint64_t generation = in.u64();
-  if (auto finished = in.finish("the database's generation record"); !finished)
+  if (auto finished = in.finish("the database's generation record"); !finished) {
     return fail(std::move(finished).error());
+  }
   return generation;
 }
 

@@ -74,8 +74,9 @@ std::uint64_t number_at(lmdb::cursor& cursor, MDB_cursor_op position) noexcept {
   MDB_val key{};
   MDB_val value{};
   std::uint64_t number = 0;
-  if (cursor.move(key, value, position) == 0 && key.mv_size == sizeof number)
+  if (cursor.move(key, value, position) == 0 && key.mv_size == sizeof number) {
     std::memcpy(&number, key.mv_data, sizeof number);
+  }
   return number;
 }
 

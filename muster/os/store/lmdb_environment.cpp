@@ -68,8 +68,9 @@ result<environment> environment::open(const std::filesystem::path& path, const o
   MDB_env* handle = nullptr;
   if (const int status = mdb_env_create(&handle); status != 0) return failure(status, describe());
   environment out{handle};
-  if (const int status = mdb_env_set_maxdbs(handle, settings.tables_max); status != 0)
+  if (const int status = mdb_env_set_maxdbs(handle, settings.tables_max); status != 0) {
     return failure(status, describe());
+  }
   if (settings.map_bytes != 0) {
     if (const int status = mdb_env_set_mapsize(handle, settings.map_bytes); status != 0) {
       return failure(status, describe());

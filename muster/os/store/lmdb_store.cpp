@@ -354,8 +354,9 @@ int lmdb_store::swap_replacement(const replication::commit& step) {
   int status = lmdb::drop_rows(txn, lmdb::generations::all_but, replacement_.generation);
   if (status == 0) status = lmdb::clear_log(txn);
   if (status == 0) status = lmdb::append_log(txn, step.log_append);
-  if (status == 0)
+  if (status == 0) {
     status = lmdb::put_meta(txn, format::generation_key, format::encode_generation(replacement_.generation));
+  }
   if (status == 0) status = lmdb::put_meta(txn, format::state_key, step.meta);
   if (status == 0) status = reserve_file(pages_end + free_list_pages);
   if (status == 0) status = replacement_.txn.commit();
