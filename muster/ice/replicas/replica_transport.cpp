@@ -1,20 +1,15 @@
 #include "muster/ice/replicas/replica_transport.hpp"
 
-#include <algorithm>
 #include <exception>
-#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include <IceGrid/Registry.h>
 #include <fmt/format.h>
 
 #include "muster/config/programs/registry_settings.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/certificate_name.hpp"
-#include "muster/ice/base/exceptions.hpp"
-#include "muster/ice/base/proxies.hpp"
 #include "muster/ice/replicas/forwarded_registration.hpp"
 #include "muster/ice/replicas/replica_servant.hpp"
 
@@ -44,269 +39,6 @@ const replication::self_description* claimed_sender(const replication::message& 
 }
 
 }  // namespace
-
-class replica_transport::discovery_round {
- public:
-  discovery_round(std::shared_ptr<replica_transport> transport, replication::describe question)
-      : transport_{std::move(transport)}, question_{std::move(question)} {}
-  discovery_round(const discovery_round&) = delete;
-  discovery_round& operator=(const discovery_round&) = delete;
-  ~discovery_round() {
-    {
-      const std::lock_guard lock{transport_->mutex_};
-      transport_->logged_failures_ = std::move(failures_);
-    }
-    transport_->service_->handle_discovery_complete(question_.round);
-  }
-
-  /// How this replica learned of a locator. The source decides whether this replica may connect without TLS to the
-  /// replicas that the locator names.
-  ///
-  /// A configured locator with TLS is trusted: the operator has chosen it, and its certificate proves its identity.
-  /// Such a locator may name any replica. The other locators are not trusted: those recorded for known replicas, those
-  /// that another locator reported, and configured ones without TLS. If all internal endpoints of this replica use TLS,
-  /// it uses only TLS to contact a replica that an untrusted locator names. Without this rule, a process that listens
-  /// at a client endpoint, or at an address that a replica had before the grid used TLS, could lead a slave to a false
-  /// master.
-  enum class source { configured, recorded, reported };
-
-  /// At each endpoint of `locator`, looks up the replica that runs there, and then asks that replica to describe
-  /// itself. Also asks the locator for the other locators that it knows, unless another locator reported this one. So
-  /// the search finds the master through any running replica, even through a slave.
-  static void ask_locator(const std::shared_ptr<discovery_round>& self, const std::shared_ptr<Ice::ObjectPrx>& locator,
-                          source origin) {
-    const Ice::Identity locator_id{"Locator", self->transport_->options_.instance_name};
-    for (const auto& endpoint : locator->ice_getEndpoints()) {
-      if (!self->mark_as_asked(fmt::format("{} {}", origin == source::configured, endpoint->toString()))) continue;
-      const bool is_trusted = origin == source::configured && is_secure(endpoint);
-      auto endpoint_locator = Ice::uncheckedCast<Ice::LocatorPrx>(locator->ice_endpoints({endpoint})
-                                                                      ->ice_locator(nullptr)
-                                                                      ->ice_connectionId("muster-search")
-                                                                      ->ice_timeout(self->timeout_ms())
-                                                                      ->ice_invocationTimeout(self->timeout_ms()));
-      find_object(
-          endpoint_locator, self->transport_->identity(),
-          [self, origin, is_trusted](const std::shared_ptr<Ice::ObjectPrx>& internal) {
-            if (internal) ask_replica(self, is_trusted ? internal : self->apply_tls_requirement(internal, origin));
-          },
-          [self, endpoint, endpoint_locator](const std::exception_ptr& exception) {
-            close_silent_connection(endpoint_locator, exception);
-            self->log_failure(endpoint, exception);
-          });
-      if (origin == source::reported) continue;
-      find_object(
-          endpoint_locator, locator_id,
-          [self](const std::shared_ptr<Ice::ObjectPrx>& others) {
-            if (others) ask_locator(self, others->ice_twoway(), source::reported);
-          },
-          [self](const std::exception_ptr&) {});
-    }
-  }
-
-  /// Asks a replica at the internal endpoints that were recorded for it.
-  static void ask_recorded_replica(const std::shared_ptr<discovery_round>& self,
-                                   const std::shared_ptr<Ice::ObjectPrx>& internal) {
-    ask_replica(self, self->apply_tls_requirement(internal, source::recorded));
-  }
-
-  /// Asks a replica at its internal endpoints, at most once a round.
-  static void ask_replica(const std::shared_ptr<discovery_round>& self,
-                          const std::shared_ptr<Ice::ObjectPrx>& internal) {
-    if (!self->is_new_replica(internal)) return;
-    // With a connection id of its own, this connection is shared with no other proxies to the same endpoints.
-    connect_and_ask(self, internal->ice_identity(self->transport_->identity())
-                              ->ice_locator(nullptr)
-                              ->ice_collocationOptimized(false)
-                              ->ice_connectionId("muster-replica")
-                              ->ice_connectionCached(false)
-                              ->ice_timeout(self->timeout_ms()));
-  }
-
-  /// Sends `describe` once more, because its connection ended before the answer came. If this process was suspended,
-  /// the connection may have ended long ago, and the first `describe` never arrived.
-  static void repeat_question(const question& unanswered) {
-    connect_and_ask(unanswered.round, unanswered.retry_target, true);
-  }
-
- private:
-  template <typename Start>
-  static void try_send(Start&& start) {
-    try {
-      start();
-    } catch (const Ice::LocalException&) {
-      // The request could not be sent, for example because the process is shutting down. That counts as no answer.
-    }
-  }
-
-  using found_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
-  using failure_handler = std::function<void(const std::exception_ptr&)>;
-
-  /// Looks up an object. Tries again if the connection was lost. A connection from an earlier round may have ended
-  /// while this process was suspended, and Ice notices that only at the next request.
-  static void find_object(const std::shared_ptr<Ice::LocatorPrx>& locator, const Ice::Identity& id,
-                          const found_handler& on_found, const failure_handler& on_failed, bool is_retry = false) {
-    try_send([&] {
-      locator->findObjectByIdAsync(id, on_found, [=](const std::exception_ptr& exception) {
-        if (!is_retry && is_connection_loss(exception)) {
-          find_object(locator, id, on_found, on_failed, true);
-        } else {
-          on_failed(exception);
-        }
-      });
-    });
-  }
-
-  static bool is_connection_loss(const std::exception_ptr& exception) {
-    try {
-      std::rethrow_exception(exception);
-    } catch (const Ice::ConnectionLostException&) {
-      return true;
-    } catch (const Ice::CloseConnectionException&) {
-      return true;
-    } catch (const Ice::ConnectionTimeoutException&) {
-      return true;
-    } catch (...) {
-      return false;
-    }
-  }
-
-  /// Closes the connection to a locator if a request to it timed out. If the network has silently dropped the
-  /// connection, later requests would be lost on it as well, for up to a quarter of an hour.
-  static void close_silent_connection(const std::shared_ptr<Ice::LocatorPrx>& locator,
-                                      const std::exception_ptr& exception) {
-    try {
-      std::rethrow_exception(exception);
-    } catch (const Ice::InvocationTimeoutException&) {
-      try_send([&] {
-        locator->ice_getConnectionAsync(
-            [](const Ice::ConnectionPtr& silent) {
-              if (silent) silent->close(Ice::ConnectionClose::Forcefully);
-            },
-            [](const std::exception_ptr&) {});
-      });
-    } catch (...) {
-      // The locator answered or cannot be reached, so the connection is not silent.
-    }
-  }
-
-  static void connect_and_ask(const std::shared_ptr<discovery_round>& self,
-                              const std::shared_ptr<Ice::ObjectPrx>& replica, bool is_retry = false) {
-    try_send([&] {
-      replica->ice_getConnectionAsync(
-          [self, replica, is_retry](const Ice::ConnectionPtr& connection) {
-            // There is no connection if these are this replica's own endpoints: Ice calls its own adapters directly.
-            const auto link = connection ? self->transport_->link_of(connection) : nullptr;
-            if (!link) return;
-            if (link->try_begin_question()) {
-              send_question({self, is_retry ? nullptr : replica}, link);
-            } else {
-              link->close();
-              connect_and_ask(self, replica, is_retry);
-            }
-          },
-          [self, endpoint = replica->ice_getEndpoints().front()](const std::exception_ptr& exception) {
-            self->log_failure(endpoint, exception);
-          });
-    });
-  }
-
-  static void send_question(question pending, const std::shared_ptr<replica_link>& link) {
-    const auto self = pending.round;
-    {
-      // The swap may leave the last reference to the previous round in `pending`. The destructor of that round takes
-      // the same lock, so `pending` must be destroyed after the lock is released.
-      const std::lock_guard lock{self->transport_->mutex_};
-      std::swap(self->transport_->pending_questions_[link->id().value()], pending);
-    }
-    link->send(self->question_, replication::handshake_version);
-  }
-
-  std::shared_ptr<Ice::ObjectPrx> own_proxy() const {
-    const std::lock_guard lock{transport_->mutex_};
-    return transport_->own_proxy_;
-  }
-
-  /// Returns `other` without its insecure endpoints if all internal endpoints of this replica use TLS. Otherwise
-  /// returns `other` unchanged.
-  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> apply_tls_requirement(const std::shared_ptr<Ice::ObjectPrx>& other,
-                                                                      source origin) {
-    const auto own = own_proxy();
-    if (!own || !std::ranges::all_of(own->ice_getEndpoints(), is_secure)) return other;
-    auto secure = with_secure_endpoints_only(other);
-    // Nothing is logged if the locator is only a reported one: a trusted locator may name the same replica, which is
-    // then contacted after all.
-    if (origin != source::reported && secure->ice_getEndpoints().empty() && !other->ice_getEndpoints().empty()) {
-      log_once(other->ice_getEndpoints().front(),
-               "it has no internal endpoint with TLS; this replica has only such endpoints, so it contacts replicas "
-               "without TLS only if a configured locator with TLS names them");
-    }
-    return secure;
-  }
-
-  /// Logs failures that only an operator can fix, such as a refused certificate. Replicas that do not run are normal
-  /// in a search, so they are not logged.
-  void log_failure(const Ice::EndpointPtr& endpoint, const std::exception_ptr& exception) {
-    try {
-      std::rethrow_exception(exception);
-    } catch (const Ice::SecurityException&) {
-      log_once(endpoint, to_text(exception));
-    } catch (const Ice::DNSException&) {
-      log_once(endpoint, to_text(exception));
-    } catch (const Ice::ProtocolException&) {
-      if (is_secure(endpoint)) log_once(endpoint, to_text(exception));
-    } catch (const Ice::ConnectionLostException&) {
-      if (is_secure(endpoint)) {
-        log_once(endpoint,
-                 "it closed the connection immediately; it probably does not accept this replica's certificate");
-      }
-    } catch (...) {
-      // No replica runs there, or its locator does not serve yet.
-    }
-  }
-
-  /// Logs a failure unless the previous round had the same one. A search repeats its rounds until it succeeds.
-  void log_once(const Ice::EndpointPtr& endpoint, const std::string& reason) {
-    auto text = fmt::format("{}: {}", endpoint->toString(), reason);
-    {
-      const std::lock_guard lock{mutex_};
-      if (!failures_.insert(text).second) return;
-    }
-    {
-      const std::lock_guard lock{transport_->mutex_};
-      if (transport_->logged_failures_.contains(text)) return;
-    }
-    transport_->log_.write(event{severity::warning, "replica_passed_over"}.with("message", text));
-  }
-
-  /// False for this replica itself, and for one that this round has already asked.
-  bool is_new_replica(const std::shared_ptr<Ice::ObjectPrx>& internal) {
-    const auto endpoints = internal->ice_getEndpoints();
-    if (endpoints.empty()) return false;
-    const auto own = own_proxy();
-    const auto same = [](const Ice::EndpointPtr& left, const Ice::EndpointPtr& right) { return *left == *right; };
-    if (own && std::ranges::equal(own->ice_getEndpoints(), endpoints, same)) return false;
-    std::string key;
-    for (const auto& endpoint : endpoints) key += endpoint->toString() + ':';
-    return mark_as_asked(std::move(key));
-  }
-
-  /// Returns false if this round has already asked at `key`, or has reached `asked_max`.
-  bool mark_as_asked(std::string key) {
-    const std::lock_guard lock{mutex_};
-    return asked_.size() < asked_max && asked_.insert(std::move(key)).second;
-  }
-
-  [[nodiscard]] int timeout_ms() const { return static_cast<int>(transport_->options_.discovery_timeout.count()); }
-
-  // Far more endpoints than a grid has. This limits the work that a malicious answer can cause.
-  static constexpr std::size_t asked_max = 1024;
-
-  const std::shared_ptr<replica_transport> transport_;
-  const replication::describe question_;
-  std::mutex mutex_;
-  std::set<std::string> asked_;     ///< locators by endpoint, replicas by all their internal endpoints
-  std::set<std::string> failures_;  ///< all failures of this round, including those that were not logged again
-};
 
 std::shared_ptr<replica_transport> replica_transport::make(Ice::CommunicatorPtr communicator,
                                                            replica_transport_options options, event_log& log) {
@@ -357,55 +89,6 @@ void replica_transport::close() {
 
 void replica_transport::send(replication::outgoing message) {
   if (const auto link = find(message.to)) link->send(message.content, message.version);
-}
-
-void replica_transport::discover(replication::discover request) {
-  const auto round = std::make_shared<discovery_round>(shared_from_this(), request.question);
-  decltype(pending_questions_) dropped;
-  {
-    const std::lock_guard lock{mutex_};
-    dropped.swap(pending_questions_);
-  }
-  for (const auto& replica : request.known_replicas) {
-    const auto endpoints = registry::decode_replica_endpoints(replica.endpoints);
-    if (!endpoints) continue;
-    const auto decode_proxy = [&](const catalog::encoded_proxy& encoded) -> std::shared_ptr<Ice::ObjectPrx> {
-      if (encoded.is_null()) return nullptr;
-      return to_proxy(communicator_, encoded.content()).value_or(nullptr);
-    };
-    if (const auto internal = decode_proxy(endpoints->published.internal)) {
-      discovery_round::ask_recorded_replica(round, internal);
-    }
-    // The internal endpoints may have a different port after a restart of that replica. So also ask the locator at its
-    // client endpoints, which have a fixed port.
-    if (const auto client = decode_proxy(endpoints->published.client)) {
-      discovery_round::ask_locator(round, client->ice_identity({"Locator", options_.instance_name}),
-                                   discovery_round::source::recorded);
-    }
-  }
-  try {
-    const auto locator = communicator_->getDefaultLocator();
-    if (!locator) return;
-    if (!options_.locator_is_discovered) {
-      discovery_round::ask_locator(round, locator, discovery_round::source::configured);
-      return;
-    }
-    // The discovery plug-in's locator is an object in this process and has no endpoints. So the registry's Query
-    // object, which knows all replicas, is asked for their locators.
-    const auto timeout_ms = static_cast<int>(options_.discovery_timeout.count());
-    auto query = Ice::uncheckedCast<IceGrid::QueryPrx>(
-        communicator_->stringToProxy(communicator_->identityToString({"Query", options_.instance_name}))
-            ->ice_locatorCacheTimeout(0)
-            ->ice_invocationTimeout(timeout_ms));
-    query->findObjectByIdAsync(
-        {"Locator", options_.instance_name},
-        [round](const std::shared_ptr<Ice::ObjectPrx>& all_locators) {
-          if (all_locators) discovery_round::ask_locator(round, all_locators, discovery_round::source::configured);
-        },
-        [round](const std::exception_ptr&) {});
-  } catch (const Ice::LocalException& exception) {
-    log_.write(event{severity::warning, "replica_search_failed"}.with("message", exception.what()));
-  }
 }
 
 void replica_transport::forward(replication::peer_id master, registry::adapter_registration registration,
@@ -504,7 +187,7 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
     }
   }
   service_->handle_peer_gone(peer);
-  if (unanswered.retry_target) discovery_round::repeat_question(unanswered);
+  if (unanswered.retry_target) repeat_question(unanswered);
 }
 
 std::optional<std::string> replica_transport::certificate_problem(const Ice::ConnectionPtr& connection,

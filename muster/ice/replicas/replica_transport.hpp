@@ -75,6 +75,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// requests are answered or have failed, and the destructor notifies the service.
   class discovery_round;
   friend class discovery_round;
+  struct question;
 
   replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options, event_log& log);
   void make_bidirectional_adapter();
@@ -83,6 +84,9 @@ class replica_transport final : public registry::transport, public std::enable_s
   template <typename Send>
   void forward(replication::peer_id master, registry::registration_done done, const Send& send);
   void handle_closed(const Ice::ConnectionPtr& connection);
+  /// Sends `describe` once more, because its connection ended before the answer came. If this process was suspended,
+  /// the connection may have ended long ago, and the first `describe` never arrived.
+  static void repeat_question(const question& unanswered);
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
   /// Why the connection's certificate does not match the sender that the peer claims to be; nothing if it does.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
