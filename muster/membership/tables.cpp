@@ -234,8 +234,8 @@ void participant::protocol::handle_records(const message& message, const records
     if (phase_ == phase::ended) return;
   }
   if (is_join) {
-    next_sync_ =
-        std::min(next_sync_, now_ + jittered(short_sync_interval()));  // others may have joined at the same moment
+    // Others may have joined at the same moment.
+    next_sync_ = std::min(next_sync_, now_ + jittered(short_sync_interval()));
   }
   if (part.bucket_count != 0) {
     send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, false);

@@ -52,8 +52,8 @@ class publisher {
   event_log& log_;
   observer on_published_;
 
-  std::shared_ptr<const replication::replica_set>
-      replica_set_;  ///< the latest from the replication core; null before the first
+  /// The latest from the replication core; null before the first.
+  std::shared_ptr<const replication::replica_set> replica_set_;
   std::shared_ptr<const locator::well_known> own_objects_;
   std::shared_ptr<const replica_list> replicas_;
   deployment::grid_state nodes_;

@@ -98,8 +98,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   const bool verifies_peers_;  ///< IceSSL.VerifyPeer is not 0
   event_log& log_;
   registry::service* service_{nullptr};
-  Ice::ObjectAdapterPtr
-      bidirectional_adapter_;  ///< has no endpoints; takes requests on the connections that this replica opened
+  /// Has no endpoints; takes requests on the connections that this replica opened.
+  Ice::ObjectAdapterPtr bidirectional_adapter_;
   std::shared_ptr<Ice::ObjectPrx> own_proxy_;
 
   mutable std::mutex mutex_;  // never held while the service or a proxy is called
@@ -109,8 +109,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// A `describe` message that waits for its answer.
   struct question {
     std::shared_ptr<discovery_round> round;
-    std::shared_ptr<Ice::ObjectPrx>
-        retry_target;  ///< the replica to ask again if the connection ends; null if this is already the second try
+    /// The replica to ask again if the connection ends; null if this is already the second try.
+    std::shared_ptr<Ice::ObjectPrx> retry_target;
   };
   std::unordered_map<std::uint64_t, question> pending_questions_;  ///< by the peer that has not answered yet
   std::set<std::string> logged_failures_;                          ///< the failures of the last round
