@@ -62,10 +62,10 @@ TEST(the_guide_to_the_receptionist, shows_registrations_of_every_type) {
   const auto show = [&](const muster::actor_address& address, const std::string& type, bool is_reachable) {
     lines.push_back(address.path + " " + type + (is_reachable ? "" : " (unreachable)"));
   };
-  const muster::any_listing all = services.lookup(muster::any_key{"api-service"});
-  for (const auto& one : all.entries()) show(one.ref.address(), one.type, one.is_reachable);
+  const muster::any_listing listing = services.lookup(muster::any_key{"api-service"});
+  for (const auto& entry : listing.entries()) show(entry.ref.address(), entry.type, entry.is_reachable);
   EXPECT_EQ(lines, std::vector<std::string>{"/user/api guide.greeting"});
-  EXPECT_EQ(all.as<greeting>().refs.size(), 1U);
+  EXPECT_EQ(listing.as<greeting>().refs.size(), 1U);
 }
 
 TEST(the_guide_to_the_receptionist, asks_for_the_outcome_of_a_registration_and_for_a_listing) {
@@ -138,8 +138,8 @@ class customer : public muster::actor<std::variant<int, muster::terminated>> {
           return charge{order, to};
         },
         2s,
-        [this](const muster::result<receipt>& got) {
-          events_.push_back(got ? "paid " + std::to_string(got->number) : "not paid: " + got.error().message);
+        [this](const muster::result<receipt>& answer) {
+          events_.push_back(answer ? "paid " + std::to_string(answer->number) : "not paid: " + answer.error().message);
         });
   }
 
