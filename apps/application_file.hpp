@@ -23,7 +23,7 @@ namespace muster::apps {
 /// written `name=value`. Logs in to the master as `ice::admin_client` does, and blocks. Returns the warnings about the
 /// file. `unavailable` means that the master was not reached, so a later try may succeed.
 ///
-/// `record_file` stores the descriptor that was deployed last. If the descriptor has not changed, an existing
+/// `record_file` stores the descriptor that was deployed last. If `path` still yields that descriptor, an existing
 /// application is not replaced. Replacing it would remove the servers that were added in the meantime, and their data.
 [[nodiscard]] result<std::vector<std::string>> deploy_application_file(
     const Ice::CommunicatorPtr& communicator, const std::string& path,

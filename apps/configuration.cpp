@@ -65,12 +65,13 @@ result<configuration> load_configuration(property_arguments arguments) {
 }
 
 /// Whether a master without IceGrid.InstanceName takes its instance name from the identity category of
-/// Ice.Default.Locator. IceGrid's own master never does. Muster's does if its database has already been served under
-/// that name, because clients rely on the name. That applies to the database of a promoted slave, a copy from another
-/// replica, and a database written by an earlier version of Muster.
+/// Ice.Default.Locator. IceGrid's own master never does. Muster's does if clients may already rely on that name: if
+/// the database is copied from another replica, was last served under a name other than the default (a promoted slave),
+/// or has data but no recorded name (written by an earlier version of Muster).
 result<bool> takes_name_of_locator(const config::property_map& properties, const config::start_options& start) {
   if (start.initialise_from_replica) return true;
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
+  // The daemon may chdir to / before it opens the database.
   const auto database = os::measure_database(start.changes_directory ? "/" / path : path);
   if (!database && database.error().code == errc::not_found) return false;
   if (!database) return fail(database.error());

@@ -24,7 +24,7 @@ class meta_reader final : public replication::load_visitor {
 
 }  // namespace
 
-result<void> begin_new_term(os::lmdb_store& store) {
+result<void> mark_for_new_term(os::lmdb_store& store) {
   meta_reader reader;
   if (auto loaded = store.load(reader); !loaded) return loaded;
   if (reader.content().empty()) return {};

@@ -14,7 +14,7 @@ namespace muster::apps {
 namespace {
 
 // Runs the daemon once the log is open. Returns the exit status, and writes the reason for a failure to the log or to
-// standard error.
+// standard error. `link` leads to the command that forked this daemon, and is null in the foreground.
 int serve(const daemon_description& description, event_log& log, os::daemon_link* link) {
   lifetime process_lifetime;
   const configuration& loaded = description.loaded_configuration;

@@ -13,7 +13,7 @@ class database_content final : public replication::load_visitor {
   result<void> meta(byte_view content) override {
     const auto decoded = replication::decode_meta(content);
     if (!decoded) return fail(decoded.error());
-    position_ = *decoded;
+    meta_ = *decoded;
     return {};
   }
   result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
@@ -24,11 +24,11 @@ class database_content final : public replication::load_visitor {
     return decoded ? result<void>{} : fail(decoded.error());
   }
 
-  [[nodiscard]] const replication::durable_meta& position() const noexcept { return position_; }
+  [[nodiscard]] const replication::durable_meta& decoded_meta() const noexcept { return meta_; }
   [[nodiscard]] result<catalog::state> take_state() { return loader_.finish(); }
 
  private:
-  replication::durable_meta position_;
+  replication::durable_meta meta_;
   catalog::loader loader_;
 };
 

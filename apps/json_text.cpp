@@ -7,7 +7,7 @@ namespace muster::apps {
 boost::json::string to_json_text(std::string_view text) {
   boost::json::string out;
   while (!text.empty()) {
-    const std::size_t valid_bytes = utf8_prefix(text);
+    const std::size_t valid_bytes = utf8_prefix_length(text);
     out.append(boost::json::string_view{text.data(), valid_bytes});
     text.remove_prefix(valid_bytes);
     if (text.empty()) break;

@@ -106,7 +106,7 @@ void node_driver::inspect(const grid_node::inspection_job& job) {
 }
 
 void node_driver::stop() {
-  if (links_) {
+  if (links_) {  // `start` was called
     strand_.post([this] { core_->handle_stop(strand_.now()); });
     stopped_.get_future().wait();
   }

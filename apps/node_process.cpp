@@ -77,6 +77,7 @@ void node_process::start() {
     log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
   }
   driver_.start(communicator_, collocated_locator, std::move(users_));
+  // On a timeout, report ready unless the daemon is already ending, and keep waiting.
   if (!lifetime_.wait(driver_.servers_installed(), servers_timeout) && !lifetime_.ends_within({})) notify_ready();
   if (!lifetime_.wait(driver_.servers_installed())) return;
   if (const auto deployed = deploy(); !deployed) return lifetime_.end("--deploy: " + deployed.error().message);

@@ -56,7 +56,7 @@ ice::password_check make_password_check(os::crypt_password_worker& worker) {
 
 }  // namespace
 
-// Saves diverged tails (changes that this replica accepted as master but never replicated) in the database's directory.
+// Saves diverged tails (changes that this replica drops because its master lacks them) in the database's directory.
 class registry_process::tail_directory final : public registry::tail_files {
  public:
   explicit tail_directory(std::filesystem::path path) : path_{std::move(path)} {}
@@ -95,7 +95,7 @@ result<void> registry_process::open_database() {
   if (!store) return fail(std::move(store).error());
   store_ = std::move(*store);
   if (store_->is_copy() && settings_.is_master() && !settings_.start.read_only) {
-    if (auto marked = begin_new_term(*store_); !marked) return marked;
+    if (auto marked = mark_for_new_term(*store_); !marked) return marked;
     log_.write(event{severity::warning, "database_copied"}
                    .with("database", settings_.database.path)
                    .with("message",
@@ -249,9 +249,9 @@ result<void> registry_process::start_http() {
 
 os::health registry_process::health() const {
   auto out = to_health(*service_->current(), host_->is_open(), settings_.replica_name);
-  const auto certificate_warning = certificate_.warning();
-  if (certificate_warning && config::has_only_tls(properties_, settings_.endpoints.client)) out.is_serving = false;
-  if (out.trouble.empty()) out.trouble = certificate_warning.value_or(tls_warning_);
+  const auto certificate_lapse = certificate_.warning();
+  if (certificate_lapse && config::has_only_tls(properties_, settings_.endpoints.client)) out.is_serving = false;
+  if (out.trouble.empty()) out.trouble = certificate_lapse.value_or(tls_warning_);
   return out;
 }
 

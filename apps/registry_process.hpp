@@ -47,6 +47,7 @@ class registry_process final : public daemon_process {
  private:
   class tail_directory;
 
+  /// Checks the files and hosts that the settings name, creates the communicator, and fills in both arguments.
   [[nodiscard]] result<void> apply_settings(ice::registry_host_options& host, ice::verifier_sources& passwords);
   [[nodiscard]] result<void> open_database();
   [[nodiscard]] registry::audit_sink make_audit_sink();

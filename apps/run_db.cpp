@@ -30,11 +30,11 @@ int fail_db_command(std::string_view verb, const error& cause) {
   return 1;
 }
 
-result<void> begin_new_term_in(const std::string& database) {
+result<void> open_and_mark_for_new_term(const std::string& database) {
   const auto directory = os::data_directory::acquire(database);
   if (!directory) return fail(directory.error());
   const auto store = os::lmdb_store::open(*directory, {});
-  return store ? begin_new_term(**store) : fail(store.error());
+  return store ? mark_for_new_term(**store) : fail(store.error());
 }
 
 void print(const os::database_report& report) {
@@ -46,12 +46,12 @@ void print(const os::database_report& report) {
   for (const auto& table : report.tables) {
     fmt::print("{:<11} {} records, {} pages\n", table.name, table.records, table.pages);
   }
-  const auto state = replication::decode_meta(report.state);
-  if (!state) return;
-  const auto& history = state->history;
+  const auto meta = replication::decode_meta(report.state);
+  if (!meta) return;
+  const auto& history = meta->history;
   fmt::print("database    {}\nterm        {}\nlast change {}\nknown to be acknowledged up to {}\n", history.database,
              history.terms.current(), history.last, history.acknowledged);
-  if (state->last_role) fmt::print("last role   {}\n", replication::to_string(*state->last_role));
+  if (meta->last_role) fmt::print("last role   {}\n", replication::to_string(*meta->last_role));
 }
 
 }  // namespace
@@ -68,7 +68,7 @@ int run(const config::restore_database& command) {
   const auto owner = os::owner_for(command.database);
   const auto size = os::restore_database(command.folder, command.database);
   if (!size) return fail_db_command("restore", size.error());
-  if (const auto marked = begin_new_term_in(command.database); !marked) {
+  if (const auto marked = open_and_mark_for_new_term(command.database); !marked) {
     return fail_db_command("restore", marked.error());
   }
   os::set_owner(owner, command.database);

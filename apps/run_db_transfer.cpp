@@ -101,22 +101,21 @@ result<transfer::registry_data> read_source(const config::import_database& comma
 /// Builds the commit that replaces the content of the database. The import begins a new term of the replication
 /// history, as a new master does, but its changes are not in the log. So the slaves cannot catch up from the log, and
 /// fetch a snapshot instead.
-replication::commit make_replacement_commit(replication::durable_meta position,
-                                            const transfer::validated_data& imported) {
-  auto& history = position.history;
+replication::commit make_replacement_commit(replication::durable_meta meta, const transfer::validated_data& imported) {
+  auto& history = meta.history;
   if (!history.has_copy()) history.database = os::random_uuid();
   const auto first = replication::next(history.last);
   history.terms.begin({history.terms.current().number + 1, os::random_uuid()}, first);
   // A change that adds a row uses its serial number as the row's key. So later serial numbers must be above the keys of
   // the imported rows.
   history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
-  position.last_role = replication::role::master;
-  position.terms_before.reset();
+  meta.last_role = replication::role::master;
+  meta.terms_before.reset();
 
   replication::commit commit;
   commit.operation = replication::commit::kind::replacement_swap;
   commit.replacement_begins = true;
-  commit.meta = replication::encode(position);
+  commit.meta = replication::encode(meta);
   catalog::row_cursor rows{imported.state};
   while (auto row = rows.next()) commit.rows.push_back({row->table, row->key, std::move(row->value)});
   return commit;
@@ -131,7 +130,7 @@ result<bool> store_import(const config::import_database& command, const os::data
   if (!store) return fail(store.error());
   database_content stored;
   if (auto loaded = (*store)->load(stored); !loaded) return fail(loaded.error());
-  if (stored.position().last_role == replication::role::slave) {
+  if (stored.decoded_meta().last_role == replication::role::slave) {
     return fail(errc::conflict,
                 "'{}' is the database of a slave; import into the master's database, and the slaves will copy it",
                 command.database);
@@ -145,7 +144,7 @@ result<bool> store_import(const config::import_database& command, const os::data
                   command.database, state_counts_text(*existing));
     }
   }
-  if (auto committed = (*store)->commit(make_replacement_commit(stored.position(), imported)); !committed) {
+  if (auto committed = (*store)->commit(make_replacement_commit(stored.decoded_meta(), imported)); !committed) {
     return fail(committed.error());
   }
   return true;
@@ -178,7 +177,7 @@ result<void> import_data(const config::import_database& command) {
   if (!has_changed) return fail(has_changed.error());
 
   for (const auto& application : imported->state.applications()) {
-    for (const auto& warning : application.contents->warnings) print_warning(import_program, warning);
+    for (const auto& warning : application.granted->warnings) print_warning(import_program, warning);
   }
   fmt::print("{} {} ({})\n", *has_changed ? "imported into" : "the same data is already in", command.database,
              state_counts_text(imported->state));

@@ -42,14 +42,14 @@ std::string to_event_line(const boost::json::value& record) {
   return fmt::format("time={} {}", text_member(record, "time"), to_log_line(log_event));
 }
 
-void print_stored_event(const std::string& json_line, const config::events_command_line& line) {
+void print_stored_event(const std::string& json_line, const config::events_command_line& options) {
   boost::json::error_code ignored;
   const auto record = boost::json::parse(json_line, ignored);
   const auto time = text_member(record, "time");
   if (time.empty()) {
     return print_warning(events_program, "skipped a damaged line; a crash or a full disk can leave such a line");
   }
-  if (time >= line.since_time) fmt::print("{}\n", line.writes_json ? json_line : to_event_line(record));
+  if (time >= options.since_time) fmt::print("{}\n", options.writes_json ? json_line : to_event_line(record));
 }
 
 /// Waits for `follow_interval_ms`. Returns false if the reader of standard output has closed it.
@@ -58,8 +58,8 @@ bool wait_for_next_poll() {
   return std::fflush(stdout) == 0 && ::poll(&output, 1, follow_interval_ms) <= 0;
 }
 
-int print_events(const config::events_command_line& line) {
-  os::event_file_reader files{line.database};
+int print_events(const config::events_command_line& options) {
+  os::event_file_reader files{options.database};
   while (true) {
     const auto json_line = files.next_line();
     if (!json_line) return fail_events_command(json_line.error().message, 1);
@@ -67,8 +67,8 @@ int print_events(const config::events_command_line& line) {
       print_warning(events_program, "events are missing here: their files were deleted before they could be read");
     }
     if (const auto& text = *json_line) {
-      print_stored_event(*text, line);
-    } else if (!line.follows || !wait_for_next_poll()) {
+      print_stored_event(*text, options);
+    } else if (!options.follows || !wait_for_next_poll()) {
       return 0;
     }
   }
@@ -77,27 +77,27 @@ int print_events(const config::events_command_line& line) {
 }  // namespace
 
 int run(const config::run_events& command) {
-  auto line = config::parse_events_command_line(command.arguments);
-  if (!line) return fail_events_command(line.error().message, 2);
-  if (!line->help.empty()) {
-    fmt::print("{}", line->help);
+  auto options = config::parse_events_command_line(command.arguments);
+  if (!options) return fail_events_command(options.error().message, 2);
+  if (!options->help.empty()) {
+    fmt::print("{}", options->help);
     return 0;
   }
-  if (line->database.empty()) {
-    const auto properties = load_tool_properties("muster events", line->properties);
+  if (options->database.empty()) {
+    const auto properties = load_tool_properties("muster events", options->properties);
     if (!properties) return fail_events_command(properties.error().message, 1);
-    line->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
+    options->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
   }
-  if (line->database.empty()) {
+  if (options->database.empty()) {
     return fail_events_command("no database is specified; give its directory, or the replica's --Ice.Config=FILE", 2);
   }
-  if (const auto checked = os::check_event_directory(line->database); !checked) {
+  if (const auto checked = os::check_event_directory(options->database); !checked) {
     return fail_events_command(checked.error().message, 1);
   }
-  if (const auto age = line->since_age) {
-    line->since_time = to_event_time(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
+  if (const auto age = options->since_age) {
+    options->since_time = to_event_time(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
   }
-  return print_events(*line);
+  return print_events(*options);
 }
 
 }  // namespace muster::apps

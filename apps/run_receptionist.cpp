@@ -52,7 +52,7 @@ bool shows_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_CO
 
 /// Runs the node until its console ends. The variables are created in the order of their dependencies, and destroyed in
 /// the reverse order.
-result<console_result> run_node(const config::property_map& properties, bool writes_json, event_log& log) {
+result<console_result> run_cluster_node(const config::property_map& properties, bool writes_json, event_log& log) {
   auto pool = os::actor_pool::make({});
   if (!pool) return fail(std::move(pool).error());
   auto out = console_output::open(
@@ -124,7 +124,7 @@ int run(const config::run_receptionist& command) {
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
   const auto log = os::log::open(*log_settings);
   if (!log) return fail_command(log.error());
-  const auto outcome = run_node(*properties, line->writes_json, **log);
+  const auto outcome = run_cluster_node(*properties, line->writes_json, **log);
   if (!outcome) return fail_command(outcome.error());
   if (!outcome->is_failure) return 0;
   print_error(receptionist_program, outcome->reason);

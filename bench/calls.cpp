@@ -30,6 +30,7 @@ class locate_request {
  public:
   explicit locate_request(located_kind kind) {
     const auto name = numbered_name(kind, 0);
+    // Four bytes for the size, two for the encoding, one for the length of the name.
     const auto size = 4 + 2 + 1 + name.size() + (kind == located_kind::object ? 1U : 0U);
     bytes_ = {static_cast<Ice::Byte>(size), 0, 0, 0, 1, 1, static_cast<Ice::Byte>(name.size())};
     for (const char character : name) bytes_.push_back(static_cast<Ice::Byte>(character));
@@ -77,8 +78,8 @@ start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& pro
         using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
         proxies[lane % proxies.size()]->ice_invokeAsync(
             operation, Ice::OperationMode::Nonmutating, byte_range{params.data(), params.data() + params.size()},
-            [on_success = std::move(on_success), on_failure](bool is_reply, byte_range reply) {
-              if (is_reply && reply.second - reply.first > null_proxy_bytes) {
+            [on_success = std::move(on_success), on_failure](bool is_success, byte_range reply) {
+              if (is_success && reply.second - reply.first > null_proxy_bytes) {
                 on_success();
               } else {
                 on_failure(std::make_exception_ptr(std::runtime_error{"a name is unknown or has no endpoints"}));

@@ -38,7 +38,7 @@ std::string validate_name(const std::string& name) {
 
 void make_quick(command_line& args, bool has_pairs_option) {
   auto& run = args.run;
-  if (!has_pairs_option) run.pairs = 2;
+  if (!has_pairs_option) run.rounds = 2;
   run.warm_up = std::chrono::milliseconds{100};
   run.length = std::chrono::milliseconds{300};
   run.many_objects = 10'000;
@@ -63,7 +63,7 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
   app.add_flag("--list", out.list_only, "List the measurements and exit");
   app.add_flag("--large", out.large, "Also run the measurement with 1,000,000 objects (a few minutes)");
   app.add_flag("--quick", out.run.quick, "Use short runs and little data, only to check that everything works");
-  auto* pairs_option = app.add_option("--pairs", out.run.pairs, "How many times to measure stock and muster in turn")
+  auto* pairs_option = app.add_option("--pairs", out.run.rounds, "How many times to measure stock and muster in turn")
                            ->check(CLI::Range(1, 1000))
                            ->capture_default_str();
   app.add_option("--json", out.json, "Where to write all figures (default: ./build/bench/TIME.json)");
@@ -78,14 +78,14 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
       ->capture_default_str();
   app.add_option("--stock", out.run.programs.stock, "The program icegridregistry")->capture_default_str();
   app.add_option("--stock-node", out.run.programs.stock_node, "The program icegridnode")->capture_default_str();
-  auto* constant_option = app.add_option("--constant-servant", constant_port)->group("");
+  auto* constant_option = app.add_option("--constant-servant", constant_port)->group("");  // hidden from --help
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     const int code = app.exit(error);
     return code == 0 ? 0 : 2;
   }
-  if (constant_option->count() > 0) out.constant_servant = constant_port;
+  if (constant_option->count() > 0) out.constant_servant_port = constant_port;
   for (const auto& entry : all_measurements()) {
     if (nodes_flag->count() > 0 && entry.name.starts_with("node-")) out.selected_names.emplace_back(entry.name);
   }

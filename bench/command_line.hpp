@@ -17,7 +17,7 @@ struct command_line {
   bool list_only = false;
   std::filesystem::path json;
   std::filesystem::path directory;
-  std::optional<std::uint16_t> constant_servant;
+  std::optional<std::uint16_t> constant_servant_port;
 };
 
 /// Reads the arguments. Returns an exit code if the program should exit immediately (after help, or a bad argument).

@@ -6,9 +6,9 @@
 
 namespace muster::bench {
 
-void interleaved(int pairs, std::size_t count, const std::function<void(std::size_t)>& callback) {
-  for (int pair = 0; pair < pairs; ++pair) {
-    for (std::size_t n = 0; n < count; ++n) callback(pair % 2 == 0 ? n : count - 1 - n);
+void interleaved(int rounds, std::size_t count, const std::function<void(std::size_t)>& callback) {
+  for (int round = 0; round < rounds; ++round) {
+    for (std::size_t n = 0; n < count; ++n) callback(round % 2 == 0 ? n : count - 1 - n);
   }
 }
 

@@ -112,7 +112,7 @@ class closed_loop {
 
 }  // namespace
 
-load_result run_window(const window& settings, std::uint64_t& first_number, const start_call& start) {
+load_result run_timed_load(const timed_load& settings, std::uint64_t& first_number, const start_call& start) {
   closed_loop loop{settings.in_flight, first_number, std::numeric_limits<std::uint64_t>::max(), start};
   loop.begin();
   std::this_thread::sleep_for(settings.warm_up);  // tidy: allow, because the load runs meanwhile

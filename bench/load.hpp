@@ -23,7 +23,7 @@ struct load_result {
   std::string first_failure;
 };
 
-struct window {
+struct timed_load {
   std::size_t in_flight = 128;
   std::chrono::milliseconds warm_up{250};
   std::chrono::milliseconds length{1000};
@@ -31,7 +31,8 @@ struct window {
 
 /// Runs a closed loop: `in_flight` calls are always pending, and each answer starts the next call. Call numbers count
 /// up from `first_number`, which is then set to the first unused number. Throws when a hundred calls have failed.
-[[nodiscard]] load_result run_window(const window& settings, std::uint64_t& first_number, const start_call& start);
+[[nodiscard]] load_result run_timed_load(const timed_load& settings, std::uint64_t& first_number,
+                                         const start_call& start);
 
 /// Makes the calls 0 to `count` - 1, `in_flight` at a time. Throws if any of them fails.
 void run_all(std::uint64_t count, std::size_t in_flight, const start_call& start);

@@ -19,10 +19,10 @@ bool is_selected(const measurement& entry, const command_line& args) {
   const auto is_named =
       std::find(args.selected_names.begin(), args.selected_names.end(), entry.name) != args.selected_names.end();
   if (!args.selected_names.empty()) return is_named;
-  return !entry.only_if_large || args.large;
+  return !entry.needs_large_option || args.large;
 }
 
-// Reports a missing program before any measurement starts.
+// Reports a missing program before any measurement starts. Bare names, which PATH resolves, are not checked.
 bool programs_exist(const run_settings& settings) {
   for (const auto contender : settings.products) {
     const auto& program = contender == product::stock ? settings.programs.stock : settings.programs.muster;
@@ -34,12 +34,12 @@ bool programs_exist(const run_settings& settings) {
   return true;
 }
 
-int measure(const command_line& args, const std::string& command) {
+int measure_selected(const command_line& args, const std::string& command) {
   if (!programs_exist(args.run)) return 1;
   work_directory folder{args.directory};
   std::vector<row> rows;
   context env{args.run, folder, rows};
-  suite plan{.program = "muster-bench", .command = command, .json = args.json, .pairs = args.run.pairs};
+  suite plan{.program = "muster-bench", .command = command, .json = args.json, .rounds = args.run.rounds};
   for (const auto& entry : all_measurements()) {
     if (is_selected(entry, args)) {
       plan.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
@@ -51,16 +51,16 @@ int measure(const command_line& args, const std::string& command) {
 int run(int argc, char** argv) {
   command_line args;
   if (const auto code = read_command_line(argc, argv, args)) return *code;
-  if (args.constant_servant) return serve_constant(*args.constant_servant);
+  if (args.constant_servant_port) return serve_constant(*args.constant_servant_port);
   if (args.list_only) {
     for (const auto& entry : all_measurements()) {
-      fmt::print("{:16}{}{}\n", entry.name, entry.description, entry.only_if_large ? " (with --large)" : "");
+      fmt::print("{:16}{}{}\n", entry.name, entry.description, entry.needs_large_option ? " (with --large)" : "");
     }
     return 0;
   }
   std::string command = "muster-bench";
   for (int n = 1; n < argc; ++n) command += fmt::format(" {}", argv[n]);
-  return measure(args, command);
+  return measure_selected(args, command);
 }
 
 }  // namespace

@@ -15,7 +15,8 @@ struct grid_with_admins {
   std::uint64_t next_number = 0;
 };
 
-void measure_add(context& env, int slaves, std::string_view variant,
+// `targets` maps a number of calls in flight to the goals for Muster's rate, as multiples of the stock registry's rate.
+void measure_add(context& env, int slaves, std::string_view slaves_label,
                  const std::map<std::size_t, std::vector<target>>& targets) {
   const Ice::CommunicatorHolder client{make_client()};
   std::vector<grid_with_admins> subjects;
@@ -24,18 +25,19 @@ void measure_add(context& env, int slaves, std::string_view variant,
     subject.admins = admins(client.communicator(), *subject.replicas.master, client_connections);
     subjects.push_back(std::move(subject));
   }
-  for (const auto& target : targets) {
-    const auto in_flight = target.first;
+  for (const auto& entry : targets) {
+    const auto in_flight = entry.first;
     row rate{.measurement = "add",
-             .label = fmt::format("addObjectWithType, {}, {} in flight", variant, in_flight),
+             .label = fmt::format("addObjectWithType, {}, {} in flight", slaves_label, in_flight),
              .unit = "1/s",
-             .targets = target.second};
+             .targets = entry.second};
     row latency{.measurement = "add",
-                .label = fmt::format("addObjectWithType, {}, {} in flight, p50", variant, in_flight),
+                .label = fmt::format("addObjectWithType, {}, {} in flight, p50", slaves_label, in_flight),
                 .unit = "µs"};
-    interleaved(env.settings.pairs, subjects.size(), [&](std::size_t n) {
+    interleaved(env.settings.rounds, subjects.size(), [&](std::size_t n) {
       auto& subject = subjects[n];
-      const auto result = run_window(env.window_of(in_flight), subject.next_number, add_object_calls(subject.admins));
+      const auto result =
+          run_timed_load(env.load_with(in_flight), subject.next_number, add_object_calls(subject.admins));
       column(rate, subject.replicas.master->contender()).push_back(result.per_second);
       column(latency, subject.replicas.master->contender()).push_back(quantile(result.latencies_us, 0.5));
     });
@@ -77,14 +79,14 @@ void measure_registering_again(context& env) {
                        .label = "the registry wrote to its database meanwhile (1: yes)",
                        .unit = "",
                        .targets = {at_most(0, target::kind::absolute)}};
-  interleaved(env.settings.pairs, subjects.size(), [&](std::size_t n) {
+  interleaved(env.settings.rounds, subjects.size(), [&](std::size_t n) {
     auto& subject = subjects[n];
     const auto& master = *subject.replicas.master;
-    const auto before = master.written_at();
+    const auto before = master.database_written_at();
     const auto result =
-        run_window(env.window_of(128), subject.next_number, register_adapter_calls(subject.registries, adapters));
+        run_timed_load(env.load_with(128), subject.next_number, register_adapter_calls(subject.registries, adapters));
     column(rate, master.contender()).push_back(result.per_second);
-    column(database_written, master.contender()).push_back(master.written_at() == before ? 0 : 1);
+    column(database_written, master.contender()).push_back(master.database_written_at() == before ? 0 : 1);
   });
   env.rows.push_back(std::move(rate));
   env.rows.push_back(std::move(database_written));

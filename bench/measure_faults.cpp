@@ -103,12 +103,12 @@ class pending_changes {
     }
   }
 
-  /// The time until `number` changes were answered, but at most `timeout`.
-  [[nodiscard]] double wait_ms(std::size_t number, std::chrono::seconds timeout) {
+  /// The time until `wanted` changes were answered, but at most `timeout`.
+  [[nodiscard]] double wait_ms(std::size_t wanted, std::chrono::seconds timeout) {
     std::unique_lock lock{state_->mutex};
     const auto is_answered =
-        state_->changed.wait_until(lock, start_time_ + timeout, [&] { return state_->answer_times.size() >= number; });
-    return is_answered ? to_milliseconds(state_->answer_times[number - 1] - start_time_) : to_milliseconds(timeout);
+        state_->changed.wait_until(lock, start_time_ + timeout, [&] { return state_->answer_times.size() >= wanted; });
+    return is_answered ? to_milliseconds(state_->answer_times[wanted - 1] - start_time_) : to_milliseconds(timeout);
   }
   [[nodiscard]] double wait_all_ms(std::chrono::seconds timeout) { return wait_ms(count_, timeout); }
 
@@ -196,7 +196,7 @@ void measure_failover(context& env) {
           .label = "master killed: longest time between two answers",
           .unit = "ms",
           .targets = {at_most(20, target::kind::absolute)}};
-  interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t index) {
+  interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t index) {
     const auto contender = env.settings.products[index];
     auto grid = start_grid(env.settings.programs, contender, env.folder, 1);
     fill_objects(*grid.master, 100);
@@ -232,7 +232,7 @@ void measure_stalled_slave(context& env) {
   stall_rows paused{"paused with SIGSTOP", 2500};
   for (const auto contender : env.settings.products) {
     // The stock registry stalls for a minute, so it is measured only once.
-    const int runs = contender == product::stock ? 1 : env.settings.pairs;
+    const int runs = contender == product::stock ? 1 : env.settings.rounds;
     for (int n = 0; n < runs; ++n) {
       for (auto* rows : {&killed, &paused}) {
         print_progress(fmt::format("  {}: a slave is {}", to_text(contender), rows->fault));

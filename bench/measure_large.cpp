@@ -63,9 +63,9 @@ void measure_million_objects(context& env) {
                    locate_load{locate_calls(locators(client.communicator(), *large_master, client_connections),
                                             located_kind::object, count),
                                large_rate}};
-  interleaved(env.settings.pairs, loads.size(), [&](std::size_t n) {
+  interleaved(env.settings.rounds, loads.size(), [&](std::size_t n) {
     auto& load = loads[n];
-    load.rates.muster.push_back(run_window(env.window_of(128), load.next_number, load.calls).per_second);
+    load.rates.muster.push_back(run_timed_load(env.load_with(128), load.next_number, load.calls).per_second);
   });
   for (std::size_t n = 0; n < small_rate.muster.size(); ++n) {
     rate_ratio.muster.push_back(large_rate.muster[n] / small_rate.muster[n]);

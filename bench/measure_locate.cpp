@@ -98,11 +98,12 @@ void compare_rates(context& env, std::vector<locate_service>& services, located_
                    std::string_view label, std::vector<target> targets) {
   row rate{
       .measurement = "locate", .label = fmt::format("locate {}", label), .unit = "1/s", .targets = std::move(targets)};
-  interleaved(env.settings.pairs, services.size(), [&](std::size_t n) {
+  interleaved(env.settings.rounds, services.size(), [&](std::size_t n) {
     auto& service = services[n];
     const auto first_number = service.next_number;
     const auto before = service.child().processor_time();
-    const auto result = run_window(env.window_of(128), service.next_number, locate_calls(service.proxies, kind, count));
+    const auto result =
+        run_timed_load(env.load_with(128), service.next_number, locate_calls(service.proxies, kind, count));
     const std::chrono::duration<double, std::micro> processor_time = service.child().processor_time() - before;
     service.samples(rate).push_back(result.per_second);
     service.processor_us.push_back(processor_time.count() / static_cast<double>(service.next_number - first_number));
@@ -145,11 +146,11 @@ void measure_locate_running(context& env) {
               .label = "locate an adapter of a running server, 1 in flight, p50",
               .unit = "µs",
               .targets = {at_most(0.5)}};
-  interleaved(env.settings.pairs, services.size(), [&](std::size_t n) {
+  interleaved(env.settings.rounds, services.size(), [&](std::size_t n) {
     auto& service = services[n];
     const auto calls = locate_calls(service.proxies, located_kind::adapter, shape.adapters);
     service.samples(latency).push_back(
-        quantile(run_window(env.window_of(1), service.next_number, calls).latencies_us, 0.5));
+        quantile(run_timed_load(env.load_with(1), service.next_number, calls).latencies_us, 0.5));
   });
   env.rows.push_back(std::move(latency));
 }
@@ -162,6 +163,7 @@ void measure_locate_balanced(context& env) {
                                    {.nodes = 3, .servers = 3, .adapters = 3 * groups, .policy = policy});
     compare_rates(env, services, located_kind::group, groups, label, {at_least(2.5)});
   };
+  // Each reply names one member of the group. The adaptive policy uses the load average of one minute.
   measure("a round-robin group of 3", std::make_shared<IceGrid::RoundRobinLoadBalancingPolicy>("1"));
   measure("an adaptive group of 3", std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("1", "1"));
 }
@@ -184,10 +186,10 @@ void measure_latency(context& env) {
   std::array levels{make_level(1), make_level(16), make_level(256)};
   levels.front().p50.targets = {at_most(0.85)};
   for (auto& level : levels) {
-    interleaved(env.settings.pairs, services.size(), [&](std::size_t n) {
+    interleaved(env.settings.rounds, services.size(), [&](std::size_t n) {
       auto& service = services[n];
-      const auto result = run_window(env.window_of(level.in_flight), service.next_number,
-                                     locate_calls(service.proxies, located_kind::object, name_count));
+      const auto result = run_timed_load(env.load_with(level.in_flight), service.next_number,
+                                         locate_calls(service.proxies, located_kind::object, name_count));
       const auto add = [&](row& line, double fraction) {
         service.samples(line).push_back(quantile(result.latencies_us, fraction));
       };

@@ -48,6 +48,7 @@ class idle_rows {
     memory_.targets = threads_.targets = {at_most(1.1)};
   }
 
+  // The sample starts as minus the processor time so far; `end` adds the final time.
   void begin(product contender, const process& child) { column(time_, contender).push_back(-processor_ms(child)); }
 
   void end(product contender, const process& child) {
@@ -107,7 +108,7 @@ void measure_activation(context& env) {
   const std::uint64_t count = env.settings.quick ? 20 : 200;
   auto one_server = duration_row("node-activate", "activate a server on demand", at_most(1.1));
   auto all_servers = duration_row("node-activate", fmt::format("activate {} servers at once", count), at_most(0.7));
-  interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t n) {
+  interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
     const auto deployment = start_nodes(env.settings.programs, contender, env.folder, 1);
@@ -135,7 +136,7 @@ void measure_deployment(context& env) {
   auto update_time = duration_row("node-deploy", fmt::format("update {} of these servers", count / 10), at_most(1.1));
   auto restart_time =
       duration_row("node-deploy", "time until a restarted registry with these servers answers", at_most(1.1));
-  interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t n) {
+  interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
     const auto deployment = start_nodes(env.settings.programs, contender, env.folder, 1);

@@ -84,7 +84,7 @@ void measure_100k_objects(context& env) {
         .push_back(static_cast<double>(subject.master->child().memory().anonymous_bytes) / mebibyte);
     subjects.push_back(std::move(subject));
   }
-  interleaved(env.settings.pairs, subjects.size(), [&](std::size_t n) {
+  interleaved(env.settings.rounds, subjects.size(), [&](std::size_t n) {
     auto& subject = subjects[n];
     const auto contender = subject.master->contender();
     column(restart_time, contender).push_back(measure_restart(subject));

@@ -21,7 +21,7 @@ inline constexpr double mebibyte = 1024.0 * 1024.0;
 struct run_settings {
   program_paths programs;
   std::vector<product> products{product::stock, product::muster};
-  int pairs = 5;
+  int rounds = 5;      // how often each measurement is repeated (--pairs)
   bool quick = false;  // shorter runs and less data, only to check that everything works
   std::chrono::milliseconds warm_up{250};
   std::chrono::milliseconds length{1000};
@@ -38,14 +38,16 @@ struct context {
   work_directory& folder;
   std::vector<row>& rows;
 
-  [[nodiscard]] window window_of(std::size_t in_flight) const { return {in_flight, settings.warm_up, settings.length}; }
+  [[nodiscard]] timed_load load_with(std::size_t in_flight) const {
+    return {in_flight, settings.warm_up, settings.length};
+  }
 };
 
 struct measurement {
   std::string_view name;
   std::string_view description;
   void (*run)(context&);
-  bool only_if_large = false;
+  bool needs_large_option = false;
 };
 
 /// All measurements, in the order in which they run and are reported.
@@ -80,7 +82,6 @@ void measure_stalled_slave(context& env);
 void fill_objects(const registry& master, std::uint64_t count);
 void fill_adapters(const registry& master, std::uint64_t count);
 
-/// The column of a row that belongs to a product.
 [[nodiscard]] inline std::vector<double>& column(row& line, product contender) {
   return contender == product::stock ? line.stock : line.muster;
 }

@@ -47,7 +47,7 @@ struct standard_streams {
 /// A child process. It never outlives its owner: the destructor kills it, and the kernel kills it if this program dies.
 class process {
  public:
-  /// Standard output and error are appended to `log`. Throws if the process cannot be started.
+  /// Standard output and error are appended to `log`. A missing program does not throw: the child logs that and exits.
   process(const std::vector<std::string>& command, std::filesystem::path log, standard_streams streams = {});
   ~process();
   process(const process&) = delete;

@@ -24,8 +24,8 @@ Ice::CommunicatorPtr make_client() {
   Ice::InitializationData init_data;
   init_data.properties = Ice::createProperties();
   init_data.properties->setProperty("Ice.ACM.Timeout", "10");
-  init_data.properties->setProperty("Ice.ACM.Client.Heartbeat", "3");
-  init_data.properties->setProperty("Ice.ACM.Client.Close", "0");
+  init_data.properties->setProperty("Ice.ACM.Client.Heartbeat", "3");  // always
+  init_data.properties->setProperty("Ice.ACM.Client.Close", "0");      // never
   init_data.properties->setProperty("Ice.Override.CloseTimeout", "500");
   return Ice::initialize(init_data);
 }
@@ -94,7 +94,7 @@ std::vector<std::filesystem::path> registry::database_files() const {
   return files;
 }
 
-std::filesystem::file_time_type registry::written_at() const {
+std::filesystem::file_time_type registry::database_written_at() const {
   auto latest = std::filesystem::file_time_type::min();
   for (const auto& file : database_files()) latest = std::max(latest, std::filesystem::last_write_time(file));
   return latest;

@@ -56,8 +56,7 @@ class registry {
   /// The proxy of its locator, in the form that clients use for `Ice.Default.Locator`.
   [[nodiscard]] std::string locator_text() const;
   [[nodiscard]] const std::filesystem::path& database() const noexcept { return database_; }
-  /// When the database file was last written. `database_bytes` is its size.
-  [[nodiscard]] std::filesystem::file_time_type written_at() const;
+  [[nodiscard]] std::filesystem::file_time_type database_written_at() const;
   [[nodiscard]] std::uint64_t database_bytes() const;
 
   /// Waits until the replica answers locate requests. After two minutes, throws an exception with the end of its log.

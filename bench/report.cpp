@@ -86,7 +86,7 @@ boost::json::object to_json(const row& line, const side_names& names) {
   boost::json::array targets;
   for (const auto& goal : line.targets) {
     boost::json::object entry{{"must_be", to_text(goal, line.unit, names)}};
-    if (const auto met = is_met(line, goal)) entry["met"] = *met;
+    if (const auto verdict = is_met(line, goal)) entry["met"] = *verdict;
     targets.push_back(std::move(entry));
   }
   out["targets"] = std::move(targets);
@@ -155,9 +155,9 @@ std::string as_table(const std::vector<row>& rows, const side_names& names) {
     std::string goals;
     std::string verdicts;
     for (const auto& goal : line.targets) {
-      const auto met = is_met(line, goal);
+      const auto verdict = is_met(line, goal);
       goals += (goals.empty() ? "" : ", ") + to_text(goal, line.unit, names);
-      verdicts += (verdicts.empty() ? "" : ", ") + std::string{!met ? "–" : *met ? "yes" : "**no**"};
+      verdicts += (verdicts.empty() ? "" : ", ") + std::string{!verdict ? "–" : *verdict ? "yes" : "**no**"};
     }
     text += fmt::format("| {}{} | {} | {} | {} | {} | {} | {} | {} | {} |\n", line.label,
                         line.remark.empty() ? "" : fmt::format(" ({})", line.remark), line.unit,
@@ -167,13 +167,13 @@ std::string as_table(const std::vector<row>& rows, const side_names& names) {
   return text;
 }
 
-std::string as_json(const std::vector<row>& rows, const std::string& command, int pairs, const side_names& names) {
+std::string as_json(const std::vector<row>& rows, const std::string& command, int rounds, const side_names& names) {
   boost::json::array json_rows;
   for (const auto& line : rows) json_rows.push_back(to_json(line, names));
   const auto now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
   const boost::json::object out{{"command", command},
                                 {"at", fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(now))},
-                                {"pairs", pairs},
+                                {"pairs", rounds},
                                 {"machine", machine()},
                                 {"rows", std::move(json_rows)}};
   return boost::json::serialize(out) + "\n";

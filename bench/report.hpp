@@ -14,10 +14,11 @@ namespace muster::bench {
 /// The column names of the two baselines.
 struct side_names {
   std::string stock = "stock";        ///< the product that Muster is compared with
-  std::string constant = "constant";  ///< the best possible figure, such as that of Ice alone
+  std::string constant = "constant";  ///< the best possible figure, such as that of `serve_constant`
 };
 
 /// The goal for Muster's figure in a row: a ratio to one of the two baselines (`side_names`), or an absolute value.
+/// `at_least(0.9)` means at least 0.9 times the figure of stock.
 struct target {
   enum class kind : std::uint8_t { of_stock, of_constant, absolute };
   kind basis = kind::of_stock;
@@ -56,7 +57,7 @@ struct row {
 /// The rows as a Markdown table.
 [[nodiscard]] std::string as_table(const std::vector<row>& rows, const side_names& names = {});
 /// The rows as JSON, with all samples, the machine and the versions.
-[[nodiscard]] std::string as_json(const std::vector<row>& rows, const std::string& command, int pairs,
+[[nodiscard]] std::string as_json(const std::vector<row>& rows, const std::string& command, int rounds,
                                   const side_names& names = {});
 
 }  // namespace muster::bench

@@ -13,10 +13,10 @@
 namespace muster::bench {
 namespace {
 
-std::filesystem::path default_json(const std::string& file_name) {
+std::filesystem::path default_json(const std::string& file_prefix) {
   const auto now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
   const std::filesystem::path folder = std::filesystem::is_directory("build/bench") ? "build/bench" : ".";
-  return folder / fmt::format("{}{:%Y%m%d-%H%M%S}.json", file_name, fmt::gmtime(now));
+  return folder / fmt::format("{}{:%Y%m%d-%H%M%S}.json", file_prefix, fmt::gmtime(now));
 }
 
 }  // namespace
@@ -40,9 +40,9 @@ int measure(const suite& plan, const std::vector<row>& rows) {
   }
   fmt::print("{}", as_table(rows, plan.names));
   std::fflush(stdout);  // keeps the order if stdout and stderr go to one file
-  const auto path = plan.json.empty() ? default_json(plan.file_name) : plan.json;
+  const auto path = plan.json.empty() ? default_json(plan.file_prefix) : plan.json;
   std::ofstream file{path};
-  file << as_json(rows, plan.command, plan.pairs, plan.names);
+  file << as_json(rows, plan.command, plan.rounds, plan.names);
   if (!file.flush()) {
     fmt::print(stderr, "{}: cannot write {}\n", plan.program, path.string());
     return 1;

@@ -19,11 +19,11 @@ struct task {
 
 /// The measurements of one run.
 struct suite {
-  std::string program;      ///< its name in messages
-  std::string command;      ///< the full command line
-  std::string file_name{};  ///< the results go to build/bench/<file_name>TIME.json unless `json` is set
+  std::string program;        ///< its name in messages
+  std::string command;        ///< the full command line
+  std::string file_prefix{};  ///< the results go to build/bench/<file_prefix>TIME.json unless `json` is set
   std::filesystem::path json{};
-  int pairs{0};
+  int rounds{0};
   side_names names{};
   std::vector<task> tasks{};
 };

@@ -59,7 +59,7 @@ class cache : public muster::actor<std::variant<measure, clear>> {
 void use(muster::actor_system& system, const std::shared_ptr<muster::cluster::node>& node,
          const muster::topic<clear>& clear_topic) {
   using router = muster::path_router<measure>;
-  const router caches{system, node, cache_path, "cache",
+  const router caches{system, node, cache_path, /*role=*/"cache",
                       router::by_hash([](const measure& request) { return request.word; })};
   for (std::string word; std::cin >> word;) {
     if (word == "!") {

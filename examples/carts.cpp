@@ -92,7 +92,7 @@ void run(const arguments& args) {
       system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .keep_majority = true});
   const muster::entities<add_item> carts{
       system, cluster, "cart", {.members_min = 2, .actors = {.threads = muster::actor_threads::blocking}}};
-  carts.host<cart>(store);
+  carts.host<cart>(store);  // constructs each cart as `cart(key, store)`
   print_line("{} listens: {}", args.name, cluster->address());
 
   for (std::string key, item; std::cin >> key >> item;) {

@@ -19,7 +19,6 @@ namespace {
 using namespace std::chrono_literals;
 namespace receptionist = muster::receptionist;
 
-// The service.
 class greeter : public muster::actor<hello> {
  public:
   explicit greeter(std::string name) : name_{std::move(name)} {}

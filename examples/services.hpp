@@ -12,7 +12,8 @@ namespace example {
 // --- hello.cpp ---
 
 struct greeting {
-  static constexpr std::string_view message_name = "example.greeting";  // never change it: nodes compare it
+  // Nodes recognise the type by this name, so never change it.
+  static constexpr std::string_view message_name = "example.greeting";
   std::string text;
 };
 

@@ -60,7 +60,7 @@ class boss : public muster::actor<assignment> {
   }
   void receive(context& self, assignment task) override {
     // The router follows the listing, so it never picks a worker whose node is known to be unreachable.
-    const auto worker = workers_.pick(job{});
+    const auto worker = workers_.pick(job{});  // round robin ignores the message
     if (!worker) {
       self.after(100ms, task);  // no worker is available; try again later
       return;
@@ -94,7 +94,7 @@ class boss : public muster::actor<assignment> {
     done_->set_value();
   }
 
-  muster::group_router<job> workers_;  // round robin
+  muster::group_router<job> workers_;
   std::size_t job_count_;
   std::size_t jobs_started_{0};
   std::size_t jobs_left_;

@@ -66,6 +66,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     return 0;
   }
   check_restart_and_plans(master);
+  // The current version logs an update as a change that carries the whole descriptor.
   slave = before;
   const auto logged = catalog::as_sync(before, update, catalog::change_origin::proposal).value();
   MUSTER_INVARIANT(catalog::replay(slave, logged, 3, rows) && slave == master, "a slave reaches the master's state");

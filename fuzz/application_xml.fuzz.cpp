@@ -19,6 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (path == "main") return {"main", input.substr(0, separator)};
     return {"second", input.substr(separator + 1)};
   };
+  // The options select two `<target>` elements and set one variable.
   const auto loaded = descriptor::xml::read_application("main", read_file, {{"t", "A.n.u"}, {{"v", "given"}}});
   if (!loaded) {
     const std::string& message = loaded.error().message;

@@ -69,7 +69,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     MUSTER_INVARIANT(!command.error().message.empty(), "a refusal has an error message");
     return 0;
   }
-  if (!*command) return 0;
+  if (!*command) return 0;  // an empty line or a comment
   const std::string line = std::visit(writer{}, **command);
   const auto round_trip = parse_console_command(line);
   MUSTER_INVARIANT(round_trip && *round_trip && std::visit(writer{}, **round_trip) == line,

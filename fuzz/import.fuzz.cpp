@@ -20,14 +20,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     return parsed ? transfer::validate(*parsed, proxy_codec) : muster::fail(parsed.error());
   };
   const muster::byte_view file{data, size};
-  const auto first =
+  const auto imported =
       validate_parsed(ice::is_icegriddb_file(file) ? ice::read_icegriddb_file(holder.communicator(), file)
                                                    : transfer::from_text(std::string(data, data + size)));
-  if (!first) return 0;
-  const std::string exported = transfer::to_text(transfer::to_registry_data(first->state, proxy_codec));
-  const auto second = validate_parsed(transfer::from_text(exported));
-  MUSTER_INVARIANT(second && second->skipped.empty(), "an export of valid data can be imported");
-  MUSTER_INVARIANT(transfer::to_text(transfer::to_registry_data(second->state, proxy_codec)) == exported,
+  if (!imported) return 0;
+  const std::string exported = transfer::to_text(transfer::to_registry_data(imported->state, proxy_codec));
+  const auto reimported = validate_parsed(transfer::from_text(exported));
+  MUSTER_INVARIANT(reimported && reimported->skipped.empty(), "an export of valid data can be imported");
+  MUSTER_INVARIANT(transfer::to_text(transfer::to_registry_data(reimported->state, proxy_codec)) == exported,
                    "an import loses nothing");
   return 0;
 }

@@ -38,10 +38,10 @@ struct proxy_list {
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  static muster::testing::test_system process{"fuzz"};
-  const auto decoded = message_of<nested_message>({data, size}, &process.system);
+  static muster::testing::test_system env{"fuzz"};
+  const auto decoded = message_of<nested_message>({data, size}, &env.system);
   if (decoded) {
-    const auto round_trip = message_of<nested_message>(content_of(*decoded), &process.system);
+    const auto round_trip = message_of<nested_message>(content_of(*decoded), &env.system);
     MUSTER_INVARIANT(round_trip.has_value(), "a decoded message survives a round trip");
     MUSTER_INVARIANT(round_trip->reply_to == decoded->reply_to && round_trip->subject == decoded->subject,
                      "refs stay the same");

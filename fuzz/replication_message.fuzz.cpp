@@ -47,7 +47,7 @@ void read_frames(byte_view content) {
 void cut_and_assemble(byte_view content) {
   const bytes original{content.begin(), content.end()};
   replication::frame_assembly assembly;
-  for (const bytes& frame : replication::to_frames(original, 1, 7)) {
+  for (const bytes& frame : replication::to_frames(original, /*number=*/1, /*payload_bytes_max=*/7)) {
     const auto assembled = assembly.add(frame);
     MUSTER_INVARIANT(assembled.has_value(), "a frame from to_frames can be read");
     if (*assembled) MUSTER_INVARIANT(**assembled == original, "reassembly gives the original");

@@ -1,6 +1,7 @@
 // Fuzzes the calls that keep a Glacier2 router's filters up to date, and applies them to a model of the router. Each
 // line of the input is the next set of entries that a session may reach. Each word is one `filter_entry`: its first
-// byte selects the `filter_kind`, the text up to the next `/` is the name, and the rest is the category.
+// byte selects the `filter_kind`, the text before the next `/` is the name, and the rest, with the `/`, is
+// the category.
 
 #include "muster/session/router_filter.hpp"
 
@@ -29,7 +30,7 @@ filter_entries read_entries(const std::string& line) {
 void perform(const filter_call& call, filter_entries& router) {
   std::size_t call_bytes = 0;
   for (const auto& entry : call.entries) {
-    call_bytes += entry.name.size() + entry.category.size() + 2;
+    call_bytes += entry.name.size() + entry.category.size() + 2;  // a length byte for each string
     MUSTER_INVARIANT(entry.kind == call.kind, "all entries of a call have the call's kind");
     const bool has_changed = call.is_add ? router.insert(entry).second : router.erase(entry) != 0;
     MUSTER_INVARIANT(has_changed, "every entry of a call changes the filter");

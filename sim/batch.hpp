@@ -35,7 +35,7 @@ struct batch_outcome {
 };
 
 /// Runs the seeds first, first + 1, ... in `jobs` child processes. A broken invariant aborts only one child: the seed
-/// that the child was running counts as a failure, and the batch continues.
+/// that the child was running counts as a failure, and the batch continues unless it has reached `failures_max`.
 [[nodiscard]] batch_outcome run_batch(const batch_options& options);
 
 }  // namespace muster::sim

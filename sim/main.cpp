@@ -35,7 +35,7 @@ struct arguments {
   bool quiet{false};
   std::string world_name{"all"};
   std::string sabotage_name{"none"};
-  std::vector<std::size_t> scales;
+  std::vector<std::size_t> cluster_sizes;
   std::string plot;
 };
 
@@ -82,7 +82,7 @@ std::optional<std::size_t> find_defect(const world& simulated, const arguments& 
   return static_cast<std::size_t>(found - simulated.sabotages.begin());
 }
 
-bool check_defect(const std::vector<const world*>& selected, const arguments& args) {
+bool check_sabotage_name(const std::vector<const world*>& selected, const arguments& args) {
   if (std::ranges::any_of(selected,
                           [&](const world* candidate) { return find_defect(*candidate, args).has_value(); })) {
     return true;
@@ -108,7 +108,7 @@ std::string processor_time_and_memory() {
 bool run_scales(const arguments& args) {
   std::vector<muster::sim::peers::scale_report> reports;
   bool all_converged = true;
-  for (const std::size_t nodes : args.scales) {
+  for (const std::size_t nodes : args.cluster_sizes) {
     reports.push_back(muster::sim::peers::run_scale({.nodes = nodes, .seed = args.first}));
     fmt::print("{}\nSo far: {}.\n\n", markdown_table(reports.back()), processor_time_and_memory());
     std::fflush(stdout);
@@ -153,19 +153,19 @@ int main(int argc, char** argv) {
   app.add_flag("--quiet", args.quiet, "No trace and no progress");
   app.add_option("--sabotage", args.sabotage_name, "Inject this defect to test the checker (docs/simulation.md)");
   auto* scale_option =
-      app.add_option("--scale", args.scales,
+      app.add_option("--scale", args.cluster_sizes,
                      "Instead of running seeds, measure the spread and cost of changes in clusters of these sizes")
           ->check(CLI::Range(20, 20'000))
           ->excludes(seed_option);
   app.add_option("--plot", args.plot, "Write a picture of the scale run (SVG) to this file")->needs(scale_option);
   CLI11_PARSE(app, argc, argv);
 
-  if (!args.scales.empty()) return run_scales(args) ? 0 : 1;
+  if (!args.cluster_sizes.empty()) return run_scales(args) ? 0 : 1;
   std::vector<const world*> selected;
   for (const world& simulated : muster::sim::worlds()) {
     if (args.world_name == "all" || args.world_name == simulated.name) selected.push_back(&simulated);
   }
-  if (!check_defect(selected, args)) return 1;
+  if (!check_sabotage_name(selected, args)) return 1;
   if (args.nightly) {
     args.is_long = true;
     if (app.get_option("--seeds")->count() == 0) args.seeds = 200'000;

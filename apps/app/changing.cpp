@@ -41,7 +41,7 @@ result<std::vector<planned_change>> plan_changes(const config::app_command_line&
       return fail(errc::invalid_argument, "application '{}' is given more than once", change.name);
     }
     change.before = stored.find_application(change.name);
-    change.servers = descriptor::difference_of(change.before ? *change.before->contents : empty,
+    change.servers = descriptor::difference_of(change.before ? *change.before->granted : empty,
                                                change.after ? change.after->expanded : empty);
   }
   return changes;
@@ -86,12 +86,12 @@ void report_refusal(const planned_change& change, const error& cause, report& ou
 
 void check_on_copy(const config::app_command_line& line, const std::vector<planned_change>& changes,
                    catalog::state copy, const ice::admin_client& client, report& out) {
-  std::uint64_t serial = copy.applications().size();
+  std::uint64_t last_row_key = copy.applications().size();
   for (const planned_change& change : changes) {
     std::vector<catalog::row> unused_rows;
     auto accepted = check_existence(line, change);
     if (accepted && line.refuses_restarts) accepted = check_nothing_stops(change, client);
-    if (accepted) accepted = catalog::apply(copy, to_catalog_change(change), ++serial, unused_rows);
+    if (accepted) accepted = catalog::apply(copy, to_catalog_change(change), ++last_row_key, unused_rows);
     if (!accepted) report_refusal(change, accepted.error(), out);
   }
 }
@@ -107,7 +107,7 @@ result<void> send_change(const config::app_command_line& line, const planned_cha
 json::array changed_values(const planned_change& change) {
   const json::object empty = application_json({}, {});
   return changes_between(
-      change.before ? application_json(change.before->info->descriptor, *change.before->contents) : empty,
+      change.before ? application_json(change.before->info->descriptor, *change.before->granted) : empty,
       change.after ? application_json(*change.after->application, change.after->expanded) : empty);
 }
 

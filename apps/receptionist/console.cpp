@@ -85,7 +85,7 @@ void console::show_error(std::size_t line, std::string_view message) {
   show({"error", std::move(fields)});
 }
 
-void console::show_listing(const any_listing& listing, const json::object& head) {
+void console::show_listing(const any_listing& listing, const json::object& extra_fields) {
   json::array refs;
   json::array all_refs;
   for (const auto& registration : listing.entries()) {
@@ -96,7 +96,7 @@ void console::show_listing(const any_listing& listing, const json::object& head)
   }
   json::object fields;
   fields["key"] = to_json_text(listing.key.id());
-  for (const auto& [key, value] : head) fields[key] = value;
+  for (const auto& [key, value] : extra_fields) fields[key] = value;
   fields["refs"] = std::move(refs);
   fields["all_refs"] = std::move(all_refs);
   show({"listing", std::move(fields)});
@@ -134,9 +134,9 @@ void console::handle(console_line line) {
   std::visit([&](const auto& command) { run(line.number, command); }, **parsed);
 }
 
-void console::handle(const end_console&) { begin_end({}); }
+void console::handle(const end_console&) { begin_shutdown({}); }
 
-void console::handle(const output_failed& report) { begin_end({true, report.reason}); }
+void console::handle(const output_failed& report) { begin_shutdown({true, report.reason}); }
 
 void console::handle(const node_left&) {
   show_left({});
@@ -254,7 +254,7 @@ void console::handle(const cluster::member_news& news) {
     self_node_ = snapshot.self;
     show({"renamed", to_json(snapshot.self)});
   }
-  if (!std::exchange(has_members_, true)) {
+  if (!std::exchange(has_member_news_, true)) {
     for (const auto& member : snapshot.members) {
       if (member.node != snapshot.self) {
         show_member(member.is_reachable ? "up" : "unreachable", member.node, member.address);
@@ -271,7 +271,7 @@ void console::handle(const cluster::member_news& news) {
   if (snapshot.phase == cluster::phase::ended) {
     show_left(snapshot.why_ended);
     // A node that was forced to leave its cluster exits with a failure, so that its supervisor notices.
-    if (!is_leaving_) begin_end({true, fmt::format("this node had to leave its cluster: {}", snapshot.why_ended)});
+    if (!is_leaving_) begin_shutdown({true, fmt::format("this node had to leave its cluster: {}", snapshot.why_ended)});
   }
 }
 
@@ -456,7 +456,7 @@ void console::run(std::size_t line, const leave_cluster&) {
   options_->node->leave([to = self_->self()] { to.tell(node_left{}); });
 }
 
-void console::run(std::size_t, const quit_console&) { begin_end({}); }
+void console::run(std::size_t, const quit_console&) { begin_shutdown({}); }
 
 void console::run(std::size_t line, const show_commands&) {
   json::object fields;
@@ -467,7 +467,7 @@ void console::run(std::size_t line, const show_commands&) {
 
 // --- shutdown ---
 
-void console::begin_end(console_result outcome) {
+void console::begin_shutdown(console_result outcome) {
   if (std::exchange(is_ending_, true)) return;
   result_ = std::move(outcome);
   if (has_left_) return finish();

@@ -149,15 +149,15 @@ class console final : public actor<console_message> {
 
   void show(const console_event& entry);
   void show_error(std::size_t line, std::string_view message);
-  /// Prints a listing. The output has the key, then the fields of `head`, then the actor refs.
-  void show_listing(const any_listing& listing, const boost::json::object& head);
+  /// Prints a listing. The output has the key, then `extra_fields`, then the actor refs.
+  void show_listing(const any_listing& listing, const boost::json::object& extra_fields);
   void show_rejection(const any_subscribe_rejected& answer, const any_ref* subscriber);
   void show_member(std::string_view status, const actor_node& node, std::string_view address);
   void show_left(std::string_view reason);
   void show_lost_count();
   [[nodiscard]] bool spawn(const std::string& name, echo_state& echo, std::size_t line);
   void stop(echo_state& echo);
-  void begin_end(console_result outcome);
+  void begin_shutdown(console_result outcome);
   void finish();
 
   const std::shared_ptr<const console_options> options_;
@@ -165,9 +165,9 @@ class console final : public actor<console_message> {
   std::map<std::string, echo_state, std::less<>> echoes_;  ///< by name, stopped actors included
   cluster::phase phase_{cluster::phase::joining};
   actor_node self_node_;
-  bool has_members_{false};  ///< the first `member_news` has arrived
-  bool is_leaving_{false};
-  bool has_left_{false};  ///< the `left` event was shown
+  bool has_member_news_{false};  ///< the first `member_news` has arrived
+  bool is_leaving_{false};       ///< the console chose to leave; the node was not forced to
+  bool has_left_{false};         ///< the `left` event was shown
   bool is_ending_{false};
   bool has_ended_{false};
   console_result result_;

@@ -98,7 +98,7 @@ void collect_fields(const json::value& json_value, std::set<std::string>& out) {
   if (object == nullptr) return;
   std::set<std::string> names;
   for (const auto& field : *object) names.emplace(field.key_c_str());
-  if (names.contains("path")) {
+  if (names.contains("path")) {  // a ref
     if (names.erase("type") == 1) out.insert("type");
     EXPECT_EQ(names, events_page::get().ref_fields);
     return;
@@ -239,7 +239,7 @@ TEST_F(at_a_console, a_subscription_shows_each_change_until_it_ends) {
   EXPECT_THAT(refs_of(last_event("listing")), ElementsAre("A/user/one", "A/user/two"));
   EXPECT_EQ(events_named("listing").size(), 3U);
   type("unsubscribe k");
-  (void)last_event("unsubscribed");
+  (void)last_event("unsubscribed");  // fails if there is none
   type("register k three");
   EXPECT_EQ(events_named("listing").size(), 3U);
 }

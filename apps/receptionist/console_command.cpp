@@ -135,7 +135,7 @@ std::string command_names_text() {
 }  // namespace
 
 result<std::optional<console_command>> parse_console_command(std::string_view line) {
-  if (const std::size_t valid_bytes = utf8_prefix(line); valid_bytes < line.size()) {
+  if (const std::size_t valid_bytes = utf8_prefix_length(line); valid_bytes < line.size()) {
     return fail(errc::invalid_argument, "byte {} of the line is not valid UTF-8", valid_bytes + 1);
   }
   if (const std::size_t zero_offset = line.find('\0'); zero_offset != std::string_view::npos) {

@@ -41,8 +41,8 @@ struct counting_cluster {
 
   /// Returns the mean nanoseconds per handled message. It waits after each burst of messages until all are handled, so
   /// that no queue overflows.
-  template <typename Target>
-  double time_messages(const Target& destination, std::size_t bursts) {
+  template <typename Destination>
+  double time_messages(const Destination& destination, std::size_t bursts) {
     constexpr std::size_t burst_size = 5000;
     const auto start_time = std::chrono::steady_clock::now();
     for (std::size_t burst = 0; burst < bursts; ++burst) {
@@ -55,13 +55,13 @@ struct counting_cluster {
   }
 
   /// Adds a row that compares the time of a message to `destination` with that of a message to `direct`.
-  template <typename Target>
-  void compare(receptionist_context& env, row line, const Target& destination, const actor_ref<work>& direct) {
+  template <typename Destination>
+  void compare(receptionist_context& env, row line, const Destination& destination, const actor_ref<work>& direct) {
     line.targets = {at_most(1.2, target::kind::of_constant)};
     line.remark = "limit: a message sent directly to an actor's ref";
     time_messages(direct, 1);  // to warm up
-    interleaved(env.pairs, 2, [&](std::size_t turn) {
-      if (turn == 0) return line.muster.push_back(time_messages(destination, env.scaled(20)));
+    interleaved(env.rounds, 2, [&](std::size_t candidate) {
+      if (candidate == 0) return line.muster.push_back(time_messages(destination, env.scaled(20)));
       line.constant.push_back(time_messages(direct, env.scaled(20)));
     });
     env.rows.push_back(std::move(line));

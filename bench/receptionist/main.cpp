@@ -47,7 +47,7 @@ struct arguments {
   std::vector<std::string> selected_names;
   bool list_only = false;
   bool quick = false;
-  int pairs = 5;
+  int rounds = 5;
   std::filesystem::path json;
   std::filesystem::path directory = std::filesystem::temp_directory_path();
   std::vector<std::string> products{"pg", "muster"};
@@ -71,7 +71,7 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
       ->check(CLI::Validator{validate_name, "NAME"});
   app.add_flag("--list", out.list_only, "List the measurements and exit");
   app.add_flag("--quick", out.quick, "Use a tenth of the data, to check that everything works");
-  app.add_option("--pairs", out.pairs, "How many times each measurement is repeated")
+  app.add_option("--pairs", out.rounds, "How many times each measurement is repeated")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
   app.add_option("--json", out.json, "Where to write all figures (default: ./build/bench/receptionist-TIME.json)");
@@ -101,7 +101,7 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
 
 int measure(const arguments& args, const std::string& command) {
   work_directory folder{args.directory};
-  receptionist_context env{.pairs = args.pairs,
+  receptionist_context env{.rounds = args.rounds,
                            .quick = args.quick,
                            .own_program = std::filesystem::read_symlink("/proc/self/exe").string(),
                            .pg_source = args.pg_source,
@@ -110,9 +110,9 @@ int measure(const arguments& args, const std::string& command) {
   for (const auto& name : args.products) env.sides.push_back(name == "pg" ? side::pg : side::muster);
   suite plan{.program = "bench-receptionist",
              .command = command,
-             .file_name = "receptionist-",
+             .file_prefix = "receptionist-",
              .json = args.json,
-             .pairs = args.pairs,
+             .rounds = args.rounds,
              .names = names_of_sides()};
   for (const auto& entry : all_receptionist_measurements()) {
     const bool is_named =

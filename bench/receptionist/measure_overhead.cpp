@@ -17,7 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Returns two rates in bytes sent per second: that of all frames, and that of gossip alone. The gossip interval is one
-// second, so these are also the bytes per round.
+// second, so these are also the bytes per gossip round.
 std::vector<double> traffic_of(peer_process& node, std::chrono::seconds window) {
   const auto before = node.ask("traffic");
   std::this_thread::sleep_for(window);  // tidy: allow, because idle traffic is measured
@@ -49,7 +49,6 @@ void measure_idle_traffic(receptionist_context& env) {
   const auto window = env.quick ? 2s : 20s;
   const auto small_count = std::size_t{1'000};
   const auto large_count = env.scaled(100'000);
-  // The baseline here is the same cluster with few registrations.
   std::vector<row> rows;
   for (const auto* scope : {"all frames", "gossip alone"}) {
     rows.push_back(
@@ -59,10 +58,11 @@ void measure_idle_traffic(receptionist_context& env) {
          .targets = {at_most(500, target::kind::absolute), at_most(1.15, target::kind::of_constant)},
          .remark = fmt::format("limit: the same with {} registrations", small_count)});
   }
-  interleaved(env.pairs, 2, [&](std::size_t n) {
+  interleaved(env.rounds, 2, [&](std::size_t n) {
     peer_group nodes{env, side::muster};
     const auto count = n == 0 ? large_count : small_count;
     nodes[0].ask(fmt::format("fill idle- {}", count));
+    // `sample` waits until the registrations have arrived.
     for (std::size_t i = 1; i < nodes.size(); ++i) nodes[i].ask(fmt::format("sample idle- {} 1", count));
     const auto rates = traffic_of(nodes[1], window);
     for (std::size_t i = 0; i < rows.size(); ++i) (n == 0 ? rows[i].muster : rows[i].constant).push_back(rates.at(i));
@@ -111,7 +111,7 @@ void measure_messages(receptionist_context& env) {
                .label = fmt::format("{}, {} thread{}", entry.label, threads, threads == 1 ? "" : "s"),
                .unit = std::string{entry.unit},
                .targets = {at_least(0.7, target::kind::of_constant)}};
-      interleaved(env.pairs, 2, [&](std::size_t n) {
+      interleaved(env.rounds, 2, [&](std::size_t n) {
         (n == 0 ? line.muster : line.constant).push_back((n == 0 ? entry.actors : entry.baseline)(threads));
       });
       env.rows.push_back(std::move(line));

@@ -66,7 +66,7 @@ double failover_ms(receptionist_context& env, bool keep_majority) {
   peer_group nodes{env, side::muster, 3,
                    keep_majority ? std::vector<std::string>{"--keep-majority"} : std::vector<std::string>{}};
   for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].ask("host");
-  // tidy: allow, because the cluster must be older than `majority_delay` at the kill, and no event reports that
+  // tidy: allow, because a node that has just joined is not presumed dead, and no event reports when that ends
   if (keep_majority) std::this_thread::sleep_for(muster_node_options::majority_delay);
   nodes[2].ask("singleton a");
   const auto start_ns = now_ns();
@@ -97,7 +97,7 @@ void measure_singleton(receptionist_context& env) {
                                   keep_majority ? ", with keep-majority" : ""),
              .unit = "ms",
              .targets = {at_most(100, target::kind::absolute)}};
-    for (int i = 0; i < env.pairs; ++i) line.muster.push_back(failover_ms(env, keep_majority));
+    for (int i = 0; i < env.rounds; ++i) line.muster.push_back(failover_ms(env, keep_majority));
     env.rows.push_back(std::move(line));
   }
 }

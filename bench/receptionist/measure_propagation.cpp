@@ -80,7 +80,7 @@ void measure_one_change(receptionist_context& env) {
                     .targets = {at_most(1), at_most(3, target::kind::of_constant)}});
   }
   // The bare transport is the baseline. Its runs alternate with those of Erlang's pg and of Muster.
-  interleaved(env.pairs, env.sides.size() + 1, [&](std::size_t n) {
+  interleaved(env.rounds, env.sides.size() + 1, [&](std::size_t n) {
     const bool is_raw = n == env.sides.size();
     const auto samples = is_raw ? raw_one_way(env) : one_change_at_a_time(env, env.sides[n], 1);
     for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -103,10 +103,10 @@ void measure_first_message(receptionist_context& env) {
             .targets = {at_most(1, target::kind::of_constant)},
             .remark = "limit: a known peer's message and one round trip"};
   row later{.measurement = "first-message", .label = "a known peer's message", .unit = "µs"};
-  for (int pair = 0; pair < env.pairs; ++pair) {
+  for (int i = 0; i < env.rounds; ++i) {
     peer_group nodes{env, side::muster};
     nodes[2].ask("clock");
-    const auto times = nodes.add_node(env).ask("first");
+    const auto times = nodes.add_node(env).ask("first");  // the fields of `message_times`
     first.muster.push_back(static_cast<double>(times.at(0)) / ns_per_us);
     first.constant.push_back(static_cast<double>(times.at(1) + times.at(2)) / ns_per_us);
     later.muster.push_back(static_cast<double>(times.at(1)) / ns_per_us);

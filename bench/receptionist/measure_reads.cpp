@@ -30,7 +30,7 @@ void measure_reads(receptionist_context& env) {
     auto& b = nodes[1];
     b.ask("follow crowd");
     a.ask(fmt::format("spawn {}", member_count));
-    a.ask("crowd crowd");
+    a.ask("crowd crowd");  // the command, then the key
     b.ask(fmt::format("await crowd {}", member_count));
     const auto lookups = env.scaled(contender == side::pg ? 200'000 : 5'000'000);
     const auto finds = env.scaled(100'000);

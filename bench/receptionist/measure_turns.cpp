@@ -132,7 +132,7 @@ void measure_turns(receptionist_context& env) {
                     .label = fmt::format("longest turn with {} registrations of another node, {}", count, label),
                     .unit = "ms"});
   }
-  for (int i = 0; i < env.pairs; ++i) {
+  for (int i = 0; i < env.rounds; ++i) {
     auto times_ms = time_receptionist_turns(count);
     std::ranges::move(time_gossip_turns(count), std::back_inserter(times_ms));
     for (std::size_t n = 0; n < rows.size(); ++n) rows[n].muster.push_back(times_ms.at(n));

@@ -25,7 +25,7 @@ namespace muster::bench {
 ///     fill PREFIX N      registers the actors in turn under N keys of 16 characters; returns start and end times
 ///     crowd KEY          registers all actors under one key
 ///     count PREFIX N     returns how many of these keys have an actor
-///     sample PREFIX N M  follows M evenly spread keys, and waits until each has an actor
+///     sample PREFIX N M  follows M evenly spread keys and the last one, and waits until each has an actor
 ///     gone PREFIX N      waits until these keys have no actor; returns that time, and how many keys still had an actor
 ///                        when the keys of `sample` had none
 ///     lookup KEY N       does N lookups; returns nanoseconds and the number of actors

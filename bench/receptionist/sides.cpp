@@ -94,7 +94,7 @@ peer_process& peer_group::add_node(receptionist_context& env) {
 
 void measure_interleaved(receptionist_context& env, std::vector<row> rows,
                          const std::function<std::vector<double>(side)>& sample) {
-  interleaved(env.pairs, env.sides.size(), [&](std::size_t n) {
+  interleaved(env.rounds, env.sides.size(), [&](std::size_t n) {
     const auto contender = env.sides[n];
     const auto samples = sample(contender);
     for (std::size_t i = 0; i < rows.size(); ++i) column_of(rows[i], contender).push_back(samples.at(i));

@@ -19,7 +19,6 @@ enum class side : std::uint8_t { pg, muster };
 
 [[nodiscard]] std::string_view to_text(side contender) noexcept;
 
-/// The column names for this benchmark.
 [[nodiscard]] side_names names_of_sides();
 [[nodiscard]] inline std::vector<double>& column_of(row& line, side contender) {
   return contender == side::pg ? line.stock : line.muster;
@@ -41,7 +40,7 @@ class pg_environment {
 
 /// The inputs and outputs of a measurement.
 struct receptionist_context {
-  int pairs = 5;
+  int rounds = 5;  ///< how often each measurement is repeated (--pairs)
   bool quick = false;
   std::string own_program;  ///< the path of this program, which also runs as each Muster node
   std::vector<side> sides{side::pg, side::muster};
@@ -69,7 +68,7 @@ class peer_group {
   std::string first_address_;
 };
 
-/// Fills the rows with samples from each side (pg and Muster), in alternating order.
+/// Calls `sample` for pg and Muster alternately. It returns one value per row. Adds the filled rows to `env.rows`.
 void measure_interleaved(receptionist_context& env, std::vector<row> rows,
                          const std::function<std::vector<double>(side)>& sample);
 

@@ -45,7 +45,7 @@ class actor {
   /// Called when a watched actor has stopped. The default passes `terminated` to `receive` if M can hold it, and makes
   /// it a dead letter otherwise.
   virtual void on_terminated(context& self, const terminated& notice);
-  /// The call that the actor requests with `actor_context::call_when_drained`.
+  /// Called only on request: see `actor_context::call_when_drained`.
   virtual void on_drained(context&) {}
   /// Called once, after the last message and after all children have stopped. A restart does not call it, so release
   /// resources in the destructor.

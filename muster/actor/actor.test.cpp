@@ -270,7 +270,7 @@ TEST(actor, passes_an_immediate_stop_on_to_draining_children) {
     ref.tell(i);
   }
   env.system.stop(ref);
-  // The parent has forwarded everything and waits for the child, which has barely started.
+  // After these turns the parent has forwarded everything and waits for the child, which has barely started.
   for (int turns = 0; turns < 6; ++turns) {
     (void)env.executor->step();
   }

@@ -129,7 +129,7 @@ class actor_ref : public any_ref {
   /// Moves the message into the actor's mailbox; a local message is never serialised. If the actor has stopped or its
   /// mailbox is full, the message becomes a dead letter. Does nothing on a null ref.
   void tell(M&& message) const {
-    if (target_) (void)accept_message()(*target_, std::move(message), actor_kernel::on_refusal::dead_letter);
+    if (target_) (void)typed_acceptor()(*target_, std::move(message), actor_kernel::on_refusal::dead_letter);
   }
   /// Sends a copy. This is a template so that M may be incomplete: a message of type M may have a member of type
   /// `actor_ref<M>`.
@@ -144,7 +144,7 @@ class actor_ref : public any_ref {
   /// or `invalid_argument` (null ref).
   [[nodiscard]] result<void> try_tell(M message) const {
     if (!target_) return fail(errc::invalid_argument, "cannot send a message to a null ref");
-    return actor_kernel::to_result(accept_message()(*target_, std::move(message), actor_kernel::on_refusal::report),
+    return actor_kernel::to_result(typed_acceptor()(*target_, std::move(message), actor_kernel::on_refusal::report),
                                    *target_);
   }
 
@@ -161,7 +161,7 @@ class actor_ref : public any_ref {
   actor_ref(actor_kernel::endpoint_ptr target, actor_kernel::acceptor<M> accept_function) noexcept
       : any_ref{std::move(target), reinterpret_cast<actor_kernel::erased_acceptor>(accept_function)} {}
 
-  [[nodiscard]] actor_kernel::acceptor<M> accept_message() const noexcept {
+  [[nodiscard]] actor_kernel::acceptor<M> typed_acceptor() const noexcept {
     return reinterpret_cast<actor_kernel::acceptor<M>>(acceptor_);
   }
 };

@@ -122,7 +122,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   // --- shutdown ---
 
   /// Starts the shutdown and returns immediately. The steps are:
-  /// 1. In a cluster, withdraw registrations and wait for other nodes to stop sending (`drain_timeout` at most).
+  /// 1. In a cluster, deregister this node's actors and wait for other nodes to stop sending, at most for
+  ///    `cluster::options::drain_timeout`.
   /// 2. Stop the actors below /user, each after its queued messages and its children. From this step on, actors can
   ///    still spawn children, but no top-level actor can be spawned.
   /// 3. Stop the actors below /system, one at a time.
@@ -133,6 +134,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// still busy. They get no more messages, but their threads cannot be interrupted. Must not run on an actor's turn.
   [[nodiscard]] result<void> shutdown(duration timeout);
 
+  /// Internal: tells `spawn` to create actors below /user.
   [[nodiscard]] actor_kernel::spawn_location here() const { return {.kernel = kernel_}; }
 
  private:

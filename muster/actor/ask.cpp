@@ -39,7 +39,7 @@ bool pending_ask::end() {
   if (has_ended_.exchange(true, std::memory_order_acq_rel)) return false;
   const endpoint_ptr keep_alive{this};
   unregister();
-  watchers_.end(keep_alive);
+  watchers_.notify_ended(keep_alive);
   return true;
 }
 
@@ -65,7 +65,7 @@ void pending_ask::end_without_answer() {
              fmt::format("{} stopped before it answered", target_ ? target_->address() : actor_address{})});
 }
 
-void pending_ask::handle_alarm(std::uint64_t) {
+void pending_ask::handle_timer(std::uint64_t) {
   fail_with(
       {errc::timed_out, fmt::format("no answer from {} within {} ms", target_ ? target_->address() : actor_address{},
                                     std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count())});

@@ -29,7 +29,7 @@ class pending_ask : public endpoint {
   void add_watcher(const endpoint_ptr& watcher) final;
   void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_terminated(const endpoint_ptr& stopped) final;
-  void handle_alarm(std::uint64_t number) final;
+  void handle_timer(std::uint64_t number) final;
 
   /// Starts the timer and watches the target. The ask may already have ended when this returns.
   void begin();
@@ -121,7 +121,7 @@ class reply_endpoint final : public endpoint {
   void add_watcher(const endpoint_ptr& watcher) override { ask_->add_watcher(watcher); }
   void remove_watcher(const endpoint_ptr& watcher) override { ask_->remove_watcher(watcher); }
   void handle_ref_sent() override { ask_->add_holder(); }
-  bool handle_refusal(const error& cause) override {
+  bool try_fail_ask(const error& cause) override {
     ask_->fail_with(cause);
     return true;
   }
@@ -130,6 +130,7 @@ class reply_endpoint final : public endpoint {
   const boost::intrusive_ptr<Ask> ask_;
 };
 
+/// Calls `kernel.next_number()`, because `kernel_state` is incomplete in this header.
 [[nodiscard]] std::uint64_t next_number(kernel_state& kernel);
 
 /// Asks `target`, and calls `complete(result<Reply>)` exactly once. That call can come from any thread, and before

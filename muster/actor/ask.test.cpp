@@ -71,7 +71,7 @@ TEST_F(ask, fails_when_the_target_has_stopped_and_reply_to_is_dropped) {
   env_.system.stop(silent_.ref());
   env_.run();
   EXPECT_FALSE(result_if_ready(answer)) << "another actor holds reply_to and may answer";
-  (void)silent_.take();
+  (void)silent_.take();  // drops the recorded question, and with it the last `reply_to`
   const auto outcome = result_if_ready(answer);
   ASSERT_TRUE(outcome && !*outcome);
   EXPECT_EQ(outcome->error().code, errc::unavailable);
@@ -181,7 +181,7 @@ TEST_F(ask, accepts_an_alternative_of_a_variant_as_the_answer) {
 
 TEST_F(ask, fails_when_the_system_shuts_down) {
   auto answer = env_.system.ask<int>(silent_.ref(), make_question(1), 1h);
-  // The actor keeps `reply_to`, so only the shutdown can end the ask.
+  // The probe keeps `reply_to`, so only the shutdown can end the ask.
   ASSERT_TRUE(env_.system.shutdown(1min));
   const auto outcome = result_if_ready(answer);
   ASSERT_TRUE(outcome && !*outcome);

@@ -124,7 +124,7 @@ void cell::handle_stop(stop_when stop_mode) {
 
 void cell::handle_terminated(const endpoint_ptr& stopped) { signal(std::make_unique<terminated_signal>(stopped)); }
 
-void cell::handle_alarm(std::uint64_t number) { signal(std::make_unique<alarm_signal>(number)); }
+void cell::handle_timer(std::uint64_t number) { signal(std::make_unique<alarm_signal>(number)); }
 
 void cell::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watcher, *this); }
 
@@ -166,14 +166,14 @@ void cell::discard_all(envelope* list) noexcept {
 
 void cell::discard(std::unique_ptr<envelope> item) noexcept {
   const message_type* type = item->type();
-  if (type == nullptr) return;
+  if (type == nullptr) return;  // a signal
   if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
   kernel_->dead_letter_sink().publish(refs::any(this), *type, dead_letter_reason::stopped);
 }
 
 // --- the turn ---
 
-// One call of `run` is a *turn*. It handles a batch of messages.
+// `return executor_.execute(*this)` yields: it ends this turn and schedules the next.
 void cell::run() noexcept {
   const bool runs_inline = is_at_teller();
   std::size_t budget = runs_inline ? std::min(batch_max_, inline_batch_max) : batch_max_;
@@ -211,7 +211,7 @@ void cell::run() noexcept {
     if (runs_inline && !may_run_on_sender()) return executor_.execute(*this);
     if (budget == 0) return executor_.execute(*this);
     --budget;
-    if (is_brief()) executor_.hand_over();
+    if (is_brief()) executor_.hand_over();  // a turn waiting to run next on this thread moves to another
     handle(std::unique_ptr<envelope>{std::exchange(inbox_, inbox_->next)});
     if (drain_budget_ > 1) {
       --drain_budget_;
@@ -330,7 +330,7 @@ void cell::finish_stop() noexcept {
   discard_all(mailbox_.close().waiting);
   if (turns() == turn_kind::own_thread) executor_.dismiss(*this);
   kernel_->remove(*this);
-  watchers_.end(keep_alive);
+  watchers_.notify_ended(keep_alive);
   if (parent_) parent_->signal(std::make_unique<child_stopped_signal>(keep_alive));
   kernel_->handle_ended(*this);
 }
@@ -402,7 +402,7 @@ void cell::deliver_alarm(std::uint64_t number) {
     auto& [key, period, message] = found->second;
     const instant now = executor_.now();
     key.due += period;
-    if (key.due <= now) key.due += period * ((now - key.due) / period + 1);
+    if (key.due <= now) key.due += period * ((now - key.due) / period + 1);  // skip missed ticks
     kernel_->timers().add(key, this);
   }
   item->deliver(*this);

@@ -42,8 +42,8 @@ template <typename Envelope, typename... Args>
 /// `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time. The actor system's
 /// directory keeps the cell alive until the actor has stopped, so a scheduled turn needs no reference of its own.
 ///
-/// An actor stops in these steps: destroy the instance, turn queued messages into dead letters, free the name, notify
-/// the watchers, notify the parent.
+/// An actor stops in these steps: stop the children, call `on_stop`, destroy the instance, turn queued messages into
+/// dead letters, free the name, notify the watchers, notify the parent.
 class cell : public endpoint, public runnable {
  public:
   enum class level : std::uint8_t {
@@ -51,7 +51,6 @@ class cell : public endpoint, public runnable {
     system,  ///< /system/...
     child,   ///< a child of another actor
   };
-  /// The constructor's arguments.
   struct init_args {
     std::shared_ptr<kernel_state> kernel;
     boost::intrusive_ptr<cell> parent;  ///< null unless this actor is a child
@@ -73,7 +72,7 @@ class cell : public endpoint, public runnable {
   void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_stop(stop_when stop_mode) final;
   void handle_terminated(const endpoint_ptr& stopped) final;
-  void handle_alarm(std::uint64_t number) final;
+  void handle_timer(std::uint64_t number) final;
 
   /// Schedules the first turn, which creates the instance. Call it once.
   void begin() { executor_.execute(*this); }
@@ -188,7 +187,6 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] bool has_lost_lease() const;
   void start() noexcept;
   void handle(std::unique_ptr<envelope> item) noexcept;
-  /// Creates `activities_` if it is null.
   [[nodiscard]] activities& ensure_activities();
   /// Cancels the instance's timers and watches, and asks its children to stop.
   void cancel_activities() noexcept;

@@ -89,7 +89,7 @@ void dead_letters::unsubscribe(const actor_ref<dead_letter>& subscriber) {
 }
 
 void dead_letters::close() {
-  std::vector<actor_ref<dead_letter>> removed;
+  std::vector<actor_ref<dead_letter>> removed;  // destroyed outside the lock
   state_.with([&](state& locked) {
     locked.closed = true;
     removed.swap(locked.subscribers);

@@ -81,15 +81,15 @@ class endpoint {
   /// A watched endpoint has stopped. This may be called more than once, and after the watch was removed.
   virtual void handle_terminated(const endpoint_ptr&) {}
   /// The timer with this number has expired.
-  virtual void handle_alarm(std::uint64_t) {}
+  virtual void handle_timer(std::uint64_t) {}
 
   /// A ref to this endpoint is being sent to another node.
   virtual void handle_ref_sent() {}
-  /// Another node has dropped a ref to this endpoint without sending a message to it.
+  /// Another node has dropped this ask's `reply_to` without answering.
   virtual void handle_unanswered() {}
   /// Fails a pending ask with this error. A responder calls it when the ask's reply type cannot express the error.
   /// Returns false if this endpoint is not the `reply_to` of an ask.
-  virtual bool handle_refusal(const error&) { return false; }
+  virtual bool try_fail_ask(const error&) { return false; }
 
   /// Runs when the last `endpoint_ptr` is released.
   virtual ~endpoint() = default;

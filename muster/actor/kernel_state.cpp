@@ -135,7 +135,7 @@ endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarna
       if (incarnation != any_incarnation || !path.starts_with(prefix)) continue;
       matching_mount = handler.lock();
       path.remove_prefix(prefix.size());
-      return nullptr;
+      return nullptr;  // the mount is asked below, outside the lock
     }
     if (const auto found = locked.by_path.find(path); found != locked.by_path.end()) {
       return incarnation == any_incarnation || found->second->incarnation() == incarnation ? found->second : nullptr;

@@ -60,7 +60,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void set_route(std::shared_ptr<remote_route> route);
 
   /// Adds a cell (the kernel's object for one actor) under its path. Fails with `already_exists` if the path is taken,
-  /// or `unavailable` during shutdown.
+  /// or `unavailable` once the shutdown is stopping actors. Children are accepted until the shutdown ends.
   [[nodiscard]] result<void> add(const boost::intrusive_ptr<cell>& added_cell);
   /// Frees the cell's path and drops the directory's reference to it.
   void remove(const cell& stopped);
@@ -103,7 +103,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   struct directory {
     // The keys point into the cells' paths.
     std::unordered_map<std::string_view, boost::intrusive_ptr<cell>> by_path;
-    std::map<std::uint64_t, cell*> user_actors;  // by incarnation: the order of spawning
+    std::map<std::uint64_t, cell*> user_actors;  // top-level only; by incarnation, which is the order of spawning
     std::map<std::uint64_t, cell*> system_actors;
     std::map<std::uint64_t, boost::intrusive_ptr<pending_ask>> asks;
     std::map<observer_key, std::function<void()>> observers;

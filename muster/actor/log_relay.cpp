@@ -13,7 +13,7 @@ constexpr int events_per_turn = 64;
 
 void log_relay::write(const event& entry) {
   if (sink_ == nullptr) return;
-  const bool must_run = state_.with([&](state& locked) {
+  const bool must_schedule = state_.with([&](state& locked) {
     if (locked.is_closed) return false;
     if (locked.queue.size() >= queued_events_max) {
       ++locked.lost_count;
@@ -22,7 +22,7 @@ void log_relay::write(const event& entry) {
     locked.queue.push_back(entry);
     return !std::exchange(locked.has_turn, true);
   });
-  if (must_run) executor_.execute(*this);
+  if (must_schedule) executor_.execute(*this);
 }
 
 void log_relay::close(std::function<void()> on_closed) {

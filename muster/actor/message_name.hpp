@@ -115,8 +115,8 @@ inline constexpr bool is_variant = false;
 template <typename... Ts>
 inline constexpr bool is_variant<std::variant<Ts...>> = true;
 
-/// True if an actor with message type M accepts an A. A must be M, an alternative of M, or a variant of some of those
-/// alternatives.
+/// True if an actor with message type M accepts an A, that is, if A is M, an alternative of M, or a variant of some of
+/// those alternatives.
 template <typename M, typename A>
 inline constexpr bool accepts_message = std::is_same_v<M, A>;
 template <typename... Ms, typename A>

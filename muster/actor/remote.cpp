@@ -21,7 +21,7 @@ tell_outcome outcome_of(errc code) noexcept {
 
 }  // namespace
 
-void remote_target::expect_answer() {
+void remote_target::handle_ref_received() {
   owes_answer_.store(path().starts_with(ask_path_prefix), std::memory_order_relaxed);
 }
 
@@ -32,8 +32,7 @@ remote_target::~remote_target() {
     [[nodiscard]] std::string_view name() const override { return unanswered_name; }
     void write(byte_writer&) const override {}
   };
-  // This is the `reply_to` of an ask, and it was dropped without an answer, so notify the asker. If the notice is lost,
-  // the ask fails later, at its timeout.
+  // A `reply_to` was dropped unanswered, so notify the asker. If the notice is lost, the ask fails at its timeout.
   if (const auto route = kernel_->route()) (void)route->tell({node_, path(), incarnation()}, notice{});
 }
 
@@ -65,7 +64,7 @@ void remote_target::add_watcher(const endpoint_ptr& watcher) {
     route->watch(watch);
   } else {
     // Without a route, for example after leaving the cluster, every remote actor counts as stopped.
-    watch.terminated();
+    watch.notify_terminated();
   }
 }
 

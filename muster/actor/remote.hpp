@@ -12,7 +12,7 @@
 
 namespace muster {
 
-/// A message for another node. It is valid only during the call that receives it.
+/// A message for another node. It is valid only during the call to which it is passed.
 class outbound_message {
  public:
   outbound_message() = default;
@@ -34,7 +34,7 @@ class death_watch {
 
   [[nodiscard]] actor_address target() const { return target_->address(); }
   /// Notifies the watcher that the actor or its node is gone. Any thread may call it, and repeated calls are harmless.
-  void terminated() const { watcher_->handle_terminated(target_); }
+  void notify_terminated() const { watcher_->handle_terminated(target_); }
 
   friend bool operator==(const death_watch& a, const death_watch& b) {
     return a.watcher_ == b.watcher_ && actor_kernel::is_same_actor(*a.target_, *b.target_);
@@ -59,8 +59,8 @@ class remote_route {
   /// `unavailable` if the node cannot be reached.
   [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
 
-  /// Calls `subscription.terminated()` when the actor stops, or when its node crashes or is removed. If the actor is
-  /// already known to be gone, that call happens immediately. `unwatch` cancels the subscription.
+  /// Calls `subscription.notify_terminated()` when the actor stops, or when its node crashes or is removed. If the
+  /// actor is already known to be gone, that call happens immediately. `unwatch` cancels the subscription.
   virtual void watch(const death_watch& subscription) = 0;
   virtual void unwatch(const death_watch& subscription) = 0;
 
@@ -76,7 +76,7 @@ namespace actor_kernel {
 
 /// The path prefix of the `reply_to` refs that `ask` creates.
 inline constexpr std::string_view ask_path_prefix = "/system/ask/";
-/// The name of the empty message that reports a dropped `reply_to`: see `remote_target::expect_answer`.
+/// The name of the empty message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
 
 /// The local endpoint that represents a remote actor. `remote_endpoint` adds the parts that depend on the message type.
@@ -93,9 +93,9 @@ class remote_target : public endpoint {
   ~remote_target() override;
 
   /// Called for a ref that arrived in a message. If it is the `reply_to` of an `ask` and this process drops it
-  /// unused, the asker is notified, so that it need not wait for its timeout. If the ref is forwarded to another node,
-  /// that node sends the notice instead.
-  void expect_answer();
+  /// unused, the asker is notified, so that an ask whose target has stopped need not wait for its timeout. If the ref
+  /// is forwarded to another node, that node sends the notice instead.
+  void handle_ref_received();
 
  protected:
   remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address);

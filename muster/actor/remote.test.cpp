@@ -124,8 +124,8 @@ TEST_F(remote, watch_delivers_exactly_one_terminated) {
   ASSERT_EQ(route_->watches.size(), 1U);
   const auto subscription = route_->watches[0];
   EXPECT_EQ(to_string(subscription.target()), "there/user/peer#9");
-  subscription.terminated();
-  subscription.terminated();
+  subscription.notify_terminated();
+  subscription.notify_terminated();
   env_.run();
   EXPECT_EQ(terminated_refs, std::vector<any_ref>{remote_peer()});
 
@@ -133,7 +133,7 @@ TEST_F(remote, watch_delivers_exactly_one_terminated) {
   watcher.tell(2);
   env_.run();
   EXPECT_TRUE(route_->watches.empty());
-  subscription.terminated();
+  subscription.notify_terminated();
   env_.run();
   EXPECT_EQ(terminated_refs.size(), 1U) << "the watch has ended";
 }
@@ -166,7 +166,7 @@ TEST_F(remote, ask_fails_when_the_node_of_its_target_is_gone) {
       remote_peer(), [](const actor_ref<int>&) { return peer_message{farewell{}}; }, 1h);
   ASSERT_EQ(route_->watches.size(), 1U);
   const auto watch = route_->watches[0];
-  watch.terminated();
+  watch.notify_terminated();
   ASSERT_EQ(answer.wait_for(0s), std::future_status::ready);
   EXPECT_EQ(answer.get().error().code, errc::unavailable);
   EXPECT_TRUE(route_->watches.empty());

@@ -66,7 +66,7 @@ TEST(shutdown, drops_queued_messages_when_the_time_for_draining_is_over) {
   int handled = 0;
   const auto slow = env.system.spawn<int>({.name = "slow", .batch_max = 1}, [&](int) {
     ++handled;
-    (void)env.executor->run_until([] { return false; }, env.executor->now() + 1s);
+    (void)env.executor->run_until([] { return false; }, env.executor->now() + 1s);  // busy for a second
   });
   for (int i = 0; i < 100; ++i) {
     slow.tell(i);

@@ -15,7 +15,7 @@ struct supervision {
   enum class action : std::uint8_t {
     stop,  ///< the actor stops, and its watchers are notified
     /// A new instance takes over the ref, the queued messages and the watchers. The old instance's timers, watches and
-    /// asks are cancelled, and its children stop first.
+    /// asks are cancelled, and its children stop before the new instance starts.
     restart,
   };
 

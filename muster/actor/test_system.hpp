@@ -60,7 +60,7 @@ class manual_executor final : public actor_executor {
     }
     return turns;
   }
-  /// Runs turns and alarms, advancing the time, until `done` returns true or `deadline` is reached.
+  /// Runs turns and alarms (see `wake_at`), advancing the time, until `done` returns true or `deadline` is reached.
   bool run_until(const std::function<bool()>& done, instant deadline) {
     while (!done()) {
       // An actor that simulates slow work may have advanced the time past the deadline.
@@ -105,7 +105,7 @@ class recording_log final : public event_log {
   std::vector<event> events;
 };
 
-using kept_log = recording_log;  ///< for tests that use this name
+using kept_log = recording_log;  ///< for source compatibility
 
 /// A single-threaded actor system in virtual time. Actors run only when the test says so: `tell`, `run`, then check.
 ///

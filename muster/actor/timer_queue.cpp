@@ -55,7 +55,7 @@ void timer_queue::run() noexcept {
     // The previous timer may have scheduled its actor to run next on this thread. Move that actor to another thread, so
     // that it need not wait for this loop.
     executor_.hand_over();
-    target->handle_alarm(number);
+    target->handle_timer(number);
   }
 }
 

@@ -17,9 +17,9 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
  public:
   explicit timer_queue(actor_executor& runs_on) noexcept : runnable{turn_kind::system}, executor_{runs_on} {}
 
-  /// `target->handle_alarm(key.number)` is called once, at `key.due` or soon after.
+  /// `target->handle_timer(key.number)` is called once, at `key.due` or soon after.
   void add(const timer_key& key, endpoint_ptr target);
-  /// Does nothing if the timer has already fired. The timer's owner must then ignore the call of `handle_alarm`.
+  /// Does nothing if the timer has already fired. The timer's owner must then ignore the call of `handle_timer`.
   void cancel(const timer_key& key);
   /// Drops all timers and ignores new ones.
   void close();
@@ -29,7 +29,7 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
  private:
   struct state {
     std::map<timer_key, endpoint_ptr> timers;
-    /// The time last passed to `wake_at`; never later than the first timer.
+    /// The time of the pending `wake_at`, or `instant_never`; never later than the first timer.
     instant alarm{instant_never};
     bool closed{false};
   };

@@ -57,7 +57,7 @@ class repeated_envelope final : public envelope {
   const M message_;
 };
 
-/// Delivers the newest message of a `conflated_ref`.
+/// Delivers the newest message of a `conflated_ref<A>` to an actor with message type M.
 template <typename M, typename A>
 class slot_envelope final : public envelope {
  public:

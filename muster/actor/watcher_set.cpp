@@ -27,7 +27,7 @@ void watcher_set::remove(const endpoint_ptr& watcher) {
   });
 }
 
-void watcher_set::end(const endpoint_ptr& watched) {
+void watcher_set::notify_ended(const endpoint_ptr& watched) {
   const auto watchers = state_.with([](state& locked) {
     locked.has_ended = true;
     return std::move(locked.watchers);

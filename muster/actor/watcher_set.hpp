@@ -16,11 +16,10 @@ class watcher_set {
   watcher_set& operator=(const watcher_set&) = delete;
   ~watcher_set();
 
-  /// Adds a watcher. If `end` was already called, notifies the watcher immediately instead.
+  /// Adds a watcher. If `notify_ended` was already called, notifies the watcher immediately instead.
   void add(const endpoint_ptr& watcher, endpoint& watched);
   void remove(const endpoint_ptr& watcher);
-  /// Notifies all watchers that the endpoint has ended.
-  void end(const endpoint_ptr& watched);
+  void notify_ended(const endpoint_ptr& watched);
 
  private:
   struct table;  // not defined here, because Boost's hash set is slow to compile

@@ -44,7 +44,7 @@ class byte_reader {
 
   [[nodiscard]] std::uint8_t u8() noexcept;
   [[nodiscard]] std::uint64_t u64() noexcept;
-  [[nodiscard]] std::uint64_t size() noexcept;
+  [[nodiscard]] std::uint64_t size() noexcept;  ///< reads a LEB128 number
   /// These two return views into the input.
   [[nodiscard]] std::string_view string() noexcept;
   [[nodiscard]] byte_view blob() noexcept;

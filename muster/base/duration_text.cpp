@@ -10,7 +10,7 @@ namespace {
 
 struct unit {
   std::string_view short_name;
-  std::array<std::string_view, 4> names;  ///< long names; unused slots are empty
+  std::array<std::string_view, 4> long_names;  ///< unused slots are empty
   std::int64_t nanoseconds;
 };
 
@@ -29,7 +29,7 @@ const unit* find_unit(std::string_view word) noexcept {
   if (word.empty()) return nullptr;
   for (const auto& candidate : units) {
     if (word == candidate.short_name) return &candidate;
-    for (const auto name : candidate.names) {
+    for (const auto name : candidate.long_names) {
       if (word == name) return &candidate;
     }
   }
@@ -56,6 +56,7 @@ std::optional<duration> parse_duration(std::string_view text) {
   if (integer_part.empty()) return std::nullopt;
   std::string_view unit_name = text.substr(position);
   while (unit_name.starts_with(' ') || unit_name.starts_with('\t')) unit_name.remove_prefix(1);
+  // A number followed only by blanks is refused.
   const unit* found_unit = find_unit(text.substr(position).empty() ? "ms" : unit_name);
   if (found_unit == nullptr) return std::nullopt;
 

@@ -27,7 +27,7 @@ class executor {
   /// on the strand, or before the first `post`.
   virtual void at_turn_end(task hook) = 0;
 
-  /// Makes sure that a turn runs no later than `deadline`, so that the hook is called. Replaces any earlier request.
+  /// Makes sure that a turn runs no later than `deadline`, so that the hook is called. Replaces the previous request.
   /// Call this on the strand.
   virtual void wake_at(instant deadline) = 0;
 

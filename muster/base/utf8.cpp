@@ -25,7 +25,7 @@ std::size_t utf8_length(std::string_view text) noexcept {
   return 0;
 }
 
-std::size_t utf8_prefix(std::string_view text) noexcept {
+std::size_t utf8_prefix_length(std::string_view text) noexcept {
   std::size_t valid_bytes = 0;
   while (const std::size_t size = utf8_length(text.substr(valid_bytes))) valid_bytes += size;
   return valid_bytes;

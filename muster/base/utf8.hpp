@@ -11,7 +11,7 @@ namespace muster {
 [[nodiscard]] std::size_t utf8_length(std::string_view text) noexcept;
 
 /// The length in bytes of the longest prefix that is valid UTF-8.
-[[nodiscard]] std::size_t utf8_prefix(std::string_view text) noexcept;
+[[nodiscard]] std::size_t utf8_prefix_length(std::string_view text) noexcept;
 
 /// Appends `character`, which must be a Unicode scalar value.
 void append_utf8(std::string& out, char32_t character);

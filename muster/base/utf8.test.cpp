@@ -24,9 +24,9 @@ TEST(utf8, refuses_overlong_forms_surrogates_and_values_above_the_last_code_poin
 }
 
 TEST(utf8, finds_the_longest_valid_prefix) {
-  EXPECT_EQ(utf8_prefix("na\xc3\xafve"), 6U);
-  EXPECT_EQ(utf8_prefix("ab\xc3"), 2U);
-  EXPECT_EQ(utf8_prefix(std::string_view{"a\0b", 3}), 3U);
+  EXPECT_EQ(utf8_prefix_length("na\xc3\xafve"), 6U);
+  EXPECT_EQ(utf8_prefix_length("ab\xc3"), 2U);
+  EXPECT_EQ(utf8_prefix_length(std::string_view{"a\0b", 3}), 3U);
 }
 
 }  // namespace

@@ -8,7 +8,6 @@ namespace {
 
 constexpr std::string_view hex_digits = "0123456789abcdef";
 
-// True for the positions at which the text of a UUID has a dash.
 constexpr bool is_dash_position(std::size_t position) {
   return position == 8 || position == 13 || position == 18 || position == 23;
 }

@@ -24,6 +24,7 @@ class adapter final : public counted<adapter> {
   [[nodiscard]] byte_view proxy() const noexcept {
     return {reinterpret_cast<const std::uint8_t*>(text() + id_bytes_ + group_bytes_), proxy_bytes_};
   }
+  /// The key of its database row: the serial number of the change that added it.
   [[nodiscard]] std::uint64_t row_key() const noexcept { return row_key_; }
 
  private:

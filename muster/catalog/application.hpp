@@ -15,17 +15,17 @@ namespace muster::catalog {
 /// catalog's maps.
 struct application final : counted<application> {
   application(ref<interned> in_name, std::shared_ptr<const IceGrid::ApplicationInfo> in_info,
-              std::shared_ptr<const descriptor::contents> in_contents, std::uint64_t in_row_key)
+              std::shared_ptr<const descriptor::contents> in_expanded, std::uint64_t in_row_key)
       : name{std::move(in_name)},
         info{std::move(in_info)},
-        expanded{std::move(in_contents)},
-        contents{expanded},
+        expanded{std::move(in_expanded)},
+        granted{expanded},
         row_key{in_row_key} {}
   application(const application& other, std::shared_ptr<const descriptor::contents> granted_contents)
       : name{other.name},
         info{other.info},
         expanded{other.expanded},
-        contents{std::move(granted_contents)},
+        granted{std::move(granted_contents)},
         row_key{other.row_key} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return name->text(); }
@@ -35,7 +35,7 @@ struct application final : counted<application> {
   std::shared_ptr<const descriptor::contents> expanded;  ///< the expansion of the descriptor
   /// `expanded` without the entries whose names are already taken, for example by another application or a dynamic
   /// registration (ownership.hpp). Its `problems` also list the entries that were left out.
-  std::shared_ptr<const descriptor::contents> contents;
+  std::shared_ptr<const descriptor::contents> granted;
   std::uint64_t row_key;
 };
 

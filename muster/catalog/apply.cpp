@@ -216,7 +216,7 @@ struct dispute_test {
   auto applied = std::visit(applier{current, serial, rows, origin}, proposed);
   if (applied && may_change_owners) {
     state_editor editor{current};
-    editor.put_applications(editor.take_applications());
+    editor.put_applications(editor.take_applications());  // decides again who owns each name
   }
   return applied;
 }

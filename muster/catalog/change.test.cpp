@@ -88,8 +88,8 @@ TEST(change, of_an_unknown_version_or_kind_is_incompatible) {
 
 TEST(change, refuses_a_malformed_proxy) {
   auto encoded = encode(update_object{sample::direct({"name", ""}, 10)});
-  encoded[encoded.size() - 27] = 77;  // the endpoint's size
-  encoded[encoded.size() - 24] = 77;
+  encoded[encoded.size() - 27] = 77;  // the endpoint's type
+  encoded[encoded.size() - 24] = 77;  // the endpoint's size
   EXPECT_EQ(decode(encoded).error().code, errc::corrupt);
 }
 

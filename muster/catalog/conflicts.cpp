@@ -98,6 +98,7 @@ result<void> check_groups_exist(const state& current, const descriptor::contents
   for (const auto& adapter : added.adapters) {
     if (adapter.replica_group.empty() || own_groups.contains(adapter.replica_group)) continue;
     const auto* group = current.find_replica_group(adapter.replica_group);
+    // A group that only the replaced version of this application deploys counts as missing.
     if (group == nullptr || !group->is_deployed() || group->deployment->application->text() == application_name) {
       return fail(group_missing(location_text(application_name, adapter), adapter.replica_group));
     }

@@ -16,7 +16,7 @@ namespace {
 // An endpoint consists of its type (two bytes) and an encapsulation. The encapsulation begins with its size (four
 // bytes) and its encoding version (two bytes). The size includes these six bytes.
 constexpr std::size_t type_bytes = 2;
-constexpr std::size_t encapsulation_bytes_min = 6;
+constexpr std::size_t encapsulation_header_bytes = 6;
 
 /// Reads Ice's encoding, which is little-endian; a size is one byte, or 255 and four bytes. After the first error the
 /// reader stays failed and returns empty values.
@@ -63,7 +63,7 @@ class ice_reader {
     const std::size_t start = position_;
     take(type_bytes);
     const std::size_t encapsulation_bytes = int32();
-    if (encapsulation_bytes < encapsulation_bytes_min) failed_ = true;
+    if (encapsulation_bytes < encapsulation_header_bytes) failed_ = true;
     take(failed_ ? 0 : encapsulation_bytes - 4);
     return failed_ ? byte_view{} : input_.subspan(start, position_ - start);
   }
@@ -206,7 +206,7 @@ std::string endpoints_text(const proxy_view& proxy) {
     ice_reader endpoint{reader.endpoint()};
     const std::size_t low_byte = endpoint.octet();
     const std::size_t type = low_byte + std::size_t{256} * endpoint.octet();
-    endpoint.take(encapsulation_bytes_min);
+    endpoint.take(encapsulation_header_bytes);
     if (!out.empty()) out += ':';
     if (type == 0 || type > transports.size()) {
       out += fmt::format("an endpoint of type {}", type);
@@ -238,7 +238,7 @@ encoded_proxy encoded_proxy::with_identity(identity_view identity) const {
 proxy_view encoded_proxy::view() const noexcept { return trusted_view(content_); }
 
 void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_view> proxies) {
-  std::size_t bytes_max = first.encoded.size() + 5;
+  std::size_t bytes_max = first.encoded.size() + 5;  // the endpoint count takes up to five bytes
   for (const auto& proxy : proxies) bytes_max += proxy.endpoints.size();
   out.reserve(out.size() + bytes_max);
 

@@ -63,8 +63,8 @@ class encoded_proxy {
   [[nodiscard]] static encoded_proxy indirect(identity_view identity, std::string_view adapter_id,
                                               const proxy_options& options = {});
 
-  /// `first` with the endpoints of all `proxies`, each endpoint once and in order. `proxies` may contain
-  /// `first`. If no proxy has endpoints, the result equals `first`.
+  /// `first`, with its endpoints replaced by those of all `proxies`, each endpoint once and in order. `proxies` may
+  /// contain `first`. If none of `proxies` has endpoints, or `first` is null, the result equals `first`.
   [[nodiscard]] static encoded_proxy merge_endpoints(const proxy_view& first, std::span<const proxy_view> proxies);
 
   /// The same proxy under another identity.

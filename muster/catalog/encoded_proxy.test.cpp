@@ -155,7 +155,7 @@ TEST(encoded_proxy, is_unchanged_by_merging_proxies_without_endpoints) {
   std::vector<encoded_proxy> proxies;
   for (std::uint8_t i = 0; i != count; ++i) {
     auto content = from_hex(tcp_hex);
-    content[content.size() - 11] = i;  // the port's lowest byte
+    content[content.size() - 11] = i;  // a character of the host
     proxies.push_back(encoded_proxy::read(content).value());
   }
   return proxies;

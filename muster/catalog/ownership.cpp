@@ -32,7 +32,7 @@ class name_grants {
     for (const auto& group : app.record->expanded->replica_groups) {
       const claim_context context{app, location_text(app.record->id(), group)};
       if (!claim_adapter_id(context, "replica group", group.id)) continue;
-      groups_.insert(group.id);
+      granted_groups_.insert(group.id);
       auto& granted = app.granted.replica_groups.emplace_back(group);
       std::vector<descriptor::object_entry> no_allocatables;
       claim_objects(context, granted.objects, no_allocatables);
@@ -79,9 +79,10 @@ class name_grants {
     const auto position = app.server_positions.find(adapter.server);
     if (position == app.server_positions.end()) return;  // the adapter's server has lost its id to another server
     const claim_context context{app, location_text(app.record->id(), adapter), &app.granted.servers[position->second]};
+    // The nodes differ if the application defines this server id twice, and the adapter belongs to the losing server.
     if (context.server->node != adapter.node || !claim_adapter_id(context, "adapter", adapter.id)) return;
     auto& granted = app.granted.adapters.emplace_back(adapter);
-    if (!adapter.replica_group.empty() && !groups_.contains(adapter.replica_group)) {
+    if (!adapter.replica_group.empty() && !granted_groups_.contains(adapter.replica_group)) {
       record_loss(context, adapter.replica_group, group_missing(context.location, adapter.replica_group));
       granted.replica_group.clear();
     }
@@ -118,7 +119,7 @@ class name_grants {
   std::map<std::string_view, std::string_view> servers_;
   std::map<std::string_view, std::string_view> adapters_;  // also the replica groups
   std::map<Ice::Identity, std::string_view> objects_;
-  std::set<std::string_view> groups_;
+  std::set<std::string_view> granted_groups_;
 };
 
 }  // namespace

@@ -72,7 +72,7 @@ class persistent_map {
       return {};
     }
     root_ = insert(root_, 0, hash, leaf);
-    return ref<record>{leaf, false};
+    return ref<record>{leaf, false};  // now the replaced record, or null
   }
 
   /// Removes the record and returns it; null if there is none.
@@ -249,8 +249,8 @@ class persistent_map {
   node* root_{nullptr};
 };
 
-/// Visits the records in the order of their hashes. It holds no reference, so the map must not be changed or destroyed
-/// while the iterator is in use.
+/// Visits the records in an order that their hashes determine. It holds no reference, so the map must not be changed or
+/// destroyed while the iterator is in use.
 template <typename Index>
 class persistent_map<Index>::iterator {
  public:

@@ -12,9 +12,9 @@ namespace muster::catalog {
 class row_cursor {
  public:
   explicit row_cursor(state snapshot);
-  // A move is safe, because the iterators point to the tree nodes of the state's maps, which are on the heap.
   row_cursor(const row_cursor&) = delete;
   row_cursor& operator=(const row_cursor&) = delete;
+  // A move is safe, because the iterators point to the tree nodes of the state's maps, which are on the heap.
   row_cursor(row_cursor&&) noexcept = default;
   row_cursor& operator=(row_cursor&&) noexcept = default;
   ~row_cursor() = default;

@@ -37,7 +37,7 @@ using type_map = persistent_map<by_id<objects_of_type>>;
 /// not exist. See ownership.hpp.
 using disputed_names = std::set<std::string, std::less<>>;
 
-/// All durable data of the registry, with value semantics. A copy only increments eight reference counts, and shares
+/// All durable data of the registry, with value semantics. A copy only increments a few reference counts, and shares
 /// its structure with the original. Any thread may read any copy without waiting.
 ///
 /// Only `apply` and `replay` (apply.hpp) change a state, and only `loader` (loader.hpp) rebuilds it from the database's

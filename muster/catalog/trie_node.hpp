@@ -56,8 +56,7 @@ class trie_slot {
 ///
 /// A node with a bitmap has one slot for each set bit, in the order of the bits. A node without a bitmap holds records
 /// with equal hashes, in the order of their keys. Functions that change a node take over the caller's reference and
-/// return a new one. The new reference is to the node itself if the caller had the only reference, otherwise to a
-/// changed copy.
+/// return a new one. It refers to a changed copy if the node was shared or had to grow, otherwise to the node itself.
 template <typename Record>
 class trie_node {
  public:
@@ -124,7 +123,7 @@ class trie_node {
     return result;
   }
 
-  /// Replaces the slot at `position` of an unshared node. The caller manages the references.
+  /// Replaces a slot of an unshared node; the slot had `records_before` records. The caller manages the references.
   void replace(std::size_t position, slot replacement, std::size_t records_before) noexcept {
     at(position) = replacement;
     records_ = static_cast<std::uint32_t>(records_ - records_before + replacement.records());

@@ -8,7 +8,7 @@
 namespace muster::cluster {
 namespace {
 
-constexpr std::size_t number_bytes_max = 10;
+constexpr std::size_t leb128_bytes_max = 10;
 
 void write(byte_writer& writer, const actor_key& key) {
   writer.string(key.path);
@@ -91,7 +91,7 @@ Message read_body(byte_reader& reader) {
 }
 
 template <std::size_t... Kinds>
-bool read_kind(std::size_t kind, byte_reader& reader, actor_message& out, std::index_sequence<Kinds...>) {
+bool read_body_of_kind(std::size_t kind, byte_reader& reader, actor_message& out, std::index_sequence<Kinds...>) {
   return ((kind == Kinds && (out = read_body<std::variant_alternative_t<Kinds, actor_message>>(reader), true)) || ...);
 }
 
@@ -109,7 +109,7 @@ std::string_view to_string(delivery_failure value) noexcept {
 
 bytes encode(const actor_envelope& envelope) {
   byte_writer writer;
-  writer.u8(actors_version);
+  writer.u8(envelope_version);
   writer.size(envelope.to);
   writer.size(envelope.sequence);
   writer.u8(static_cast<std::uint8_t>(envelope.message.index()));
@@ -119,15 +119,15 @@ bytes encode(const actor_envelope& envelope) {
 
 result<actor_envelope> decode_actor_envelope(byte_view input) {
   byte_reader reader{input};
-  if (const auto version = reader.u8(); version != actors_version && !reader.failed()) {
+  if (const auto version = reader.u8(); version != envelope_version && !reader.failed()) {
     return fail(errc::incompatible, "a message for actors has version {}; this build knows {}", version,
-                actors_version);
+                envelope_version);
   }
   actor_envelope out;
   out.to = reader.size();
   out.sequence = reader.size();
   const auto kind = reader.u8();
-  if (!read_kind(kind, reader, out.message, std::make_index_sequence<std::variant_size_v<actor_message>>{})) {
+  if (!read_body_of_kind(kind, reader, out.message, std::make_index_sequence<std::variant_size_v<actor_message>>{})) {
     return fail(errc::incompatible, "a message for actors is of kind {}, which this build does not know", kind);
   }
   if (auto finished = reader.finish("a message for actors"); !finished) return fail(std::move(finished).error());
@@ -136,7 +136,8 @@ result<actor_envelope> decode_actor_envelope(byte_view input) {
 }
 
 std::size_t tell_overhead_bytes_max(std::string_view path, std::string_view name) noexcept {
-  return 2 + path.size() + name.size() + 6 * number_bytes_max;
+  // A byte each for version and kind; LEB128 for two incarnations, the sequence number and three lengths.
+  return 2 + path.size() + name.size() + 6 * leb128_bytes_max;
 }
 
 }  // namespace muster::cluster

@@ -14,7 +14,7 @@
 /// The messages that nodes exchange on behalf of their actors. See docs/protocols/cluster.md.
 namespace muster::cluster {
 
-inline constexpr std::uint8_t actors_version = 1;
+inline constexpr std::uint8_t envelope_version = 1;
 inline constexpr std::size_t path_bytes_max = 4096;
 inline constexpr std::size_t message_name_bytes_max = 1024;
 
@@ -45,7 +45,7 @@ struct undelivered {
 
 /// Asks for a notice when an actor of the receiving node ends. Confirmed by `watching`, `ended` or `watch_refused`.
 ///
-/// Here and below, the requester chooses `round`: a higher number for each new request, and the same number for a
+/// The sender of a `watch`, `unwatch` or `ended` chooses `round`: a higher number for each new request, the same for a
 /// retry. The answer repeats the number, so a late answer to an earlier round confirms nothing.
 struct watch {
   actor_key target;

@@ -7,7 +7,7 @@ namespace {
 using muster::testing::probe;
 
 /// One watch, and the number of `terminated` messages that it produced.
-struct expected_watch {
+struct watch_record {
   std::string watcher;  // the name of the watcher's process
   actor_node watcher_incarnation;
   actor_address target;
@@ -44,7 +44,7 @@ class chaos {
     }
   }
 
-  void expect_equal(std::uint64_t seed) {
+  void expect_equal_registrations(std::uint64_t seed) {
     EXPECT_TRUE(cluster_.run_until([&] { return cluster_.all_joined() && cluster_.all_equal(); }, minutes{3}))
         << "seed " << seed;
     // Exactly the registrations of the running processes must be visible.
@@ -65,7 +65,7 @@ class chaos {
   }
 
   /// A live watcher must have exactly one `terminated` if its target is dead, and none otherwise.
-  void expect_watches_kept(std::uint64_t seed) {
+  void expect_correct_terminations(std::uint64_t seed) {
     cluster_.run(cluster_.settings.unknown_node_timeout + seconds{5});
     for (const auto& watch : watches_) {
       if (!cluster_.is_running(watch->watcher) || incarnations_.at(watch->watcher) != watch->watcher_incarnation) {
@@ -101,7 +101,7 @@ class chaos {
         cluster_.is_running(name) && cluster_.at(name).last_phase != phase::ended && !leaving_.contains(name);
     switch (random(12)) {
       case 0: {
-        if (cluster_.is_running(name)) cluster_.kill(name, random(2) == 0);
+        if (cluster_.is_running(name)) cluster_.kill(name, /*quietly=*/random(2) == 0);
         return;
       }
       case 1:
@@ -166,7 +166,7 @@ class chaos {
     const probe<test_message> target{cluster_.system(target_node)};
     targets_[target_node].push_back(target.ref().path());
     const auto record =
-        std::make_shared<expected_watch>(expected_watch{watcher, incarnations_[watcher], target.ref().address()});
+        std::make_shared<watch_record>(watch_record{watcher, incarnations_[watcher], target.ref().address()});
     watches_.push_back(record);
     const auto remote = cluster_.remote_ref_to(watcher, target.ref());
     cluster_.system(watcher)
@@ -184,7 +184,7 @@ class chaos {
   std::map<std::string, actor_node> incarnations_;
   std::set<std::string> leaving_;
   std::map<std::string, std::vector<std::string>> targets_;
-  std::vector<std::shared_ptr<expected_watch>> watches_;
+  std::vector<std::shared_ptr<watch_record>> watches_;
   std::size_t key_count_{0};
 };
 
@@ -194,8 +194,8 @@ TEST(chaos, ends_with_equal_registrations_and_correct_watch_notifications) {
     chaos scenario{seed};
     scenario.run_faults(150);
     scenario.end_faults();
-    scenario.expect_equal(seed);
-    scenario.expect_watches_kept(seed);
+    scenario.expect_equal_registrations(seed);
+    scenario.expect_correct_terminations(seed);
     if (::testing::Test::HasFailure()) return;
   }
 }

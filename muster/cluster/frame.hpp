@@ -23,7 +23,7 @@ inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10
 struct frame_header {
   channel layer{};
   std::uint64_t cluster{0};
-  std::string_view name;
+  std::string_view name;  ///< of the sender, like `incarnation`
   std::uint64_t incarnation{0};
 };
 

@@ -19,7 +19,7 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   ASSERT_TRUE(cluster.run_until([&] { return !probe.empty(); }, seconds{5}));
   cluster.run(milliseconds{50});
   const auto b = cluster.at("B").handle->self();
-  const auto flood = [&](channel layer, std::uint64_t number) {
+  const auto inject_frame = [&](channel layer, std::uint64_t number) {
     bytes payload = layer == channel::gossip ? gossip::encode(gossip::root{number}) : bytes{};
     if (layer == channel::actors) {
       payload = encode({.to = cluster.at("A").handle->self().incarnation.value(),
@@ -35,8 +35,8 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   };
   constexpr std::uint64_t frame_count = 2048;
   for (std::uint64_t i = 1; i <= frame_count; ++i) {
-    flood(channel::actors, i);
-    flood(channel::gossip, i);
+    inject_frame(channel::actors, i);
+    inject_frame(channel::gossip, i);
   }
   cluster.network.inject("at-A", probe, "B");
   std::size_t answers = 0;
@@ -63,7 +63,7 @@ TEST(node, does_not_drop_incoming_frames_silently) {
     cluster.run(seconds{1});
   }
   EXPECT_EQ(cluster.at("A").log.values("frames_dropped", "count"), (std::vector<std::string>{"2"}));
-  cluster.run(seconds{30});
+  cluster.run(seconds{30});  // drops are logged at most every 10 s
   EXPECT_EQ(cluster.at("A").log.values("frames_dropped", "count"), (std::vector<std::string>{"2", "4"}));
 }
 

@@ -6,7 +6,7 @@
 namespace muster::cluster {
 namespace {
 
-bool is_path_answer(const actor_key& target) { return target.path.starts_with(answer_prefix); }
+bool is_answer_watch(const actor_key& target) { return target.path.starts_with(answer_prefix); }
 
 }  // namespace
 
@@ -23,11 +23,11 @@ void local_paths::handle_leaving() {
 }
 
 bool local_paths::is_path_watch(const actor_key& target) {
-  return is_path_answer(target) || target.incarnation == any_incarnation.value();
+  return is_answer_watch(target) || target.incarnation == any_incarnation.value();
 }
 
 void local_paths::set_watched(const actor_key& target, bool is_watched) {
-  const std::string path = target.path.substr(is_path_answer(target) ? answer_prefix.size() : 0);
+  const std::string path = target.path.substr(is_answer_watch(target) ? answer_prefix.size() : 0);
   watched_path& entry = paths_[path];
   if (!is_watched) {
     entry.targets.erase(target);
@@ -45,8 +45,8 @@ std::vector<actor_key> local_paths::take_ended(const std::string& path) {
   if (entry == paths_.end()) return {};
   std::vector<actor_key> outdated;
   for (const auto& [target, first_occupant] : entry->second.targets) {
-    const bool is_current = is_path_answer(target) ? answer(path).value() == target.incarnation
-                                                   : first_occupant != no_actor && occupant(path) == first_occupant;
+    const bool is_current = is_answer_watch(target) ? answer(path).value() == target.incarnation
+                                                    : first_occupant != no_actor && occupant(path) == first_occupant;
     if (!is_current) outdated.push_back(target);
   }
   for (const actor_key& target : outdated) set_watched(target, false);

@@ -30,6 +30,7 @@ class local_paths {
   /// This node is leaving the cluster. From now on, `answer` returns `no_actor` for every path.
   void handle_leaving();
 
+  /// True for both kinds of watches.
   [[nodiscard]] static bool is_path_watch(const actor_key& target);
   void set_watched(const actor_key& target, bool is_watched);
   /// Removes and returns the watched targets of this path that have ended.

@@ -126,7 +126,7 @@ result<void> node::set_gossip_interval(duration interval) const {
 
 namespace {
 
-constexpr std::string_view node_name = "cluster/node";
+constexpr std::string_view node_actor_name = "cluster/node";
 
 /// Returns the actor system's previous node if that node has ended, else null. Waits for that node's actor to stop.
 std::shared_ptr<node_state> await_former(const actor_system& system) {
@@ -191,8 +191,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
     former->listeners.with([&](node_listeners& listeners) { parts.listeners = std::exchange(listeners, {}); });
   }
   auto spawned =
-      system.try_spawn_system<node_actor>({.name = std::string{node_name}, .is_brief = true}, std::ref(system), state,
-                                          std::move(dependencies.codecs), std::move(parts));
+      system.try_spawn_system<node_actor>({.name = std::string{node_actor_name}, .is_brief = true}, std::ref(system),
+                                          state, std::move(dependencies.codecs), std::move(parts));
   if (!spawned) {
     dependencies.over->stop();
     system.set_node(previous_node);

@@ -67,7 +67,7 @@ class node {
 
  private:
   friend class registrar;
-  /// Like `post`, for a function that calls no user code.
+  /// Like `post`, for a function that calls no user code. It may run on the caller's thread.
   void change(std::function<void(registrations&)> callback) const;
 
   friend result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment dependencies);

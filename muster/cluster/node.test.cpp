@@ -93,7 +93,7 @@ TEST(node, restarted_at_the_same_address_is_a_new_member_without_stale_registrat
   cluster.add("C", "old");
   ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("old", 1); }, seconds{1}));
   const auto before = cluster.at("C").handle->self();
-  cluster.kill("C", true);
+  cluster.kill("C", /*quietly=*/true);
   cluster.start("C", {"A"});
   cluster.add("C", "new");
   EXPECT_GT(cluster.at("C").handle->self().incarnation, before.incarnation);
@@ -241,7 +241,7 @@ TEST(node, rejoins_when_a_member_refuses_its_incarnation) {
   cluster.add("C", "api");
   ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); }, seconds{1}));
   const auto before = cluster.at("C").handle->self();
-  cluster.refuse("C", "A");
+  cluster.refuse(/*target=*/"C", /*sender=*/"A");
   EXPECT_TRUE(cluster.run_until(
       [&] { return cluster.at("C").handle->self() != before && cluster.all_joined() && cluster.all_equal(); },
       seconds{5}));
@@ -254,13 +254,13 @@ TEST(node, that_rejoined_ignores_stale_news_of_an_earlier_incarnation_of_a_peer)
   // Only A learns of C's next incarnation. Then B forces A to rejoin.
   cluster.network.cut("at-B", "at-A");
   cluster.network.cut("at-B", "at-C");
-  cluster.kill("C", true);
+  cluster.kill("C", /*quietly=*/true);
   const auto next = cluster.start("C", {"A"}).handle->self();
-  const auto& history = cluster.at("A").history;
-  ASSERT_TRUE(cluster.run_until([&] { return history.contains(next); }, milliseconds{300}));
+  const auto& last_event = cluster.at("A").last_event;
+  ASSERT_TRUE(cluster.run_until([&] { return last_event.contains(next); }, milliseconds{300}));
   cluster.network.heal("at-B", "at-A");
   const auto before = cluster.at("A").handle->self();
-  cluster.refuse("A", "B");
+  cluster.refuse(/*target=*/"A", /*sender=*/"B");
   ASSERT_TRUE(cluster.run_until([&] { return cluster.at("A").handle->self() != before; }, seconds{1}));
   ASSERT_TRUE(cluster.run_until([&] { return cluster.at("A").last_phase == phase::joined; }, seconds{1}));
   cluster.run(milliseconds{200});
@@ -279,16 +279,16 @@ std::pair<actor_node, actor_node> rejoin_knowing_a_dead_later_incarnation(test_c
   cluster.network.cut("at-B", "at-C");
   cluster.clock_ahead = std::chrono::hours{1};
   const actor_node dead = cluster.start("C", {"A"}).handle->self();
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.at("A").history.contains(dead); }, seconds{1}));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.at("A").last_event.contains(dead); }, seconds{1}));
   cluster.clock_ahead = {};
-  cluster.kill("C", true);
+  cluster.kill("C", /*quietly=*/true);
   cluster.network.heal("at-B", "at-C");
   cluster.network.cut("at-A", "at-C");
   const actor_node alive = cluster.start("C", {"B"}).handle->self();
   cluster.add("C", "api");
   EXPECT_LT(alive.incarnation, dead.incarnation);
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.at("B").history.contains(alive); }, seconds{1}));
-  cluster.refuse("A", "B");
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.at("B").last_event.contains(alive); }, seconds{1}));
+  cluster.refuse(/*target=*/"A", /*sender=*/"B");
   EXPECT_TRUE(cluster.run_until([&] { return cluster.at("A").last_phase == phase::joining; }, seconds{1}));
   cluster.network.heal("at-A", "at-B");
   EXPECT_TRUE(cluster.run_until([&] { return cluster.at("A").last_phase == phase::joined; }, seconds{2}));
@@ -300,12 +300,12 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_when_the_higher_o
   const auto [alive, dead] = rejoin_knowing_a_dead_later_incarnation(cluster);
   cluster.network.heal_all();
   cluster.run(seconds{1});
-  const auto& history = cluster.at("A").history;
-  EXPECT_FALSE(history.contains(alive)) << "B might not have learned of the later incarnation yet";
-  ASSERT_TRUE(cluster.run_until([&, live = alive] { return history.contains(live); },
+  const auto& last_event = cluster.at("A").last_event;
+  EXPECT_FALSE(last_event.contains(alive)) << "B might not have learned of the later incarnation yet";
+  ASSERT_TRUE(cluster.run_until([&, live = alive] { return last_event.contains(live); },
                                 cluster.settings.membership.removal_timeout + seconds{4}));
-  EXPECT_EQ(history.at(dead), kind::removed);
-  EXPECT_EQ(history.at(alive), kind::up);
+  EXPECT_EQ(last_event.at(dead), kind::removed);
+  EXPECT_EQ(last_event.at(alive), kind::up);
   EXPECT_TRUE(cluster.run_until(
       [&] { return cluster.all_joined() && cluster.all_equal() && cluster.everywhere("api", 1); }, seconds{5}));
 }
@@ -315,11 +315,11 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_even_while_it_is_
   const auto [alive, dead] = rejoin_knowing_a_dead_later_incarnation(cluster);
   cluster.run(cluster.settings.membership.removal_timeout - seconds{4});
   cluster.split({"C"});
-  const auto& history = cluster.at("A").history;
-  ASSERT_TRUE(cluster.run_until([&, live = alive] { return history.contains(live); },
+  const auto& last_event = cluster.at("A").last_event;
+  ASSERT_TRUE(cluster.run_until([&, live = alive] { return last_event.contains(live); },
                                 cluster.settings.membership.removal_timeout + seconds{4}));
-  EXPECT_EQ(history.at(dead), kind::removed);
-  EXPECT_EQ(history.at(alive), kind::unreachable);
+  EXPECT_EQ(last_event.at(dead), kind::removed);
+  EXPECT_EQ(last_event.at(alive), kind::unreachable);
   cluster.network.heal_all();
   EXPECT_TRUE(cluster.run_until(
       [&] { return cluster.all_joined() && cluster.all_equal() && cluster.everywhere("api", 1); }, minutes{1}));
@@ -339,7 +339,7 @@ TEST(node, that_sends_while_rejoining_loses_no_later_message) {
     cluster.network.link_faults = {.delay_max = milliseconds{20}, .in_order = false};
     const auto before = cluster.at("A").handle->self();
     remote.tell({"meanwhile"});
-    cluster.refuse("A", "B");
+    cluster.refuse(/*target=*/"A", /*sender=*/"B");
     ASSERT_TRUE(cluster.run_until([&] { return cluster.at("A").handle->self() != before && cluster.all_joined(); },
                                   seconds{5}));
     for (int i = 0; i < 20; ++i) remote.tell({std::to_string(i)});
@@ -541,7 +541,7 @@ TEST(node, drops_frames_that_impersonate_a_member) {
   const auto b = cluster.at("B").handle->self();
   const frame_header as_b{
       .layer = channel::gossip, .cluster = key, .name = b.name, .incarnation = b.incarnation.value()};
-  cluster.network.inject("at-A", encode_frame(as_b, bytes{1, 1}), "C");
+  cluster.network.inject("at-A", encode_frame(as_b, bytes{1, 1}), /*authenticated_name=*/"C");
   cluster.run(milliseconds{10});
   EXPECT_EQ(cluster.inspect("A", [](const node_core& core) { return core.counters().impersonated; }), 1U);
   EXPECT_EQ(cluster.at("A").log.values("offence_in_cluster", "offender"), std::vector<std::string>{"C"});

@@ -89,6 +89,7 @@ void node_actor::receive(context& self, node_message message) {
   // inputs come with a `wake_up` message, which this actor handles on a thread of the pool.
   if (!self.is_at_teller()) handle_urgent(self);
   std::visit([&](auto& item) { handle(self, item); }, message);
+  // After a `wake_up`, `handle_urgent` has polled the core if necessary.
   if (!std::holds_alternative<node_input::wake_up>(message)) self.call_when_drained();
 }
 
@@ -106,7 +107,7 @@ void node_actor::on_stop(context& self) {
   state_->actor.with([](auto& ref) { ref = {}; });
   state_->routes.with([](auto& routes) { routes.clear(); });
   std::ranges::move(new_observers_, std::back_inserter(observers_));
-  // Listeners that this node has not adopted yet go to the next node too.
+  // The next node gets this node's listeners, and any still unadopted in `inherited_`.
   std::ranges::move(observers_, std::back_inserter(inherited_.observers));
   std::ranges::move(subscribers_, std::back_inserter(inherited_.subscribers));
   std::ranges::copy(tenant_group_.tenants(), std::back_inserter(inherited_.tenants));
@@ -251,7 +252,7 @@ void node_actor::handle(context& self, const node_input::handed_over&) {
 }
 
 void node_actor::handle(context& self, node_input::leave& input) {
-  if (has_left_) {
+  if (has_ended_) {
     if (input.when_left) (void)call_user_code(self, "the leave callback", input.when_left);
     return;
   }
@@ -319,7 +320,7 @@ void node_actor::apply_effects(context& self, ready effects) {
     }
   }
   for (const death_watch& watcher : effects.terminated) {
-    watcher.terminated();
+    watcher.notify_terminated();
   }
   for (const lost_message& message : effects.lost_messages) {
     report_lost(message);
@@ -401,8 +402,8 @@ void node_actor::publish(context& self, ready& effects) {
       subscriber.tell(member_news{members_, effects.events});
     }
   }
-  if (members_ && members_->phase == phase::ended && !has_left_) {
-    has_left_ = true;
+  if (members_ && members_->phase == phase::ended && !has_ended_) {
+    has_ended_ = true;
     // This code may run on a thread of the transport, and stopping the transport waits for all its threads. So stop the
     // transport in a later turn.
     self.self().tell(node_input::core_ended{});
@@ -503,7 +504,7 @@ bool node_actor::remove(const gossip::shared_text& key, const gossip::entry& ent
 
 void node_actor::withdraw_own() {
   constexpr std::size_t per_turn_max = 1024;
-  is_withdrawing_ = core_->remove_oldest(per_turn_max) > 0;
+  is_withdrawing_ = core_->remove_oldest(per_turn_max) > 0;  // it returns how many remain
 }
 
 void node_actor::for_each_entry(

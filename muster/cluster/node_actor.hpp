@@ -30,8 +30,8 @@ struct node_parts {
   node_listeners listeners{};  ///< from the previous node, if this actor system joins a cluster again
 };
 
-/// The actor /system/cluster/node, which owns and drives a `node_core`. It polls the core's effects only after it has
-/// emptied its mailbox, so one frame to a peer can carry many changes of registrations. Internal to this folder.
+/// The actor /system/cluster/node, which owns and drives a `node_core`. It usually polls the core's effects only after
+/// it has emptied its mailbox, so one frame to a peer can carry many changes of registrations. Internal to this folder.
 class node_actor final : public actor<node_message>, private registrations {
  public:
   node_actor(std::reference_wrapper<actor_system> system, std::shared_ptr<node_state> state,
@@ -39,7 +39,7 @@ class node_actor final : public actor<node_message>, private registrations {
 
   void on_start(context& self) override;
   void receive(context& self, node_message message) override;
-  void on_drained(context& self) override { poll_core(self); }
+  void on_drained(context& self) override { poll_core(self); }  // the mailbox, not the drain period
   void on_stop(context& self) override;
 
  private:
@@ -84,6 +84,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void deliver(context& self, const delivery& delivery);
   void answer_path_question(const delivery& question);
   void set_watched(context& self, const local_watch& request);
+  /// Reports changes of members and registrations to handles, observers, pending asks and subscribers.
   void publish(context& self, ready& effects);
   void stop_transport(context& self);
   /// Runs the callbacks that wait for the end of the drain period, in which a leaving node handles its last messages.
@@ -135,7 +136,7 @@ class node_actor final : public actor<node_message>, private registrations {
   /// The functions posted while `is_withdrawing_`, in order.
   std::deque<std::function<void(registrations&)>> deferred_callbacks_;
   bool is_withdrawing_{false};
-  bool has_left_{false};
+  bool has_ended_{false};
   timer_id timer_;
   instant timer_deadline_{instant_never};
   instant next_drop_report_{instant::min()};

@@ -27,7 +27,7 @@ node_core::node_core(options options, std::string address, std::uint64_t wall_cl
     : options_{std::move(options)},
       address_{std::move(address)},
       random_{random},
-      wall_clock_ms_{wall_clock_ms},
+      start_wall_clock_ms_{wall_clock_ms},
       start_time_{now},
       cluster_key_{cluster_key(options_.cluster)},
       self_{options_.name, node_incarnation{membership::make_incarnation(wall_clock_ms, random).value()}},
@@ -134,6 +134,7 @@ void node_core::handle_gossip(const frame_view& frame, instant now) {
     return;
   }
   gossip_->handle_message(sender->origin, *decoded, now);
+  // An answer to this node's greeting confirms the withdrawal; see `ask_to_confirm`.
   if (const auto* greeting = std::get_if<gossip::greeting>(&*decoded);
       drain_ && greeting != nullptr && !greeting->wants_reply) {
     drain_->handle_confirmed(sender->node, now);
@@ -191,7 +192,7 @@ void node_core::handle_drain(instant now) {
   }
   // Before it leaves, this node waits for messages that peers may still send to its actors. If peers cannot find any of
   // these actors through listings or path routers, it waits only for its own last messages to arrive.
-  const bool has_registrations = !peers_.empty() && gossip_->remove_oldest(0) > 0;
+  const bool has_registrations = !peers_.empty() && gossip_->remove_oldest(0) > 0;  // only counts them
   const bool can_be_found = has_registrations || actors_.is_prefix_watched(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);
   set_phase(phase::leaving);
@@ -291,7 +292,7 @@ node_counters node_core::counters() const {
 
 std::uint64_t node_core::wall_clock_ms(instant now) const {
   const auto elapsed_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now - start_time_).count();
-  return wall_clock_ms_ + static_cast<std::uint64_t>(std::max<std::int64_t>(elapsed_ms, 0));
+  return start_wall_clock_ms_ + static_cast<std::uint64_t>(std::max<std::int64_t>(elapsed_ms, 0));
 }
 
 std::size_t node_core::frame_bytes_max() const noexcept {

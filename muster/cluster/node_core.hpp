@@ -77,11 +77,11 @@ class node_core {
   /// received for `options::drain_quiet`. A node that peers cannot find through a registration or a path router reports
   /// `is_quiet` at once, unless it has sent a message within the last `drain_quiet`.
   void handle_drain(instant now);
-  /// Leaves gracefully. The node notifies its peers, and `members->phase` becomes `ended` within
+  /// Leaves gracefully. The node notifies its peers, and `members()->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
   void handle_leave(instant now);
   /// The driver cannot continue. The node announces its leave once, and ends without waiting for its peers. `reason`
-  /// becomes `members->why_ended`.
+  /// becomes `members()->why_ended`.
   void handle_abort(std::string reason, instant now);
   void handle_tick(instant now);
   [[nodiscard]] ready poll_ready(instant now);
@@ -208,7 +208,7 @@ class node_core {
   options options_;
   std::string address_;
   prng& random_;
-  const std::uint64_t wall_clock_ms_;
+  const std::uint64_t start_wall_clock_ms_;
   const instant start_time_;
   std::uint64_t cluster_key_;
   actor_node self_;
@@ -227,7 +227,7 @@ class node_core {
   std::set<actor_node> reported_unreachable_;
   early_frames early_frames_;
   std::set<std::pair<const known_node*, channel>> introduced_;  ///< the peers and channels used in this `poll_ready`
-  std::uint64_t refused_above_{0};                              // the next incarnation must exceed this
+  std::uint64_t highest_refused_{0};                            // the next incarnation must exceed this
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;
   node_counters counters_;

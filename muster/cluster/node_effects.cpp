@@ -16,7 +16,7 @@ ready node_core::poll_ready(instant now) {
   // Membership first, because gossip and actors send only to members.
   do {
     poll_membership(now);
-  } while (poll_gossip(now));
+  } while (poll_gossip(now));  // again after a rejoin
   poll_actors(now);
   introduced_.clear();
   if (drain_ && !is_quiet_reported_ && drain_->is_over(now)) {
@@ -31,12 +31,12 @@ ready node_core::poll_ready(instant now) {
 
 void node_core::ask_to_confirm(instant now) {
   if (drain_->has_requested_confirmations() || drain_->is_over(now) || gossip_->remove_oldest(0) > 0) return;
-  // This node has withdrawn all its registrations, and sends the peers a gossip greeting, which they answer. The
-  // greeting follows the withdrawals on the same connection, so an answer shows that the withdrawals have arrived.
+  // No registration is left (`remove_oldest(0)` only counts them). Send the peers a gossip greeting, which they answer.
+  // It follows the withdrawals on the same connection, so an answer shows that the withdrawals have arrived.
   std::set<actor_node> asked_peers;
   peers_.for_each([&](const known_node& peer) {
-    const bool may_send = is_small_cluster() || actors_.has_conversation(peer.node);
-    if (!may_send || !peers_.is_reachable(peer.node.name)) return;
+    const bool may_have_found_actors = is_small_cluster() || actors_.has_conversation(peer.node);
+    if (!may_have_found_actors || !peers_.is_reachable(peer.node.name)) return;
     gossip_->greet(peer.origin);
     asked_peers.insert(peer.node);
   });
@@ -128,7 +128,7 @@ bool node_core::poll_gossip(instant now) {
   }
   if (!effects.forgotten_self || phase_ == phase::ended || phase_ == phase::leaving) return false;
   const gossip::forgotten_self& refusal = *effects.forgotten_self;
-  refused_above_ = std::max(refused_above_, refusal.above.value());
+  highest_refused_ = std::max(highest_refused_, refusal.above.value());
   std::vector<std::string> seeds;
   constexpr std::size_t seeds_max = 8;
   peers_.for_each([&](const known_node& peer) {
@@ -136,7 +136,7 @@ bool node_core::poll_gossip(instant now) {
   });
   const known_node* const reporter = peers_.find(refusal.reporter.node.view());
   const std::string invited_by = reporter == nullptr ? std::string{} : reporter->address();
-  rejoin(refused_above_, std::move(seeds), invited_by,
+  rejoin(highest_refused_, std::move(seeds), invited_by,
          fmt::format("'{}' rejects this incarnation (reason: {})", refusal.reporter.node,
                      gossip::to_string(refusal.reason)),
          now);
@@ -192,7 +192,7 @@ void node_core::handle_member(const membership::event& event, instant now) {
 void node_core::handle_member_up(const membership::member_ptr& member, instant now) {
   const known_node* peer = peers_.find(member->name);
   if (peer != nullptr && peer->node.incarnation.value() > member->incarnation.value()) {
-    return;  // stale news: before this node rejoined, it met a later incarnation of the member
+    return;  // outdated: before this node rejoined, it met a later incarnation of the member
   }
   if (peer != nullptr && peer->node.incarnation.value() != member->incarnation.value()) {
     remove_peer(member->name, member_event_kind::removed, now);
@@ -319,7 +319,7 @@ void node_core::add_if_member(std::string_view name, instant now) {
 
 void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std::string_view invited_by,
                        std::string_view reason, instant now) {
-  const std::uint64_t incarnation_min = std::max({above, refused_above_, self_.incarnation.value()}) + 1;
+  const std::uint64_t incarnation_min = std::max({above, highest_refused_, self_.incarnation.value()}) + 1;
   const auto next = membership::make_incarnation(wall_clock_ms(now), random_, membership::incarnation{incarnation_min});
   for (const auto& seed : options_.seeds) {
     if (std::ranges::find(seeds, seed) == seeds.end()) seeds.push_back(seed);

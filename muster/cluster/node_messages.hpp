@@ -22,7 +22,7 @@
 ///
 /// Types marked `teller_may_handle` carry changes of registrations and may be handled inside `tell`, on the
 /// sender's thread. The other types must not be handled there, because they may call user code, or stop the transport,
-/// which waits for its own threads.
+/// which waits for its own threads. Types marked `dies_with_actor` do not become dead letters when the actor stops.
 namespace muster::cluster {
 
 class node_core;
@@ -72,11 +72,12 @@ struct frame_lost {
   std::string address;
   shared_frame frame;
 };
-/// A small membership frame. It does not count towards `options::arrived_bytes_max`.
+/// A small membership frame. It counts towards the part of `options::arrived_bytes_max` for urgent inputs.
 struct membership_received {
   bytes frame;
   std::string authenticated_name;
 };
+/// Inputs that bypass the mailbox.
 using urgent = std::variant<membership_received, connection_failed>;
 /// Wakes the node to handle its urgent inputs.
 struct wake_up {

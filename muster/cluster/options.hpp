@@ -33,7 +33,7 @@ struct options {
   std::vector<std::string> roles{};
 
   /// The timing and limits of the membership protocol. The node overwrites the fields `name`, `incarnation`, `address`,
-  /// `cluster`, `seeds`, `meta`, `invited_by` and `has_just_started`.
+  /// `cluster`, `seeds`, `meta`, `invited_by` and `has_just_started`; when it joins again, also `former_size`.
   membership::options membership;
   /// The node lowers `gossip.forgotten_horizon` if it exceeds `membership.removed_horizon`. Otherwise gossip could
   /// still refuse a removed node that membership has accepted again.

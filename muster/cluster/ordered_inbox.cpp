@@ -30,7 +30,7 @@ void ordered_inbox::handle_tick(instant now, std::vector<actor_message>& out) {
   }
 }
 
-void ordered_inbox::handle_end(std::vector<actor_message>& out) {
+void ordered_inbox::flush(std::vector<actor_message>& out) {
   while (!waiting_.empty()) {
     skip_gap(out);
   }

@@ -27,8 +27,8 @@ class ordered_inbox {
   void push(std::uint64_t sequence, actor_message message, std::size_t frame_bytes, instant now,
             std::vector<actor_message>& out);
   void handle_tick(instant now, std::vector<actor_message>& out);
-  /// The sender has ended. Appends all waiting messages to `out`.
-  void handle_end(std::vector<actor_message>& out);
+  /// Skips all gaps, and appends the waiting messages to `out`.
+  void flush(std::vector<actor_message>& out);
   /// The sender restarts at number 1. Drops the waiting messages.
   void reset();
   [[nodiscard]] instant next_deadline() const noexcept {

@@ -56,7 +56,7 @@ struct lost_message {
 /// learns this node's new incarnation before frames use it, and that a watcher gets a remote actor's messages before
 /// its `terminated`.
 struct ready {
-  std::optional<actor_node> renamed;  ///< for `actor_system::set_node`
+  std::optional<actor_node> renamed;  ///< the first or a new incarnation, for `actor_system::set_node`
   std::vector<outgoing> frames;
   std::vector<delivery> deliveries;
   std::vector<local_watch> watches;

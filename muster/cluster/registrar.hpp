@@ -33,7 +33,7 @@ class registrar {
   void remove(const gossip::shared_text& key, const gossip::entry& entry);
   /// Call this when the node has joined again and has no registrations.
   void reset() {
-    count_ = std::make_shared<std::atomic<std::int64_t>>(0);
+    count_ = std::make_shared<std::atomic<std::int64_t>>(0);  // earlier commits may still change the old counter
     pending_.clear();
   }
   /// Sends the pending changes to the node, which pushes them to its peers as one batch.

@@ -37,7 +37,7 @@ struct registration_news {
   /// The changes, in the order in which they happened. They include the removal of departed nodes' registrations.
   std::vector<gossip::change> changes;
   /// A node is reachable until an entry here says otherwise. With `keep_majority`, a node that does not answer counts
-  /// as reachable until it has certainly stopped serving, so that no other node takes its place too early.
+  /// as reachable until its own `serves` is certainly false, so that no other node takes its place too early.
   std::vector<reachability> nodes;
   /// With `keep_majority`: whether this node's own registrations are valid; initially true. False while the node cannot
   /// be sure of a majority. All other nodes are then reported as unreachable.

@@ -46,10 +46,10 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
 remote_actors::conversations::iterator remote_actors::conversation_with(const actor_node& node) {
   // A node that is not a member may still have a conversation, which `handle_node_dropped` has kept in case the node
   // returns. That conversation must not be used until then.
-  const std::optional<bool> is_reachable = reachability_of_(node);
-  if (!is_reachable) return conversations_.end();
+  const std::optional<bool> reachability = reachability_of_(node);
+  if (!reachability) return conversations_.end();
   const auto [peer, is_new] = conversations_.try_emplace(node, options_);
-  if (is_new) peer->second.is_reachable = *is_reachable;
+  if (is_new) peer->second.is_reachable = *reachability;
   return peer;
 }
 
@@ -61,10 +61,10 @@ void remote_actors::handle_node_unreachable(const actor_node& node) {
 }
 
 void remote_actors::handle_node_removed(const actor_node& node, instant now) {
-  terminate_awaited_before({node.name, node_incarnation{node.incarnation.value() + 1}});
+  terminate_awaited_before({node.name, node_incarnation{node.incarnation.value() + 1}});  // including `node` itself
   const auto peer = conversations_.find(node);
   if (peer == conversations_.end()) return;
-  flush_inboxes(peer, now);
+  flush_inbox(peer, now);
   counters_.duplicates += peer->second.inbox.counters().duplicates;
   counters_.skipped += peer->second.inbox.counters().skipped;
   end_watches(node, peer->second);
@@ -95,13 +95,13 @@ void remote_actors::end_watches(const actor_node& node, conversation& peer_state
 
 void remote_actors::flush_inboxes(instant now) {
   for (auto peer = conversations_.begin(); peer != conversations_.end(); ++peer) {
-    flush_inboxes(peer, now);
+    flush_inbox(peer, now);
   }
 }
 
-void remote_actors::flush_inboxes(conversations::iterator peer, instant now) {
+void remote_actors::flush_inbox(conversations::iterator peer, instant now) {
   std::vector<actor_message> messages;
-  peer->second.inbox.handle_end(messages);
+  peer->second.inbox.flush(messages);
   for (actor_message& message : messages) {
     dispatch(peer, message, now);
   }
@@ -185,10 +185,10 @@ void remote_actors::stop(const actor_address& address, stop_when when) {
 }
 
 void remote_actors::handle_local_ended(const actor_key& key, instant now) {
-  const auto found = local_watchers_.find(key);
-  if (found == local_watchers_.end()) return;
+  const auto found = watching_nodes_.find(key);
+  if (found == watching_nodes_.end()) return;
   const std::set<actor_node> watchers = std::move(found->second);
-  local_watchers_.erase(found);
+  watching_nodes_.erase(found);
   for (const actor_node& node : watchers) {
     const auto peer = conversations_.find(node);
     if (peer == conversations_.end()) continue;
@@ -279,8 +279,8 @@ std::size_t remote_actors::watched_count() const {
 }
 
 bool remote_actors::is_prefix_watched(std::string_view prefix) const {
-  const auto first = local_watchers_.lower_bound({std::string{prefix}, 0});
-  return first != local_watchers_.end() && first->first.path.starts_with(prefix);
+  const auto first = watching_nodes_.lower_bound({std::string{prefix}, 0});
+  return first != watching_nodes_.end() && first->first.path.starts_with(prefix);
 }
 
 // --- messages ---
@@ -324,7 +324,7 @@ void remote_actors::handle(conversations::iterator from, cluster::watch& message
     return;
   }
   peer_state.watched_by.emplace(message.target, watched_state::alive);
-  auto& watchers = local_watchers_[message.target];
+  auto& watchers = watching_nodes_[message.target];
   if (watchers.empty()) out_.watches.push_back({message.target, true});
   watchers.insert(from->first);
   send(from, watching{message.target, message.round});
@@ -354,7 +354,7 @@ void remote_actors::handle(conversations::iterator from, cluster::unwatch& messa
   conversation& peer_state = from->second;
   if (peer_state.watched_by.erase(message.target) != 0) {
     peer_state.unconfirmed_ends.erase(message.target);
-    release_local(from->first, message.target);
+    remove_watching_node(from->first, message.target);
   }
   send(from, unwatched{message.target, message.round});
 }
@@ -463,18 +463,18 @@ void remote_actors::terminate_watch(conversation& peer_state, const actor_key& k
 
 void remote_actors::drop_watched_by(const actor_node& node, conversation& peer_state) {
   for (const auto& [target, state] : peer_state.watched_by) {
-    release_local(node, target);
+    remove_watching_node(node, target);
   }
   peer_state.watched_by.clear();
   peer_state.unconfirmed_ends.clear();
 }
 
-void remote_actors::release_local(const actor_node& watcher, const actor_key& key) {
-  const auto found = local_watchers_.find(key);
-  if (found == local_watchers_.end()) return;
+void remote_actors::remove_watching_node(const actor_node& watcher, const actor_key& key) {
+  const auto found = watching_nodes_.find(key);
+  if (found == watching_nodes_.end()) return;
   found->second.erase(watcher);
   if (found->second.empty()) {
-    local_watchers_.erase(found);
+    watching_nodes_.erase(found);
     out_.watches.push_back({key, false});
   }
 }

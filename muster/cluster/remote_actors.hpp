@@ -116,7 +116,7 @@ class remote_actors {
     explicit conversation(const options& options) : inbox{options} {}
 
     bool is_reachable{true};
-    std::uint64_t last_sequence{0};  ///< the number of the last payload
+    std::uint64_t last_sequence{0};  ///< the number of the last payload sent
     std::uint64_t rounds{0};         ///< the number of rounds that this node has started
     ordered_inbox inbox;
     std::map<actor_key, outgoing_watch> watches;          ///< the peer's actors that we watch
@@ -135,7 +135,7 @@ class remote_actors {
   [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
   void send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient = {});
   void dispatch(conversations::iterator from, actor_message& message, instant now);
-  void flush_inboxes(conversations::iterator peer, instant now);
+  void flush_inbox(conversations::iterator peer, instant now);
   void handle(conversations::iterator from, cluster::tell& message, instant now);
   void handle(conversations::iterator from, undelivered& message, instant now);
   void handle(conversations::iterator from, cluster::watch& message, instant now);
@@ -166,14 +166,14 @@ class remote_actors {
   void end_watches(const actor_node& node, conversation& peer_state);
   void add_watch(conversations::iterator peer, const death_watch& watcher, instant now);
   void drop_watched_by(const actor_node& node, conversation& peer_state);
-  void release_local(const actor_node& watcher, const actor_key& key);
+  void remove_watching_node(const actor_node& watcher, const actor_key& key);
 
   const options& options_;
   actor_node self_;
   reachability_lookup reachability_of_;
   conversations conversations_;
   std::map<actor_node, pending_watches> awaited_;             ///< watches that wait for an unknown node
-  std::map<actor_key, std::set<actor_node>> local_watchers_;  ///< the watching nodes of each local actor
+  std::map<actor_key, std::set<actor_node>> watching_nodes_;  ///< for each watched local actor
   instant next_deadline_{instant_never};                      // a lower bound on the next deadline
   effects out_;
   message_counters counters_;

@@ -489,7 +489,7 @@ TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other
   EXPECT_EQ(after.terminations().size(), 1U) << "a watch on a dropped node must time out";
 }
 
-/// Drops exactly the n-th frame that A sends to B's actors.
+/// Drops the n-th actor frame from A by cutting the link to B, which `run_briefly_and_heal` restores.
 void drop_frame(test_cluster& cluster, std::size_t number) {
   cluster.network.on_send = [&cluster, remaining = number](const auto& from, const auto&, channel channel,
                                                            const bytes&) mutable {

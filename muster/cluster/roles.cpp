@@ -38,6 +38,7 @@ result<void> check_roles(const meta_and_roles& unpacked) {
   return {};
 }
 
+/// The layout: the meta, each role with a comma after it, one byte for the size of that list, and `roles_tag`.
 bytes pack_roles(const meta_and_roles& unpacked) {
   bytes packed = unpacked.meta;
   // If the user's `meta` happens to end with `roles_tag`, an empty list of roles is appended. Otherwise `unpack_roles`

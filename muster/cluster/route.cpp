@@ -55,10 +55,12 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
 }
 
 void route::watch(const death_watch& watcher) {
-  if (!state_->tell(node_input::remote_watch{watcher, true})) watcher.terminated();
+  if (!state_->tell(node_input::remote_watch{watcher, /*is_wanted=*/true})) watcher.notify_terminated();
 }
 
-void route::unwatch(const death_watch& watcher) { (void)state_->tell(node_input::remote_watch{watcher, false}); }
+void route::unwatch(const death_watch& watcher) {
+  (void)state_->tell(node_input::remote_watch{watcher, /*is_wanted=*/false});
+}
 
 void route::stop(const actor_address& address, stop_when when) {
   (void)state_->tell(node_input::remote_stop{address, when});
@@ -96,6 +98,7 @@ std::vector<node_input::urgent> node_state::take_urgent() {
 
 void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_name) {
   const std::size_t size = frame.size();
+  // The second byte of a frame is its `frame_header::layer`.
   const bool is_membership = size > 1 && frame[1] == static_cast<std::uint8_t>(channel::membership);
   bool is_accepted = false;
   if (is_membership && size <= state_->urgent_frame_bytes_max) {
@@ -106,9 +109,9 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
     is_accepted = true;
     counted_bytes queued_bytes{state_->arrived_bytes, size};
     std::string name{authenticated_name};
-    // This thread may handle a `gossip_received` directly, but it would not handle the pending urgent inputs. They must
-    // come first, because one of them may introduce this sender. So while any are pending, send `frame_received`, which
-    // a thread of the pool handles.
+    // Pending urgent inputs must be handled before this frame, because one of them may introduce its sender. A
+    // `gossip_received` could overtake them, because this thread may handle it directly. So while any are pending, send
+    // `frame_received`, which a thread of the pool handles.
     if (size > 1 && size <= small_gossip_bytes && frame[1] == static_cast<std::uint8_t>(channel::gossip) &&
         !state_->has_urgent.load(std::memory_order_acquire)) {
       (void)state_->tell(node_input::gossip_received{std::move(frame), std::move(name), std::move(queued_bytes)});

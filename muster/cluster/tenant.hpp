@@ -15,7 +15,7 @@ struct tenant_news {
   static constexpr bool dies_with_actor = true;
 
   std::shared_ptr<const member_snapshot> members;
-  /// The members whose work this node may take over. With `keep_majority` their leases have expired.
+  /// The unreachable members whose work this node may take over. With `keep_majority` their leases have expired.
   std::set<actor_node> silenced;
   /// The node's time-limited permission to run the tenants' work; null while it has none. After any interruption the
   /// lease is a new object, because another node may have run the work meanwhile.
@@ -26,7 +26,7 @@ struct tenant_news {
   /// With `keep_majority`, the number of seed nodes; otherwise 0. The node gets a lease only if more than
   /// `seed_count / 2` members, itself included, vote that it may *serve*, that is, run the tenants' work.
   std::size_t seed_count{0};
-  /// A member that has lost the majority stops serving within this time.
+  /// With `keep_majority`, a member that has lost the majority stops serving within this time.
   duration majority_delay{0};
 };
 

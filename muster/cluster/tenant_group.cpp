@@ -22,6 +22,7 @@ void tenant_group::handle_effects(const ready& effects) {
 }
 
 bool tenant_group::handle_lost(const lost_message& message) const {
+  // A tenant has the same path on all nodes, so the recipient's path also identifies the sender.
   const auto sender = std::ranges::find(tenants_, message.to.path, &any_ref::path);
   if (sender == tenants_.end()) return false;
   if (const auto tenant = sender->as<tenant_absent>(); tenant && message.reason == dead_letter_reason::stopped) {
@@ -52,13 +53,13 @@ bool tenant_group::update_lease() {
   // quorum of more than `seed_count() / 2` votes. This node votes for itself; others vote by answering its pings.
   if (is_member) quorum_until_ = std::max(quorum_until_, core_.quorum_expiry());
   const instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
-  if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_holder_ != core_.self().incarnation)) {
+  if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_incarnation_ != core_.self().incarnation)) {
     std::exchange(lease_, nullptr)->set_expiry(instant::min());
   }
   if (expiry > now) {
     if (!lease_) lease_ = std::make_shared<actor_kernel::lease>();
     lease_->set_expiry(expiry);
-    lease_holder_ = core_.self().incarnation;
+    lease_incarnation_ = core_.self().incarnation;
   }
   return lease_ != before;
 }

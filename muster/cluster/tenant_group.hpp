@@ -44,7 +44,7 @@ class tenant_group {
   const actor_executor& clock_;
   std::vector<actor_ref<tenant_news>> tenants_;
   std::shared_ptr<actor_kernel::lease> lease_;
-  node_incarnation lease_holder_;
+  node_incarnation lease_incarnation_;
   // The lease needs a quorum: enough members must vote for this node by answering its pings. This is the highest value
   // of `node_core::quorum_expiry` so far. It never decreases, so if one of those members leaves, the lease does not
   // end at once and the tenants can stop cleanly.

@@ -110,7 +110,7 @@ class test_cluster {
     std::shared_ptr<node> handle;
     std::shared_ptr<mirror> view{std::make_shared<mirror>()};
     std::vector<member_event> events;
-    std::map<actor_node, member_event_kind> history;
+    std::map<actor_node, member_event_kind> last_event;
     phase last_phase{phase::joining};
     std::string why_ended;
 
@@ -203,6 +203,7 @@ class test_cluster {
     }
   }
 
+  /// Registers a made-up actor under `key` on the node `name`.
   void add(const std::string& name, const std::string& key, std::uint64_t actor = 1) {
     at(name).handle->post([entry = entry_for(key, actor), key](registrations& registrations) {
       EXPECT_TRUE(registrations.add(key, entry));
@@ -252,6 +253,7 @@ class test_cluster {
     return std::ranges::all_of(nodes_, [&](const auto& entry) { return entry.second->view->rows == first; }) &&
            std::ranges::all_of(first, [&](const auto& item) { return alive.contains(std::get<1>(item)); });
   }
+  /// Whether every node sees exactly `count` reachable registrations of `key`.
   [[nodiscard]] bool everywhere(const std::string& key, std::size_t count) const {
     return std::ranges::all_of(
         nodes_, [&](const auto& entry) { return entry.second->view->reachable_keys().count(key) == count; });
@@ -299,9 +301,9 @@ class test_cluster {
   /// removed.
   static void check(process& process, const member_event& event) {
     using kind = member_event_kind;
-    const auto before = process.history.find(event.node);
+    const auto before = process.last_event.find(event.node);
     const bool is_known =
-        before != process.history.end() && before->second != kind::left && before->second != kind::removed;
+        before != process.last_event.end() && before->second != kind::left && before->second != kind::removed;
     const bool was_reachable = is_known && before->second != kind::unreachable;
     const bool is_consistent = event.kind == kind::up            ? !is_known
                                : event.kind == kind::unreachable ? was_reachable
@@ -309,7 +311,7 @@ class test_cluster {
                                                                  : is_known;
     EXPECT_TRUE(is_consistent) << fmt::format("{} is told that {}#{} is {}", process.name, event.node.name,
                                               event.node.incarnation, to_string(event.kind));
-    process.history[event.node] = event.kind;
+    process.last_event[event.node] = event.kind;
   }
 
   prng random_;

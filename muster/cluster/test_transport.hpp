@@ -61,7 +61,7 @@ class memory_network {
     listeners_.erase(listener);
     if (quietly) return;
     for (const auto& [other, item] : listeners_) {
-      if (contacts_.contains(std::minmax(other, address))) report_connection_lost(other, address);
+      if (connections_.contains(std::minmax(other, address))) report_connection_lost(other, address);
     }
   }
 
@@ -177,7 +177,7 @@ class memory_network {
     sent_bytes += frame->size();
     if (on_send) on_send(from.address_, to, channel, *frame);
     if (is_cut(from.address_, to)) return;
-    contacts_.insert(std::minmax(from.address_, to));
+    connections_.insert(std::minmax(from.address_, to));
     if (!listeners_.contains(to)) {
       if (known_hosts_.contains(to)) {
         // The host exists, but no process listens.
@@ -248,7 +248,7 @@ class memory_network {
   const std::shared_ptr<alarm> alarm_;
   std::map<std::string, memory_transport*> listeners_;
   std::set<std::string> known_hosts_;
-  std::set<std::pair<std::string, std::string>> contacts_;
+  std::set<std::pair<std::string, std::string>> connections_;
   std::set<std::pair<std::string, std::string>> cuts_;
   std::map<std::pair<instant, std::uint64_t>, flight> flights_;
   std::map<std::tuple<std::string, std::string, channel>, instant> last_due_;

@@ -27,10 +27,10 @@ TEST(frame, rejects_unknown_and_malformed_headers) {
   const bytes valid = encode_frame({.layer = channel::gossip, .cluster = 7, .name = "A", .incarnation = 1}, {});
   EXPECT_TRUE(decode_frame(valid));
   bytes modified = valid;
-  modified[0] = 2;
+  modified[0] = 2;  // the version
   EXPECT_EQ(decode_frame(modified).error().code, errc::incompatible);
   modified = valid;
-  modified[1] = 3;
+  modified[1] = 3;  // the layer
   EXPECT_EQ(decode_frame(modified).error().code, errc::incompatible);
   modified = valid;
   modified.back() = 0;
@@ -176,7 +176,7 @@ TEST_F(ordered, a_gap_times_out_and_its_late_message_is_dropped) {
 TEST_F(ordered, waiting_messages_are_delivered_when_the_sender_ends) {
   push(2);
   push(4);
-  inbox_.handle_end(out_);
+  inbox_.flush(out_);
   EXPECT_EQ(delivered(), (numbers{2, 4}));
   EXPECT_EQ(inbox_.counters().skipped, 2U);
   EXPECT_EQ(inbox_.next_deadline(), instant_never);

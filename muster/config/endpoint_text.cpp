@@ -21,8 +21,8 @@ struct word {
   bool is_quoted{};
 };
 
-/// Splits a text at blanks. Blanks and colons within '…' and "…" do not split, and a backslash there escapes the
-/// closing quote. Stops before an unquoted character of `stops`.
+/// Splits a text into words at blanks, up to the first character that is in `stops`. Within '…' and "…" neither blanks
+/// nor `stops` count, and a backslash escapes the closing quote.
 class word_reader {
  public:
   explicit word_reader(std::string_view input) : input_{input} {}
@@ -154,12 +154,13 @@ result<endpoint_text> make_endpoint(std::span<const word> words, std::span<const
 /// that colon.
 result<void> check_ipv6_is_quoted(std::span<const word> words, std::string_view rest) {
   if (words.size() < 2 || words.back().is_quoted) return {};
-  const bool has_start = !words.back().text.starts_with('-');
-  const std::string& option = words[words.size() - (has_start ? 2 : 1)].text;
+  const bool has_first_group = !words.back().text.starts_with('-');
+  const std::string& option = words[words.size() - (has_first_group ? 2 : 1)].text;
   if (option != "-h" && option != "--sourceAddress" && option != "--interface") return {};
-  std::string address = has_start ? words.back().text : "";
+  std::string address = has_first_group ? words.back().text : "";
   address += rest.substr(0, rest.find_first_of(" \t"));
   std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
+  // An IPv6 address has only these characters, up to its end or to a `%zone`.
   if (std::ranges::count(address, ':') < 2 ||
       address.find_first_not_of("0123456789abcdefABCDEF:.") != address.find('%'))
     return {};

@@ -25,7 +25,7 @@ struct endpoint_text {
 
 inline constexpr std::array<std::string_view, 8> all_transports{"tcp", "ssl", "ws",  "wss",
                                                                 "udp", "bt",  "bts", "default"};
-/// The transports for the nodes of a cluster.
+/// The transports for the nodes of a cluster, and for a daemon's Ice.Default.Protocol.
 inline constexpr std::array<std::string_view, 4> cluster_transports{"tcp", "ssl", "ws", "wss"};
 
 /// Reads one or more endpoints, such as `tcp -h host -p 4061:ssl -p 4062`. Only the given transports are allowed.

@@ -193,7 +193,7 @@ class hocon_reader {
       }
       case ',':
       case '}':
-      case '\0':
+      case '\0':  // the end of the text, or a NUL byte, which `read_word` refuses
         if (cursor_.peek() != '\0' || cursor_.at_end()) {
           return refuse(cursor_.position(),
                         fmt::format("the value of '{}' is missing; \"\" or null means no value", name));
@@ -349,7 +349,7 @@ result<property_map> read_hocon(std::string_view text, std::string_view source, 
     return fail(errc::invalid_argument, "{} has {} bytes; a configuration may have at most {}", source, text.size(),
                 bounds.text_bytes_max);
   }
-  if (const std::size_t valid_bytes = utf8_prefix(text); valid_bytes < text.size()) {
+  if (const std::size_t valid_bytes = utf8_prefix_length(text); valid_bytes < text.size()) {
     text_cursor cursor{text};
     cursor.skip(valid_bytes);
     return fail_at(source, cursor.position(), "this is not UTF-8; save the configuration as UTF-8");

@@ -7,7 +7,7 @@
 
 namespace muster::config {
 
-/// Reads a whole decimal number. As in Ice, a leading '+' is allowed. Returns nullopt for any other text.
+/// Reads a decimal integer. As in Ice, a leading '+' is allowed. Returns nullopt for any other text.
 [[nodiscard]] inline std::optional<std::int64_t> parse_integer(std::string_view text) {
   if (text.size() > 1 && text.front() == '+' && text[1] != '-') text.remove_prefix(1);
   std::int64_t value = 0;

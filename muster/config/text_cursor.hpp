@@ -33,7 +33,7 @@ class text_cursor {
       if (byte == '\n') {
         ++position_.line;
         position_.column = 1;
-      } else if ((static_cast<unsigned char>(peek()) & 0xc0U) != 0x80U) {
+      } else if ((static_cast<unsigned char>(peek()) & 0xc0U) != 0x80U) {  // no UTF-8 continuation byte follows
         ++position_.column;
       }
     }

@@ -20,8 +20,8 @@ class activations {
   void activate(const std::string& adapter);
   void locate(ticket caller, const std::string& id, locator::activation_candidates candidates);
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
-  /// Answers each search that has found an active adapter or has no adapter left to try. Starts activations for the
-  /// other searches.
+  /// Answers each search that has found an active adapter or has no adapter left to try, in both cases with success.
+  /// Starts activations for the other searches.
   void advance_searches();
   void fail_all(const request_failure& failure);
 
@@ -37,7 +37,7 @@ class activations {
   struct search {
     locator::activation_candidates candidates;
     instant start_time{};
-    instant doubled_at{};
+    instant doubled_at{};  ///< when `candidates.concurrency` last doubled
     name_set tried_adapters{};
     std::vector<ticket> callers{};
   };

@@ -40,8 +40,7 @@ void assignments::record_removals(const by_name<std::vector<server_change>>& cha
   }
   for (const auto& [node, node_changes] : changes) {
     const bool is_unsubscribed = !subscribers_.contains(node);
-    // A removal tells a node to delete the data of a removed server or service. Removals beyond the limits below are
-    // not recorded, so that data stays on the node.
+    // Removals beyond the limits below are not recorded, so their data stays on the node.
     const bool has_room = !is_unsubscribed || removals_.size() < shared_.settings.nodes_max;
     auto& pending = removals_[node];
     auto& unsent = never_sent_[node];
@@ -137,12 +136,11 @@ void assignments::send_withheld() {
 void assignments::add_server(draft& update, const descriptor::server_entry& server,
                              const descriptor::server_entry* old_entry) {
   const auto& grid = grid_.current();
-  // A server that moves is withheld from its new node until it has stopped on its old node. But never withhold it from
-  // a node that has not reported its servers yet. That node may already have the server, and would drop it if the
-  // assignment lacked it.
-  const bool is_new =
+  // Withhold a moving server only if its new node has sent a report without it. Any other node may already have the
+  // server, and would drop it if the assignment lacked it.
+  const bool node_lacks_server =
       old_entry == nullptr && grid.nodes.find(server.node) != nullptr && grid.servers.find(server.id) == nullptr;
-  if (is_new && grid.leaving_servers.find(server.id) != nullptr) {
+  if (node_lacks_server && grid.leaving_servers.find(server.id) != nullptr) {
     withheld_[server.node].insert(server.id);
     return;
   }

@@ -41,7 +41,8 @@ class assignments {
   void record_removals(const by_name<std::vector<server_change>>& changes);
   /// Sends the removals that are held for the change with this serial. Returns the nodes that were sent any.
   name_set release_removals(std::uint64_t serial);
-  /// Forgets the removals that are held for the change with this serial. Returns whether there were any.
+  /// Forgets the removals that are held for the change with this serial, and lists their servers as `dropped` again, so
+  /// that the nodes warn about the kept data. Returns whether there were any.
   bool cancel_removals(std::uint64_t serial);
   void forget_removals() noexcept { removals_.clear(); }
   /// Returns false if the node is known to have nothing to do for these changes.

@@ -54,6 +54,7 @@ class assignment : public tracker_fixture {
     send_from(link, wire::applied{last_numbers[link], std::move(failures)});
   }
 
+  /// The registry calls this once the slaves have stored the change.
   ticket await(std::uint64_t serial) {
     const auto caller = next_ticket();
     tracker->handle_await_applied(caller, serial, now);

@@ -88,6 +88,7 @@ void grid_state_builder::handle_silence(const std::string& node, bool is_silent)
   auto& entry = nodes_.at(node);
   entry.is_silent = is_silent;
   update_node(node);
+  // Update `leaving_servers`, which omits the servers of silent nodes.
   for (const auto& server : entry.servers) {
     remove_server(server);
     add_server(entry, server);
@@ -157,8 +158,8 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
   const auto& status = server.status;
   const auto* deployed = shared_.replica.catalog.find_server(status.id);
   if (deployed == nullptr || deployed->entry.node != node.facts.name) {
-    const bool may_run = status.state != server_state::inactive;
-    if (may_run && !node.is_silent) current_.leaving_servers.set(&server);
+    const bool may_be_running = status.state != server_state::inactive;
+    if (may_be_running && !node.is_silent) current_.leaving_servers.set(&server);
     return;
   }
   if (status.state == server_state::active) failing_.erase(status.id);

@@ -12,7 +12,7 @@ using locator::node_presence;
 constexpr duration default_server_timeout = std::chrono::seconds{60};
 
 // The id of the server whose process the command waits for. Null if the command waits for no process.
-const std::string* awaited_server(const node_protocol::command& command) {
+const std::string* server_to_wait_for(const node_protocol::command& command) {
   if (const auto* activate = std::get_if<node_protocol::activate_adapter>(&command)) return &activate->server;
   if (const auto* start = std::get_if<node_protocol::start_server>(&command)) return &start->server;
   if (const auto* stop = std::get_if<node_protocol::stop_server>(&command)) return &stop->server;
@@ -99,6 +99,7 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
     entry.deadline = shared_.now + timeout_for(entry.request.content);
     sessions_.send(node, entry.request);
   }
+  // `presence` is empty if the node is neither active nor awaited.
   const bool may_succeed = entry.is_sent ? is_responsive : presence || is_registration(entry.request.content);
   if (may_succeed && shared_.now < entry.deadline) return true;
   finish(std::move(entry.owner), failure_origin::unreachable,
@@ -114,7 +115,7 @@ duration node_requests::timeout_for(const node_protocol::command& command) const
       inspect != nullptr && std::holds_alternative<node_protocol::facet_call>(inspect->content)) {
     return base_timeout + node_protocol::facet_call_timeout;
   }
-  const auto* id = awaited_server(command);
+  const auto* id = server_to_wait_for(command);
   if (id == nullptr) return base_timeout;
   const auto* server = grid_.current().servers.find(*id);
   if (server == nullptr) return base_timeout + default_server_timeout;

@@ -46,7 +46,7 @@ void node_sessions::handle_hello(connecting_node node) {
     open_session(std::move(node));
     if (const auto open_challenge = challenges_.find(name); open_challenge != challenges_.end()) {
       send(name, node_protocol::ping{shared_.replica.status.log_position});
-      open_challenge->second.deciding_pong = 1;
+      open_challenge->second.deciding_pong = 1;  // the new session counts its pongs from the start
       open_challenge->second.deadline = shared_.now + shared_.settings.challenge_timeout;
     }
   } else if (challenges_.contains(name)) {

@@ -23,9 +23,9 @@ class node_tracker final : private node_sessions::observer {
 
   /// Takes the replica's current state. This is cheap unless applications have changed.
   ///
-  /// Only for a change that this replica has committed itself does the tracker await the outcome on the nodes and let
-  /// them delete the data of removed servers. A change counts as such if the previous and the current state have the
-  /// same term, and in both the replica is a master that accepts changes.
+  /// If the previous and the current state have the same term, and in both the replica is a master that accepts
+  /// changes, it has committed the change itself. Only then does the tracker await the outcome on the nodes and let
+  /// them delete the data of removed servers.
   void handle_replica(replica_state current, instant now);
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);
@@ -34,7 +34,9 @@ class node_tracker final : private node_sessions::observer {
   void handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now);
   /// Answered in `ready::answers`, once one of the adapters is active or none is left to try.
   void handle_locate(ticket caller, const std::string& id, locator::activation_candidates candidates, instant now);
+  /// Activates the adapter on demand, without an answer.
   void handle_activate(const std::string& adapter, instant now);
+  /// A client session has allocated or released the server.
   void handle_owner(const std::string& server, const descriptor::server_owner& owner, instant now);
   /// Answered in `ready::rollouts`. The change with this serial must already have been passed to `handle_replica`.
   void handle_await_applied(ticket caller, std::uint64_t serial, instant now);

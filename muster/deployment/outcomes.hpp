@@ -14,7 +14,7 @@ namespace muster::deployment {
 enum class failure_origin : std::uint8_t {
   node,         ///< the node has answered with this error
   unreachable,  ///< the node has no session, has lost it, or has not answered in time
-  replica,      ///< this replica is stopping or has too many requests; another one may succeed
+  replica,      ///< this replica is stopping or has too many requests; another replica may succeed
 };
 
 struct request_failure {

@@ -28,7 +28,7 @@ void rollouts::await(ticket caller, std::uint64_t serial) {
   };
   if (const auto running = std::ranges::find_if(running_, covers_serial); running != running_.end()) {
     running->callers.push_back(caller);
-    return answer_finished();
+    return decide_and_answer();
   }
   const auto finished = std::ranges::find_if(finished_, covers_serial);
   shared_.effects.rollouts.emplace_back(caller, finished != finished_.end() ? finished->outcome : rollout_outcome{});
@@ -44,7 +44,7 @@ void rollouts::handle_confirmation(const std::string& node, const confirmation& 
     std::ranges::copy(confirmed.failures, std::back_inserter(change.outcome.failures));
     if (!confirmed.is_partial) change.pending_nodes.erase(node);
   }
-  answer_finished();
+  decide_and_answer();
 }
 
 void rollouts::tick() {
@@ -55,7 +55,7 @@ void rollouts::tick() {
     }
     for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
   }
-  answer_finished();
+  decide_and_answer();
 }
 
 void rollouts::give_up_all() {
@@ -66,7 +66,7 @@ void rollouts::give_up_all() {
     // removed servers.
     change.is_decided = true;
   }
-  answer_finished();
+  decide_and_answer();
 }
 
 duration rollouts::timeout_for(const std::string& node, const rollout& change) const {
@@ -79,7 +79,7 @@ duration rollouts::timeout_for(const std::string& node, const rollout& change) c
 
 void rollouts::decide_removals(rollout& change) {
   const bool may_delete = change.outcome.failures.empty() && assignments_.has_removals(change.last_serial);
-  if (may_delete && !change.callers.empty()) {
+  if (may_delete && !change.callers.empty()) {  // `await` was called, so the slaves have stored the change
     change.phase_start = shared_.now;
     change.pending_nodes = assignments_.release_removals(change.last_serial);
     for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
@@ -91,7 +91,7 @@ void rollouts::decide_removals(rollout& change) {
   change.is_decided = true;
 }
 
-void rollouts::answer_finished() {
+void rollouts::decide_and_answer() {
   const auto is_finished = [](const rollout& change) { return change.is_decided && change.pending_nodes.empty(); };
   for (auto& change : running_) {
     if (change.pending_nodes.empty() && !change.is_decided) decide_removals(change);

@@ -46,7 +46,7 @@ class rollouts {
   /// Called when the installations of a change are over. If the change has succeeded, lets the nodes delete the data of
   /// removed servers and services. If it has failed, cancels the deletion. Does nothing while the result is unknown.
   void decide_removals(rollout& change);
-  void answer_finished();
+  void decide_and_answer();
 
   shared_state& shared_;
   const grid_state_builder& grid_;

@@ -19,8 +19,8 @@ struct server_change {
 
 /// Compares `old_entry`, a server from an earlier state of the catalog, with `state`. Returns a removal for the server
 /// if `state` lacks it, or else for each of its IceBox services that `state` lacks. A server that has moved to another
-/// node does not count as removed. The result is empty if expanding the application's templates and variables gave
-/// errors (`problems`), because `state` may then lack servers that the descriptor still has.
+/// node does not count as removed. The result is empty if the application has `problems` (invalid parts, or names
+/// that are already taken), because `state` may then lack servers that the descriptor still has.
 [[nodiscard]] std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
                                                               const catalog::state& state);
 

@@ -27,17 +27,18 @@ class contents_builder {
     check_templates(scope);
     // Any server may use the property sets and templates, so a problem in them counts as a problem of every server.
     const auto shared_problem = state_.first_problem;
+    // These two are expanded only for their problems and warnings.
     static_cast<void>(scope.description(application.description));
     expand_distribution(scope, application.distrib);
-    attribute_problems({});
+    blame_new_problems_on({});
     for (std::size_t index = 0; const auto& group : application.replicaGroups) {
       add_group(scope, expand_group(scope, group));
-      attribute_problems({application_part::kind::replica_group, nullptr, index++});
+      blame_new_problems_on({application_part::kind::replica_group, nullptr, index++});
     }
     for (const auto& [name, node] : application.nodes) {
       state_.first_problem = shared_problem;
       add_node(scope, name, node);
-      attribute_problems({application_part::kind::node, &node});
+      blame_new_problems_on({application_part::kind::node, &node});
     }
     out_.problems = std::move(state_.problems);
     out_.warnings = std::move(state_.warnings);
@@ -47,8 +48,8 @@ class contents_builder {
   [[nodiscard]] const std::vector<application_part>& problem_parts() const noexcept { return problem_parts_; }
 
  private:
-  /// Records `part` as the cause of all problems that were found since the previous call of this function.
-  void attribute_problems(const application_part& part) { problem_parts_.resize(state_.problems.size(), part); }
+  /// Records `part` as the cause of the problems found since the previous call.
+  void blame_new_problems_on(const application_part& part) { problem_parts_.resize(state_.problems.size(), part); }
 
   void add_group(const descriptor_scope& application, replica_group_entry group) {
     if (group.id.empty()) return;
@@ -77,7 +78,7 @@ class contents_builder {
     } else if (!factor.empty()) {
       scope.refuse_value("load-factor", quote_value(factor) + " is not a number");
     }
-    attribute_problems({application_part::kind::node, &node});
+    blame_new_problems_on({application_part::kind::node, &node});
     const auto add_servers = [&](const auto& servers, application_part::kind type) {
       for (std::size_t index = 0; const auto& server : servers) {
         if (!scope.spend(sizeof base_entry + name.size() + base_entry.application.size() + base_entry.problem.size())) {
@@ -85,7 +86,7 @@ class contents_builder {
         }
         state_.first_problem = base_entry.problem;
         add_server(scope, base_entry, expand_server(scope, server));
-        attribute_problems({type, &node, index++});
+        blame_new_problems_on({type, &node, index++});
       }
     };
     add_servers(node.servers, application_part::kind::server);

@@ -49,6 +49,7 @@ void check_endpoints(const descriptor_scope& communicator, const IceGrid::Commun
 }
 
 /// Expands one server. If it comes from a template, the template's parameters must already be set in the scope.
+/// Otherwise `instance` is empty.
 class server_expansion {
  public:
   server_expansion(descriptor_scope& scope, const IceGrid::ServerDescriptor& source) : scope_{scope}, source_{source} {}
@@ -117,7 +118,7 @@ class server_expansion {
     scope.flatten(source.propertySet, out.propertySet.properties);
     const property_index properties{out.propertySet.properties};
     for (const auto& adapter : source.adapters) {
-      if (!scope.spend(0)) return;
+      if (!scope.spend(0)) return;  // the budget is used up
       auto expanded = expand_adapter(scope, adapter, properties, ice_version_);
       if (!expanded.id.empty()) out.adapters.push_back(std::move(expanded));
     }
@@ -148,6 +149,7 @@ class server_expansion {
     const auto* body = instance.descriptor ? instance.descriptor.get() : bind_template(scope, instance);
     if (body == nullptr) return nullptr;
     auto out = std::make_shared<IceGrid::ServiceDescriptor>();
+    // Without a template, report an invalid name at the server.
     out->name = expand_directory_name(instance.descriptor ? scope_ : scope, body->name, "service name");
     scope.set_place_name("service", out->name);
     scope.visible_variables().define("service", out->name);

@@ -9,7 +9,7 @@ namespace muster::descriptor {
 
 constexpr std::size_t nesting_max = 30;      ///< the longest chain of references among variables or property sets
 constexpr std::size_t diagnostics_max = 20;  ///< problems reported per application, and likewise warnings
-constexpr std::size_t text_bytes_max = std::size_t{4} << 20U;
+constexpr std::size_t text_bytes_max = std::size_t{4} << 20U;  ///< one expanded value
 constexpr std::size_t server_bytes_max = std::size_t{4} << 20U;
 constexpr std::size_t application_bytes_max = std::size_t{128} << 20U;
 

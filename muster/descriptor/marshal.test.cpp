@@ -110,7 +110,7 @@ TEST(marshal, refuses_an_unknown_format_version) {
 }
 
 RC_GTEST_PROP(marshal, random_bytes_do_not_crash_the_decoder, (const bytes& content)) {
-  RC_ASSERT((!decode_application_update(content).has_value() || content.size() > 6));
+  RC_ASSERT((!decode_application_update(content).has_value() || content.size() > 6));  // no update is shorter
 }
 
 }  // namespace

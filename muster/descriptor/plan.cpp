@@ -38,7 +38,7 @@ class second_pass {
     visit(*copy);
     return copy;
   }
-  [[nodiscard]] bool is_complete() const noexcept { return budget_.left() != 0; }
+  [[nodiscard]] bool is_within_budget() const noexcept { return budget_.left() != 0; }
 
  private:
   void visit(std::string& text) {
@@ -107,6 +107,7 @@ class configuration_writer {
   /// Servers have an admin object since Ice 3.3. In older versions, an object adapter registers the process.
   [[nodiscard]] bool has_admin_object() const noexcept { return plan_.ice_version == 0 || plan_.ice_version >= 30300; }
 
+  /// Appends a property, or a comment line if `name` begins with `#`.
   void set(std::string name, std::string_view value = {}) {
     plan_.communicators.back().properties.push_back({std::move(name), std::string{value}});
   }
@@ -200,7 +201,7 @@ result<std::shared_ptr<IceGrid::ServerDescriptor>> resolved_descriptor(const ser
   second_pass pass{facts, session};
   const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get());
   auto server = box != nullptr ? pass.resolve(*box) : pass.resolve(*entry.server);
-  if (pass.is_complete()) return server;
+  if (pass.is_within_budget()) return server;
   return fail(errc::invalid_argument, "application {}: node {}: server {}: the node's variables add more than {} MiB",
               quote_value(entry.application), quote_value(entry.node), quote_value(entry.id), server_bytes_max >> 20U);
 }

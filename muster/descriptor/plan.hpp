@@ -22,8 +22,8 @@ namespace muster::descriptor {
 [[nodiscard]] result<server_plan> make_plan(const server_entry& entry, const node_facts& facts,
                                             const server_owner& owner = {});
 
-/// Whether the server has `activation="session"`. Only the plan of such a server depends on `owner`, the client session
-/// that has allocated the server.
+/// Whether the server has `activation="session"`. Only the plan of such a server depends on the client session that has
+/// allocated it (`server_owner`).
 [[nodiscard]] bool has_session_activation(const server_entry& entry);
 
 }  // namespace muster::descriptor

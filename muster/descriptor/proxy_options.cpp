@@ -9,8 +9,8 @@ namespace muster::descriptor {
 
 namespace {
 
-/// Splits a text into words. White space separates words, except inside quotes. In a quoted word, a backslash escapes
-/// the quote.
+/// Splits a text into words. White space separates words. A word that begins with a quote ends at the closing quote;
+/// in it, a backslash escapes the quote or a backslash.
 class word_reader {
  public:
   explicit word_reader(std::string_view text) noexcept : rest_{text} {}

@@ -44,7 +44,7 @@ template <typename Server = IceGrid::ServerDescriptor>
 }
 
 /// An application `name` with one replica group and two servers on one node. The group has two members and an object,
-/// and the second server has an object of its own. All names begin with `name`.
+/// and the second server has an object of its own. All ids begin with `name`.
 [[nodiscard]] inline IceGrid::ApplicationDescriptor application(const std::string& name) {
   IceGrid::ApplicationDescriptor out;
   out.name = name;

@@ -54,6 +54,7 @@ void descriptor_scope::define_variables(const IceGrid::StringStringDict& definit
     }
   }
   const auto checked = variables_.check_nesting(state_.budget);
+  // If the check has used up the budget, `spend(0)` reports that instead.
   if (spend(0) && !checked) refuse(checked.error().message);
 }
 
@@ -157,6 +158,7 @@ void descriptor_scope::define_property_sets(const IceGrid::PropertySetDescriptor
     const descriptor_scope inner{*this, "property set", name};
     property_sets_[name] = {inner.texts(set.references, "refid"), inner.properties(set.properties)};
   }
+  // Check the references of every set, used or not.
   for (const auto& [name, set] : sets) {
     std::vector<std::string_view> path;
     IceGrid::PropertyDescriptorSeq unused;

@@ -31,7 +31,7 @@ class descriptor_scope {
  public:
   descriptor_scope(const IceGrid::ApplicationDescriptor& application, expansion_state& state);
   descriptor_scope(const descriptor_scope& application, const std::string& name, const IceGrid::NodeDescriptor& node);
-  /// `kind` must be a literal.
+  /// `kind` and `name` describe the place in messages. `kind` must be a literal, such as "adapter".
   descriptor_scope(const descriptor_scope& outer, std::string_view kind, std::string_view name);
   descriptor_scope(const descriptor_scope&) = delete;
   descriptor_scope& operator=(const descriptor_scope&) = delete;

@@ -45,7 +45,7 @@ struct adapter_plan {
   std::string id{};
   std::string name{};
   std::string replica_group{};
-  bool has_server_lifetime{true};
+  bool has_server_lifetime{true};  ///< the server counts as active only while this adapter is active
 
   friend bool operator==(const adapter_plan&, const adapter_plan&) = default;
 };
@@ -76,10 +76,10 @@ struct server_plan {
   std::string working_directory{};
   std::string user{};
   activation_mode activation{activation_mode::manual};
-  std::int32_t activation_timeout_s{0};    ///< 0: the node's WaitTime
-  std::int32_t deactivation_timeout_s{0};  ///< 0: the node's WaitTime
-  std::int32_t ice_version{0};             ///< 30603 for 3.6.3; 0: the node's version
-  bool registers_process{true};
+  std::int32_t activation_timeout_s{0};            ///< 0: the node's WaitTime
+  std::int32_t deactivation_timeout_s{0};          ///< 0: the node's WaitTime
+  std::int32_t ice_version{0};                     ///< 30603 for 3.6.3; 0: the node's version
+  bool registers_process{true};                    ///< the node waits for the server to register its `Ice::Process`
   std::vector<adapter_plan> adapters{};            ///< of the server and its services; only adapters with an id
   std::vector<communicator_plan> communicators{};  ///< the server first, then its services
   std::vector<database_plan> databases{};

@@ -35,7 +35,7 @@ class entry_merge {
       const auto old_id = server_id(old_node, server);
       if (ids_to_remove.contains(old_id)) return true;
       const auto new_id = server_id(new_node, server);
-      if (!old_id.empty() && !new_id.empty() && old_id != new_id && outcome_) {
+      if (!old_id.empty() && !new_id.empty() && old_id != new_id && outcome_) {  // keep the first error
         outcome_ = fail(errc::invalid_argument,
                         "application {}: node {}: the update changes the id of server {} to {}; remove the server and "
                         "add it again",

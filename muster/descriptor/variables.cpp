@@ -24,7 +24,7 @@ constexpr auto scope_variables =
 
 /// Literal text, and the variable reference (`${name}`) that follows it, if any.
 struct text_piece {
-  std::string_view literal{};
+  std::string_view literal{};  // with its escapes removed
   std::optional<std::string_view> reference{};
   std::size_t dollars{0};  // the length of the run of `$` before the `{` of the reference or escape
   bool is_unclosed{false};
@@ -68,7 +68,7 @@ struct text_piece {
 
 }  // namespace
 
-/// Runs `substitute` on one text. This is the first pass of expansion; `substitute_deferred` is the second.
+/// Runs `substitute` on one text.
 class variables::substitution {
  public:
   substitution(const variables& scope, work_budget& budget, use usage)
@@ -85,6 +85,7 @@ class variables::substitution {
       }
       // Replicas of earlier versions expand three or more `$` differently, and all replicas must agree on ids.
       if (usage_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
+      // A literal `$` before a literal `{` must not begin a reference in the second pass.
       if (piece.literal.starts_with('{')) escape_trailing_dollars();
       out_ += piece.literal;
       if (!piece.reference) continue;
@@ -148,7 +149,7 @@ class variables::nesting_check {
     if (auto entered = enter_variable(path_, name); !entered) return fail(entered.error());
     budget_.spend(value->size());
     std::size_t child_depth = 0;
-    for (std::string_view rest = *value; !rest.empty() && budget_.spend(0);) {
+    for (std::string_view rest = *value; !rest.empty() && budget_.spend(0);) {  // each piece costs one step
       const auto piece = take_piece(rest);
       if (!piece.reference) continue;
       auto depth = depth_of(*piece.reference);

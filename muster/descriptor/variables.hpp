@@ -22,6 +22,7 @@ class variables {
   enum class use { text, id };
 
   variables() noexcept = default;
+  /// Not a copy: an empty scope inside `outer`, with the same parameters.
   explicit variables(const variables& outer) noexcept : outer_{&outer}, parameters_{outer.parameters_} {}
   variables& operator=(const variables&) = delete;
   ~variables() = default;
@@ -56,8 +57,8 @@ class variables {
 /// Whether IceGrid defines this variable, in which case an application must not define it.
 [[nodiscard]] bool is_predefined(std::string_view name) noexcept;
 
-/// Removes the escapes from a result of `substitute`, and replaces references to `facts` with their values, which are
-/// not expanded further. Other references remain. The result is incomplete if the budget is spent.
+/// Removes the escapes from a result of `substitute`, and replaces each `${name}` that `facts` has a value for. The
+/// values are not expanded. Other references remain. The result is incomplete if the budget is spent.
 [[nodiscard]] std::string substitute_deferred(std::string_view text, const variables::values& facts,
                                               work_budget& budget);
 /// Only removes the escapes. All references remain.

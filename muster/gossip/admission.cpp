@@ -56,7 +56,7 @@ void replicator::state::remind_refused_members(instant now) {
   for (const auto& [node, refused_incarnation] : std::map{refused_members_}) {
     const origin_id origin{node, refused_incarnation};
     if (members_.is_forgotten(origin)) {
-      send(origin, forgotten{members_.forgotten_of(node)});
+      send(origin, forgotten{members_.highest_forgotten(node)});
     } else {
       refused_members_.erase(node);
       handle_member_up(origin, now);

@@ -32,7 +32,7 @@ class bounds : public ::testing::Test {
   void expect_idle() {
     const auto kinds = kinds_sent_in(seconds{20});
     EXPECT_EQ(kinds.size(), 1U);
-    EXPECT_TRUE(kinds.contains(1));
+    EXPECT_TRUE(kinds.contains(1));  // the index of `root` in `message`
   }
   network net_;
 };
@@ -57,8 +57,8 @@ TEST_F(bounds, a_local_change_over_a_bound_is_refused_with_the_name_of_the_bound
             "the message type of a registration of A#1 has 5 bytes; at most 4 are allowed");
   EXPECT_EQ(a.add("", some_entry("/x")).error().code, errc::invalid_argument);
   EXPECT_EQ(a.add("k", some_entry("")).error().code, errc::invalid_argument);
-  for (std::uint64_t incarnation_number = 1; incarnation_number <= 3; ++incarnation_number) {
-    EXPECT_EQ(refusal("k", some_entry("/x", incarnation_number, "t")), "");
+  for (std::uint64_t actor_incarnation = 1; actor_incarnation <= 3; ++actor_incarnation) {
+    EXPECT_EQ(refusal("k", some_entry("/x", actor_incarnation, "t")), "");
   }
   EXPECT_EQ(refusal("k", some_entry("/x", 4, "t")), "A#1 has more than 3 registrations (registrations_per_origin_max)");
   EXPECT_EQ(a.add("k", some_entry("/x", 4, "t")).error().code, errc::limit_exceeded);

@@ -21,6 +21,7 @@ class change_set {
   /// `hash` is the result of `hash_of` for the changed registration.
   void record(change change, std::uint64_t hash);
 
+  /// Changes that have cancelled out still count, until the next `take`.
   [[nodiscard]] bool empty() const noexcept { return pending_.empty(); }
   /// Returns the changes in the order in which they happened.
   [[nodiscard]] std::vector<change> take();

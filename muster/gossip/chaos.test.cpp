@@ -74,8 +74,8 @@ class random_faults {
   /// Starts a node. Depending on `trust_mode_`, all nodes of a run use `news_source::any_member`, all use
   /// `origin_only`, or each picks one at random.
   void start(const std::string& name) {
-    const bool is_strict = trust_mode_ == 2 ? random_.chance(1, 2) : trust_mode_ == 1;
-    net_.settings.taken_from = is_strict ? news_source::origin_only : news_source::any_member;
+    const bool is_origin_only = trust_mode_ == 2 ? random_.chance(1, 2) : trust_mode_ == 1;
+    net_.settings.taken_from = is_origin_only ? news_source::origin_only : news_source::any_member;
     net_.start(name, ++last_incarnation_);
   }
 
@@ -105,24 +105,24 @@ class random_faults {
 
   void add_or_remove(const std::string& name) {
     const std::string key = fmt::format("k{}", random_.below(6));
-    const std::uint64_t incarnation_number = 1 + random_.below(3);
+    const std::uint64_t actor_incarnation = 1 + random_.below(3);
     if (random_.chance(3, 5)) {
-      registered_[net_.at(name).id].insert({key, incarnation_number});
-      if (expected_[name].insert({key, incarnation_number}).second) net_.add(name, key, incarnation_number);
+      ever_registered_[net_.at(name).id].insert({key, actor_incarnation});
+      if (expected_[name].insert({key, actor_incarnation}).second) net_.add(name, key, actor_incarnation);
     } else {
-      expected_[name].erase({key, incarnation_number});
-      net_.remove(name, key, incarnation_number);
+      expected_[name].erase({key, actor_incarnation});
+      net_.remove(name, key, actor_incarnation);
     }
   }
 
   /// Adds enough registrations in one turn to fill several messages and chunks.
   void add_many(const std::string& name) {
-    const std::uint64_t incarnation_number = 100 + random_.below(1000);
+    const std::uint64_t actor_incarnation = 100 + random_.below(1000);
     for (int i = 0; i < 300; ++i) {
       const std::string key = fmt::format("many-{}", i);
-      registered_[net_.at(name).id].insert({key, incarnation_number});
-      expected_[name].insert({key, incarnation_number});
-      (void)*net_.gossip(name).add(key, network::entry_for(key, incarnation_number));
+      ever_registered_[net_.at(name).id].insert({key, actor_incarnation});
+      expected_[name].insert({key, actor_incarnation});
+      (void)*net_.gossip(name).add(key, network::entry_for(key, actor_incarnation));
     }
     net_.pump(net_.at(name));
   }
@@ -132,7 +132,7 @@ class random_faults {
     start(name);
     expected_[name].clear();
     last_versions_.erase(name);
-    refused_.erase(name);
+    forgotten_by_.erase(name);
     for (const std::string& other : names_) {
       if (other != name && random_.chance(1, 2)) net_.introduce(other, name);
       if (other != name && random_.chance(2, 3)) net_.introduce(name, other);
@@ -144,7 +144,7 @@ class random_faults {
     const origin_id origin = net_.at(name).id;
     for (const std::string& other : names_) {
       if (other != name && random_.chance(1, 2)) {
-        refused_[other].insert(origin);
+        forgotten_by_[other].insert(origin);
         net_.gossip(other).forget(origin, net_.now());
         net_.pump(net_.at(other));
       }
@@ -160,8 +160,8 @@ class random_faults {
       node.forgotten_self.reset();
       const bool is_reincarnated = node.gossip->reincarnate(incarnation{last_incarnation_}).has_value();
       RC_ASSERT(is_reincarnated);
-      refused_.erase(name);  // with a new incarnation, a node accepts the nodes that it had removed
-      registered_[make_origin(name, last_incarnation_)] = expected_[name];
+      forgotten_by_.erase(name);  // with a new incarnation, a node accepts the nodes that it had removed
+      ever_registered_[make_origin(name, last_incarnation_)] = expected_[name];
       node.id = make_origin(name, last_incarnation_);
       for (const std::string& other : names_) {
         if (other != name) net_.introduce(other, name);
@@ -182,10 +182,12 @@ class random_faults {
     node.gossip->for_each_key([&](const shared_text& key, std::size_t count) {
       visible_count += count;
       node.gossip->for_each_entry(key.view(), [&](const origin_id& origin, const entry& entry) {
-        if (!registered_[origin].contains({std::string{key.view()}, entry.incarnation})) {
+        if (!ever_registered_[origin].contains({std::string{key.view()}, entry.incarnation})) {
           record_failure(fmt::format("{} of {}, which it never registered,", key, origin));
         }
-        if (refused_[node_name].contains(origin)) record_failure(fmt::format("{} of the forgotten {}", key, origin));
+        if (forgotten_by_[node_name].contains(origin)) {
+          record_failure(fmt::format("{} of the forgotten {}", key, origin));
+        }
         if (!node.visible_entries.contains({std::string{key.view()}, origin, entry})) {
           record_failure(fmt::format("{} of {}, which no change reported,", key, origin));
         }
@@ -205,8 +207,8 @@ class random_faults {
   [[nodiscard]] std::multiset<visible_registration> expected_view() {
     std::multiset<visible_registration> out;
     for (const std::string& name : names_) {
-      for (const auto& [key, incarnation_number] : expected_[name]) {
-        out.emplace(key, fmt::format("{}", net_.at(name).id), incarnation_number);
+      for (const auto& [key, actor_incarnation] : expected_[name]) {
+        out.emplace(key, fmt::format("{}", net_.at(name).id), actor_incarnation);
       }
     }
     return out;
@@ -218,8 +220,8 @@ class random_faults {
   std::uint64_t last_incarnation_{0};
   std::uint64_t trust_mode_{0};
   std::map<std::string, std::set<std::pair<std::string, std::uint64_t>>> expected_;
-  std::map<origin_id, std::set<std::pair<std::string, std::uint64_t>>> registered_;  ///< all registrations ever made
-  std::map<std::string, std::set<origin_id>> refused_;
+  std::map<origin_id, std::set<std::pair<std::string, std::uint64_t>>> ever_registered_;
+  std::map<std::string, std::set<origin_id>> forgotten_by_;
   std::map<std::string, std::map<origin_id, version>> last_versions_;
   std::string failure_;
 };

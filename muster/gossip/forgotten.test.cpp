@@ -51,7 +51,7 @@ TEST_F(incarnations, a_late_message_about_a_forgotten_incarnation_changes_nothin
               chunk{removed, {version{1}, 1, 0}, 0, 1, {{shared_text{"late"}, some_entry("/x")}}});
   net_.inject("A", removed, update_adding(removed, "late"));
   EXPECT_FALSE(net_.has_key("A", "late"));
-  EXPECT_EQ(net_.gossip("A").counters().origins_refused, 2U);
+  EXPECT_EQ(net_.gossip("A").counters().origins_refused, 2U);  // the third message counts in `messages_dropped`
 }
 
 TEST_F(incarnations, a_peer_that_missed_the_removal_does_not_resend_the_entries) {

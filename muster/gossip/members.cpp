@@ -115,7 +115,7 @@ bool members::is_forgotten(const origin_id& origin) const {
   return found != forgotten_.end() && origin.incarnation <= found->second.incarnation;
 }
 
-origin_id members::forgotten_of(const node_id& node) const {
+origin_id members::highest_forgotten(const node_id& node) const {
   const auto found = forgotten_.find(node);
   return {node, found == forgotten_.end() ? incarnation{0} : found->second.incarnation};
 }
@@ -127,7 +127,7 @@ void members::clear_forgotten() {
 
 void members::drop_oldest_forgotten() {
   const auto found = forgotten_.find(by_age_.front().origin.node);
-  // A node that was forgotten again has a newer entry in the queue.
+  // A node that was forgotten again has a newer entry in `by_age_`.
   if (found != forgotten_.end() && found->second.until <= by_age_.front().until) {
     forgotten_.erase(found);
   }

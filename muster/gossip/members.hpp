@@ -40,7 +40,7 @@ class members {
   [[nodiscard]] std::vector<origin_id> pick(std::size_t count, prng& random, const origin_id& excluded,
                                             const origin_id& also_excluded) const;
 
-  /// Replaces any other incarnation of the node.
+  /// Marks the member as up, adding it if necessary. Replaces any other incarnation of the node.
   void set_up(const origin_id& origin);
   void set_unreachable(const origin_id& origin);
   void remove(const node_id& node);
@@ -49,12 +49,12 @@ class members {
   void forget(const origin_id& origin, instant now, instant until, std::size_t nodes_max);
   [[nodiscard]] bool is_forgotten(const origin_id& origin) const;
   /// The highest refused incarnation of the node. The node needs a higher one to return.
-  [[nodiscard]] origin_id forgotten_of(const node_id& node) const;
+  [[nodiscard]] origin_id highest_forgotten(const node_id& node) const;
   void clear_forgotten();
   /// Drops the refusals that have expired.
   void expire(instant now);
   [[nodiscard]] std::size_t forgotten_count() const noexcept { return forgotten_.size(); }
-  /// Visits the incarnations that were forgotten after `since` and are still refused.
+  /// Visits the incarnations that were forgotten at or after `since` and are still refused.
   void for_each_forgotten(instant since, const std::function<void(const origin_id&)>& visit) const;
 
  private:
@@ -80,7 +80,7 @@ class members {
     gossip::incarnation incarnation;
     instant until;
   };
-  struct forgotten_entry {
+  struct by_age_entry {
     origin_id origin;
     instant forgotten_at;
     instant until;
@@ -97,7 +97,7 @@ class members {
   boost::unordered_flat_set<position, position_hash, position_equal> by_node_{0, position_hash{this},
                                                                               position_equal{this}};
   boost::unordered_flat_map<node_id, refusal_entry, text_hash> forgotten_;
-  std::deque<forgotten_entry> by_age_;  ///< has stale entries for nodes that were forgotten again
+  std::deque<by_age_entry> by_age_;  ///< has stale entries for nodes that were forgotten again
 };
 
 }  // namespace muster::gossip

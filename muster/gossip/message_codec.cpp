@@ -154,7 +154,7 @@ void put(byte_writer& out, const update& update) {
 
 void get(byte_reader& in, update& out) {
   out.hops = in.u8();
-  const std::size_t count = in.count(origin_bytes_min + 13);
+  const std::size_t count = in.count(origin_bytes_min + 13);  // 13: the checksum, and five fields of a byte or more
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     out.parts.push_back(get_origin_update(in));
   }

@@ -38,7 +38,7 @@ struct origin_update {
   version base;
   std::vector<operation> operations;
   mark after;
-  std::uint64_t remaining{0};  ///< how many later operations the sender has; the receiver requests them
+  std::uint64_t remaining{0};  ///< later operations that did not fit into the answer; the receiver requests them
 
   friend bool operator==(const origin_update&, const origin_update&) = default;
 };

@@ -27,7 +27,7 @@ struct options {
   duration transfer_timeout{std::chrono::seconds{1}};     ///< time until a stalled transfer retries (3 times)
   duration frozen_timeout{std::chrono::seconds{10}};      ///< time until a sender drops an idle transfer's snapshot
 
-  /// May differ between nodes. With authenticated nodes the cluster chooses `origin_only`, so that no node can forge
+  /// May differ between nodes. With TLS, `cluster::join` defaults to `origin_only`, so that no node can forge
   /// another's registrations.
   news_source taken_from{news_source::any_member};
 

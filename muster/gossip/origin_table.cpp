@@ -53,25 +53,25 @@ void origin_table::drop(const node_id& node) {
   origin_record* const origin = find(node);
   if (origin == nullptr) return;
   remove_all(*origin);
-  toggle_digest(*origin);
+  toggle_hash(*origin);
   by_place_.erase(position_of(origin->place, node));
   free_numbers_.push_back(origin->number);
   records_[origin->number].reset();
   registrations_.shrink();
 }
 
-void origin_table::toggle_digest(const origin_record& origin) {
+void origin_table::toggle_hash(const origin_record& origin) {
   // XOR is its own inverse, so the same call adds and removes the origin's hash.
-  const std::uint64_t hash = digest_of(origin.place, origin.id.incarnation, origin.current.version);
+  const std::uint64_t hash = origin_hash(origin.place, origin.id.incarnation, origin.current.version);
   root_ ^= hash;
   buckets_[bucket_of(origin.place)] ^= hash;
 }
 
 void origin_table::set_current(origin_record& origin, const mark& new_mark) {
   MUSTER_INVARIANT(new_mark.version >= origin.current.version, "the version of an origin never decreases");
-  toggle_digest(origin);
+  toggle_hash(origin);
   origin.current = new_mark;
-  toggle_digest(origin);
+  toggle_hash(origin);
 }
 
 std::string origin_table::rejection_reason(const origin_record& origin, std::string_view key,

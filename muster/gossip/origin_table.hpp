@@ -104,7 +104,7 @@ class origin_table {
   void remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
   void remove_all(origin_record& origin);
   void set_current(origin_record& origin, const mark& new_mark);
-  void toggle_digest(const origin_record& origin);
+  void toggle_hash(const origin_record& origin);
 
   const options& options_;
   registration_table registrations_;

@@ -49,7 +49,7 @@ enum class event_kind : std::uint8_t {
   origin_forgotten,     ///< a removed member's entries were dropped
   forgotten_came_back,  ///< a forgotten incarnation reappeared and was refused
   over_bound,           ///< an origin's registrations exceed a local bound; the excess is left out
-  within_bounds_again,  ///< this node again holds all registrations of an origin that exceeded a bound
+  within_bounds_again,  ///< this node again holds all registrations of an origin, after `over_bound` or `diverged`
   diverged,             ///< the copy of an origin's registrations has a wrong count or checksum; it is fetched again
   malformed,            ///< a member sent an invalid message, which was dropped
   transfer_failed,      ///< a chunked transfer stalled; it restarts when this node next compares with a peer

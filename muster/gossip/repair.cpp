@@ -80,7 +80,7 @@ void replicator::state::send_digests(const origin_id& to, place first, place las
   std::size_t used_bytes = message_overhead_bytes;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const auto& [name_hash, line] = lines[i];
-    used_bytes += encoded_bytes_max(line.origin) + 10;
+    used_bytes += encoded_bytes_max(line.origin) + 10;  // 10 for the version
     // Never split the digest between two origins with the same `place` (the hash of the node's name). Both parts would
     // cover that place, and each would seem to lack one of the origins.
     if (used_bytes > options_.message_bytes_max && i > 0 && name_hash != lines[i - 1].first) {
@@ -157,13 +157,13 @@ void replicator::state::handle(const origin_id& from, const forgotten& message, 
   if (is_self(message.origin.node)) check_own_identity(from, message.origin, version{0}, true);
 }
 
-void replicator::state::request_operations(const origin_id& from, const origin_id& origin, version local_version,
+void replicator::state::request_operations(const origin_id& source, const origin_id& origin, version local_version,
                                            instant now) {
   if (snapshot_receiver_.is_receiving(origin.node)) return;
   const auto [deadline, is_first] = request_deadlines_.try_emplace(origin.node, now + options_.want_timeout);
   if (!is_first && deadline->second > now) return;
   deadline->second = now + options_.want_timeout;
-  wants_[from].push_back({origin, local_version});
+  wants_[source].push_back({origin, local_version});
 }
 
 void replicator::state::request_if_newer(const origin_id& from, const origin_id& origin, version peer_version,
@@ -181,8 +181,8 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
     send_missing(to, origin, peer_version, budget_bytes, now);
     return;
   }
-  // Peers accept this origin's registrations only from the origin itself. So send an update that has only the version
-  // and no operations. A peer that is behind sees a gap and asks the origin; other peers ignore the update.
+  // A peer with `origin_only` would not accept the operations from this node, so send only the version. Such a peer
+  // then asks the origin; any other sees a gap and asks this node, which answers a `want` with the operations.
   const std::size_t size = message_overhead_bytes + encoded_bytes_max(origin.id);
   if (size <= budget_bytes) {
     budget_bytes -= size;
@@ -198,6 +198,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
   }
   const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
   const auto missing = peer_version == version{0} ? std::nullopt : table_.log().since(origin.last_logged, peer_version);
+  // Send from the log, unless a snapshot would be much shorter.
   if (missing && missing->size() <= 2 * std::size_t{origin.stored.count} + 64) {
     for (std::size_t i = 0; i < missing->size();) {
       if (budget_bytes < options_.message_bytes_max) return;
@@ -213,7 +214,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
         part.after = (*missing)[i]->after;
       }
       budget_bytes -= std::min(budget_bytes, used_bytes);
-      // The receiver requests the rest after this part arrives, which paces the transfer.
+      // If the budget is used up, the receiver requests the rest after this part arrives, which paces the transfer.
       part.remaining =
           budget_bytes < options_.message_bytes_max ? origin.current.version.value() - part.after.version.value() : 0;
       send_answer(to, std::move(part), used_bytes);

@@ -16,8 +16,8 @@ class repair : public ::testing::Test {
  protected:
   /// Adds registrations on the node `name`, and drops the messages that announce them. Peers learn them at the next
   /// comparison.
-  void add_silently(const std::string& name, int from, int to) {
-    for (int i = from; i < to; ++i) {
+  void add_silently(const std::string& name, int first, int end) {
+    for (int i = first; i < end; ++i) {
       ASSERT_TRUE(net_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
     }
     const auto percent = std::exchange(net_.link_faults.lost_percent, 100);
@@ -280,7 +280,7 @@ TEST_F(in_chunks, a_receiver_ahead_of_the_old_snapshot_gets_a_new_one) {
   net_.settle();
   ASSERT_TRUE(net_.has_key("B", "beyond"));
   net_.link_faults.lost_percent = 100;
-  for (int i = 0; i < 3100; ++i) {
+  for (int i = 0; i < 3100; ++i) {  // so many operations that A sends a snapshot instead
     net_.remove("A", "beyond");
     net_.add("A", "beyond");
   }

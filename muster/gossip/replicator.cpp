@@ -95,7 +95,7 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
     return;
   }
   if (members_.is_forgotten(origin)) {
-    send(origin, forgotten{members_.forgotten_of(origin.node)});
+    send(origin, forgotten{members_.highest_forgotten(origin.node)});
     refused_members_.insert_or_assign(origin.node, origin.incarnation);
     report(event_kind::forgotten_came_back, origin,
            fmt::format(
@@ -172,7 +172,7 @@ void replicator::state::handle_message(const origin_id& from, const message& con
     }
     ++counters_.messages_dropped;
     if (members_.is_forgotten(from)) {
-      send(from, forgotten{members_.forgotten_of(from.node)});
+      send(from, forgotten{members_.highest_forgotten(from.node)});
       report(
           event_kind::forgotten_came_back, from,
           fmt::format("{} sent a message although it was removed earlier: it is told to take a new incarnation", from),

@@ -35,7 +35,7 @@ struct origin_status {
   origin_id origin;
   gossip::version version;
   std::size_t registrations{0};
-  bool complete{true};  ///< false if registrations were left out because of a bound
+  bool complete{true};  ///< false if registrations were left out because of a bound, or the copy has diverged
 };
 
 /// Replicates the registrations of a cluster on one node. A sans-IO object owned by one strand.
@@ -105,7 +105,7 @@ class replicator {
   void handle_tick(instant now);
   /// Sets how often this node compares its `root_hash` with a peer's. The value must pass `options::check`.
   void set_gossip_interval(duration interval, instant now);
-  /// When to call `handle_tick` next; `instant_never` if no timer is pending.
+  /// When to call `handle_tick` next.
   [[nodiscard]] instant next_deadline() const;
   [[nodiscard]] ready poll_ready();
 
@@ -122,7 +122,7 @@ class replicator {
   void for_each_registration(const node_id& node,
                              const std::function<void(const shared_text&, const entry&)>& visit) const;
   [[nodiscard]] std::optional<origin_status> status_of(const node_id& node) const;
-  /// Visits all origins that have ever added or removed a registration.
+  /// Visits the known origins whose version is above 0.
   void for_each_origin(const std::function<void(const origin_status&)>& visit) const;
   /// Equal on two nodes exactly when they know the same versions of the same origins (barring hash collisions).
   [[nodiscard]] std::uint64_t root_hash() const noexcept;

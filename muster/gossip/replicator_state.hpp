@@ -71,11 +71,11 @@ class replicator::state {
   void compare_with(const origin_id& peer);
   void send_digests(const origin_id& to, place first, place last, instant now);
   /// Requests the origin's operations after `local_version`, unless a recent request is pending.
-  void request_operations(const origin_id& from, const origin_id& origin, version local_version, instant now);
+  void request_operations(const origin_id& source, const origin_id& origin, version local_version, instant now);
   /// `from` knows this version of the origin. If it is newer than ours, requests it from a trusted source.
   void request_if_newer(const origin_id& from, const origin_id& origin, version peer_version, instant now);
-  /// Sends `to` the operations that it lacks, within the budget. With `news_source::origin_only` a node may not pass on
-  /// the operations of other nodes, so for those it sends only the version.
+  /// Sends `to` the operations that it lacks, within the budget. With `news_source::origin_only`, sends only the
+  /// version unless this node is the origin.
   void offer(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
              instant now);
   /// Sends the operations after `peer_version`, or else all registrations of the origin, within the budget.

@@ -15,7 +15,7 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
   if (!is_new) {
     const incoming_transfer& existing = found->second;
     const bool is_same = existing.source == from && existing.origin == chunk.origin && existing.mark == chunk.mark &&
-                         existing.count == chunk.count;
+                         existing.chunk_count == chunk.count;
     const bool is_newer = existing.source == from && std::pair{existing.origin.incarnation, existing.mark.version} <
                                                          std::pair{chunk.origin.incarnation, chunk.mark.version};
     if (!is_same && !is_newer) return {};
@@ -23,11 +23,11 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
   }
   found = transfers_.try_emplace(chunk.origin.node).first;
   incoming_transfer& transfer = found->second;
-  if (transfer.count == 0) {
+  if (transfer.chunk_count == 0) {  // just created
     transfer.origin = chunk.origin;
     transfer.source = from;
     transfer.mark = chunk.mark;
-    transfer.count = chunk.count;
+    transfer.chunk_count = chunk.count;
     transfer.deadline = now + options_.transfer_timeout;
     transfer.next_to_request = chunk.index == 0 ? 1 : 0;
   }
@@ -47,7 +47,7 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
   stored_chunk->second = std::move(chunk.content);
 
   add_result out;
-  if (transfer.chunks.size() == transfer.count) {
+  if (transfer.chunks.size() == transfer.chunk_count) {
     out.completed = assemble(std::move(transfer));
     transfers_.erase(found);
     return out;
@@ -55,7 +55,7 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
   // After the first chunk, request a full window. After each later chunk, request one more.
   const std::size_t request_count = transfer.chunks.size() == 1 ? options_.transfer_window_chunks : 1;
   want_chunks next{transfer.origin, transfer.mark.version, {}};
-  while (next.indexes.size() < request_count && transfer.next_to_request < transfer.count) {
+  while (next.indexes.size() < request_count && transfer.next_to_request < transfer.chunk_count) {
     next.indexes.push_back(transfer.next_to_request++);
   }
   if (!next.indexes.empty()) out.next = request{transfer.source, std::move(next)};
@@ -94,8 +94,8 @@ std::vector<snapshot_receiver::request> snapshot_receiver::retry_stalled(instant
     }
     transfer.deadline = now + options_.transfer_timeout;
     want_chunks missing{transfer.origin, transfer.mark.version, {}};
-    for (std::uint32_t index = 0; index < transfer.count && missing.indexes.size() < options_.transfer_window_chunks;
-         ++index) {
+    for (std::uint32_t index = 0;
+         index < transfer.chunk_count && missing.indexes.size() < options_.transfer_window_chunks; ++index) {
       if (!transfer.chunks.contains(index)) {
         missing.indexes.push_back(index);
         transfer.next_to_request = std::max(transfer.next_to_request, index + 1);

@@ -64,7 +64,7 @@ class snapshot_receiver {
     origin_id origin;
     origin_id source;
     gossip::mark mark;
-    std::uint32_t count{0};
+    std::uint32_t chunk_count{0};
     std::map<std::uint32_t, std::vector<registration>> chunks;
     std::uint32_t next_to_request{0};
     std::uint64_t received_count{0};  ///< registrations, including those beyond `registrations_per_origin_max`

@@ -35,7 +35,8 @@ inline constexpr std::size_t bucket_count = 256;
 
 /// What one incarnation of a node, at this version, contributes to the hash of its bucket and to the hash over all
 /// nodes (docs/protocols/gossip.md). Zero at version 0.
-[[nodiscard]] std::uint64_t digest_of(place name_hash, incarnation origin_incarnation, version origin_version) noexcept;
+[[nodiscard]] std::uint64_t origin_hash(place name_hash, incarnation origin_incarnation,
+                                        version origin_version) noexcept;
 
 [[nodiscard]] constexpr std::size_t bucket_of(place name_hash) noexcept {
   static_assert(bucket_count == 256);

@@ -45,8 +45,8 @@ TEST(stable_hash, is_the_same_on_every_machine) {
   EXPECT_NE(hash_text("a"), hash_text(std::string_view{"a\0", 2}));
   EXPECT_NE(hash_text("12345678"), hash_text("123456789"));
   EXPECT_NE(hash_of("ab", {shared_text{"c"}, 1, {}}), hash_of("a", {shared_text{"bc"}, 1, {}}));
-  EXPECT_EQ(digest_of(place{5}, incarnation{1}, version{0}), 0U);
-  EXPECT_NE(digest_of(place{5}, incarnation{1}, version{2}), digest_of(place{5}, incarnation{2}, version{1}));
+  EXPECT_EQ(origin_hash(place{5}, incarnation{1}, version{0}), 0U);
+  EXPECT_NE(origin_hash(place{5}, incarnation{1}, version{2}), origin_hash(place{5}, incarnation{2}, version{1}));
 }
 
 RC_GTEST_PROP(registration_table, agrees_with_a_simple_model, ()) {
@@ -169,7 +169,7 @@ TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
 
 TEST(operation_log, drops_the_oldest_operations_at_its_bounds) {
   operation_log by_count{10, 1'000'000};
-  operation_log by_bytes{1000, 10 * (sizeof(operation_log::record) + 9)};
+  operation_log by_bytes{1000, 10 * (sizeof(operation_log::record) + 9)};  // 9 bytes of key, path and type
   for (operation_log* const log : {&by_count, &by_bytes}) {
     operation_log::position last = 0;
     for (std::uint64_t i = 1; i <= 50; ++i) {

@@ -40,7 +40,7 @@ class network {
     std::unique_ptr<prng> random;
     std::unique_ptr<replicator> gossip;
     bool paused{false};
-    std::vector<std::pair<origin_id, bytes>> missed;  // messages received while paused
+    std::vector<std::pair<origin_id, bytes>> backlog;  // messages received while paused
     /// The result of applying all changes that the replicator has reported. Must equal the replicator's registrations.
     std::set<std::tuple<std::string, origin_id, entry>> visible_entries;
     std::vector<event> events;
@@ -159,7 +159,7 @@ class network {
   void resume(const std::string& name) {
     node& node = nodes_.at(name);
     node.paused = false;
-    for (auto& [from, content] : std::exchange(node.missed, {})) {
+    for (auto& [from, content] : std::exchange(node.backlog, {})) {
       deliver(node, from, content);
     }
   }
@@ -224,9 +224,9 @@ class network {
   }
 
   std::function<void(const origin_id& from, const origin_id& to, const message&)> on_send;
-  std::function<void(node&)> after_turn;
-  bool inconsistent{false};  ///< a node reported adding a present entry, or removing an absent one
-  bool undecodable{false};   ///< a node sent an undecodable message
+  std::function<void(node&)> after_turn;  ///< called at the end of `pump`
+  bool inconsistent{false};               ///< a node reported adding a present entry, or removing an absent one
+  bool undecodable{false};                ///< a node sent an undecodable message
 
  private:
   struct packet {
@@ -281,7 +281,7 @@ class network {
 
   void deliver(node& to, const origin_id& from, const bytes& content) {
     if (to.paused) {
-      to.missed.emplace_back(from, content);
+      to.backlog.emplace_back(from, content);
       return;
     }
     const auto decoded = decode(content);

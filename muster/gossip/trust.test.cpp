@@ -60,6 +60,7 @@ TEST_F(trust, forged_registrations_are_not_shown) {
   const std::uint64_t forged_hash = hash_of("forged", forged.entry);
   const std::uint64_t genuine_hash = hash_of("true", genuine.entry);
 
+  // In A's name, C sends an addition, a removal, a snapshot, a chunk and a digest.
   net_.inject("B", c,
               update{3, {{a, false, version{1}, {{forged, false}}, {version{2}, 2, genuine_hash + forged_hash}, 0}}});
   net_.inject("B", c, update{0, {{a, false, version{1}, {{genuine, true}}, {version{2}, 0, 0}, 0}}});

@@ -36,6 +36,7 @@ void node::handle_closed(link_id link, const std::string& reason, instant now) {
 void node::handle_message(link_id link, node_protocol::to_node message, instant now) {
   shared_.now = now;
   if (!sessions_.has_link(link)) return;
+  // `welcome` must come first, and only once. A `refusal` may come at any time.
   const bool is_welcome = std::holds_alternative<node_protocol::welcome>(message);
   if (is_welcome == sessions_.is_open(link) && !std::holds_alternative<node_protocol::refusal>(message)) {
     return sessions_.handle_closed(link, "it sent a message out of order");
@@ -208,6 +209,7 @@ ready node::poll_ready(instant now) {
   return std::exchange(shared_.effects, {});
 }
 
+/// Removes settled servers from each assignment, notes their failures, and answers the finished assignments.
 void node::settle_assignments() {
   for (auto& [link, answer, unsettled_servers] : assignments_) {
     for (const auto& id : dirty_servers_) {

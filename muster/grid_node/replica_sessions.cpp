@@ -80,8 +80,8 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
     if (auto* peer = find_or_add(address.internal); peer != nullptr && !peer->link) {
       peer->retry_backoff.reset();
       peer->deadline = shared_.now;
-      search_soon();  // The search finds this replica's client endpoints. If the replica restarts with other internal
-                      // endpoints, the node can ask for the new ones through the client endpoints.
+      // Also learn its client endpoints. If it restarts with other internal endpoints, the node asks for them there.
+      search_soon();
     }
   }
 }
@@ -200,6 +200,7 @@ bool replica_sessions::may_be_source(const replica& peer) const {
     return position.database == applied_position_->database &&
            std::tie(position.term, position.serial) >= std::tie(applied_position_->term, applied_position_->serial);
   }
+  // A starting node waits briefly for links that are still opening, because one may lead to the master.
   const auto is_connecting = [](const auto& entry) { return entry.second.link && !entry.second.is_open; };
   return peer.link == source_ || shared_.now >= master_wait_deadline_ || std::ranges::none_of(replicas_, is_connecting);
 }

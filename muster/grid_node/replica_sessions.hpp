@@ -29,12 +29,11 @@ class replica_sessions {
   void handle(link_id link, const node_protocol::welcome& message);
   void handle(link_id link, const node_protocol::replica_status& message);
   void handle(link_id link, const node_protocol::ping& message);
-  /// Returns whether the node must carry out this assignment. If so, it records in `applied_position_` which database,
-  /// term and serial the assignment comes from.
+  /// Returns whether the node must carry out this assignment. If so, it records the assignment's position.
   [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
-  /// Whether this source may make the node delete data. A master's term can be older than the latest term that the node
-  /// has followed. Such a master is allowed to assign servers, because it might have been restored from a backup. It is
-  /// not allowed to delete data, because a newer master might have replaced it and undone the removals.
+  /// Whether this source may make the node delete data. Only a master may, and not if the node has followed a later
+  /// term: a newer master might have undone the removals. Such a master may still assign servers, because it might have
+  /// been restored from a backup.
   [[nodiscard]] bool may_remove(link_id link) const;
   /// The replica has sent `welcome`.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }

@@ -15,21 +15,21 @@ TEST(sessions, a_listed_replica_is_tried_until_it_leaves_the_list) {
     ASSERT_EQ(node.new_links.size(), attempts);
     EXPECT_EQ(node.new_links.back().replica, proxy_at(2));
     node.core.handle_closed(node.new_links.back().link, "refused", node.now);
-    node.pass(1s);
+    node.advance_time(1s);
   }
   node.receive(replica_status{.is_master = true});
-  node.pass(60s);
+  node.advance_time(60s);
   EXPECT_EQ(node.new_links.size(), 10U);
 }
 
 TEST(sessions, a_silent_replica_gets_a_new_link) {
   test_node node;
   const auto first = node.connect(1, {}, 30s);
-  node.pass(29s);
+  node.advance_time(29s);
   node.receive(ping{});
-  node.pass(29s);
+  node.advance_time(29s);
   EXPECT_TRUE(node.closed_links.empty());
-  node.pass(2s);
+  node.advance_time(2s);
   EXPECT_EQ(node.closed_links, std::vector{first});
   EXPECT_EQ(node.new_links.size(), 2U);
 }
@@ -39,13 +39,13 @@ TEST(sessions, a_node_does_not_reopen_its_old_link_to_a_replica_that_it_reaches_
   const auto old_link = node.connect(1);
   node.connect(2, {.is_master = true, .replicas = {{"Master", proxy_at(2)}}});
   node.core.handle_closed(old_link, "the node has connected again", node.now);
-  node.pass(60s);
+  node.advance_time(60s);
   EXPECT_EQ(node.new_links.size(), 2U);
 }
 
 TEST(sessions, a_new_session_gets_the_state_of_all_servers) {
   test_node node;
-  node.run(test_plan());
+  node.run_server(test_plan());
   node.connect(2, {});
   EXPECT_EQ(node.reported().state, server_state::active);
 }
@@ -58,9 +58,9 @@ TEST(sessions, a_node_whose_name_is_taken_stops_only_if_it_has_no_servers_yet) {
   EXPECT_TRUE(second.core.has_stopped());
   EXPECT_EQ(second.core.failure(), "the name is taken");
   test_node first;
-  first.run(test_plan());
+  first.run_server(test_plan());
   first.receive(name_taken);
-  EXPECT_EQ(first.steps(), "");
+  EXPECT_EQ(first.take_steps(), "");
 }
 
 TEST(source, a_slave_that_is_behind_or_has_another_database_does_not_replace_a_lost_master) {
@@ -70,7 +70,7 @@ TEST(source, a_slave_that_is_behind_or_has_another_database_does_not_replace_a_l
   const auto foreign_slave = node.connect(2, {.log_position = {.database = uuid::random(node.random), .serial = 9}});
   const auto lagging_slave = node.connect(3, {.log_position = {.serial = 4}});
   node.core.handle_closed(master, "killed", node.now);
-  node.pass(1s);
+  node.advance_time(1s);
   EXPECT_FALSE(node.subscribes_to(foreign_slave));
   EXPECT_FALSE(node.subscribes_to(lagging_slave));
   node.receive(ping{{.serial = 5}});
@@ -83,7 +83,7 @@ TEST(source, a_master_of_an_earlier_term_is_not_obeyed) {
   node.connect(2, {.is_master = true, .log_position = {.term = 1}});
   node.assign(test_plan());
   EXPECT_TRUE(node.subscribes_to(slave));
-  EXPECT_EQ(node.steps(), "");
+  EXPECT_EQ(node.take_steps(), "");
 }
 
 TEST(source, a_node_deletes_no_data_for_a_deposed_master_even_if_no_other_replica_is_reachable) {
@@ -93,14 +93,14 @@ TEST(source, a_node_deletes_no_data_for_a_deposed_master_even_if_no_other_replic
   node.core.handle_closed(successor, "partition", node.now);
   node.connect(2, {.is_master = true, .log_position = {.term = 1}});
   node.receive(assignment{.log_position = {.term = 1}, .is_complete = true, .removed = {{"s"}}});
-  EXPECT_EQ(node.steps(), "install");
+  EXPECT_EQ(node.take_steps(), "install");
 }
 
 TEST(source, a_starting_node_waits_briefly_for_the_master_that_a_slave_names) {
   test_node node;
   const auto slave = node.connect(2, {.replicas = {{"Master", proxy_at(1)}}});
   EXPECT_FALSE(node.subscribes_to(slave));
-  node.pass(500ms);
+  node.advance_time(500ms);
   EXPECT_TRUE(node.subscribes_to(slave));
 }
 

@@ -99,7 +99,7 @@ void server::handle_deadlines() {
     disabled_until_.reset();
     log(severity::info, "server_enabled");
   }
-  if (now >= terminate_at_) ask_process_to_end();
+  if (now >= ask_to_end_at_) ask_process_to_end();
   if (now < deadline_) return;
   deadline_ = instant_never;
   if (state_ == state::deactivating) {
@@ -130,7 +130,7 @@ void server::stop_if_due() {
   // A server that is still starting gets time to register its process object, so that the node can shut it down through
   // that object.
   if (state_ == state::activating && running_plan_->registers_process && process_.is_null()) {
-    terminate_at_ = std::min(deadline_, shared_.now + deactivation_timeout_ / 2);
+    ask_to_end_at_ = std::min(deadline_, shared_.now + deactivation_timeout_ / 2);
   } else {
     ask_process_to_end();
   }
@@ -247,7 +247,7 @@ void server::begin_deactivation() {
 }
 
 void server::ask_process_to_end() {
-  terminate_at_ = instant_never;
+  ask_to_end_at_ = instant_never;
   if (process_.is_null()) {
     send_to_host(signal_process{"SIGTERM"});
   } else {
@@ -266,7 +266,7 @@ void server::become_inactive() {
   delivery_tickets_.clear();
   shutdown_ticket_ = 0;
   rival_exit_deadline_ = {};
-  deadline_ = terminate_at_ = instant_never;
+  deadline_ = ask_to_end_at_ = instant_never;
   set_state(state::inactive);
   for (const auto& requester : std::exchange(stop_waiters_, {})) shared_.answer(requester, {});
 }
@@ -293,8 +293,8 @@ void server::delay_restart() {
 
 void server::handle(const action_done& done) {
   if (const auto waiter = host_waiters_.extract(done.ticket)) {
-    const auto& [requester, enabled_flag] = waiter.mapped();
-    if (enabled_flag && !done.failure) set_enabled(*enabled_flag);
+    const auto& [requester, new_is_enabled] = waiter.mapped();
+    if (new_is_enabled && !done.failure) set_enabled(*new_is_enabled);
     return shared_.answer(requester, done.failure ? fail(*done.failure) : result<void>{});
   }
   const auto finished_step = done.ticket == step_ticket_ ? std::exchange(step_, step::none) : step::none;
@@ -339,7 +339,7 @@ void server::handle(const process_ended& ended) {
 
 instant server::next_deadline() const noexcept {
   return std::min(
-      {deadline_, terminate_at_, restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
+      {deadline_, ask_to_end_at_, restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
 }
 
 node_protocol::server_status server::status() const {

@@ -73,7 +73,7 @@ class server {
   /// number that comes back with its result.
   struct host_waiter {
     caller requester;
-    std::optional<bool> enabled_flag{};
+    std::optional<bool> new_is_enabled{};  ///< for `store_enabled`
   };
 
   void handle_deadlines();
@@ -139,7 +139,7 @@ class server {
   /// running, so the node still asks it to end if the server must stop.
   bool is_stopping_itself_{false};
   std::int32_t pid_{0};
-  catalog::encoded_proxy process_;
+  catalog::encoded_proxy process_;  ///< the *process object* (`Ice::Process`); null until it registers
   std::map<std::string, catalog::encoded_proxy> adapters_;
   std::set<std::string> ever_registered_adapters_;  ///< all adapters that the last process has registered
   instant late_registrations_until_{};              ///< until then, late registrations of an ended process may arrive
@@ -149,8 +149,8 @@ class server {
   std::uint64_t shutdown_ticket_{0};
   duration deactivation_timeout_{};
   instant start_time_{};
-  instant deadline_{instant_never};      ///< of the activation or the deactivation
-  instant terminate_at_{instant_never};  ///< a stop waits until then for the process object to register
+  instant deadline_{instant_never};       ///< of the activation or the deactivation
+  instant ask_to_end_at_{instant_never};  ///< a stop waits until then for the process object to register
 
   backoff restart_backoff_;
   std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`

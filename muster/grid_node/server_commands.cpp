@@ -138,6 +138,7 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
                 "it or make its activation manual",
                 adapter->id, id_);
   }
+  // The node expects late registrations only for adapters that the ended process had not registered yet.
   if (state_ == state::inactive && shared_.now < late_registrations_until_ &&
       !ever_registered_adapters_.contains(adapter->id)) {
     return fail(errc::not_found,

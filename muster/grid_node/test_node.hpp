@@ -36,7 +36,7 @@ class test_node {
   explicit test_node(options settings = {}, const std::vector<found_server>& directories = {})
       : core{std::move(settings), directories, random, now} {}
 
-  /// Opens a session with the replica at `port`. Later calls use this session.
+  /// Opens a session with the replica at `port`, a slave if `status` is `{}`. Later calls use this session.
   link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
                   duration timeout = {}) {
     core.handle_replica_found(proxy_at(port), now);
@@ -62,7 +62,7 @@ class test_node {
     ask(node_protocol::register_process{"s", proxy_at(100)});
     ask(node_protocol::register_adapter{"s", "a", proxy_at(101)});
   }
-  void run(descriptor::server_plan plan) {
+  void run_server(descriptor::server_plan plan) {
     assign(std::move(plan));
     ask(node_protocol::start_server{"s"});
     register_server();
@@ -76,7 +76,7 @@ class test_node {
     core.handle_call_done({"s", calls.back().ticket, std::move(failure), std::move(account)}, now);
     turn();
   }
-  void pass(duration time) {
+  void advance_time(duration time) {
     const auto end_time = now + time;
     while (core.next_deadline() <= end_time) {
       now = core.next_deadline();
@@ -99,8 +99,8 @@ class test_node {
     if (!effects.actions.empty()) turn();
   }
 
-  /// The actions and calls since the last call of `steps`, for example "install spawn".
-  std::string steps() { return fmt::format("{}", fmt::join(std::exchange(steps_, {}), " ")); }
+  /// The actions and calls since the last call of `take_steps`, for example "install spawn".
+  std::string take_steps() { return fmt::format("{}", fmt::join(std::exchange(steps_, {}), " ")); }
   /// "waits", "done", or the error message.
   [[nodiscard]] std::string outcome(std::uint64_t request) const {
     for (const auto& reply : sent<node_protocol::reply>(link)) {

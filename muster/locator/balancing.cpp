@@ -102,8 +102,8 @@ void order_by_policy(candidates& list, const descriptor::replica_group_entry& se
 selection select_members(const catalog::replica_group& group, const activity& activity, encoding requested,
                          round_robin_counters* counters, prng& random) {
   const auto& settings = settings_of(group);
-  const auto replica_count = settings.n_replicas == 0 ? group.deployed_members.size()
-                                                      : static_cast<std::size_t>(std::max(settings.n_replicas, 1));
+  const auto wanted_count = settings.n_replicas == 0 ? group.deployed_members.size()
+                                                     : static_cast<std::size_t>(std::max(settings.n_replicas, 1));
   auto members = usable_members_of(group, activity, requested);
   selection selected;
   if (members.preferred.empty() && members.last_resort.empty()) return selected;
@@ -114,18 +114,18 @@ selection select_members(const catalog::replica_group& group, const activity& ac
     if (!selected.proxies.empty()) break;
     order_by_policy(*list, settings, activity, turn, random);
     for (const auto& member : *list) {
-      if (!member.proxy.is_null() && selected.proxies.size() < replica_count) selected.proxies.push_back(member.proxy);
+      if (!member.proxy.is_null() && selected.proxies.size() < wanted_count) selected.proxies.push_back(member.proxy);
     }
   }
 
   auto& to_activate = selected.to_activate;
-  to_activate.concurrency = replica_count;
+  to_activate.concurrency = wanted_count;
   if (selected.proxies.empty()) {
     for (const auto& member : members.preferred) to_activate.adapters.push_back(member.adapter->id);
     for (const auto& member : members.last_resort) to_activate.adapters.push_back(member.adapter->id);
     return selected;
   }
-  for (std::size_t i = 0; i < std::min(replica_count, members.preferred.size()); ++i) {
+  for (std::size_t i = 0; i < std::min(wanted_count, members.preferred.size()); ++i) {
     if (members.preferred[i].is_startable) to_activate.adapters.push_back(members.preferred[i].adapter->id);
   }
   return selected;

@@ -51,7 +51,7 @@ bool append_udp(byte_view content, encoding from, encoding to, bytes& out) {
   return true;
 }
 
-bool is_stream_content(std::uint16_t type, byte_view content) {
+bool is_valid_stream_endpoint(std::uint16_t type, byte_view content) {
   ice_reader in{content};
   (void)in.string();                                           // host
   (void)in.take(4 + 4 + 1);                                    // port, timeout, compress
@@ -69,7 +69,7 @@ void append_endpoint(const endpoint& source, encoding to, bytes& out) {
       if (append_udp(source.content, static_cast<encoding>(source.minor), to, out)) {
         return end_encapsulation(out, start);
       }
-    } else if (is_stream_content(source.type, source.content)) {
+    } else if (is_valid_stream_endpoint(source.type, source.content)) {
       append(out, source.content);
       return end_encapsulation(out, start);
     }

@@ -87,6 +87,7 @@ byte_view find_object_of_type(const view& current, std::string_view type, prng& 
   const std::size_t index = random.below(stored_count + builtin_proxies.size());
   if (index >= stored_count) return builtin_proxies[index - stored_count];
   if (const auto& object = stored->nth(index); is_enabled_object(current, object)) return object.proxy();
+  // That object's server is disabled. With equal ranks, this picks any enabled object.
   return pick_lowest(current, type, random, [](byte_view) { return 0.0F; });
 }
 

@@ -61,7 +61,6 @@ locate_result found_as_dummy(const proxy_view& proxy, bytes& out) {
 }
 
 locate_result merge_dynamic(const catalog::replica_group& group, encoding requested, bytes& buffer) {
-  // Only a group with more than 32 members costs an allocation.
   boost::container::small_vector<const catalog::adapter*, 32> members;
   for (const auto& member : group.members) members.push_back(&member);
   std::sort(members.begin(), members.end(),
@@ -87,6 +86,7 @@ locate_result merge_deployed(std::span<const proxy_view> members, bytes& buffer)
 
 locate_result find_group(const view& current, const catalog::replica_group& group, encoding requested,
                          round_robin_counters* counters, prng& random, bytes& buffer) {
+  // A deployed adapter may name a group that no application deploys yet.
   if (!group.is_deployed() && group.deployed_members.empty()) return merge_dynamic(group, requested, buffer);
   auto selected = select_members(group, current.activity, requested, counters, random);
   auto answer = merge_deployed({selected.proxies.data(), selected.proxies.size()}, buffer);

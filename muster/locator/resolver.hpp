@@ -35,7 +35,7 @@ struct locate_result {
 
 /// Answers locate requests with the semantics of IceGrid 3.7. It reads the given view and never waits. Any number of
 /// threads may share a resolver, each with its own random generator and buffer. Locating an object or a single adapter
-/// allocates no memory. If the caller reuses its buffer, the same is true for most replica groups.
+/// allocates no memory. If the caller reuses its buffer, the same is true for a dynamic group of up to 8 members.
 class resolver {
  public:
   /// `Locator::findObjectById`: the proxy exactly as registered. If it is indirect, the client resolves it further.

@@ -271,7 +271,7 @@ TEST(find_adapter, answers_with_an_active_member_and_activates_the_inactive_one_
       .reported("m2", startability::startable)
       .reported("m3", startability::starting);
   resolver_client client{registry};
-  for (const auto& activated : {ids{}, ids{"m2"}, ids{}}) {
+  for (const auto& activated : {ids{}, ids{"m2"}, ids{}}) {  // the turns of m1, m2 and m3
     const auto answer = client.adapter("G");
     EXPECT_EQ(ports_of(answer.proxy), std::vector{1});
     EXPECT_EQ(answer.to_activate.adapters, activated);

@@ -21,7 +21,7 @@ inline catalog::encoded_proxy direct(catalog::identity_view id, std::initializer
   bytes out{indirect_proxy.view().header.begin(), indirect_proxy.view().header.end()};
   append_size(out, ports.size());
   for (const int port : ports) {
-    out.push_back(1);
+    out.push_back(1);  // type tcp, in two bytes
     out.push_back(0);
     const std::size_t start = begin_encapsulation(out, encoding::v1_1);
     append_string(out, "h");
@@ -48,7 +48,7 @@ inline std::vector<int> ports_of(byte_view proxy) {
     (void)in.take(2 + encapsulation_header_bytes);
     (void)in.string();
     ports.push_back(in.i32());
-    (void)in.take(5);
+    (void)in.take(5);  // timeout, compress
   }
   return ports;
 }

@@ -39,7 +39,7 @@ class builtins_builder {
   [[nodiscard]] encoded_proxy combined_proxy(std::string_view name, proxy_member member,
                                              const active_replica* first) const {
     std::vector<catalog::proxy_view> proxies;
-    if (first != nullptr) proxies.push_back((first->*member).view());
+    if (first != nullptr) proxies.push_back((first->*member).view());  // merging drops the duplicates
     for (const auto* replica : replicas_) proxies.push_back((replica->*member).view());
     const encoded_proxy indirect_proxy = encoded_proxy::indirect({name, instance_}, {});
     return encoded_proxy::merge_endpoints(indirect_proxy.view(), proxies);
@@ -54,7 +54,7 @@ class builtins_builder {
     if (!proxy.is_null()) objects_.push_back({std::move(proxy), std::string{type}, is_listed});
   }
 
-  void add_replicated() {
+  void add_shared_objects() {
     if (replicas_.empty()) return;
     add(combined_proxy("Locator", &active_replica::client, nullptr), locator_type);
     add(combined_proxy("Query", &active_replica::client, nullptr), query_type);
@@ -67,7 +67,7 @@ class builtins_builder {
     }
   }
 
-  void add_replica(const active_replica& replica) {
+  void add_objects_of(const active_replica& replica) {
     add(single_proxy(registry_name(replica), replica.client), registry_type);
     add(single_proxy("Locator-" + replica.name, replica.client), locator_type, false);
     add(single_proxy("InternalRegistry-" + replica.name, replica.internal), internal_registry_type);
@@ -125,8 +125,8 @@ std::shared_ptr<const well_known> well_known::make(std::string instance_name, st
     builtins->local_query_ = builder.single_proxy("Query", first->client);
   }
 
-  builder.add_replicated();
-  for (const auto& replica : replicas) builder.add_replica(replica);
+  builder.add_shared_objects();
+  for (const auto& replica : replicas) builder.add_objects_of(replica);
   if (last_master != nullptr) builder.add_last_master(*last_master);
   builtins->objects_ = std::move(builder).take();
   return builtins;

@@ -51,7 +51,7 @@ class chaos {
   void inject_fault() {
     const std::string name = random_name();
     switch (net_.random().below(9)) {
-      case 0: net_.crash(name, net_.random().chance(1, 2)); break;
+      case 0: net_.crash(name, /*quietly=*/net_.random().chance(1, 2)); break;
       case 1:
       case 2: net_.start(options_for(name)); break;
       case 3: net_.cut(name, random_name()); break;

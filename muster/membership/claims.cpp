@@ -168,6 +168,7 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
   add_member(claim, source);
 }
 
+// Returns whether this participant has ended, which happens if it is the holder.
 bool participant::protocol::replace_holder(slot holder, const claim& successor) {
   if (holder != member_table::self) {
     remove(holder, claim_state::removed);
@@ -209,7 +210,7 @@ void participant::protocol::add_member(const claim& claim, claim_source source) 
 void participant::protocol::set_alive(slot index, std::uint32_t counter) {
   const bool was_unreachable = table_.at(index).state == claim_state::unreachable;
   suspicions_.erase(index);
-  removals_.erase(index);
+  removal_deadlines_.erase(index);
   table_.set(index, claim_state::alive, counter);
   if (was_unreachable) {
     if (lease_) lease_->set_reachable(index, driver_now_);
@@ -224,7 +225,7 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
 }
 
 void participant::protocol::set_suspect(slot index, std::uint32_t counter, incarnation accuser) {
-  if (table_.at(index).state != claim_state::alive) set_alive(index, counter);
+  if (table_.at(index).state != claim_state::alive) set_alive(index, counter);  // a suspect counts as reachable
   suspicions_.erase(index);
   const auto it = suspicions_.emplace(index, suspicion{options_, table_.size(), accuser, now_}).first;
   set_timer(it->second.deadline(), timer_kind::suspicion_ends, index);
@@ -242,7 +243,7 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
   }
 }
 
-void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool is_news) {
+void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool should_announce) {
   // A higher counter means that the member was reachable elsewhere meanwhile, so the votes that declared it *silenced*
   // (certain to have stopped serving) are invalid.
   if (lease_ && counter != table_.at(index).counter && lease_->votes().has_silenced(*table_.at(index).member)) {
@@ -253,14 +254,14 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
   if (lease_ && (was_reachable || counter != table_.at(index).counter)) lease_->set_unreachable(index, driver_now_);
   table_.set(index, claim_state::unreachable, counter);
   if (was_reachable) {
-    removals_[index] = now_ + options_.removal_timeout;
-    set_timer(removals_[index], timer_kind::removal, index);
+    removal_deadlines_[index] = now_ + options_.removal_timeout;
+    set_timer(removal_deadlines_[index], timer_kind::removal, index);
     mark_changed();
     emit(event_kind::unreachable, table_.at(index).member);
     if (index == watched_) watched_ = none;
     reconsider_majority();
   }
-  if (is_news) announce(index);
+  if (should_announce) announce(index);
   if (was_reachable && lease_ && !lease_->is_stopped(index)) {
     start_probe(index, true);  // if the member's host refuses the ping, the member counts as silenced sooner
   } else if (was_reachable && !lease_) {
@@ -273,7 +274,7 @@ void participant::protocol::remove(slot index, claim_state state) {
   if (lease_) lease_->remove(index, state == claim_state::left, driver_now_);
   table_.remove(index);
   suspicions_.erase(index);
-  removals_.erase(index);
+  removal_deadlines_.erase(index);
   if (index == watched_) watched_ = none;
   if (const auto found = probe_by_target_.find(member.get()); found != probe_by_target_.end()) {
     end_probe(std::uint64_t{found->second});

@@ -21,7 +21,7 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
   target.notified_at = now_;
   removed_notice out{.sender = own_introduction(),
                      .side_size = table_.reachable(),
-                     .side_lowest = lowest_address(true),
+                     .side_lowest = lowest_address(/*reachable_only=*/true),
                      .is_answer = is_answer,
                      .successor = {},
                      .successor_name = {},
@@ -48,7 +48,7 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     ++counters_.other_cluster;
     return;
   }
-  if (phase_ == phase::leaving) {
+  if (phase_ == phase::leaving) {  // the notice confirms the leave
     std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) {
       return member->name == message.from.name && member->incarnation == message.from.incarnation;
     });
@@ -183,7 +183,7 @@ void participant::protocol::decide_majority() {
   majority_deadline_ = instant_never;
   const std::size_t reachable = table_.reachable();
   const std::size_t unreachable = table_.unreachable();
-  const bool loses_tie = reachable == unreachable && lowest_address(false) != lowest_address(true);
+  const bool loses_tie = reachable == unreachable && lowest_address(/*reachable_only=*/true) != lowest_address(false);
   if (reachable > unreachable || (reachable == unreachable && !loses_tie)) return;
   out_.must_leave = fmt::format("{} of {} members are unreachable, {}: with keep_majority this side stops serving",
                                 unreachable, reachable + unreachable,

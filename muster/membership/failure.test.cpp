@@ -176,7 +176,7 @@ TEST(failure, an_unreachable_member_is_removed_after_the_configured_time) {
 TEST(failure, a_process_restarted_at_its_address_immediately_replaces_its_old_incarnation) {
   formed_cluster net{5};
   const incarnation old_incarnation = net.at("n01").last_incarnation;
-  net.crash("n01", true);
+  net.crash("n01", /*quietly=*/true);
   net.start("n01", {"n00"});
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, milliseconds{100}));
   for (const auto& name : net.all_names) {
@@ -201,7 +201,7 @@ TEST(failure, a_restarted_seed_without_other_seeds_rejoins) {
 
 TEST(failure, a_process_with_another_name_immediately_replaces_a_dead_one_at_its_address) {
   formed_cluster net{4};
-  net.crash("n01", true);
+  net.crash("n01", /*quietly=*/true);
   options settings = network::defaults("heir", {"n00"});
   settings.address = network::address_of("n01");
   net.start(settings);
@@ -211,7 +211,7 @@ TEST(failure, a_process_with_another_name_immediately_replaces_a_dead_one_at_its
 
 TEST(failure, a_clock_set_back_before_a_restart_costs_one_more_attempt_to_join) {
   formed_cluster net{3};
-  net.crash("n01", true);
+  net.crash("n01", /*quietly=*/true);
   options settings = network::defaults("n01", {"n00"});
   settings.incarnation = incarnation{5};
   net.start(settings);
@@ -231,8 +231,8 @@ TEST(failure, a_process_rejoins_only_once_at_the_address_of_a_dead_one_whose_clo
   net.start(ahead);
   net.start("n02", {"n00"});
   ASSERT_TRUE(net.run_until([&] { return net.agree(); }, seconds{5}));
-  net.crash("n01", true);
-  net.crash("n02", true);
+  net.crash("n01", /*quietly=*/true);
+  net.crash("n02", /*quietly=*/true);
   options moved = network::defaults("n02", {"n00"});
   moved.address = network::address_of("n01");
   net.start(moved);
@@ -264,7 +264,7 @@ TEST(failure, the_earlier_of_two_running_processes_with_one_name_learns_that_it_
 TEST(restart, at_another_port_with_a_clock_that_was_set_back_joins) {
   for (const bool is_known_to_be_dead : {false, true}) {
     formed_cluster net{4};
-    net.crash("n01", !is_known_to_be_dead);
+    net.crash("n01", /*quietly=*/!is_known_to_be_dead);
     options settings = network::defaults("n01", {"n00", "n02"});
     settings.address = "at-another-port";
     settings.incarnation = incarnation{5};
@@ -318,7 +318,7 @@ TEST(restart, of_two_processes_with_one_name_at_the_same_time_leaves_exactly_one
 TEST(failure, a_dead_member_whose_address_loops_back_is_detected_in_the_usual_time) {
   for (const std::size_t count : {2U, 3U, 10U}) {
     formed_cluster net{count, count};
-    net.crash("n01", true);
+    net.crash("n01", /*quietly=*/true);
     net.loop_back(network::address_of("n01"));
     EXPECT_LE(net.time_until_unreachable("n01", seconds{10}), seconds{5}) << count;
     net.run(seconds{30});

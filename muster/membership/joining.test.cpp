@@ -37,12 +37,12 @@ TEST(joining, all_members_learn_of_a_newcomer_within_a_few_hops) {
 }
 
 TEST(joining, nodes_that_start_at_once_with_the_same_seeds_form_one_cluster) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    network net{seed};
+  for (std::uint64_t random_seed = 1; random_seed <= 20; ++random_seed) {
+    network net{random_seed};
     for (const auto& name : names(5)) {
       net.start(name, {"n00", "n01", "n02"});
     }
-    EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{3})) << seed;
+    EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{3})) << random_seed;
     for (const auto& name : names(5)) {
       EXPECT_TRUE(net.at(name).joined) << name;
     }
@@ -126,13 +126,13 @@ TEST(joining, two_clusters_become_one_when_a_member_of_one_joins_the_other) {
   // Node d asks both clusters while it knows no members, so it tells neither cluster about the other. Within 1.5 sync
   // intervals it compares its member table with a member's, and the news then spreads in less than two seconds.
   const duration bound = 3 * options{}.sync_interval / 2 + seconds{2};
-  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-    network net{seed};
+  for (std::uint64_t random_seed = 1; random_seed <= 50; ++random_seed) {
+    network net{random_seed};
     net.start_all({"a", "b", "c"});
     net.start_all({"x", "y", "z"});
     net.run(seconds{2});
     net.start("d", {"c", "x"});
-    EXPECT_TRUE(net.run_until([&] { return net.agree(); }, bound)) << seed;
+    EXPECT_TRUE(net.run_until([&] { return net.agree(); }, bound)) << random_seed;
   }
 }
 

@@ -19,7 +19,7 @@ majority_lease::majority_lease(const options& options, instant now)
 
 // --- majority ---
 
-bool majority_lease::is_established(const member& member) const noexcept {
+bool majority_lease::started_long_before_us(const member& member) const noexcept {
   constexpr unsigned random_bits = 20;  // see make_incarnation
   const auto window_ms = std::chrono::duration_cast<std::chrono::milliseconds>(newcomer_time_).count();
   return (member.incarnation.value() >> random_bits) + static_cast<std::uint64_t>(window_ms) <=
@@ -101,13 +101,13 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   is_settled_ = is_settled_ && !voters_.empty();  // when a lone member meets another, either may be the newcomer
   std::erase_if(absent_, matches);                // an absent member has ended if its name or address is reused
   votes_.add(member, now);
-  // The new member counts as a voter only after the others have confirmed that they know of it, so ask them soon.
+  // `votes_` counts the new member's vote against a rival only once the rival knows that member, so ping all soon.
   for (auto& [other, peer] : voters_) peer.due_at = std::min(peer.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};
   voter.member = member;
   voter.added_at = now;
-  voter.is_established = !is_settled_ && is_established(*member);
+  voter.is_established = !is_settled_ && started_long_before_us(*member);
   // A new member is assumed to give support for a third of a lease, which leaves time for its first answer.
   voter.supported_at = now - lease_ * 2 / 3;
   stable_since_ = now;

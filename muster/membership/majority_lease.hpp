@@ -80,8 +80,8 @@ class majority_lease {
   struct voter {
     member_ptr member;
     instant added_at;
-    /// It is *established*, not a newcomer: it started `newcomer_time_` or more before this participant, or was a
-    /// member while all answered and none joined for `majority_delay_` (see `settle`).
+    /// It is *established*, not a newcomer: it started `newcomer_time_` or more before this participant, or has been
+    /// a member through a stable period of `majority_delay_` (see `stable_since_`).
     bool is_established{false};
     bool has_answered{false};
     bool is_stopped{false};
@@ -102,7 +102,7 @@ class majority_lease {
   enum class voter_set : std::uint8_t { established, all };
   enum class tie_break : std::uint8_t { loses, lowest_address_wins };
 
-  [[nodiscard]] bool is_established(const member& member) const noexcept;
+  [[nodiscard]] bool started_long_before_us(const member& member) const noexcept;
   template <typename Agrees>
   [[nodiscard]] bool is_majority(voter_set electorate, const Agrees& agrees, tie_break tie_rule) const;
   template <typename Agrees>
@@ -130,8 +130,8 @@ class majority_lease {
   bool may_serve_alone_;          // false after this process has rejoined, until it meets a member
   std::map<slot, voter> voters_;  // all but this participant
   std::vector<absent_voter> absent_;
-  bool is_settled_{false};  // all members were reachable for a while, so all count as established
-  instant stable_since_;    // since this time the members have not changed and all have answered
+  bool is_settled_{false};  // this participant is established: it has seen a stable period of `majority_delay_`
+  instant stable_since_;    // since this time no member has joined, and all have supported this participant
   bool serves_{true};
   std::size_t former_size_;  // 0 once this participant has found its cluster again
   vote_ledger votes_;

@@ -24,6 +24,7 @@ incarnation make_incarnation(std::uint64_t wall_clock_ms, prng& random, incarnat
   const std::uint64_t value = (wall_clock_ms << random_bits) | random_part;
   if (value >= at_least.value() && value != 0) return incarnation{value};
   // Add the random bits here too, so that two processes that pass the same `at_least` get different incarnations.
+  // The inner `max` guards against overflow.
   return incarnation{std::max<std::uint64_t>(1, std::max(at_least.value(), at_least.value() + random_part))};
 }
 

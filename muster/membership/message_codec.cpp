@@ -28,8 +28,8 @@ enum class kind : std::uint8_t {
 // A claim's first byte: the member's `claim_state` (alive, suspect and so on), and whether the member's address and
 // metadata follow.
 constexpr std::uint8_t state_bits = 0x07;
-constexpr std::uint8_t has_details = 0x08;
-constexpr std::size_t claim_bytes_min = 1 + 2 + 8 + 1;
+constexpr std::uint8_t details_bit = 0x08;
+constexpr std::size_t claim_bytes_min = 1 + 2 + 8 + 1;  // first byte, name, incarnation, counter or ttl
 
 bool is_handshake(kind value) {
   return value == kind::hello || value == kind::refused || value == kind::removed_notice;
@@ -37,11 +37,11 @@ bool is_handshake(kind value) {
 
 bool carries_news(kind value) { return value <= kind::gossip; }
 
-std::size_t size_bytes(std::uint64_t value) noexcept {
+std::size_t varint_bytes(std::uint64_t value) noexcept {
   return value == 0 ? 1 : (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
 }
 
-std::size_t blob_bytes(std::size_t length) noexcept { return size_bytes(length) + length; }
+std::size_t blob_bytes(std::size_t length) noexcept { return varint_bytes(length) + length; }
 
 // --- reading within bounds ---
 
@@ -63,7 +63,7 @@ byte_view get_meta(byte_reader& in) {
   return content;
 }
 
-std::uint32_t get_u32(byte_reader& in) {
+std::uint32_t get_varint32(byte_reader& in) {
   const std::uint64_t value = in.size();
   if (value > std::numeric_limits<std::uint32_t>::max()) {
     in.set_failed();
@@ -82,7 +82,7 @@ incarnation get_incarnation(byte_reader& in, bool may_be_zero = false) {
 
 void put(byte_writer& out, const claim& claim) {
   const bool with_details = !is_final(claim.state) && !claim.address.empty();
-  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(claim.state) | (with_details ? has_details : 0U)));
+  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(claim.state) | (with_details ? details_bit : 0U)));
   out.string(claim.name);
   out.u64(claim.incarnation.value());
   if (is_final(claim.state)) {
@@ -101,8 +101,8 @@ claim get_claim(byte_reader& in) {
   claim out;
   const std::uint8_t flags = in.u8();
   const auto state = static_cast<std::uint8_t>(flags & state_bits);
-  const bool with_details = (flags & has_details) != 0;
-  if ((flags & ~(state_bits | has_details)) != 0 || state > static_cast<std::uint8_t>(claim_state::removed)) {
+  const bool with_details = (flags & details_bit) != 0;
+  if ((flags & ~(state_bits | details_bit)) != 0 || state > static_cast<std::uint8_t>(claim_state::removed)) {
     in.set_failed();
     return out;
   }
@@ -110,11 +110,11 @@ claim get_claim(byte_reader& in) {
   out.name = get_text(in, name_bytes_max);
   out.incarnation = get_incarnation(in);
   if (is_final(out.state)) {
-    out.ttl_s = get_u32(in);
+    out.ttl_s = get_varint32(in);
     if (with_details) in.set_failed();
     return out;
   }
-  out.counter = get_u32(in);
+  out.counter = get_varint32(in);
   if (out.state == claim_state::suspect) out.accuser = get_incarnation(in, true);
   if (with_details) {
     out.address = get_text(in, address_bytes_max);
@@ -156,7 +156,7 @@ introduction get_introduction(byte_reader& in) {
   out.versions.max = in.u8();
   out.address = get_text(in, address_bytes_max);
   out.meta = get_meta(in);
-  out.counter = get_u32(in);
+  out.counter = get_varint32(in);
   return out;
 }
 
@@ -345,8 +345,8 @@ bytes encode(const message& message) {
 
 std::size_t encoded_bytes(const claim& claim) noexcept {
   std::size_t out = 1 + blob_bytes(claim.name.size()) + 8;
-  if (is_final(claim.state)) return out + size_bytes(claim.ttl_s);
-  out += size_bytes(claim.counter);
+  if (is_final(claim.state)) return out + varint_bytes(claim.ttl_s);
+  out += varint_bytes(claim.counter);
   if (claim.state == claim_state::suspect) out += 8;
   if (!claim.address.empty()) out += blob_bytes(claim.address.size()) + blob_bytes(claim.meta.size());
   return out;

@@ -27,7 +27,7 @@ struct claim {
   std::string_view name;
   membership::incarnation incarnation;
   std::uint32_t counter{0};    ///< SWIM's incarnation number: the member raises it to refute a claim; 0 when final
-  std::string_view address{};  ///< set in `alive` claims and for current members in `records`
+  std::string_view address{};  ///< set only in `alive` claims and for current members in `records`
   byte_view meta{};            ///< set whenever `address` is
   /// For `suspect`: the member whose ping got no answer. Receivers count how many members share the suspicion.
   membership::incarnation accuser{};
@@ -109,7 +109,7 @@ struct hello {
   hello_purpose purpose{};
   std::uint64_t sequence{0};
   introduction sender;
-  std::uint64_t root{0};  ///< compare: the hash of the sender's table
+  std::uint64_t root{0};  ///< for `compare`: the hash of the sender's table
   friend bool operator==(const hello&, const hello&) = default;
 };
 
@@ -169,7 +169,7 @@ struct removed_notice {
 using body = std::variant<ping, ack, ping_request, nack, gossip, hello, refused, digest, records, removed_notice>;
 
 struct message {
-  header from;
+  header from;  ///< also holds the intended receiver, `from.to`
   membership::body body;
   std::vector<claim> news;  ///< only in messages that require membership
   friend bool operator==(const message&, const message&) = default;

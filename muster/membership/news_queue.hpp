@@ -16,8 +16,8 @@ namespace muster::membership {
 /// at most one item for each incarnation (run) of a member. The least-sent item goes first, then the newest (SWIM,
 /// section 4.1). An item is dropped once it has been sent often enough.
 ///
-/// A mass join queues every new member here, so an item takes only about 60 bytes and an empty queue frees its memory.
-/// Internal to this folder.
+/// A mass join queues every new member here, so items are kept small (about 60 bytes) and an empty queue frees its
+/// memory. Internal to this folder.
 class news_queue {
  public:
   struct item {

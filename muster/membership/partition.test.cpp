@@ -155,7 +155,7 @@ TEST(majority, at_a_tie_the_side_with_the_lowest_address_stays) {
 TEST(majority, counts_the_members_known_before_the_split) {
   seeded_cluster net{5, 1, true};
   net.crash("n04");
-  net.run(seconds{70});  // four are left
+  net.run(seconds{70});  // n04 is removed
   EXPECT_EQ(net.at("n00").participant->members()->members.size(), 4U);
   net.auto_rejoin = false;
   net.split({"n02", "n03"});

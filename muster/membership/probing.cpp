@@ -22,6 +22,7 @@ void participant::protocol::probe_next() {
 }
 
 void participant::protocol::consider_watching(slot index) {
+  // The unsigned difference wraps around, which closes the ring.
   const auto distance = [this](slot other) { return table_.at(other).member->key - self_->key; };
   if (index != member_table::self && table_.at(index).state != claim_state::unreachable &&
       (watched_ == none || distance(index) < distance(watched_))) {
@@ -48,7 +49,7 @@ void participant::protocol::start_probe(slot index, bool is_urgent, bool is_chal
   // A member that does not know us would drop a ping, so it gets a `hello` instead. The exception is a *challenge*: a
   // probe that carries a suspicion for the member to refute. Only a ping can carry that.
   new_probe.is_hello = !target.knows_us && !is_challenge;
-  new_probe.challenge = is_challenge;
+  new_probe.is_challenge = is_challenge;
   probe_by_target_.emplace(target.member.get(), sequence);
   send_probe(sequence);
   const duration timeout = awareness_.scaled(options_.probe_timeout);
@@ -72,7 +73,7 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
   }
   std::optional<claim> accusation;
   if (const slot index = table_.find(*target);
-      probe.challenge && index != none && table_.at(index).state == claim_state::alive) {
+      probe.is_challenge && index != none && table_.at(index).state == claim_state::alive) {
     accusation = claim{.state = claim_state::suspect,
                        .name = target->name,
                        .incarnation = target->incarnation,
@@ -200,7 +201,7 @@ void participant::protocol::end_relayed_probe(std::uint64_t sequence, bool is_re
   send(relayed.asker, nack{.sequence = relayed.asker_sequence, .refused = is_refused}, traffic::probe);
 }
 
-void participant::protocol::probe_challenged() {
+void participant::protocol::probe_challenged_members() {
   constexpr std::size_t batch_size = 16;  // after a long split there may be thousands of challenges
   next_challenge_ = instant_never;
   for (std::size_t i = 0; i < batch_size && !challenged_.empty(); ++i) {

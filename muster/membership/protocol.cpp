@@ -11,7 +11,7 @@ namespace muster::membership {
 namespace {
 
 /// The most bytes that a message needs for its version, kind, header and body. This excludes the sender's name, and the
-/// news about members that the message carries.
+/// news. The largest body that carries news is a `ping_request`, which holds its target's name.
 constexpr std::size_t overhead_bytes = 2 + 2 + 16 + 10 + 2 + name_bytes_max + 8 + 3;
 
 }  // namespace
@@ -103,7 +103,7 @@ void participant::protocol::run_timers() {
     if (leave_deadline_ <= now_ || next_leave_ <= now_) continue_leave();
     if (phase_ == phase::ended) return;
     if (next_probe_ <= now_) probe_next();
-    if (next_challenge_ <= now_) probe_challenged();
+    if (next_challenge_ <= now_) probe_challenged_members();
     if (next_join_ <= now_) join_seeds();
     if (next_sync_ <= now_) compare_tables();
     if (next_heal_ <= now_) try_to_heal();
@@ -124,7 +124,8 @@ void participant::protocol::fire(const timer& expired) {
       }
       break;
     case timer_kind::removal:
-      if (const auto found = removals_.find(index); found != removals_.end() && found->second <= now_) {
+      if (const auto found = removal_deadlines_.find(index);
+          found != removal_deadlines_.end() && found->second <= now_) {
         if (majority_deadline_ != instant_never) {
           decide_majority();  // decide now, while the table still has all members from before the partition
         }

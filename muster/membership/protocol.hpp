@@ -87,7 +87,7 @@ class participant::protocol {
   struct probe {
     member_ptr target;
     bool is_hello{false};          ///< the probe is a `hello`, which carries no claim
-    bool challenge{false};         ///< the probe carries a suspicion for the target to refute
+    bool is_challenge{false};      ///< the probe carries a suspicion for the target to refute
     bool asked_relays{false};      ///< indirect probes were requested
     bool refused{false};           ///< our own connection to the target was refused
     std::uint8_t resend_count{0};  ///< resends after a broken connection
@@ -151,12 +151,13 @@ class participant::protocol {
   void merge_final(const claim& claim, claim_source source);
   void merge_about_member(slot index, const claim& claim, claim_source source);
   void merge_about_unknown(const claim& claim, claim_source source);
+  /// Removes the member that holds the successor's name or address.
   [[nodiscard]] bool replace_holder(slot holder, const claim& successor);
   [[nodiscard]] member_ptr to_member(const claim& claim);
   void add_member(const claim& claim, claim_source source);
   void set_alive(slot index, std::uint32_t counter);
   void set_suspect(slot index, std::uint32_t counter, incarnation accuser);
-  void set_unreachable(slot index, std::uint32_t counter, bool is_news = true);
+  void set_unreachable(slot index, std::uint32_t counter, bool should_announce = true);
   void remove(slot index, claim_state state);
   void announce(slot index, incarnation accuser = {});
   void announce_departure(const member_ptr& member, claim_state state);
@@ -178,6 +179,7 @@ class participant::protocol {
   /// participant.
   void consider_watching(slot index);
   [[nodiscard]] slot watched();
+  /// An urgent probe starts the indirect probes at once, without waiting for the direct one to time out.
   void start_probe(slot index, bool is_urgent, bool is_challenge = false);
   void send_probe(std::uint64_t sequence);
   /// Resends a probe that was lost with its connection.
@@ -187,7 +189,7 @@ class participant::protocol {
   void probe_failed(std::uint64_t sequence);
   void conclude_if_refused(std::uint64_t sequence);
   void end_relayed_probe(std::uint64_t sequence, bool is_refused);
-  void probe_challenged();
+  void probe_challenged_members();
 
   // --- tables.cpp ---
   void handle_hello(const message& message, const hello& hello);
@@ -196,6 +198,7 @@ class participant::protocol {
   void handle_records(const message& message, const records& part);
   /// Adds the sender as a member if allowed. Returns its slot, or `none`.
   [[nodiscard]] slot admit(const header& from, const introduction& introduction);
+  /// `low` and `high` are a bit mask of the buckets to send, as in `records::wanted_low` and `wanted_high`.
   void send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count, std::uint64_t low,
                   std::uint64_t high, bool wants_reply);
   [[nodiscard]] bool answers_hello(std::uint64_t sequence) const { return pending_hellos_.contains(sequence); }
@@ -262,7 +265,7 @@ class participant::protocol {
   std::unordered_map<const member*, std::uint64_t> probe_by_target_;
   std::unordered_map<std::uint64_t, relayed_probe> relayed_probes_;
   std::unordered_map<slot, suspicion> suspicions_;
-  std::unordered_map<slot, instant> removals_;
+  std::unordered_map<slot, instant> removal_deadlines_;
   std::vector<member_ptr> challenged_;  // members that another table lists as suspect or unreachable
 
   std::vector<seed> seeds_;

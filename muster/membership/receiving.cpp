@@ -14,6 +14,7 @@ constexpr std::size_t relayed_probes_max = 1024;
 
 void participant::protocol::receive(const message& message) {
   const header& from = message.from;
+  const incarnation addressee = from.to;  // 0 means any
   if (from.name == self_->name && from.incarnation == self_->incarnation) {
     // Our own message came back. This happens if the intended receiver, on another host, has an address that this host
     // has too (such as 172.17.0.1). So the message must not count as an answer. If the message was sent to a seed, that
@@ -28,11 +29,11 @@ void participant::protocol::receive(const message& message) {
     }
     return;
   }
-  if (from.to.value() != 0 && from.to != self_->incarnation) {
+  if (addressee.value() != 0 && addressee != self_->incarnation) {
     ++counters_.misdirected;
     return;
   }
-  if (from.to.value() == 0 && !std::holds_alternative<hello>(message.body)) {
+  if (addressee.value() == 0 && !std::holds_alternative<hello>(message.body)) {
     ++counters_.malformed;
     return;
   }
@@ -50,7 +51,7 @@ void participant::protocol::receive(const message& message) {
 void participant::protocol::receive_from_removed(departed::record& from, const message& message) {
   ++counters_.from_removed;
   if (const auto* notice = std::get_if<removed_notice>(&message.body)) {
-    handle_removed_notice(message, *notice, true);
+    handle_removed_notice(message, *notice, /*sender_is_removed=*/true);
     return;
   }
   // Ignore the news that a removed member sends: it may describe the cluster as the other side of a network partition
@@ -77,7 +78,7 @@ void participant::protocol::receive_from_non_member(const message& message) {
   } else if (const auto* part = std::get_if<records>(&message.body); part && answers_hello(part->sequence)) {
     handle_records(message, *part);
   } else if (const auto* notice = std::get_if<removed_notice>(&message.body)) {
-    handle_removed_notice(message, *notice, false);
+    handle_removed_notice(message, *notice, /*sender_is_removed=*/false);
   } else {
     ++counters_.from_strangers;
   }
@@ -86,7 +87,7 @@ void participant::protocol::receive_from_non_member(const message& message) {
 void participant::protocol::receive_from_member(slot from, const message& message) {
   // A copy, because the news may remove the sender from the table.
   const member_ptr sender = table_.at(from).member;
-  if (message.from.to.value() != 0) {
+  if (message.from.to.value() != 0) {  // addressed to our incarnation
     table_.set_knows_us(from, true);
     is_accepted_ = is_accepted_ || !is_allowed_from_non_member(message.body);
   }
@@ -107,7 +108,7 @@ void participant::protocol::receive_from_member(slot from, const message& messag
         } else if constexpr (std::is_same_v<kind, records>) {
           handle_records(message, content);
         } else if constexpr (std::is_same_v<kind, removed_notice>) {
-          handle_removed_notice(message, content, false);
+          handle_removed_notice(message, content, /*sender_is_removed=*/false);
         } else if constexpr (std::is_same_v<kind, ping>) {
           handle(sender, content, message.news);
         } else if constexpr (!std::is_same_v<kind, gossip>) {

@@ -112,7 +112,7 @@ TEST(serving, never_happens_on_both_sides_even_if_one_gains_members_that_the_oth
   net.split({"x0", "x1"});
   for (const auto* name : {"x0", "x1"}) net.start(majority_options(name, {"x0", "n03"}));
   net.run(minutes{2});
-  // Restart n02, which makes it a newcomer. To it, x0 and x1 will look like members from before the next split.
+  // Restart n02, which makes it a newcomer. It will take the older x0 and x1 for established members.
   net.start(majority_options("n02"));
   net.run(seconds{1});
   net.heal();

@@ -10,11 +10,12 @@ namespace {
 constexpr duration hello_lifetime = std::chrono::seconds{30};
 constexpr std::size_t pending_hellos_max = 256;
 
-/// An upper bound on the size of a `records` message without its claims.
+/// An upper bound on the size of a `records` message without its claims: the header, then each field.
 constexpr std::size_t records_overhead_bytes =
     2 + 2 + name_bytes_max + 16 + 10 + (1 + cluster_bytes_max + 2 + 2 + address_bytes_max + 2 + meta_bytes_max + 5) +
     2 + 16 + 3;
 
+/// `low` and `high` have one bit for each selected bucket.
 bool is_in_buckets(std::uint64_t key, std::size_t bucket_count, std::uint64_t low, std::uint64_t high) {
   const std::uint64_t bucket = key % bucket_count;
   return (((bucket < 64 ? low : high) >> (bucket % 64)) & 1U) != 0;
@@ -108,7 +109,7 @@ void participant::protocol::try_to_heal() {
       send_hello(nullptr, former_members_.back()->address, hello_purpose::compare);
       break;
     }
-    former_members_.pop_back();  // a current member has this address
+    former_members_.pop_back();  // it has no address, or a current member has taken it
   }
   if (phase_ == phase::joined && !seeds_.empty()) {
     const seed& seed = seeds_[random_.below(seeds_.size())];
@@ -161,7 +162,7 @@ void participant::protocol::handle_hello(const message& message, const hello& he
   const member_ptr sender = table_.at(index).member;
   switch (hello.purpose) {
     case hello_purpose::introduce: send(sender, ack{.sequence = hello.sequence}, traffic::probe); break;
-    case hello_purpose::join: send_table(sender, hello.sequence, 1, 1, 0, false); break;
+    case hello_purpose::join: send_table(sender, hello.sequence, 1, 1, 0, false); break;  // one bucket: all members
     case hello_purpose::compare: {
       digest answer{.sequence = hello.sequence, .sender = own_introduction(), .buckets = {}};
       if (hello.root != table_.root()) answer.buckets = table_.buckets(table_.bucket_count());

@@ -39,10 +39,10 @@ class network {
     std::unique_ptr<membership::participant> participant;
     std::uint64_t run_number{0};  ///< counts the runs; events for an earlier run are dropped
     bool paused{false};
-    std::vector<std::function<void()>> missed;
+    std::vector<std::function<void()>> queued_inputs;
     instant wakes_at{instant_never};
     struct last_event {
-      event_kind last{};
+      event_kind kind{};
       instant when;
     };
     std::map<std::pair<std::string, incarnation>, last_event> history;  ///< the last event of each incarnation
@@ -69,7 +69,7 @@ class network {
   };
 
   faults link_faults;
-  /// Whether to check every event and member list. Too slow for hundreds of members.
+  /// Whether to record and check every event, and check every member list. Too slow for hundreds of members.
   bool checks{true};
   /// Whether a process that gets `must_leave` or `rejoin` rejoins automatically.
   bool auto_rejoin{true};
@@ -112,7 +112,7 @@ class network {
     }
     process.last_incarnation = settings.incarnation;
     process.paused = false;
-    process.missed.clear();
+    process.queued_inputs.clear();
     process.history.clear();
     process.events.clear();
     process.refusals.clear();
@@ -169,7 +169,7 @@ class network {
     if (!process.paused) return;
     process.paused = false;
     process.just_resumed = true;
-    for (auto& input : std::exchange(process.missed, {})) {
+    for (auto& input : std::exchange(process.queued_inputs, {})) {
       input();
     }
     schedule_tick(process);
@@ -234,6 +234,7 @@ class network {
     pump(process);
   }
 
+  /// Carries out the participant's pending effects.
   void pump(process& process) {
     while (process.participant) {
       ready effects = process.participant->poll_ready(now_);
@@ -322,7 +323,7 @@ class network {
   void deliver(process& to, std::uint64_t run_number, const std::function<void(process&)>& callback) {
     if (!to.participant || to.run_number != run_number) return;
     if (to.paused) {
-      to.missed.push_back([this, &to, run_number, callback] { deliver(to, run_number, callback); });
+      to.queued_inputs.push_back([this, &to, run_number, callback] { deliver(to, run_number, callback); });
       return;
     }
     callback(to);
@@ -480,9 +481,9 @@ class network {
     // After a split longer than `removed_horizon`, a removed member may reappear.
     const bool is_new =
         previous == process.history.end() ||
-        (is_terminal(previous->second.last) && now_ - previous->second.when >= process.settings.removed_horizon);
+        (is_terminal(previous->second.kind) && now_ - previous->second.when >= process.settings.removed_horizon);
     const auto follows = [&](std::initializer_list<event_kind> allowed) {
-      return !is_new && std::ranges::find(allowed, previous->second.last) != allowed.end();
+      return !is_new && std::ranges::find(allowed, previous->second.kind) != allowed.end();
     };
     bool is_allowed = false;
     switch (event.kind) {
@@ -495,7 +496,7 @@ class network {
         break;
     }
     EXPECT_TRUE(is_allowed) << process.name << " sees " << event.member->name << " " << to_string(event.kind)
-                            << (is_new ? "" : fmt::format(" after {}", to_string(previous->second.last)));
+                            << (is_new ? "" : fmt::format(" after {}", to_string(previous->second.kind)));
     process.history[key] = {event.kind, now_};
   }
 
@@ -514,7 +515,7 @@ class network {
     }
     std::map<std::pair<std::string, incarnation>, bool> reported;
     for (const auto& [key, latest] : process.history) {
-      if (!is_terminal(latest.last)) reported[key] = latest.last != event_kind::unreachable;
+      if (!is_terminal(latest.kind)) reported[key] = latest.kind != event_kind::unreachable;
     }
     EXPECT_EQ(listed, reported) << process.name;
   }

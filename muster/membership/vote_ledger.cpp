@@ -24,24 +24,24 @@ void vote_ledger::add(const member_ptr& member, instant now) {
   added.reachable_since = now;
 }
 
-void vote_ledger::end_exclusion(entry& entry, instant now) const {
+void vote_ledger::end_unreachable_period(entry& entry, instant now) const {
   // If the member was unreachable for `lease_` or longer, others may have counted our vote to exclude it. We must not
   // vote to support it until that vote has expired. After a shorter time no such vote exists, so we may support the
   // member immediately.
-  if (entry.lost_at && *entry.lost_at + lease_ <= now) entry.withheld_until = now + long_lease();
+  if (entry.lost_at && *entry.lost_at + lease_ <= now) entry.support_withheld_until = now + long_lease();
   entry.lost_at.reset();
   ++entry.revision;
 }
 
 void vote_ledger::set_unreachable(const member& member, instant now) {
   entry& lost = members_.at(member.key);
-  end_exclusion(lost, now);
+  end_unreachable_period(lost, now);  // it may be unreachable already, with another counter
   lost.lost_at = now;
 }
 
 void vote_ledger::set_reachable(const member& member, instant now) {
   entry& reachable = members_.at(member.key);
-  end_exclusion(reachable, now);
+  end_unreachable_period(reachable, now);
   reachable.reachable_since = now;
   reachable.stopped_at.reset();
   reachable.is_silenced = false;
@@ -72,7 +72,7 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
   for (const auto& [key, other] : members_) {
     if (&other == &voter) continue;
     const voter_view view = voter.view_of(other);
-    const bool is_new = view.revision == 0;
+    const bool has_never_confirmed = view.revision == 0;
     if (other.removed_at) {
       if (!other.stopped_at && voter.added_at <= *other.removed_at && view.revision != other.revision) {
         out.push_back({other.member, fact::removed, false, other.revision});
@@ -82,9 +82,9 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
       // Give it one lease to compare member tables with us first. Otherwise our statement would make the receiver
       // briefly mark `other` as unreachable, although it can reach `other`.
       if (voter.reachable_since <= *other.lost_at || voter.reachable_since + lease_ <= now) {
-        out.push_back({other.member, fact::unreachable, is_new, other.revision});
+        out.push_back({other.member, fact::unreachable, has_never_confirmed, other.revision});
       }
-    } else if (is_new) {
+    } else if (has_never_confirmed) {
       out.push_back({other.member, fact::exists, true, other.revision});
     }
   }
@@ -134,7 +134,7 @@ void vote_ledger::handle_support(const member& from, instant sent_at) {
 }
 
 bool vote_ledger::must_withhold_support(const member& from, instant now) const {
-  return now <= members_.at(from.key).withheld_until;
+  return now <= members_.at(from.key).support_withheld_until;
 }
 
 // --- decisions ---
@@ -147,7 +147,7 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
   for (const auto& [key, voter] : members_) {
     if (&voter == &rival) continue;
     const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
-    // A vote stays valid for at most one lease after the voter has stopped.
+    // The last vote of a stopped voter counts only against us, and only for one more lease.
     if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
     // Count a vote in our favour only if the rival certainly counts it as an opposing vote. Count a vote against
     // us if the rival might count it in its favour.

@@ -30,8 +30,8 @@ class vote_ledger {
 
     member_ptr subject;
     fact kind{};
-    bool with_address{false};  ///< the receiver may not know the member yet
-    std::uint64_t revision{0};
+    bool with_address{false};   ///< the receiver may not know the member yet
+    std::uint64_t revision{0};  ///< the subject's `entry::revision`
   };
 
   vote_ledger(std::string own_address, duration lease) : own_address_{std::move(own_address)}, lease_{lease} {}
@@ -48,7 +48,7 @@ class vote_ledger {
 
   // --- messages ---
 
-  /// The statements for the next ping to a member, most urgent first.
+  /// The statements for the next ping to a member, least recently confirmed first.
   [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
   /// Records that a message that can carry gossip went to `to`, so `to` may now know every member known here.
   void record_sent(const member& to, instant now);
@@ -89,7 +89,7 @@ class vote_ledger {
     std::uint64_t revision{1};  ///< rises when the member's state changes, so unanswered statements become invalid
     instant added_at;
     instant reachable_since;
-    std::optional<instant> lost_at;
+    std::optional<instant> lost_at;  ///< since when it is unreachable
     std::optional<instant> stopped_at;
     std::optional<instant> removed_at;
     std::optional<instant> met_at;  ///< when it first answered a ping; since then it treats this participant as a rival
@@ -97,7 +97,7 @@ class vote_ledger {
     bool is_silenced{false};
     instant last_sent_at{instant::min()};
     instant supports_until{instant::min()};
-    instant withheld_until{instant::min()};
+    instant support_withheld_until{instant::min()};
     std::map<std::uint64_t, voter_view> views;  ///< by the key of the other member
 
     [[nodiscard]] voter_view view_of(const entry& other) const;
@@ -105,7 +105,7 @@ class vote_ledger {
 
   /// A lease, the time for which a vote is valid, plus a margin for clock drift between members.
   [[nodiscard]] duration long_lease() const noexcept { return lease_ * 21 / 20; }
-  void end_exclusion(entry& entry, instant now) const;
+  void end_unreachable_period(entry& entry, instant now) const;
   template <typename Agrees>
   [[nodiscard]] bool outvotes(const entry& rival, instant now, const Agrees& agrees) const;
   [[nodiscard]] bool is_supported_against(const entry& rival, instant now) const;

@@ -10,9 +10,9 @@
 
 namespace muster::message {
 
-/// An enum with a fixed underlying type, so that it can hold every value of that type.
+/// An enum with a fixed underlying type, so that it can hold every value of that type. `E{0}` compiles for no other.
 template <typename E>
-concept has_fixed_range = std::is_enum_v<E> && requires {
+concept has_fixed_type = std::is_enum_v<E> && requires {
   E{0};
 };
 /// An enum with `operator|`, whose values need not be enumerators.
@@ -21,8 +21,8 @@ concept bit_set = std::is_enum_v<E> && requires(E a, E b) {
   { a | b } -> std::same_as<E>;
 };
 
-/// Finds the enumerators of E among 256 values at compile time. This works because the compiler prints an enumerator as
-/// a name in `__PRETTY_FUNCTION__`, and any other value as a number with a cast.
+/// Finds the enumerators of E among the 256 values from `first` on, at compile time. The compiler prints an enumerator
+/// as a name in `__PRETTY_FUNCTION__`, and any other value as a number with a cast.
 template <typename E>
 class enumerators {
  public:
@@ -36,8 +36,8 @@ class enumerators {
     if constexpr (bit_set<E>) {
       return true;
     } else {
-      if (value < first || value >= first + static_cast<std::int64_t>(count)) return has_fixed_range<E>;
-      return (has_fixed_range<E> && !scanned.has_any) || scanned.is_enumerator[static_cast<std::size_t>(value - first)];
+      if (value < first || value >= first + static_cast<std::int64_t>(count)) return has_fixed_type<E>;
+      return (has_fixed_type<E> && !scanned.has_any) || scanned.is_enumerator[static_cast<std::size_t>(value - first)];
     }
   }
 

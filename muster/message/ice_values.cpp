@@ -82,7 +82,8 @@ std::size_t count_nameless_instances(byte_view content) noexcept {
   std::size_t out = 0;
   for (std::size_t offset = 1; offset < content.size(); ++offset) {
     const unsigned flags = content[offset];
-    // An instance begins with the marker 1. In an indirection table Ice also accepts 0.
+    // An instance begins with the marker 1. In an indirection table Ice also accepts 0. An instance with a compact id
+    // (3) is counted by `read_graph`.
     if (content[offset - 1] > 1 || (flags & with_table_and_size) != with_table_and_size ||
         (flags & type_id_mask) == 3) {
       continue;
@@ -189,7 +190,7 @@ void read_graph(reader& from, void* value, ice_read_function read) {
   };
   bool has_unknown_class = false;
   read_with_ice(from, content, [&](Ice::InputStream& stream) {
-    stream.setSliceValues(false);
+    stream.setSliceValues(false);  // throw on an unknown class
     try {
       read_all(stream);
     } catch (const Ice::NoValueFactoryException&) {

@@ -19,8 +19,8 @@ table& inbound_table() {
   return types;
 }
 
-bool is_in_unnamed_namespace(std::string_view type) {
-  return type.find("{anonymous}") != type.npos || type.find("(anonymous") != type.npos;
+bool is_in_unnamed_namespace(std::string_view cpp_name) {
+  return cpp_name.find("{anonymous}") != cpp_name.npos || cpp_name.find("(anonymous") != cpp_name.npos;
 }
 
 }  // namespace
@@ -30,12 +30,13 @@ void add_inbound(const inbound_type& entry) {
       inbound_table().with([&](auto& types) { return types.emplace(entry.name, entry).first->second; });
   // A shared library and its program may both register one type, so compare the C++ names. Different types in the
   // unnamed namespaces of two source files can have the same C++ name, so for those compare the function pointers too.
-  const bool is_same = registered.type == entry.type && (registered.decode_and_deliver == entry.decode_and_deliver ||
-                                                         !is_in_unnamed_namespace(entry.type));
+  const bool is_same =
+      registered.cpp_name == entry.cpp_name &&
+      (registered.decode_and_deliver == entry.decode_and_deliver || !is_in_unnamed_namespace(entry.cpp_name));
   if (is_same) return;
   const auto explanation =
       fmt::format("two message types have the name '{}': {} and {}; give one of them another message_name", entry.name,
-                  registered.type, entry.type);
+                  registered.cpp_name, entry.cpp_name);
   MUSTER_INVARIANT(is_same, explanation);
 }
 

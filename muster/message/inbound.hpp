@@ -25,7 +25,7 @@ namespace muster::message {
 /// Decodes and delivers one message type. `decode_and_deliver` returns nullopt on success, or else why it failed.
 struct inbound_type {
   std::string_view name;
-  std::string_view type;  ///< the C++ name
+  std::string_view cpp_name;
   std::optional<cluster::delivery_failure> (*decode_and_deliver)(const actor_system&, const actor_address&,
                                                                  byte_view content, const ice_streams* streams);
 };

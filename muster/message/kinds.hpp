@@ -25,7 +25,7 @@ enum class kind : std::uint8_t {
   none,          ///< cannot be written
   custom_codec,  ///< has a specialisation of `muster::codec`
   boolean,
-  number,
+  number,  ///< an integer
   real,
   enumerator,
   text,
@@ -41,7 +41,7 @@ enum class kind : std::uint8_t {
   strong,
   actor_ref,
   any_ref,
-  slice,
+  slice,  ///< a Slice struct that can be serialised member by member
   proxy,
   graph,  ///< a Slice class instance, or a Slice struct with a member that only Ice can write
   aggregate,
@@ -221,6 +221,7 @@ template <typename T, typename... Parents>
     } else if constexpr (value_kind == kind::optional || value_kind == kind::strong) {
       return is_serialisable<typename T::value_type, T, Parents...>();
     } else if constexpr (value_kind == kind::array || value_kind == kind::sequence || value_kind == kind::set) {
+      // If an item took no bytes, the size of the input would not limit a forged count.
       return is_serialisable<typename T::value_type, T, Parents...>() &&
              (value_kind == kind::array || bytes_min<encoding::message, typename T::value_type>() != 0);
     } else if constexpr (value_kind == kind::map) {

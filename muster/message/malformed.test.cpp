@@ -52,7 +52,7 @@ TEST(malformed_content, with_many_empty_items_uses_memory_in_proportion_to_its_s
   writer body;
   {
     const writer::block scope{body};
-    body.size(0);
+    body.size(0);  // writes the count of `longs`
     body.size(1'000'000);
     for (int i = 0; i < 1'000'000; ++i) body.u8(0);  // each item takes 1 KiB of memory when it is read
   }
@@ -72,7 +72,7 @@ struct constrained {
   std::optional<std::int8_t> optional;
   plain_number plain{zero};
   handle_number handle{};
-  right rights{};
+  access_right rights{};
   std::map<std::int8_t, std::int8_t> map;
   std::set<std::int8_t> set;
 };
@@ -119,6 +119,7 @@ TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
     return out;
   };
   EXPECT_TRUE(message_of<deep>(content_of(nested(nesting_max - 2))));
+  // The writer fails, and writes content that every reader rejects.
   EXPECT_EQ(hex(content_of(nested(nesting_max))), "00") << "the invalid version 0";
   EXPECT_FALSE(message_of<deep>(content_of(nested(nesting_max))));
 
@@ -132,7 +133,7 @@ TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
     };
     bytes content = block_of({0, 0});  // no name, no branches
     for (; levels != 0; --levels) {
-      content.insert(content.begin(), {0, 1});
+      content.insert(content.begin(), {0, 1});  // no name, one branch
       content = block_of(std::move(content));
     }
     content = block_of(std::move(content));

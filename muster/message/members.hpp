@@ -18,20 +18,21 @@ struct any_base_of {
   requires(std::is_base_of_v<Base, T> && !std::same_as<Base, T>) operator Base() const;
 };
 
-/// Converts to any member type.
+/// These two convert to any member type; `any_rvalue` is for move-only aggregates. `index` is never read: it lets a
+/// pack of indices expand to one initialiser each.
 struct any_lvalue {
-  std::size_t number;
+  std::size_t index;
   template <typename Member>
   operator Member&() const noexcept;
 };
 struct any_rvalue {
-  std::size_t number;
+  std::size_t index;
   template <typename Member>
   operator Member() const noexcept;
 };
 
-/// An aggregate whose members can be enumerated. The concept cannot detect members that are C arrays; such a type
-/// causes a compile error later.
+/// An aggregate without base classes, so its members can be enumerated. The concept cannot detect members that are C
+/// arrays; such a type causes a compile error later.
 template <typename T>
 concept plain_aggregate = std::is_class_v<T> && std::is_aggregate_v<T> && !std::is_polymorphic_v<T> &&
                           std::default_initializable<T> && std::movable<T> && !requires {

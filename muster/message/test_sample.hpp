@@ -26,9 +26,9 @@ namespace muster::message::testing {
 enum class colour : std::uint8_t { red, green = 3, blue };
 enum plain_number { zero, one, two };
 enum class handle_number : std::uint64_t {};
-enum class right : std::uint16_t { none = 0, to_read = 1, to_write = 2, to_list = 0x100 };
-constexpr right operator|(right a, right b) {
-  return static_cast<right>(static_cast<std::uint16_t>(a) | static_cast<std::uint16_t>(b));
+enum class access_right : std::uint16_t { none = 0, to_read = 1, to_write = 2, to_list = 0x100 };
+constexpr access_right operator|(access_right a, access_right b) {
+  return static_cast<access_right>(static_cast<std::uint16_t>(a) | static_cast<std::uint16_t>(b));
 }
 
 using order_id = strong<struct order_id_tag, std::uint32_t>;
@@ -67,7 +67,7 @@ struct tree {
   friend bool operator==(const tree&, const tree&) = default;
 };
 
-/// A message with one member of each serialisable kind.
+/// A message with members of each serialisable kind, except refs, Slice types and types with a codec.
 struct sample {
   static constexpr std::string_view message_name = "test.sample";
 
@@ -75,7 +75,7 @@ struct sample {
   colour paint{colour::red};
   plain_number plain{zero};
   handle_number handle{};
-  right rights{right::none};
+  access_right rights{access_right::none};
   std::string text;
   std::optional<std::string> note;
   std::optional<point> place;

@@ -26,7 +26,7 @@ void write_ref(writer& into, const any_ref& ref);
 [[nodiscard]] any_ref read_any_ref(reader& from);
 template <typename M>
 [[nodiscard]] actor_ref<M> read_ref(reader& from);
-/// Adds M to the table of message types that this process can decode.
+/// Instantiating this adds M, during static initialisation, to the message types that this process can decode.
 template <typename M>
 void make_decodable() noexcept;
 
@@ -262,7 +262,7 @@ template <typename T>
 void read_into_graph(reader& from, T& value) {
   struct read_target {
     T& value;
-    const T initial;
+    const T initial;  ///< `read_graph` may read twice, and each attempt starts from this
   };
   const reader::block scope{from};
   read_target target{value, value};
@@ -341,7 +341,7 @@ void put(writer& into, const T& value) {
   } else if constexpr (value_kind == kind::strong) {
     put<Encoding>(into, value.value());
   } else if constexpr (value_kind == kind::actor_ref) {
-    make_decodable<typename T::message_type>();
+    make_decodable<typename T::message_type>();  // the receiver may send to this ref
     write_ref(into, value);
   } else if constexpr (value_kind == kind::any_ref) {
     write_ref(into, value);

@@ -51,7 +51,8 @@ sample any_sample() {
   out.paint = any_colour();
   out.plain = *rc::gen::element(zero, one, two);
   out.handle = handle_number{any<std::uint64_t>()};
-  out.rights = *rc::gen::element(right::none, right::to_read | right::to_write, right::to_list | right::to_read);
+  out.rights = *rc::gen::element(access_right::none, access_right::to_read | access_right::to_write,
+                                 access_right::to_list | access_right::to_read);
   out.text = any<std::string>();
   if (any<bool>()) out.note = any<std::string>();
   if (any<bool>()) out.place = any_point();
@@ -91,7 +92,7 @@ RC_GTEST_PROP(message_content, of_every_kind_is_read_as_it_was_written, ()) {
   const auto decoded = message_of<sample>(content_of(sent));
   RC_ASSERT(decoded.has_value());
   RC_ASSERT(*decoded == sent);
-  // Equal messages have equal bytes, except for the order in unordered containers.
+  // Compare only the sizes, because unordered containers may be written in another order.
   RC_ASSERT(content_of(*decoded).size() == content_of(sent).size());
 }
 

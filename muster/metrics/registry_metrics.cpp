@@ -54,17 +54,17 @@ class exposition {
     add_sample(instrument.value());
   }
 
-  /// `units` is the number of observed units in one shown unit. To show nanoseconds as seconds, pass 1e9.
-  void add_histogram(const char* name, const char* help, const histogram& instrument, double units) {
+  /// Shows the bounds and the sum divided by `divisor`. To show nanoseconds as seconds, pass 1e9.
+  void add_histogram(const char* name, const char* help, const histogram& instrument, double divisor) {
     begin_family(name, help, prometheus::MetricType::Histogram);
     const histogram::snapshot snapshot = instrument.read();
     prometheus::ClientMetric metric;
     for (std::size_t i = 0; i < snapshot.bounds.size(); ++i) {
-      metric.histogram.bucket.push_back({snapshot.cumulative[i], static_cast<double>(snapshot.bounds[i]) / units});
+      metric.histogram.bucket.push_back({snapshot.cumulative[i], static_cast<double>(snapshot.bounds[i]) / divisor});
     }
     metric.histogram.bucket.push_back({snapshot.cumulative.back(), std::numeric_limits<double>::infinity()});
     metric.histogram.sample_count = snapshot.cumulative.back();
-    metric.histogram.sample_sum = static_cast<double>(snapshot.sum) / units;
+    metric.histogram.sample_sum = static_cast<double>(snapshot.sum) / divisor;
     families_.back().metric.push_back(std::move(metric));
   }
 
@@ -125,7 +125,7 @@ void collect_requests(const registry_metrics& metrics, exposition& out) {
                 metrics.allocations_waiting);
 }
 
-void collect_changes(const registry_metrics& metrics, exposition& out) {
+void collect_observers_and_changes(const registry_metrics& metrics, exposition& out) {
   out.add_gauge("muster_observers", "Observers of administrative sessions. A session has up to five.",
                 metrics.observers);
   out.add_counter("muster_observers_dropped_total", "Observers that were dropped because they failed or were too slow.",
@@ -299,7 +299,7 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
                    prometheus::MetricType::Gauge);
   out.add_sample(std::int64_t{1}, {{"version", std::string{version}}});
   collect_requests(*this, out);
-  collect_changes(*this, out);
+  collect_observers_and_changes(*this, out);
   collect_state(*this, out);
   collect_nodes(*this, out);
   collect_replication(*this, out);

@@ -78,7 +78,7 @@ class registry_metrics {
   by_label<counter, errc, static_cast<std::size_t>(errc::unsupported) + 1> changes_refused;
   gauge changes_waiting;
 
-  // Storage.
+  // Storage: the LMDB map and the replication log.
   gauge map_used_bytes;
   gauge map_bytes;
   gauge map_limit_bytes;
@@ -115,7 +115,7 @@ class registry_metrics {
   by_label<counter, drop_reason, 3> slaves_dropped;
   counter snapshots_sent;
   counter snapshots_installed;
-  counter diverged_tails_saved;
+  counter diverged_tails_saved;  ///< files with changes that no other replica had
 
   void set_role(replica_role new_role) noexcept { role.set(static_cast<std::int64_t>(new_role)); }
 

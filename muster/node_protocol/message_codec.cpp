@@ -27,7 +27,7 @@ class message_writer {
   void put(bool value) { out_.u8(value ? 1 : 0); }
   template <std::integral Integer>
   void put(Integer value) {
-    out_.size(static_cast<std::make_unsigned_t<Integer>>(value));
+    out_.size(static_cast<std::make_unsigned_t<Integer>>(value));  // `size` writes any number as a varint
   }
   template <enumeration Enum>
   void put(Enum value) {
@@ -78,6 +78,7 @@ class message_reader {
     require(number <= std::numeric_limits<std::make_unsigned_t<Integer>>::max());
     value = static_cast<Integer>(number);
   }
+  // `get_enum` takes the last valid enumerator.
   void get(errc& code) { code = get_enum(in_, errc::unsupported); }
   void get(server_state& state) { state = get_enum(in_, server_state::destroyed); }
   void get(descriptor::activation_mode& mode) { mode = get_enum(in_, descriptor::activation_mode::session); }

@@ -13,7 +13,7 @@ namespace {
 
 namespace sample = descriptor::sample;
 
-bytes in_fixed_order(IceGrid::ApplicationDescriptor application) {
+bytes encode_sorted(IceGrid::ApplicationDescriptor application) {
   std::ranges::sort(application.replicaGroups, {}, &IceGrid::ReplicaGroupDescriptor::id);
   for (auto& node : application.nodes) std::ranges::sort(node.second.servers, {}, &IceGrid::ServerDescriptor::id);
   return descriptor::encode(application);
@@ -45,7 +45,7 @@ TEST(update_between, turns_any_version_into_any_other) {
     for (std::size_t to = 0; to < versions.size(); ++to) {
       const auto updated = descriptor::apply_update(versions[from], update_between(versions[from], versions[to]));
       ASSERT_TRUE(updated) << updated.error().message;
-      EXPECT_EQ(in_fixed_order(*updated), in_fixed_order(versions[to])) << from << " to " << to;
+      EXPECT_EQ(encode_sorted(*updated), encode_sorted(versions[to])) << from << " to " << to;
     }
   }
 }

@@ -135,6 +135,7 @@ notification_list changes_of(const catalog::application_map& before, const catal
 }
 
 notification_list changes_of(const deployment::grid_state& before, const deployment::grid_state& after) {
+  // `address` identifies the connection, so a node that has reconnected is reported as down and then up.
   const auto stays_connected = [&](std::string_view node) {
     const auto* old_node = before.nodes.find(node);
     const auto* new_node = after.nodes.find(node);

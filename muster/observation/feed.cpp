@@ -46,7 +46,7 @@ void feed::handle_replicas(replica_hosts replicas, const locator::well_known& ow
   catalog::object_map objects;
   for (const auto& object : own_objects.objects()) {
     if (!object.is_listed) continue;
-    objects.set(catalog::object::make(catalog::interned::make(object.type), object.proxy.content(), 0));
+    objects.set(catalog::object::make(catalog::interned::make(object.type), object.proxy.content(), /*row_key=*/0));
   }
   if (is_observed(topic::registries)) enqueue(topic::registries, changes_of(current_.replicas, replicas));
   if (is_observed(topic::objects)) enqueue(topic::objects, changes_of(current_.own_objects, objects));

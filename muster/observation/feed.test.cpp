@@ -39,7 +39,7 @@ class observer_feed : public ::testing::Test {
     return deliveries.empty() ? notification_list{} : deliveries.front().notifications;
   }
 
-  feed feed_{3};
+  feed feed_{/*queue_max=*/3};
   catalog::state contents_;
   std::uint64_t serial_{0};
 };
@@ -61,7 +61,7 @@ TEST_F(observer_feed, drops_only_the_observer_whose_queue_is_full) {
     commit({new_object(name)});
     const auto effects = feed_.poll_ready();
     EXPECT_TRUE(effects.deliveries.empty());
-    EXPECT_EQ(effects.overflowed, std::vector<subscription_id>(*name == 'd' ? 1 : 0, slow));
+    EXPECT_EQ(effects.overflowed, std::vector<subscription_id>(*name == 'd' ? 1 : 0, slow));  // {} or {slow}
     EXPECT_EQ(next_delivery(fast).size(), 1U);
   }
   EXPECT_TRUE(next_delivery(slow).empty());

@@ -32,7 +32,7 @@ using replica_hosts = std::map<std::string, std::string>;
 /// The state that observers can see, at one moment. Copies share their structure.
 struct snapshot {
   replica_hosts replicas{};
-  catalog::object_map own_objects{};
+  catalog::object_map own_objects{};  ///< the registry's own well-known objects, which the catalog lacks
   catalog::state contents{};
   deployment::grid_state nodes{};
   /// Counts the changes of applications that this process has seen. IceGridGUI expects this number to grow by exactly

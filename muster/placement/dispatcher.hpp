@@ -70,11 +70,11 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
   struct state {
     slot_set local;
-    /// Slots that are moving away and accept no new messages here. Messages that already wait for an entity's restart
-    /// are still delivered here. If they were forwarded to the next owner, later messages could overtake them.
+    /// Slots that are moving away and accept no new messages here. Messages that were queued while the slot was
+    /// local are still delivered here. If they were forwarded to the next owner, later messages could overtake them.
     slot_set vacating;
     remote_slots remote;
-    std::unique_ptr<local_actors> actors;  ///< null unless this node is a host
+    std::unique_ptr<local_actors> actors;  ///< null before `host` and after `close`
     std::map<std::string, message_queue, std::less<>> waiting;
     std::size_t waiting_count{0};
     std::size_t waiting_bytes{0};

@@ -11,8 +11,8 @@
 namespace muster::placement {
 
 /// A type-erased user message, so that the routing code is compiled only once. A message derives from `envelope`, the
-/// item of a mailbox. So it can be put into a queue or a mailbox as it is, and no constructor or destructor of the
-/// message has to run.
+/// item of a mailbox. So the dispatcher can put it into a queue or a mailbox under a lock, without running a
+/// constructor or destructor of the user's type.
 class erased_message : public actor_kernel::envelope {
  public:
   /// A pointer to an instantiation of `deliver_as`.
@@ -42,7 +42,7 @@ class typed_message final : public erased_message {
   T content_;
 };
 
-/// Passes a message with a T, or with an alternative of T, to an actor that takes M.
+/// Passes a message with a T, or with an alternative of T, to an actor that takes M. Ignores any other message.
 template <typename T, typename M>
 void deliver_as(erased_message& item, actor_kernel::cell& receiver) {
   if constexpr (actor_kernel::is_variant<T>) {

@@ -15,9 +15,9 @@ std::string path_of_key(std::string_view parent, std::string_view key) {
 
 }  // namespace
 
-key_endpoint::key_endpoint(std::shared_ptr<dispatcher> owner, std::string_view key)
-    : endpoint{path_of_key(owner->setup().path, key), any_incarnation, std::hash<std::string_view>{}(key)},
-      dispatcher_{std::move(owner)},
+key_endpoint::key_endpoint(std::shared_ptr<dispatcher> region_dispatcher, std::string_view key)
+    : endpoint{path_of_key(region_dispatcher->setup().path, key), any_incarnation, std::hash<std::string_view>{}(key)},
+      dispatcher_{std::move(region_dispatcher)},
       key_{std::string_view{path()}.substr(path().size() - key.size())},
       slot_{slot_of(dispatcher_->setup().kind, key)} {}
 

@@ -20,7 +20,7 @@ class key_endpoint final : public actor_kernel::endpoint {
   /// A pointer to an instantiation of `actor_kernel::select_acceptor`.
   using acceptor_finder = actor_kernel::erased_acceptor (*)(const actor_kernel::message_type&) noexcept;
 
-  key_endpoint(std::shared_ptr<dispatcher> owner, std::string_view key);
+  key_endpoint(std::shared_ptr<dispatcher> region_dispatcher, std::string_view key);
 
   template <typename A>
   static actor_kernel::tell_outcome accept(endpoint& to, A&& content, actor_kernel::on_refusal refusal_mode) {
@@ -32,6 +32,7 @@ class key_endpoint final : public actor_kernel::endpoint {
     }
   }
 
+  /// This node, wherever the actor runs.
   [[nodiscard]] actor_node node() const override;
   [[nodiscard]] const actor_kernel::kernel_state& kernel() const noexcept override;
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(

@@ -37,7 +37,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
 
 actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_view key) {
   if (by_slot_[slot].contains(key)) return nullptr;
-  auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel}, setup_.options.actors, {}, true);
+  auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel}, setup_.options.actors, {}, /*can_restart=*/true);
   if (!args) return nullptr;
   // `prepare_spawn` has made the path unique. Append the region's name and the key to make the log readable.
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);

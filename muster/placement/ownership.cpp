@@ -49,8 +49,8 @@ void ownership::handle_status(const status& received) {
   sender.version = received.version;
   sender.confirmed = received.confirmed;
   sender.announced = received.announced;
-  // A sender that has confirmed no version of ours needs our status: it has just started, or it considered this node
-  // stopped and has forgotten our status.
+  // A sender that has confirmed no version of ours needs our status: it has just started, or it had silenced this
+  // node and has forgotten our status.
   sender.needs_status = sender.needs_status || received.wants_answer || received.confirmed == 0;
 }
 
@@ -134,7 +134,7 @@ void ownership::announce() {
   if (current == announced_ && std::max(claim_version_, close_version_) <= version_) return;
   announced_ = current;
   ++version_;
-  handle_retry();
+  handle_retry();  // sends the new version
 }
 
 // --- output ---

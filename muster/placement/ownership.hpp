@@ -30,12 +30,12 @@ class ownership {
  public:
   explicit ownership(layout kind) noexcept : kind_{kind} {}
 
-  /// This node does not become a host until it sees this many members, including itself.
+  /// To become a host for the first time, this node must see this many members, including itself.
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
-  /// Like `set_members_min`, but this minimum applies only while no peer is a host.
+  /// A second minimum, which applies only while no peer is a host. It too ends when this node is admitted as a host.
   void set_first_host_members_min(std::size_t count) noexcept { first_host_members_min_ = count; }
-  /// Makes `first_host_members_min` apply again. Call it when other nodes may have formed a second cluster without this
-  /// node noticing.
+  /// Revokes this node's admission, and makes `first_host_members_min` apply again. Call it when other nodes may have
+  /// formed a second cluster unnoticed.
   void suspect_second_cluster() noexcept { trusts_cluster_ = is_admitted_ = false; }
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
@@ -64,6 +64,7 @@ class ownership {
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
   /// The names of the members whose answer this node needs before it can become a host or open a slot.
   [[nodiscard]] std::vector<std::string> awaited_peers() const;
+  /// True if this node has ever been allowed to become a host.
   [[nodiscard]] bool was_admitted() const noexcept { return was_admitted_; }
   [[nodiscard]] bool has_claims() const noexcept { return announced_.claimed.any(); }
   [[nodiscard]] bool has_other_hosts() const noexcept { return !other_hosts_.empty(); }

@@ -17,13 +17,14 @@ void throw_if_failed(const result<T>& outcome) {
 
 region::region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind,
                std::string_view name, placement_options options, key_endpoint::acceptor_finder find_acceptor)
-    : is_host_{std::make_shared<std::atomic<bool>>(false)} {
+    : was_host_called_{std::make_shared<std::atomic<bool>>(false)} {
   const bool is_singleton = kind == layout::singleton;
   throw_if_failed(
       actor_kernel::check_name(is_singleton ? "the key of a singleton" : "the name of an entity type", name));
   throw_if_failed(validate(options));
-  options.actors.name = name;  // for the error message
-  throw_if_failed(actor_kernel::prepare_spawn(system.here(), options.actors, {}, true));
+  // This `prepare_spawn` only validates the options. It needs the name for its error message.
+  options.actors.name = name;
+  throw_if_failed(actor_kernel::prepare_spawn(system.here(), options.actors, {}, /*can_restart=*/true));
   options.actors.name.clear();
   if (cluster_node == nullptr || cluster_node->members()->phase == cluster::phase::ended) {
     throw refused{
@@ -40,7 +41,7 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
 }
 
 void region::host(host_request request) const {
-  if (is_host_->exchange(true)) {
+  if (was_host_called_->exchange(true)) {
     throw refused{{errc::already_exists, fmt::format("this node already hosts '{}'", dispatcher_->setup().name)}};
   }
   throw_if_failed(actor_.try_tell(std::move(request)));

@@ -52,7 +52,7 @@ class region {
 
   std::shared_ptr<dispatcher> dispatcher_;
   actor_ref<host_request> actor_;
-  std::shared_ptr<std::atomic<bool>> is_host_;
+  std::shared_ptr<std::atomic<bool>> was_host_called_;
 };
 
 }  // namespace muster::placement

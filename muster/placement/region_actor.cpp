@@ -35,7 +35,7 @@ void region_actor::receive(context& self, region_message input) {
 }
 
 void region_actor::handle(context& self, cluster::tenant_news& update) {
-  wait_for_members(self, update);
+  update_host_conditions(self, update);
   core_.handle_members(*update.members, update.silenced);
   if (update.lease != lease_) {
     lease_ = std::move(update.lease);
@@ -51,7 +51,7 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
   if (update.members->phase == cluster::phase::ended) is_leaving_ = false;  // the system may join again
 }
 
-void region_actor::wait_for_members(context& self, const cluster::tenant_news& update) {
+void region_actor::update_host_conditions(context& self, const cluster::tenant_news& update) {
   const std::size_t quorum = update.seed_count / 2 + 1;
   const std::size_t needed_count =
       core_.was_admitted() ? quorum : std::max(setup_.options.members_min.value_or(1), quorum);
@@ -104,7 +104,7 @@ void region_actor::handle(context& self, region_timer timer) {
     case region_timer::retry: core_.handle_retry(); return warn_if_stalled(self);
     case region_timer::sweep: dispatcher_->stop_idle(); return;
     case region_timer::restart: has_just_started_singleton_ = false; return;
-    case region_timer::first_host: core_.set_first_host_members_min(0); return;
+    case region_timer::first_host: core_.set_first_host_members_min(0); return;  // the old votes have expired
     case region_timer::handover:
       if (std::exchange(leave_guard_, nullptr) == nullptr) return;
       self.write(event{severity::warning, "handover_timed_out"}

@@ -35,7 +35,7 @@ class region_actor final : public actor<region_message> {
   void handle(context& self, const actor_ended& notice);
   void handle(context& self, region_timer timer);
 
-  void wait_for_members(context& self, const cluster::tenant_news& update);
+  void update_host_conditions(context& self, const cluster::tenant_news& update);
   /// Returns true if this gave `core_` new input, so that the caller must poll its effects again.
   bool apply(context& self, ownership::effects effects);
   void warn_if_stalled(context& self);
@@ -55,8 +55,8 @@ class region_actor final : public actor<region_message> {
   bool is_leaving_{false};
   std::shared_ptr<void> leave_guard_;
   timer_id handover_timer_;
-  // Ends this node's wait before it may become the first to run the region's actors (see `wait_for_members`). Set while
-  // the node has `lease_` and reaches enough members.
+  // Ends this node's wait before it may become the first to run the region's actors (see `update_host_conditions`).
+  // Set while the node has `lease_` and reaches enough members.
   std::optional<timer_id> first_host_timer_;
 };
 

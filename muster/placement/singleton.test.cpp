@@ -8,8 +8,8 @@ using a_singleton = hosts;
 TEST_F(a_singleton, runs_on_the_oldest_host_and_is_listed_everywhere) {
   start_sender("A");
   start_hosts({"D", "B", "C"});
-  EXPECT_EQ(singleton_.running_on, names{"D"});
-  EXPECT_EQ(singleton_.starts, 1U);
+  EXPECT_EQ(singleton_history_.running_on, names{"D"});
+  EXPECT_EQ(singleton_history_.starts, 1U);
   for (const std::string& name : nodes_.running()) {
     const auto lookup_result = services(name).lookup(note_key);
     ASSERT_EQ(lookup_result.refs.size(), 1U);
@@ -20,7 +20,8 @@ TEST_F(a_singleton, runs_on_the_oldest_host_and_is_listed_everywhere) {
 TEST_F(a_singleton, does_not_wait_for_a_member_that_does_not_use_it) {
   nodes_.start("A");
   start_hosts({"B"});
-  EXPECT_EQ(singleton_.running_on, names{"B"});
+  EXPECT_EQ(singleton_history_.running_on, names{"B"});
+  // One status each from the singleton's region and the entities' region.
   EXPECT_EQ(nodes_.inspect("A", [](const auto& core) { return core.counters().actors.undelivered; }), 2U);
   EXPECT_EQ(dead_letters_of("B"), 0U);
 }
@@ -28,17 +29,17 @@ TEST_F(a_singleton, does_not_wait_for_a_member_that_does_not_use_it) {
 TEST_F(a_singleton, gets_all_messages_in_order_while_its_node_leaves) {
   start_hosts({"A", "B", "C"});
   const auto sent = stream({singletons_.at("C").ref()}, [&] { nodes_.leave("A"); });
-  EXPECT_EQ(singleton_.numbers, sent);
-  EXPECT_EQ(singleton_.running_on, names{"B"});
-  EXPECT_EQ(singleton_.concurrent_max, 1U);
-  EXPECT_EQ(singleton_.orderly_stops, 1U);
+  EXPECT_EQ(singleton_history_.numbers, sent);
+  EXPECT_EQ(singleton_history_.running_on, names{"B"});
+  EXPECT_EQ(singleton_history_.concurrent_max, 1U);
+  EXPECT_EQ(singleton_history_.orderly_stops, 1U);
   EXPECT_EQ(nodes_.at("A").last_phase, cluster::phase::ended);
 }
 
 TEST_F(a_singleton, gets_all_messages_from_its_own_node_during_the_shutdown_of_that_node) {
   start_hosts({"A", "B"});
   const auto sent = stream({singletons_.at("A").ref()}, [&] { nodes_.system("A").begin_shutdown(); });
-  EXPECT_EQ(singleton_.numbers, sent);
+  EXPECT_EQ(singleton_history_.numbers, sent);
   EXPECT_TRUE(nodes_.system("A").has_stopped());
   EXPECT_EQ(singletons_.at("A").ref().try_tell({}).error().code, errc::unavailable);
 }
@@ -47,7 +48,7 @@ TEST_F(a_singleton, restarts_within_100_ms_after_its_node_is_killed) {
   nodes_.settings.membership.keep_majority = true;
   start_hosts({"A", "B", "C"});
   nodes_.network.kill("at-A");
-  EXPECT_TRUE(nodes_.run_until([&] { return singleton_.running_on.contains("B"); }, milliseconds{100}));
+  EXPECT_TRUE(nodes_.run_until([&] { return singleton_history_.running_on.contains("B"); }, milliseconds{100}));
 }
 
 TEST_F(a_singleton, stops_in_the_minority_before_the_majority_starts_it) {
@@ -55,18 +56,18 @@ TEST_F(a_singleton, stops_in_the_minority_before_the_majority_starts_it) {
   start_hosts({"A", "B", "C"});
   nodes_.split({"A"});
   nodes_.run(seconds{20});
-  EXPECT_EQ(singleton_.running_on, names{"B"});
-  EXPECT_EQ(singleton_.concurrent_max, 1U);
-  EXPECT_EQ(singleton_.orderly_stops, 0U) << "on_stop could overwrite the successor's data";
+  EXPECT_EQ(singleton_history_.running_on, names{"B"});
+  EXPECT_EQ(singleton_history_.concurrent_max, 1U);
+  EXPECT_EQ(singleton_history_.orderly_stops, 0U) << "on_stop could overwrite the successor's data";
 }
 
 TEST_F(a_singleton, runs_on_both_sides_without_keep_majority_until_the_partition_heals) {
   start_hosts({"A", "B", "C"});
   nodes_.split({"A"});
-  ASSERT_TRUE(nodes_.run_until([&] { return singleton_.running_on == names{"A", "B"}; }, seconds{10}));
+  ASSERT_TRUE(nodes_.run_until([&] { return singleton_history_.running_on == names{"A", "B"}; }, seconds{10}));
   nodes_.network.heal_all();
   nodes_.run(seconds{20});
-  EXPECT_EQ(singleton_.running_on.size(), 1U);
+  EXPECT_EQ(singleton_history_.running_on.size(), 1U);
 }
 
 TEST_F(a_singleton, does_not_start_twice_when_new_processes_are_cut_off_from_their_seeds) {
@@ -77,7 +78,7 @@ TEST_F(a_singleton, does_not_start_twice_when_new_processes_are_cut_off_from_the
   start_hosts({"D", "E"});
   seeds_ = {"A"};
   start_hosts({"F"});
-  EXPECT_EQ(singleton_.running_on, names{"A"});
+  EXPECT_EQ(singleton_history_.running_on, names{"A"});
   EXPECT_EQ(nodes_.at("E").log.values("waiting_for_members", "members_min").at(0), "3");
 }
 
@@ -86,14 +87,14 @@ TEST_F(a_singleton, does_not_run_twice_when_the_majority_restarts_behind_a_parti
   seeds_ = {"A", "B", "C"};
   start_hosts({"A", "B", "C"});
   nodes_.split({"A"});
-  for (const char* name : {"B", "C"}) nodes_.kill(name, true);
+  for (const char* name : {"B", "C"}) nodes_.kill(name, /*quietly=*/true);
   for (const char* name : {"B", "C"}) {
     start_sender(name);
     host(name);
   }
   nodes_.run(seconds{5});
-  EXPECT_EQ(singleton_.starts, 2U);
-  EXPECT_EQ(singleton_.concurrent_max, 1U);
+  EXPECT_EQ(singleton_history_.starts, 2U);
+  EXPECT_EQ(singleton_history_.concurrent_max, 1U);
 }
 
 TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a_partition) {
@@ -105,21 +106,21 @@ TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a
     nodes_.run(seconds{1});
     nodes_.kill(name);
   }
-  EXPECT_EQ(singleton_.orderly_stops, 1U) << "the last node can still store its state";
+  EXPECT_EQ(singleton_history_.orderly_stops, 1U) << "the last node can still store its state";
   nodes_.split({"B", "C"});
   start_hosts({"B", "C"});
-  EXPECT_EQ(singleton_.running_on, names{"B"});
-  EXPECT_EQ(singleton_.concurrent_max, 1U);
+  EXPECT_EQ(singleton_history_.running_on, names{"B"});
+  EXPECT_EQ(singleton_history_.concurrent_max, 1U);
 
   // C restarts on A's side of a partition. C's previous process voted that B may serve, and that vote is still valid.
-  nodes_.kill("C", true);
+  nodes_.kill("C", /*quietly=*/true);
   nodes_.network.heal_all();
   nodes_.split({"A", "C"});
   start_sender("C");
   host("C");
   nodes_.run(seconds{10});
-  EXPECT_EQ(singleton_.running_on, names{"A"});
-  EXPECT_EQ(singleton_.concurrent_max, 1U);
+  EXPECT_EQ(singleton_history_.running_on, names{"A"});
+  EXPECT_EQ(singleton_history_.concurrent_max, 1U);
 }
 
 TEST_F(a_singleton, does_not_wait_for_missing_seeds_if_another_node_is_already_a_host) {
@@ -139,20 +140,21 @@ TEST_F(a_singleton, logs_which_member_delays_its_start_when_the_link_to_that_mem
   nodes_.network.cut("at-B", "at-D");
   nodes_.leave("A");
   nodes_.run(seconds{12});
+  // The singleton and the entities each log it.
   EXPECT_EQ(nodes_.at("B").log.values("placement_stalled", "awaited"), (std::vector<std::string>{"D", "D"}));
   nodes_.network.heal_all();
   nodes_.run(seconds{1});
-  EXPECT_EQ(singleton_.running_on, names{"B"});
+  EXPECT_EQ(singleton_history_.running_on, names{"B"});
 }
 
 TEST_F(a_singleton, waits_for_members_min_only_at_the_start) {
   options_.members_min = 2;
   start_hosts({"A"});
-  EXPECT_EQ(singleton_.starts, 0U);
+  EXPECT_EQ(singleton_history_.starts, 0U);
   start_hosts({"B"});
   nodes_.kill("A");
   nodes_.run(seconds{1});
-  EXPECT_EQ(singleton_.running_on, names{"B"});
+  EXPECT_EQ(singleton_history_.running_on, names{"B"});
 }
 
 TEST_F(a_singleton, does_not_wait_for_members_min_again_after_a_partition_has_stopped_it) {
@@ -163,10 +165,10 @@ TEST_F(a_singleton, does_not_wait_for_members_min_again_after_a_partition_has_st
   nodes_.leave("C");
   nodes_.run(seconds{1});
   nodes_.split({"A"});
-  ASSERT_TRUE(nodes_.run_until([&] { return singleton_.running_on.empty(); }, seconds{10}));
+  ASSERT_TRUE(nodes_.run_until([&] { return singleton_history_.running_on.empty(); }, seconds{10}));
   nodes_.network.heal_all();
   nodes_.run(seconds{15});
-  EXPECT_EQ(singleton_.running_on, names{"A"});
+  EXPECT_EQ(singleton_history_.running_on, names{"A"});
 }
 
 TEST_F(a_singleton, restarts_after_a_failure_at_most_once_a_second) {
@@ -175,7 +177,7 @@ TEST_F(a_singleton, restarts_after_a_failure_at_most_once_a_second) {
     singletons_.at("A").tell({note::fails});
     nodes_.run(milliseconds{100});
   }
-  EXPECT_EQ(singleton_.starts, 4U);
+  EXPECT_EQ(singleton_history_.starts, 4U);
   nodes_.run(seconds{3});
   EXPECT_EQ(services("A").lookup(note_key).refs.size(), 1U);
 }
@@ -184,7 +186,7 @@ TEST_F(a_singleton, runs_again_when_its_node_joins_again) {
   start_hosts({"A"});
   nodes_.leave("A");
   nodes_.run(seconds{3});
-  EXPECT_EQ(singleton_.running_on, names{});
+  EXPECT_EQ(singleton_history_.running_on, names{});
   nodes_.join_again("A", {});
   nodes_.run(seconds{3});
   EXPECT_EQ(services("A").lookup(note_key).refs.size(), 1U);
@@ -196,7 +198,7 @@ TEST_F(a_singleton, delays_a_leave_only_until_the_handover_timeout) {
   nodes_.split({"A"});
   nodes_.leave("A");
   nodes_.run(seconds{1});
-  EXPECT_EQ(singleton_.running_on, names{});
+  EXPECT_EQ(singleton_history_.running_on, names{});
   EXPECT_EQ(nodes_.at("A").log.values("handover_timed_out", "name").size(), 2U);
 }
 

@@ -21,7 +21,7 @@ using names = std::multiset<std::string>;
 
 struct note {
   static constexpr std::string_view message_name = "test.placement.note";
-  static constexpr std::int32_t fails = -1;
+  static constexpr std::int32_t fails = -1;  ///< the `number` that makes the receiver throw
   std::int32_t number{0};
   std::string padding{};
 };
@@ -96,7 +96,7 @@ class hosts : public ::testing::Test {
     return nodes_.system(name).dead_letters().count();
   }
 
-  /// Sends 0, 1, 2, ... to each target for 100 ms, and returns those numbers.
+  /// Sends 0, 1, 2, ... to each target for 100 ms, and returns those numbers. Calls `disrupt` after 10 ms.
   std::vector<std::int32_t> stream(const std::vector<actor_ref<note>>& targets, const std::function<void()>& disrupt) {
     std::vector<std::int32_t> numbers(200);
     std::iota(numbers.begin(), numbers.end(), 0);
@@ -110,7 +110,7 @@ class hosts : public ::testing::Test {
   }
 
   std::map<std::string, history> histories_;
-  history& singleton_{histories_["singleton"]};
+  history& singleton_history_{histories_["singleton"]};
   placement_options options_;
   std::vector<std::string> seeds_;  // if empty, the running nodes
   cluster::testing::test_cluster nodes_;

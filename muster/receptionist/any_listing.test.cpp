@@ -20,7 +20,7 @@ struct nameless_message {};
 const service_key<odd_message> odd_key{"api-service"};
 const any_key untyped_api_key{"api-service"};
 
-using operator_message = std::variant<any_listing, any_subscribe_rejected, listing<api_message>, terminated>;
+using inspector_message = std::variant<any_listing, any_subscribe_rejected, listing<api_message>, terminated>;
 
 /// Formats each entry like `n2/user/x:test.api`, with a leading `-` if the actor is unreachable.
 std::vector<std::string> format_entries(const any_listing& snapshot) {
@@ -42,15 +42,15 @@ class an_any_listing : public ::testing::Test {
   }
   std::vector<std::vector<std::string>> take_listings() {
     std::vector<std::vector<std::string>> out;
-    for (const auto& received : operator_.take()) out.push_back(format_entries(std::get<any_listing>(received)));
+    for (const auto& received : inspector_.take()) out.push_back(format_entries(std::get<any_listing>(received)));
     return out;
   }
-  using lines = std::vector<std::vector<std::string>>;
+  using listings = std::vector<std::vector<std::string>>;
 
   test_system env_;
-  std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
-  handle receptionist_{start(env_.system, cluster_, options{}.max_subscribers_per_key(2))};
-  probe<operator_message> operator_{env_.system, {.name = "operator"}};
+  std::shared_ptr<fake_directory> directory_{std::make_shared<fake_directory>()};
+  handle receptionist_{start(env_.system, directory_, options{}.max_subscribers_per_key(2))};
+  probe<inspector_message> inspector_{env_.system, {.name = "operator"}};
 };
 
 TEST_F(an_any_listing, has_registrations_of_every_type_ordered_by_node_and_path) {
@@ -59,7 +59,7 @@ TEST_F(an_any_listing, has_registrations_of_every_type_ordered_by_node_and_path)
   receptionist_.tell(register_{odd_key, odd});
   receptionist_.tell(register_{api_key, api});
   receptionist_.tell(register_{service_key<nameless_message>{"api-service"}, spawn<nameless_message>("plain")});
-  cluster_->tell("api-service", "n2", "/user/x", false, "far.away");
+  directory_->tell("api-service", "n2", "/user/x", false, "far.away");
   env_.run();
   const auto snapshot = receptionist_.lookup(untyped_api_key);
   EXPECT_EQ(format_entries(snapshot),
@@ -84,8 +84,8 @@ TEST_F(an_any_listing, of_an_unused_key_is_empty) {
 TEST_F(an_any_listing, marks_unreachable_and_stopped_actors) {
   const auto stopped = spawn<api_message>("gone");
   receptionist_.tell(register_{api_key, stopped});
-  cluster_->tell("api-service", "n2", "/user/x");
-  cluster_->tell("n2", reachability::state::unreachable);
+  directory_->tell("api-service", "n2", "/user/x");
+  directory_->tell("n2", reachability::state::unreachable);
   env_.run();
   env_.system.stop(stopped);
   env_.run();
@@ -112,23 +112,23 @@ TEST_F(an_any_listing, lets_its_actors_be_watched) {
   receptionist_.tell(register_{odd_key, odd});
   env_.run();
   const auto watcher = env_.system.spawn<std::variant<any_ref, terminated>>(
-      "watcher", [to = operator_.ref()](auto& self, const std::variant<any_ref, terminated>& message) {
+      "watcher", [to = inspector_.ref()](auto& self, const std::variant<any_ref, terminated>& message) {
         if (const auto* target = std::get_if<any_ref>(&message)) return self.watch(*target);
-        to.tell(operator_message{std::get<terminated>(message)});
+        to.tell(inspector_message{std::get<terminated>(message)});
       });
   watcher.tell(receptionist_.lookup(untyped_api_key).entries()[0].ref);
   env_.run();
   env_.system.stop(odd);
   env_.run();
-  ASSERT_EQ(operator_.messages().size(), 1U);
-  EXPECT_EQ(std::get<terminated>(operator_.messages()[0]).ref, odd);
+  ASSERT_EQ(inspector_.messages().size(), 1U);
+  EXPECT_EQ(std::get<terminated>(inspector_.messages()[0]).ref, odd);
 }
 
 TEST_F(an_any_listing, answers_a_find_whose_key_has_no_message_type) {
   receptionist_.tell(register_{odd_key, spawn<odd_message>("odd")});
-  receptionist_.tell(find{untyped_api_key, operator_.ref()});
+  receptionist_.tell(find{untyped_api_key, inspector_.ref()});
   env_.run();
-  EXPECT_EQ(take_listings(), lines{{"/user/odd:test.odd"}});
+  EXPECT_EQ(take_listings(), listings{{"/user/odd:test.odd"}});
   receptionist_.tell(find{untyped_api_key, actor_ref<any_listing>{}});
   env_.run();
   EXPECT_EQ(receptionist_.counters().messages_without_use, 1U);
@@ -136,26 +136,26 @@ TEST_F(an_any_listing, answers_a_find_whose_key_has_no_message_type) {
 
 TEST_F(an_any_listing, is_not_the_answer_to_a_find_with_a_typed_key) {
   receptionist_.tell(register_{odd_key, spawn<odd_message>("odd")});
-  receptionist_.tell(find{api_key, operator_.ref()});
+  receptionist_.tell(find{api_key, inspector_.ref()});
   env_.run();
-  ASSERT_EQ(operator_.messages().size(), 1U);
-  EXPECT_TRUE(std::get<listing<api_message>>(operator_.messages()[0]).refs.empty());
+  ASSERT_EQ(inspector_.messages().size(), 1U);
+  EXPECT_TRUE(std::get<listing<api_message>>(inspector_.messages()[0]).refs.empty());
 }
 
 TEST_F(an_any_listing, is_sent_for_each_real_change_of_any_type) {
   const auto odd = spawn<odd_message>("odd");
-  receptionist_.tell(subscribe{untyped_api_key, operator_.ref()});
+  receptionist_.tell(subscribe{untyped_api_key, inspector_.ref()});
   env_.run();
-  EXPECT_EQ(take_listings(), lines{{}});
+  EXPECT_EQ(take_listings(), listings{{}});
   receptionist_.tell(register_{odd_key, odd});
   receptionist_.tell(register_{api_key, spawn<api_message>("api")});
   env_.run();
-  EXPECT_EQ(take_listings(), (lines{{"/user/api:test.api", "/user/odd:test.odd"}}))
+  EXPECT_EQ(take_listings(), (listings{{"/user/api:test.api", "/user/odd:test.odd"}}))
       << "the changes of one turn produce one listing";
   receptionist_.tell(register_{odd_key, odd});
   env_.run();
   EXPECT_TRUE(take_listings().empty());
-  receptionist_.tell(unsubscribe{untyped_api_key, operator_.ref()});
+  receptionist_.tell(unsubscribe{untyped_api_key, inspector_.ref()});
   receptionist_.tell(deregister{odd_key, odd});
   env_.run();
   EXPECT_TRUE(take_listings().empty());
@@ -166,34 +166,34 @@ TEST_F(an_any_listing, counts_towards_the_subscriber_limit_of_its_key) {
   const probe<any_listing> second{env_.system};
   receptionist_.tell(subscribe{api_key, first.ref()});
   receptionist_.tell(subscribe{untyped_api_key, second.ref()});
-  receptionist_.tell(subscribe{untyped_api_key, operator_.ref()});
+  receptionist_.tell(subscribe{untyped_api_key, inspector_.ref()});
   env_.run();
   EXPECT_EQ(second.messages().size(), 1U);
-  ASSERT_EQ(operator_.messages().size(), 1U);
-  const auto rejected = std::get<any_subscribe_rejected>(operator_.take()[0]);
+  ASSERT_EQ(inspector_.messages().size(), 1U);
+  const auto rejected = std::get<any_subscribe_rejected>(inspector_.take()[0]);
   EXPECT_EQ(rejected.key, untyped_api_key);
   EXPECT_EQ(rejected.reason, rejection::max_subscribers_per_key);
   EXPECT_EQ(rejected.limit, 2U);
   env_.system.stop(second.ref());
   env_.run();
-  receptionist_.tell(subscribe{untyped_api_key, operator_.ref()});
+  receptionist_.tell(subscribe{untyped_api_key, inspector_.ref()});
   env_.run();
-  EXPECT_EQ(take_listings(), lines{{}}) << "a stopped subscriber frees its slot immediately";
+  EXPECT_EQ(take_listings(), listings{{}}) << "a stopped subscriber frees its slot immediately";
 }
 
 TEST_F(an_any_listing, shares_one_subscription_with_a_typed_listing_of_the_same_subscriber) {
-  receptionist_.tell(subscribe{untyped_api_key, operator_.ref()});
-  receptionist_.tell(subscribe{api_key, operator_.ref()});
+  receptionist_.tell(subscribe{untyped_api_key, inspector_.ref()});
+  receptionist_.tell(subscribe{api_key, inspector_.ref()});
   const probe<subscriber_message> second{env_.system};
   receptionist_.tell(subscribe{api_key, second.ref()});
   env_.run();
   EXPECT_EQ(second.messages().size(), 1U);
   EXPECT_EQ(receptionist_.counters().subscriptions_rejected, 0U);
-  (void)operator_.take();
+  (void)inspector_.take();
   receptionist_.tell(register_{api_key, spawn<api_message>("api")});
   env_.run();
-  ASSERT_EQ(operator_.messages().size(), 1U) << "the listing is of the kind that was requested last";
-  EXPECT_EQ(std::get<listing<api_message>>(operator_.messages()[0]).refs.size(), 1U);
+  ASSERT_EQ(inspector_.messages().size(), 1U) << "the listing is of the kind that was requested last";
+  EXPECT_EQ(std::get<listing<api_message>>(inspector_.messages()[0]).refs.size(), 1U);
 }
 
 TEST_F(an_any_listing, replaces_an_older_listing_in_the_mailbox) {

@@ -42,8 +42,8 @@ class cluster_directory::listener final : public cluster::registration_observer 
     for (const auto& update : news.nodes) {
       out.reachability_changes.push_back({cluster::to_origin(update.node), state_of(update.state)});
     }
-    // The receptionist always lists its own node under incarnation 0, so 0 is right even after the node has rejoined
-    // with a new incarnation.
+    // If the optional `serves` has a value, report it as this node's own reachability. The receptionist always lists
+    // its own node under incarnation 0, even after a rejoin.
     if (news.serves) {
       out.reachability_changes.push_back(
           {{self_, gossip::incarnation{0}},

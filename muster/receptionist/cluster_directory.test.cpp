@@ -223,7 +223,7 @@ TEST(a_node_restarted_at_the_same_address, leaves_nothing_stale) {
   nodes.start_all(3);
   nodes.add("C", "old");
   ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
-  nodes.kill("C", true);
+  nodes.kill("C", /*quietly=*/true);
   nodes.start("C", {"A"});
   nodes.add("C", "new");
   EXPECT_TRUE(nodes.cluster.run_until([&] { return nodes.all_refs("A") == paths{"C/user/new"}; }, seconds{1}));

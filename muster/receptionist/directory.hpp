@@ -22,14 +22,14 @@ struct reachability {
     unreachable,  ///< listings show its actors in `all_refs`, but not in `refs`
     gone,         ///< not a member until it rejoins; `directory_update::changes` deletes its registrations
   };
-  gossip::origin_id origin;  ///< the node, which can be this one; see `cluster::registration_news::serves`
+  gossip::origin_id origin;  ///< may be this node, which is `unreachable` while it cannot be sure of a majority
   state status{state::reachable};
 };
 
 /// A local registration that `directory::add` accepted, but that later exceeded a limit.
 struct late_refusal {
   gossip::registration registration;
-  std::string reason;  ///< a message that names the limit
+  std::string reason;  ///< an error text that names the limit
 };
 
 /// One batch of changes that a directory reports to the receptionist.
@@ -44,7 +44,7 @@ struct directory_update {
   std::vector<late_refusal> refused{};
   /// The directory accepts no more registrations.
   struct closing {
-    std::string reason;      ///< a message
+    std::string reason;      ///< the error text for refused registrations
     bool is_failure{false};  ///< if true, the existing local registrations are not valid any more
   };
   std::optional<closing> closed{};

@@ -67,8 +67,7 @@ class builder {
   std::vector<row> rows_;
 };
 
-/// Identifies the rows of a snapshot that belong to removed origins. An *origin* is one incarnation of a node. Only a
-/// few removed origins have rows at any time.
+/// Identifies the rows of a snapshot that belong to removed origins. Only a few removed origins have rows at any time.
 class hidden_rows {
  public:
   hidden_rows(const snapshot_ptr& snapshot, const unreachable_ptr& unreachable) {
@@ -300,10 +299,10 @@ snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& u
 bool same_content(const snapshot_ptr& a, const snapshot_ptr& b) noexcept {
   if (a == b) return true;
   if (!a || !b || a->size() != b->size()) return false;
-  const bool share_chunks = a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
+  const bool can_skip_shared_chunks = a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
   std::size_t i = 0, j = 0, offset_a = 0, offset_b = 0;  // i and j are chunk numbers
   while (i < a->chunk_count() && j < b->chunk_count()) {
-    if (offset_a == 0 && offset_b == 0 && share_chunks && a->items()[i] == b->items()[j]) {
+    if (offset_a == 0 && offset_b == 0 && can_skip_shared_chunks && a->items()[i] == b->items()[j]) {
       ++i, ++j;
       continue;
     }
@@ -341,7 +340,8 @@ bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_
   };
   cursor left{a.get()};
   cursor right{b.get()};
-  const bool share_chunks = a && b && a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
+  const bool can_skip_shared_chunks =
+      a && b && a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
   // Advances to the next row of this type or to the end, and returns true. If it enters a new chunk first, it stops
   // there and returns false, so that the caller can skip a chunk that both snapshots share.
   const auto seek = [&](cursor& side) {
@@ -351,7 +351,7 @@ bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_
     return true;
   };
   while (true) {
-    if (share_chunks && left.offset == 0 && right.offset == 0 && !left.is_end() && !right.is_end() &&
+    if (can_skip_shared_chunks && left.offset == 0 && right.offset == 0 && !left.is_end() && !right.is_end() &&
         a->items()[left.chunk] == b->items()[right.chunk]) {
       ++left.chunk, ++right.chunk;
       continue;

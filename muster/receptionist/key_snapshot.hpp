@@ -81,7 +81,8 @@ class chunk final : public counted_array<chunk, row> {
 };
 using chunk_ptr = chunk::pointer;
 
-/// Data that is derived from a snapshot and cached in it: the typed refs of its rows.
+/// Data that is derived from a snapshot and cached in it: the typed refs of its rows. `kind` is an address
+/// that identifies the subclass.
 class snapshot_view {
  public:
   explicit snapshot_view(const void* kind) noexcept : kind_{kind} {}
@@ -195,8 +196,8 @@ using snapshot_ptr = key_snapshot::pointer;
 
 /// True if both have the same registrations and reachability. Shared chunks are skipped.
 [[nodiscard]] bool same_content(const snapshot_ptr& a, const snapshot_ptr& b) noexcept;
-/// Returns whether the two snapshots differ in their rows of the message type `type`. Call it only for snapshots that
-/// are known to differ. Shared chunks are skipped.
+/// Returns whether the two snapshots differ in their rows of the message type `type`. The snapshots must be known to
+/// differ: if all their rows have that type, it returns true without comparing them. Shared chunks are skipped.
 [[nodiscard]] bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_view type) noexcept;
 
 }  // namespace muster::receptionist

@@ -131,8 +131,8 @@ TEST_F(a_key_snapshot, caches_one_view_of_each_kind) {
 
 TEST_F(a_key_snapshot, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {
   const origin_ptr other{new origin_record{gossip::make_origin("o", 1), false, nullptr}};
-  const boost::intrusive_ptr<unreachable_origins> without_other{new unreachable_origins};
-  without_other->origins = {other};
+  const boost::intrusive_ptr<unreachable_origins> other_unreachable{new unreachable_origins};
+  other_unreachable->origins = {other};
   const auto rows_of_type = [](const snapshot_ptr& rows, std::string_view type) {
     std::vector<std::pair<row, bool>> out;
     if (!rows) return out;
@@ -162,7 +162,7 @@ TEST_F(a_key_snapshot, differs_for_one_type_exactly_if_the_rows_of_that_type_do)
       edits.push_back({make_row(i), before && before->contains(make_row(i))});
     }
     const auto after =
-        key_snapshot::merged(key_, before, edits, random.chance(1, 4) ? without_other : unreachable_ptr{});
+        key_snapshot::merged(key_, before, edits, random.chance(1, 4) ? other_unreachable : unreachable_ptr{});
     if (same_content(before, after)) continue;
     for (const std::string_view type : {"t", "u", "v"}) {
       const bool differs = rows_of_type(before, type) != rows_of_type(after, type);

@@ -174,7 +174,8 @@ TEST_F(leaving, does_not_lose_registrations_if_the_new_node_runs_before_join_ret
   ASSERT_TRUE(
       nodes_.cluster.run_until([&] { return nodes_.cluster.at("C").last_phase == cluster::phase::ended; }, seconds{5}));
   nodes_.cluster.run(milliseconds{100});
-  // `join` releases the old route after it has spawned the new node, and before it updates the handle.
+  // `join` releases the old route after it has spawned the new node, and before it updates the handle. The
+  // route's deleter runs the actors at that moment.
   bool has_run = false;
   const auto old_route = nodes_.cluster.system("C").kernel()->route();
   nodes_.cluster.system("C").set_route(

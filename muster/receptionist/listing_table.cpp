@@ -92,6 +92,7 @@ std::vector<gossip::entry> listing_table::own_entries(const any_key& key, const 
 }
 
 std::vector<gossip::registration> listing_table::own_registrations() const {
+  // `for_each` requires that no resize is in progress.
   while (!published_->try_finish_resize(std::numeric_limits<std::size_t>::max() / 2)) {
   }
   std::set<std::pair<any_key, row>> own_rows;
@@ -135,7 +136,7 @@ bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) 
     if (apply(any_key{incoming.key},
               {source.record, incoming.entry.path, incoming.entry.incarnation, incoming.entry.type},
               incoming.vanished)) {
-      source.row_count += incoming.vanished ? 0 - std::size_t{1} : 1;
+      source.row_count += incoming.vanished ? 0 - std::size_t{1} : 1;  // -1 or +1
     }
   }
   if (batch.next < batch.update.changes.size()) return false;
@@ -161,7 +162,8 @@ std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directo
     if (incoming.vanished) {
       ++it->second;
     } else {
-      it = rows_lost.erase(it);  // the node has rejoined within this batch and still has registrations
+      // The node has rejoined within this batch and has registrations, so it must not be hidden.
+      it = rows_lost.erase(it);
       it = rows_lost.end();
     }
   }

@@ -27,7 +27,7 @@ using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 
 /// The receptionist's sans-IO state: the registrations under each key (the key's *snapshot*), the subscribers, and the
 /// last snapshot that each subscriber received. A *row* is one registration in a snapshot, and its *origin* is the
-/// incarnation of the node that made it. Only one owner calls the table. Other threads read the results from
+/// incarnation of the node that made it. The table is not thread-safe. Other threads read the results from
 /// `snapshot_table`.
 ///
 /// The owner passes any number of inputs (a *turn*) and then calls `poll_notices`, which publishes the changes and
@@ -154,7 +154,7 @@ class listing_table {
   /// Records an edit. A removed row must exist, and an added row must not.
   void record_edit(const any_key& key, row value, bool is_removal);
   key_changes& touch(const any_key& key);
-  /// Hides and returns each origin that the update reports as removed, provided that it also deletes all its rows.
+  /// Hides and returns each origin for which the update both reports `gone` and deletes every row.
   [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_update& update);
   void hide(const origin_ptr& origin);
   /// Called when the last row of the hidden origins has been deleted.

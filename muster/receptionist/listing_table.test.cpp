@@ -174,6 +174,7 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
   for (const auto& key : keys) {
     const auto rows = snapshots_->find(key);
     ASSERT_EQ(paths_of(rows), paths{"n2/a?"});
+    // Two lookups return the same pointer only if the stored snapshot needs no correction.
     rebuilt_count += rows == snapshots_->find(key) ? 1U : 0U;
   }
   EXPECT_LT(rebuilt_count, 10'000U) << "most snapshots are not rebuilt yet, so each lookup corrects a copy";

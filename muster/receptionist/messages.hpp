@@ -49,7 +49,7 @@ struct register_refused {
   any_key key;
   any_ref ref;
   refusal reason{};
-  std::string sentence;
+  std::string sentence;  ///< the error text
 };
 
 /// A subscriber limit was reached, so no listing will come. If the subscriber does not accept this type, this answer
@@ -116,8 +116,8 @@ class deregister {
   actor_ref<deregistered> reply_to;
 };
 
-/// Requests one `listing<T>` with this node's current view; other nodes are not asked. With a ref for `any_listing`,
-/// the answer has the registrations of every type.
+/// Requests one `listing<T>` with this node's current view; other nodes are not asked. With an `any_key`, the answer is
+/// an `any_listing`, which has the registrations of every type.
 class find {
  public:
   static constexpr bool teller_may_handle = true;

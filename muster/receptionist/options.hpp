@@ -32,7 +32,7 @@ using property_map = std::map<std::string, std::string, std::less<>>;
 /// The properties have the prefix `cluster.receptionist.`:
 /// - `max-subscribers-per-key` and `max-subscribers-total`: each from 1 to 1,000,000,000.
 /// - `gossip-interval`: a duration such as `500ms` or `1s`; a number alone is in milliseconds. It must be between 1 ms
-///   and 1 h, and no more than a twelfth of the node's `cluster.removed-horizon` (or 1 s, if that is longer).
+///   and 1 h. A value above 1 s may be at most a twelfth of the node's `cluster.removed-horizon`.
 /// - `watch-registered`: true or false.
 class options {
  public:

@@ -340,7 +340,7 @@ RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t 
   }
   RC_ASSERT(paths_of(receptionist.lookup(api_key).refs) == expected);
   RC_ASSERT(receptionist.counters().failures == 0U);
-  // Each accepted subscriber must be up to date, before and after the next change.
+  // After one more change, each accepted subscriber must be up to date.
   for (const auto& subscriber : subscribers) (void)subscriber->take();
   cluster->tell("api-service", "n3", "/user/y");
   env.run();

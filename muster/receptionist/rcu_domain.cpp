@@ -29,7 +29,7 @@ void rcu_domain::reclaim() {
     column_.store(other, std::memory_order_seq_cst);
   }
   if (!seen_empty_[0] || !seen_empty_[1]) return;
-  // Empty the list first: these tasks may release refs, which runs other code.
+  // Move the tasks out of `draining_` before running them: they may release refs, which runs other code.
   for (task& release : std::exchange(draining_, {})) release();
 }
 

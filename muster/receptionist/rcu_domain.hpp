@@ -57,7 +57,7 @@ class rcu_domain {
   [[nodiscard]] static std::size_t own_stripe() noexcept {
     // The address of a thread-local variable serves as a cheap thread id.
     static thread_local const char marker{0};
-    return (reinterpret_cast<std::uintptr_t>(&marker) * 0x9e3779b97f4a7c15U) >> 60U;
+    return (reinterpret_cast<std::uintptr_t>(&marker) * 0x9e3779b97f4a7c15U) >> 60U;  // hashed to 4 bits
   }
   [[nodiscard]] bool is_empty(std::size_t column) const noexcept;
 

@@ -11,9 +11,8 @@ namespace muster::receptionist {
 
 namespace {
 
-/// The receptionist handles several messages in one *turn*, and acknowledges them when the turn ends. So that they do
-/// not wait long, a turn ends after this many changes even if more messages are queued. A `directory_update` with more
-/// changes is applied in pieces of this size.
+/// Acknowledgements wait for the end of a turn, so a turn ends after this many changes even if more messages are
+/// queued. A `directory_update` with more changes is applied in pieces of this size.
 constexpr std::size_t turn_changes_max = 1024;
 /// Publishing the listings at the end of a turn costs more when there are many registrations. So the limit above grows
 /// with their number, up to this value.
@@ -61,10 +60,10 @@ void receptionist_actor::receive(context& self, message incoming) {
         guard(self, actor_kernel::type_of<Message>.log_name, [&] { handle(self, content); });
       },
       incoming);
-  guard(self, "the end of a turn", [&] { schedule(self); });
+  guard(self, "the end of a turn", [&] { schedule_turn_end(self); });
 }
 
-void receptionist_actor::schedule(context& self) {
+void receptionist_actor::schedule_turn_end(context& self) {
   const std::size_t change_count = std::max(table_.pending(), answers_.size());
   const bool has_more = !pending_updates_.empty() || !to_withdraw_.empty();
   if (!table_.has_changes() && change_count == 0 && !has_more) return;
@@ -125,7 +124,7 @@ void receptionist_actor::handle(context& self, directory_update& update) {
 }
 
 void receptionist_actor::process_backlog(context& self, std::size_t changes_max) {
-  const std::size_t end = table_.pending() + changes_max;
+  const std::size_t pending_max = table_.pending() + changes_max;
   while (!pending_updates_.empty()) {
     listing_table::pending_update& first = pending_updates_.front();
     const std::size_t before = first.next;
@@ -138,7 +137,7 @@ void receptionist_actor::process_backlog(context& self, std::size_t changes_max)
   while (!to_withdraw_.empty()) {
     auto& [ref, keys] = to_withdraw_.front();
     while (!keys.empty()) {
-      if (table_.pending() >= end) return;
+      if (table_.pending() >= pending_max) return;
       withdraw(keys.extract(keys.begin()).value(), ref);
     }
     to_withdraw_.pop_front();
@@ -155,7 +154,7 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
                    .with("path", rejected.registration.entry.path)
                    .with("cause", rejected.reason));
   }
-  // A registration may have reopened the receptionist already. Doing it again would lose uncommitted removals.
+  // A `register_` may have caused `reopen` already. A second call would lose uncommitted removals.
   if (update.reopened && !closed_reason_.empty()) reopen(self);
   if (update.closed) close(*update.closed);
 }
@@ -184,7 +183,7 @@ void receptionist_actor::reopen(context& self) {
       finish_update(self, {.refused = {{registration, added.error().message}}});
     }
   }
-  // Commit now. The listings may not have changed, and then `schedule` would not call `end_turn`.
+  // Commit now. The listings may not have changed, and then `schedule_turn_end` would not call `end_turn`.
   shared_->directory->commit();
 }
 
@@ -262,7 +261,7 @@ void receptionist_actor::refuse(context& self, const register_& command, refusal
   const errc code = reason == refusal::over_bound ? errc::limit_exceeded
                     : reason == refusal::closed   ? errc::unavailable
                                                   : errc::invalid_argument;
-  if (actor_kernel::refs::target(command.reply_to)->handle_refusal({code, explanation})) return;
+  if (actor_kernel::refs::target(command.reply_to)->try_fail_ask({code, explanation})) return;
   self.write(event{severity::error, "registration_refused"}
                  .with("key", command.key)
                  .with("reason", to_string(reason))
@@ -311,7 +310,7 @@ void receptionist_actor::handle(context& self, find& command) {
   if (asker == watched_.end()) return;
   if (const auto subscription = asker->second.subscriptions.find(command.key);
       subscription != asker->second.subscriptions.end()) {
-    subscription->second.channel = subscription->second.kind->open_channel(command.reply_to);
+    subscription->second.channel = subscription->second.sender->open_channel(command.reply_to);
   }
 }
 
@@ -326,6 +325,7 @@ void receptionist_actor::handle(context& self, subscribe& command) {
   }
 
   const auto found = watched_.find(command.subscriber);
+  // A new subscriber gets the id that `watch` assigns below.
   const subscriber_id id = found != watched_.end() ? found->second.id : subscriber_id{last_id_ + 1};
   const auto [outcome, rows] = table_.subscribe(command.key, id);
   if (outcome == listing_table::outcome::over_key_limit || outcome == listing_table::outcome::over_total_limit) {
@@ -391,7 +391,7 @@ void receptionist_actor::on_terminated(context& self, const terminated& notice) 
     watched_.erase(found);
     if (to_withdraw_.size() == 1) process_backlog(self, turn_changes_max);
   });
-  guard(self, "the end of a turn", [&] { schedule(self); });
+  guard(self, "the end of a turn", [&] { schedule_turn_end(self); });
 }
 
 }  // namespace muster::receptionist

@@ -55,7 +55,7 @@ class receptionist_actor final : public actor<message> {
   /// A subscriber, an actor that is registered with `while_alive`, or both.
   struct watched_actor {
     struct subscription {
-      const listing_sender* kind;
+      const listing_sender* sender;
       std::unique_ptr<listing_channel> channel;
     };
     subscriber_id id;
@@ -87,8 +87,8 @@ class receptionist_actor final : public actor<message> {
   void close(const directory_update::closing& closing);
   /// Called when the node has rejoined. Adds the local registrations to the directory again.
   void reopen(context& self);
-  /// Ends the turn now, or arranges to end it when the mailbox is empty.
-  void schedule(context& self);
+  /// Ends the turn now if it has many changes, otherwise when the mailbox is empty.
+  void schedule_turn_end(context& self);
 
   watched_actor& watch(context& self, const any_ref& ref);
   /// Stops watching the actor if it has no subscription and no `while_alive` registration.
@@ -99,6 +99,7 @@ class receptionist_actor final : public actor<message> {
   [[nodiscard]] gossip::entry entry_of(const any_ref& ref, std::string_view type);
   void warn_of_unnamed_type(context& self, const register_& command);
 
+  /// Calls `function`; an exception is logged and counted.
   template <typename Function>
   void guard(context& self, std::string_view activity, Function&& function) noexcept;
 
@@ -111,7 +112,7 @@ class receptionist_actor final : public actor<message> {
   /// The backlog, oldest first.
   std::deque<listing_table::pending_update> pending_updates_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;
-  bool is_continue_queued_{false};                         // a `continue_job` is queued
+  bool is_continue_queued_{false};
   std::map<std::string_view, gossip::shared_text> types_;  // the keys point to static strings
   std::array<gossip::shared_text, 16> recent_paths_;
   std::set<any_key> warned_keys_;

@@ -100,6 +100,7 @@ class router {
     if (routees.empty()) return {};
     const std::vector<any_ref> candidates{routees.begin(), routees.end()};
     const actor_ref<T>& chosen = routees[loads_.acquire_least_loaded(candidates)];
+    // The token is a null pointer; only its deleter matters.
     return {chosen, in_flight{static_cast<const void*>(nullptr),
                               [loads = loads_, chosen](const void*) { loads.release(chosen); }}};
   }

@@ -62,7 +62,7 @@ snapshot_ptr snapshot_table::find(const any_key& key) const {
 
 void snapshot_table::set_unreachable(unreachable_ptr unreachable) {
   const unreachable_origins* const before = unreachable_.exchange(unreachable.detach(), std::memory_order_seq_cst);
-  if (before != nullptr) rcu_.retire([before] { (void)unreachable_ptr{before, false}; });
+  if (before != nullptr) rcu_.retire([before] { (void)unreachable_ptr{before, /*add_ref=*/false}; });
 }
 
 snapshot_table::outdated_keys snapshot_table::find_outdated(std::size_t from_bucket, std::size_t buckets_max) const {

@@ -19,7 +19,7 @@ namespace muster::receptionist {
 /// During a resize, each change moves only a few buckets to the new table, so no change takes long. A moved bucket
 /// holds a marker that sends readers to the next table.
 ///
-/// The table has one set of unreachable nodes, so reachability changes for all keys at the same moment. If a snapshot
+/// The table has one set of unreachable cluster members, so reachability changes for all keys at once. If a snapshot
 /// was built with an older set, `find` returns a corrected copy.
 class snapshot_table {
  public:
@@ -29,7 +29,7 @@ class snapshot_table {
   ~snapshot_table();
 
   /// Returns the key's snapshot, or null if it has no registrations. Any thread may call it. It allocates only if the
-  /// snapshot was built with an older set of unreachable nodes.
+  /// snapshot was built with an older set of unreachable members.
   [[nodiscard]] snapshot_ptr find(const any_key& key) const;
 
   // --- the writer ---
@@ -38,7 +38,7 @@ class snapshot_table {
   [[nodiscard]] const key_snapshot* peek(const any_key& key) const noexcept;
   /// Replaces the key's snapshot. Null removes the key.
   void put(const any_key& key, snapshot_ptr snapshot);
-  /// Replaces the set of unreachable nodes.
+  /// Replaces the set of unreachable members.
   void set_unreachable(unreachable_ptr unreachable);
   /// The keys in a range of buckets whose snapshots have outdated reachability. The writer rebuilds them, so that
   /// readers do not have to correct them. `next` is the bucket at which to continue, or 0 at the end.
@@ -99,7 +99,7 @@ class snapshot_table {
   void resize(std::size_t buckets);
   void move_buckets(std::size_t buckets_max);
   static void delete_chain(node* first) noexcept;
-  static void release(const key_snapshot* rows) noexcept { (void)snapshot_ptr{rows, false}; }
+  static void release(const key_snapshot* rows) noexcept { (void)snapshot_ptr{rows, /*add_ref=*/false}; }
 
   mutable rcu_domain rcu_;
   std::atomic<table*> table_;

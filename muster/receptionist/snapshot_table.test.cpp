@@ -12,10 +12,10 @@
 namespace muster::receptionist {
 namespace {
 
-snapshot_ptr rows_of(const any_key& key, const origin_ptr& origin, std::uint64_t first, std::size_t count) {
+snapshot_ptr rows_of(const any_key& key, const origin_ptr& origin, std::uint64_t first_incarnation, std::size_t count) {
   std::vector<edit> edits;
   for (std::size_t i = 0; i < count; ++i) {
-    edits.push_back({{origin, gossip::shared_text{"/a"}, first + i, gossip::shared_text{"t"}}, false});
+    edits.push_back({{origin, gossip::shared_text{"/a"}, first_incarnation + i, gossip::shared_text{"t"}}, false});
   }
   return key_snapshot::merged(key.text(), nullptr, edits, nullptr);
 }

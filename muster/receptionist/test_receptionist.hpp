@@ -49,6 +49,7 @@ class fake_directory final : public directory {
   }
 
   void tell(directory_update update) const { on_update_(std::move(update)); }
+  /// Reports a registration of another node, or with `vanished` its removal.
   void tell(std::string_view key, std::string_view node, std::string_view path, bool vanished = false,
             std::string_view type = api_message::message_name) const {
     tell({{{gossip::shared_text{key},
@@ -78,7 +79,7 @@ template <typename T>
   return out;
 }
 
-using paths = std::vector<std::string>;
+using paths = std::vector<std::string>;  ///< also used for other texts
 
 /// Stops an actor and returns the number of turns (runs of an actor) that this takes. Each watcher adds a turn, so a
 /// test can detect a leftover watch.

@@ -34,14 +34,14 @@ class receptionists {
   }
 
   /// Starts a process that joins through these seeds, and starts its receptionist.
-  void start(const std::string& name, const std::vector<std::string>& seeds = {}, const options& limits = {}) {
+  void start(const std::string& name, const std::vector<std::string>& seeds = {}, const options& requested = {}) {
     forget(name);
     cluster.start(name, seeds);
-    open(name, limits);
+    open(name, requested);
   }
   /// Starts the receptionist and the subscriber of a process that is already running.
-  void open(const std::string& name, const options& limits = {}) {
-    handles_.insert_or_assign(name, receptionist::start(cluster.system(name), cluster.at(name).handle, limits));
+  void open(const std::string& name, const options& requested = {}) {
+    handles_.insert_or_assign(name, receptionist::start(cluster.system(name), cluster.at(name).handle, requested));
     subscribers_.insert_or_assign(name, std::make_unique<probe<listing<text_message>>>(cluster.system(name)));
     at(name).tell(subscribe{texts_key, subscribers_.at(name)->ref()});
   }
@@ -81,6 +81,7 @@ class receptionists {
                                                                                       spawn_options{.name = name}))
                 .first->second;
   }
+  /// The same, and registers it under `texts_key`.
   probe<text_message>& add(const std::string& node, const std::string& name) {
     probe<text_message>& spawned = actor(node, name);
     at(node).tell(register_{texts_key, spawned.ref()});

@@ -23,7 +23,7 @@ std::string describe_master(const published_state& state) {
 
 Ice::Identity identity_of(const catalog::encoded_proxy& proxy) { return catalog::to_identity(proxy.view().identity); }
 
-service::change_done to_object_change_done(Ice::Identity id, administration::done answer) {
+service::change_done with_object_errors(Ice::Identity id, administration::done answer) {
   return [id = std::move(id), answer = std::move(answer)](const result<replication::serial>& outcome) {
     if (outcome) return answer({});
     admin_error refusal{.cause = outcome.error(), .object = id};
@@ -90,19 +90,19 @@ result<void> administration::may_add_object(const catalog::encoded_proxy& proxy)
 
 void administration::add_object(const requester& caller, catalog::encoded_proxy proxy, std::string type, done answer) {
   if (const auto allowed = may_add_object(proxy); !allowed) return answer(refuse(allowed.error()));
-  auto on_decided = to_object_change_done(identity_of(proxy), std::move(answer));
+  auto on_decided = with_object_errors(identity_of(proxy), std::move(answer));
   propose(caller, catalog::add_object{std::move(type), std::move(proxy)}, std::move(on_decided));
 }
 
 void administration::update_object(const requester& caller, catalog::encoded_proxy proxy, done answer) {
   if (const auto allowed = may_change_object(proxy, "updating"); !allowed) return answer(refuse(allowed.error()));
-  auto on_decided = to_object_change_done(identity_of(proxy), std::move(answer));
+  auto on_decided = with_object_errors(identity_of(proxy), std::move(answer));
   propose(caller, catalog::update_object{std::move(proxy)}, std::move(on_decided));
 }
 
 void administration::remove_object(const requester& caller, const Ice::Identity& id, done answer) {
   if (const auto allowed = may_change_object(id, "removing"); !allowed) return answer(refuse(allowed.error()));
-  propose(caller, catalog::remove_object{id}, to_object_change_done(id, std::move(answer)));
+  propose(caller, catalog::remove_object{id}, with_object_errors(id, std::move(answer)));
 }
 
 void administration::remove_adapter(const requester& caller, const std::string& id, done answer) {

@@ -153,7 +153,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void enqueue(application_request request);
   // These two run on the strand.
   void begin_change(const application_request& request);
-  void roll_out(const std::string& application, replication::serial serial, done answer);
+  void await_rollout(const std::string& application, replication::serial serial, done answer);
 
   /// Wraps `answer`, so that the command is recorded in the `audit_trail` unless it is refused.
   [[nodiscard]] done with_audit(audit_record record, done answer) const;

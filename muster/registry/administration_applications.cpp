@@ -137,7 +137,7 @@ void administration::begin_change(const application_request& request) {
   }
   auto on_decided = [self = shared_from_this(), name = request.application,
                      answer = request.answer](const result<replication::serial>& outcome) {
-    outcome ? self->roll_out(name, *outcome, answer) : answer(refuse_application(name, outcome.error()));
+    outcome ? self->await_rollout(name, *outcome, answer) : answer(refuse_application(name, outcome.error()));
     self->queue_.finish();
   };
   auto change = request.make_change(*ports_.service.current());
@@ -145,10 +145,10 @@ void administration::begin_change(const application_request& request) {
   propose(request.caller, *std::move(change), std::move(on_decided));
 }
 
-void administration::roll_out(const std::string& application, replication::serial serial, done answer) {
+void administration::await_rollout(const std::string& application, replication::serial serial, done answer) {
   const auto state = ports_.service.current();
   if (const auto* stored = state->view.state.find_application(application)) {
-    for (const auto& warning : stored->contents->warnings) {
+    for (const auto& warning : stored->granted->warnings) {
       ports_.log.write(
           event{severity::warning, "application_warning"}.with("application", application).with("message", warning));
     }
@@ -201,7 +201,7 @@ admin_result<void> administration::patch_application(const std::string& name) co
   const auto application = find_application(*state, name);
   if (!application) return refuse_application(name, application.error());
   const bool has_files = has_distribution((*application)->info->descriptor);
-  for (const auto& entry : (*application)->contents->servers) {
+  for (const auto& entry : (*application)->granted->servers) {
     if (auto checked = check_no_distribution(name, has_files, *entry.server); !checked) return checked;
   }
   return {};

@@ -34,7 +34,7 @@ tl::unexpected<admin_error> not_installed(const std::string& id, const std::stri
 bool is_known_node(const published_state& state, const std::string& name) {
   if (state.nodes.nodes.find(name) != nullptr || state.nodes.is_awaited(name)) return true;
   for (const auto& application : state.view.state.applications()) {
-    const auto& nodes = application.contents->nodes;
+    const auto& nodes = application.granted->nodes;
     if (std::ranges::find(nodes, name) != nodes.end()) return true;
   }
   return false;
@@ -141,7 +141,7 @@ std::vector<std::string> administration::node_names() const {
   std::set<std::string> names;
   for (const auto& node : state->nodes.nodes) names.emplace(node.id());
   for (const auto& application : state->view.state.applications()) {
-    names.insert(application.contents->nodes.begin(), application.contents->nodes.end());
+    names.insert(application.granted->nodes.begin(), application.granted->nodes.end());
   }
   return {names.begin(), names.end()};
 }
@@ -152,6 +152,7 @@ void administration::describe_node(const std::string& name, admin_answer<node_de
 }
 
 void administration::query_node_load(const std::string& name, admin_answer<node_description> answer) const {
+  // The node reports its load before it answers a ping.
   ping_node(name, [&replica = ports_.service, name, answer = std::move(answer)](const admin_result<void>& outcome) {
     answer(outcome ? describe_active(*replica.current(), name) : tl::unexpected{outcome.error()});
   });

@@ -22,7 +22,7 @@ void allocations::allocate(session::session_id caller, session::allocation_targe
                            allocate_done done) {
   auto shared_done = std::make_shared<allocate_done>(std::move(done));
   auto posted = ports_.strand.try_post([this, caller, target = std::move(target), timeout, shared_done] {
-    if (const auto admitted = admit(caller); !admitted) return (*shared_done)(fail(admitted.error()));
+    if (const auto checked = check_and_refresh(caller); !checked) return (*shared_done)(fail(checked.error()));
     const auto deadline = timeout < duration::zero() ? instant_never : ports_.strand.now() + timeout;
     requests_.emplace(table_.handle_request(caller, target, deadline), std::move(*shared_done));
     perform_effects();
@@ -54,7 +54,7 @@ void allocations::handle_ended(session::session_id id) {
   if (clients_.empty()) offered_state_.reset();
 }
 
-result<void> allocations::admit(session::session_id id) {
+result<void> allocations::check_and_refresh(session::session_id id) {
   if (!is_acting_master(*ports_.states.current())) return fail(error{errc::not_master, not_master_message});
   if (!clients_.contains(id)) return fail(errc::unavailable, "session destroyed");
   refresh();
@@ -159,7 +159,7 @@ result<bytes> allocations::finish_start(session::session_id caller, const Ice::I
 }
 
 void allocations::release_now(session::session_id holder, const Ice::Identity& id, const release_done& done) {
-  if (const auto admitted = admit(holder); !admitted) return done(admitted);
+  if (const auto checked = check_and_refresh(holder); !checked) return done(checked);
   const auto frees_server = table_.handle_release(holder, id);
   if (!frees_server) return done(fail(frees_server.error()));
   const auto* server = *frees_server ? find_session_server(offered_state_->view.state, table_.server_of(id)) : nullptr;

@@ -53,6 +53,7 @@ class allocations {
   /// The session's objects, and the adapters and objects of the servers that it owns.
   [[nodiscard]] session::filter_entries allowed_entries_of(session::session_id holder) const;
 
+  /// Runs once per turn of the strand: catches up with the published state and expires waiting requests.
   void turn();
   [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
 
@@ -64,7 +65,7 @@ class allocations {
 
   void close(const std::string& reason);
   void refresh();
-  [[nodiscard]] result<void> admit(session::session_id id);
+  [[nodiscard]] result<void> check_and_refresh(session::session_id id);
   void perform_effects();
   void start_server(session::session_id caller, const Ice::Identity& id, allocate_done done);
   [[nodiscard]] result<bytes> finish_start(session::session_id caller, const Ice::Identity& id,

@@ -14,7 +14,7 @@
 
 namespace muster::registry {
 
-/// One entry of the event log (docs/events.md).
+/// One entry of the event log (docs/events.md), which records who changed what. It is not written to `event_log`.
 struct audit_record {
   requester caller{};
   std::string_view action{};  ///< a literal, such as "add_object"

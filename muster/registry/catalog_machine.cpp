@@ -14,7 +14,7 @@
 namespace muster::registry {
 namespace {
 
-// A chunk is a version byte, followed by rows up to the end. A row is a table, a key and a value.
+// A snapshot chunk is a version byte, followed by rows up to the end. A row is a table, a key and a value.
 constexpr std::uint8_t chunk_version = 1;
 // Updates must not grow an application beyond what one message to a slave can carry.
 constexpr std::size_t updated_application_bytes_max = std::size_t{32} << 20U;
@@ -95,7 +95,7 @@ result<void> catalog_machine::stage(replication::serial number, byte_view change
   const auto decoded = catalog::decode(change);
   if (!decoded) return fail(decoded.error());
   if (catalog::changes_nothing(staged_, *decoded)) return {};
-  auto applied = catalog::replay(staged_, *decoded, number.value(), rows_);
+  auto applied = catalog::replay(staged_, *decoded, number.value(), step_rows_);
   finish_step(rows);
   return applied;
 }
@@ -117,14 +117,14 @@ result<void> catalog_machine::stage_proposal(replication::serial number, bytes& 
                   updated_application_bytes_max);
     }
   }
-  auto applied = catalog::apply(staged_, *decoded, number.value(), rows_);
+  auto applied = catalog::apply(staged_, *decoded, number.value(), step_rows_);
   finish_step(rows);
   return applied;
 }
 
 void catalog_machine::finish_step(std::vector<replication::row_write>& rows) {
-  for (auto& row : rows_) rows.push_back({row.table, row.key, std::move(row.value)});
-  rows_.clear();
+  for (auto& row : step_rows_) rows.push_back({row.table, row.key, std::move(row.value)});
+  step_rows_.clear();
   if (keeps_steps_) steps_.push_back(staged_);
 }
 

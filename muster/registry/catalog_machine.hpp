@@ -24,11 +24,11 @@ class catalog_machine final : public replication::state_machine {
 
   /// Sets whether the state after each change of a batch is kept for `steps`. Keeping them has a cost: a change cannot
   /// modify the previous state in place.
-  void keep_steps(bool is_enabled) noexcept { keeps_steps_ = is_enabled; }
-  /// For the observer: the kept states of the batch that is being published, the oldest first.
+  void set_keeps_steps(bool is_enabled) noexcept { keeps_steps_ = is_enabled; }
+  /// The kept states of the batch that is being published, the oldest first. Read them in the `observer`.
   [[nodiscard]] const std::vector<catalog::state>& steps() const noexcept { return steps_; }
 
-  /// At the start, loads one row of the store. `corrupt` if the row is invalid.
+  /// Loads one row of the store at start-up. `corrupt` if the row is invalid.
   [[nodiscard]] result<void> load_row(std::uint8_t table, std::uint64_t key, byte_view value);
   /// Builds the state after the last `load_row`.
   [[nodiscard]] result<void> finish_load();
@@ -54,7 +54,7 @@ class catalog_machine final : public replication::state_machine {
   catalog::loader loader_;
   catalog::state published_;
   catalog::state staged_;
-  std::vector<catalog::row> rows_;  // a member, so that its capacity is reused
+  std::vector<catalog::row> step_rows_;  // a member, so that its capacity is reused
   observer on_published_;
   bool keeps_steps_{false};
   std::vector<catalog::state> steps_;

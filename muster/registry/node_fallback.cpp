@@ -34,6 +34,7 @@ void ask_next_node(node_registry& nodes, const std::shared_ptr<node_search>& sea
   search->remaining_nodes.erase(node);
   nodes.send(node, search->registration, [&nodes, search](const deployment::request_outcome& outcome) {
     if (outcome) return search->done({});
+    // If this replica is stopping or overloaded, give up.
     if (outcome.error().origin == deployment::failure_origin::replica) search->remaining_nodes.clear();
     ask_next_node(nodes, search);
   });
@@ -56,6 +57,7 @@ registration_done with_node_fallback(const adapter_registration& registration, c
   // A null proxy unregisters the adapter. Such a request is not passed to the nodes: it may come from an earlier
   // process of the server, and must not remove the endpoints of the current process.
   if (registration.proxy.is_null()) return done;
+  // The server id is empty, so the node looks for the server that has this adapter.
   return with_node_search(node_protocol::register_adapter{"", registration.adapter_id, registration.proxy}, states,
                           nodes, std::move(done));
 }

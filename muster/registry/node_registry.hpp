@@ -77,7 +77,7 @@ class node_registry {
   [[nodiscard]] instant next_deadline() const noexcept;
   /// While this is on, the state of the nodes is published after each message from a node, not just once per `turn`. So
   /// observers miss no intermediate state.
-  void publish_steps(bool is_enabled) noexcept { publishes_steps_ = is_enabled; }
+  void set_publishes_steps(bool is_enabled) noexcept { publishes_steps_ = is_enabled; }
   /// Ends all sessions, refuses new ones, and answers all waiting callers.
   void close();
 

@@ -15,12 +15,13 @@ publisher::publisher(std::string instance_name, replica_endpoints endpoints, con
       own_endpoints_{std::move(endpoints)},
       driver_{driver},
       log_{log},
-      own_objects_{std::make_shared<const locator::well_known>()},
+      builtins_{std::make_shared<const locator::well_known>()},
       replicas_{std::make_shared<const replica_list>()} {}
 
 void publisher::start(observer on_published) {
   on_published_ = std::move(on_published);
   const auto& known_replicas = driver_.replica().known_replicas();
+  // Every master has the same name.
   if (std::ranges::find(known_replicas, config::master_replica_name, &replication::replica_info::name) !=
       known_replicas.end()) {
     last_master_name_ = config::master_replica_name;
@@ -32,7 +33,7 @@ void publisher::republish() {
   const auto& replica = driver_.replica();
   auto state = std::make_shared<published_state>();
   state->view.state = driver_.machine().published();
-  state->view.builtins = own_objects_;
+  state->view.builtins = builtins_;
   state->view.activity = nodes_.activity;
   state->nodes = nodes_;
   state->replicas = replicas_;
@@ -94,19 +95,19 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
   // from `own_endpoints_`.
   const auto own_entry =
       std::ranges::find(active_replicas, own_endpoints_.published.name, &locator::active_replica::name);
-  auto current_endpoints = own_endpoints_;
-  current_endpoints.published.is_master = driver_.replica().own_role() == replication::role::master;
+  auto own_copy = own_endpoints_;
+  own_copy.published.is_master = driver_.replica().own_role() == replication::role::master;
   if (own_entry == active_replicas.end()) {
-    active_replicas.push_back(current_endpoints.published);
-    list->replicas.push_back(std::move(current_endpoints));
+    active_replicas.push_back(own_copy.published);
+    list->replicas.push_back(std::move(own_copy));
   } else {
-    *own_entry = current_endpoints.published;
-    list->replicas[static_cast<std::size_t>(own_entry - active_replicas.begin())] = std::move(current_endpoints);
+    *own_entry = own_copy.published;
+    list->replicas[static_cast<std::size_t>(own_entry - active_replicas.begin())] = std::move(own_copy);
   }
   replicas_ = std::move(list);
   const auto last_master = endpoints_of_last_master();
-  own_objects_ = locator::well_known::make(instance_name_, name_, active_replicas,
-                                           last_master ? &last_master->published : nullptr);
+  builtins_ = locator::well_known::make(instance_name_, name_, active_replicas,
+                                        last_master ? &last_master->published : nullptr);
   republish();
 }
 

@@ -54,7 +54,7 @@ class publisher {
 
   /// The latest from the replication core; null before the first.
   std::shared_ptr<const replication::replica_set> replica_set_;
-  std::shared_ptr<const locator::well_known> own_objects_;
+  std::shared_ptr<const locator::well_known> builtins_;
   std::shared_ptr<const replica_list> replicas_;
   deployment::grid_state nodes_;
   application_problems problems_;

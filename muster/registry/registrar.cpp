@@ -82,12 +82,12 @@ registration_outcome registrar::may_forward(const adapter_registration& registra
 }
 
 void registrar::register_adapter(adapter_registration registration, registration_done done) {
-  auto log_outcome = [this, id = registration.adapter_id, group = registration.replica_group_id,
-                      done = std::move(done)](registration_outcome outcome) {
+  auto log_and_answer = [this, id = registration.adapter_id, group = registration.replica_group_id,
+                         done = std::move(done)](registration_outcome outcome) {
     if (!outcome) log_refusal({id, group, {}}, outcome.error());
     done(std::move(outcome));
   };
-  register_or_forward(std::move(registration), std::move(log_outcome));
+  register_or_forward(std::move(registration), std::move(log_and_answer));
 }
 
 void registrar::register_process(process_registration registration, registration_done done) {

@@ -49,14 +49,12 @@ using registration_done = std::function<void(registration_outcome)>;
 /// Whether the catalog allows this registration. The rules are those of dynamic registration in Ice 3.7:
 /// - The adapter's id is not empty, and is not the id of a replica group.
 /// - No application describes the adapter.
-/// - A replica group that an application deploys takes no dynamic member.
-/// - With dynamic registration off, an adapter that no application describes is unknown, even if it was registered
-///   before.
+/// - The group's id is not that of an adapter, or of a group that an application deploys (not checked for a removal).
+/// - Dynamic registration is on. While it is off, the adapter is unknown even if it was registered before.
 [[nodiscard]] registration_outcome may_register(const catalog::state& state, const adapter_registration& registration,
                                                 bool dynamic_registration);
 
-/// Checks only the last rule of `may_register`. Succeeds if dynamic registration is on, or if an application describes
-/// the adapter.
+/// Succeeds if dynamic registration is on, or if an application describes the adapter.
 [[nodiscard]] registration_outcome may_register_id(const catalog::state& state, const std::string& adapter_id,
                                                    bool dynamic_registration);
 

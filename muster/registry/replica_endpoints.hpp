@@ -11,7 +11,8 @@ namespace muster::registry {
 /// How clients, servers and other replicas reach one replica. Its encoded form travels as
 /// `replication::replica_info::endpoints`, which is opaque to the replication core.
 struct replica_endpoints {
-  /// `is_master` is not encoded: the receiver sets it from the list of serving replicas (`replication::replica_set`).
+  /// The replica's name and proxies. `is_master` is not encoded: the receiver sets it from the list of serving replicas
+  /// (`replication::replica_set`).
   locator::active_replica published;
   std::string host;  ///< the machine's name, for `IceGrid::RegistryInfo`
 };

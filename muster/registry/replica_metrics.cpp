@@ -27,7 +27,7 @@ void replica_metrics::count_commit(std::size_t changes, duration latency) {
   metrics_.commit_latency.observe(latency);
 }
 
-void replica_metrics::count_saved_tail() { metrics_.diverged_tails_saved.add(); }
+void replica_metrics::count_saved_diverged_tail() { metrics_.diverged_tails_saved.add(); }
 
 void replica_metrics::count_event(const replication::event& core_event) {
   using enum replication::event_kind;

@@ -21,7 +21,7 @@ class replica_metrics {
 
   void count_answer(const result<replication::serial>& outcome, duration latency);
   void count_commit(std::size_t changes, duration latency);
-  void count_saved_tail();
+  void count_saved_diverged_tail();
   void count_event(const replication::event& core_event);
 
   void measure_catalog(const catalog::state& state);

@@ -74,7 +74,7 @@ replication_driver::replication_driver(ports dependencies, int trace_level, std:
       trace_level_{trace_level},
       random_{seed} {}
 
-result<void> replication_driver::load(const replication::options& options, observers callbacks) {
+result<void> replication_driver::load(const replication::options& options, hooks callbacks) {
   const auto now = strand_.now();
   store_loader visitor{machine_};
   if (auto loaded = store_.load(visitor); !loaded) return loaded;
@@ -83,8 +83,8 @@ result<void> replication_driver::load(const replication::options& options, obser
   auto replica = replication::replica::make(options, std::move(visitor.stored), machine_, random_, now);
   if (!replica) return fail(std::move(replica).error());
   replica_ = std::move(*replica);
-  observers_ = std::move(callbacks);
-  machine_.observe(observers_.on_state);
+  hooks_ = std::move(callbacks);
+  machine_.observe(hooks_.on_state);
   return {};
 }
 
@@ -105,7 +105,7 @@ replication::ticket replication_driver::add_waiter(waiter caller) {
 }
 
 bool replication_driver::is_no_op(const catalog::change& change) const {
-  // An earlier proposal may still be queued, so a no-op is skipped only when nothing is ahead of it.
+  // A queued proposal could alter the state first, so the answer is certain only if none is queued.
   const bool is_next = replica_->accepts_changes() && !replica_->has_queued_proposals();
   return is_next && catalog::changes_nothing(machine_.published(), change);
 }
@@ -169,13 +169,13 @@ void replication_driver::perform(replication::ready& effects) {
     trace(message.content, message_direction::sent, message.to);
     peers_.send(std::move(message));
   }
-  if (effects.replicas) observers_.on_replica_set(std::move(effects.replicas));
+  if (effects.replicas) hooks_.on_replica_set(std::move(effects.replicas));
   for (const auto& event : effects.events) report(event);
   answer(std::move(effects.completions));
   if (effects.discovery) peers_.discover(std::move(*effects.discovery));
   if (effects.tail) {
     auto saved = tails_.save(*effects.tail);
-    if (saved) metrics_.count_saved_tail();
+    if (saved) metrics_.count_saved_diverged_tail();
     replica_->handle_tail_saved(saved, strand_.now());
   }
   if (effects.persist) persist(std::move(*effects.persist));
@@ -196,7 +196,7 @@ void replication_driver::report(const replication::event& core_event) {
   if (core_event.serial.value() != 0) line.with("serial", core_event.serial);
   log_.write(line.with("message", core_event.message));
   metrics_.count_event(core_event);
-  observers_.on_event(core_event);
+  hooks_.on_event(core_event);
 }
 
 void replication_driver::trace(const replication::message& message, message_direction direction,

@@ -32,8 +32,8 @@ class replication_driver {
     replica_metrics& metrics;
   };
 
-  /// The observers learn of a change before the caller that proposed it gets its answer.
-  struct observers {
+  /// The hooks learn of a change before the caller that proposed it gets its answer.
+  struct hooks {
     catalog_machine::observer on_state;
     std::function<void(std::shared_ptr<const replication::replica_set>)> on_replica_set;
     std::function<void(const replication::event&)> on_event;
@@ -44,8 +44,8 @@ class replication_driver {
   /// `trace_level` selects which messages between replicas the log shows (replica_trace.hpp).
   replication_driver(ports dependencies, int trace_level, std::uint64_t seed);
 
-  /// Loads the store and builds the core. Call it once, before any other function. It calls no observer.
-  [[nodiscard]] result<void> load(const replication::options& options, observers callbacks);
+  /// Loads the store and builds the core. Call it once, before any other function. It calls no hook.
+  [[nodiscard]] result<void> load(const replication::options& options, hooks callbacks);
 
   [[nodiscard]] replication::replica& replica() noexcept { return *replica_; }
   [[nodiscard]] const replication::replica& replica() const noexcept { return *replica_; }
@@ -90,7 +90,7 @@ class replication_driver {
   event_log& log_;
   replica_metrics& metrics_;
   int trace_level_;
-  observers observers_;
+  hooks hooks_;
 
   prng random_;
   catalog_machine machine_;

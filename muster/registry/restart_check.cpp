@@ -11,9 +11,9 @@
 namespace muster::registry {
 namespace {
 
-bool is_stopped(const deployment::grid_state& nodes, const descriptor::server_entry& server) {
-  if (nodes.nodes.find(server.node) == nullptr) return false;
-  const auto* report = nodes.servers.find(server.id);
+bool is_stopped(const deployment::grid_state& grid, const descriptor::server_entry& server) {
+  if (grid.nodes.find(server.node) == nullptr) return false;
+  const auto* report = grid.servers.find(server.id);
   return report == nullptr || report->status.state == node_protocol::server_state::inactive;
 }
 
@@ -26,8 +26,8 @@ result<void> check_no_restart(const published_state& state, std::string_view app
   std::vector<catalog::row> rows;
   if (auto applied = catalog::apply(after, change, state.serial.value() + 1, rows); !applied) return applied;
 
-  const auto& old_contents = *before.find_application(application)->contents;
-  const auto difference = descriptor::difference_of(old_contents, *after.find_application(application)->contents);
+  const auto& old_contents = *before.find_application(application)->granted;
+  const auto difference = descriptor::difference_of(old_contents, *after.find_application(application)->granted);
   std::vector<std::string> servers_to_stop;
   for (const auto& server : old_contents.servers) {
     if (std::ranges::binary_search(difference.restarted, server.id)) {

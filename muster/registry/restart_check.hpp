@@ -8,7 +8,7 @@
 
 namespace muster::registry {
 
-/// Checks that `change`, a sync or update of this application, stops none of its servers. Otherwise it fails with
+/// Checks that `change`, a sync or update of `application`, stops none of its servers. Otherwise it fails with
 /// `conflict`, and the message names those servers. Other errors are those of `catalog::apply`.
 ///
 /// As in Ice 3.7, a change that needs a restart is refused even for an inactive server, and a server may be removed

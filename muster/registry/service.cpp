@@ -62,12 +62,12 @@ result<std::unique_ptr<service>> service::make(service_options options, const po
 }
 
 result<void> service::load(const replication::options& options) {
-  replication_driver::observers observers{
+  replication_driver::hooks hooks{
       .on_state = [this](const catalog::state&) { publish_batch(); },
       .on_replica_set = [this](auto replicas) { publisher_.set_replicas(std::move(replicas)); },
       .on_event = [this](const replication::event& core_event) { handle_event(core_event); },
   };
-  if (auto loaded = driver_.load(options, std::move(observers)); !loaded) return loaded;
+  if (auto loaded = driver_.load(options, std::move(hooks)); !loaded) return loaded;
   publisher_.start([this](const published_state& state) { observers_.handle_published(state); });
   return {};
 }
@@ -126,9 +126,9 @@ void service::serve_observers() {
   using observation::topic;
   observers_.turn();
   const auto& feed = observers_.feed();
-  driver_.machine().keep_steps(feed.is_observed(topic::applications) || feed.is_observed(topic::adapters) ||
-                               feed.is_observed(topic::objects));
-  nodes_.publish_steps(feed.is_observed(topic::nodes));
+  driver_.machine().set_keeps_steps(feed.is_observed(topic::applications) || feed.is_observed(topic::adapters) ||
+                                    feed.is_observed(topic::objects));
+  nodes_.set_publishes_steps(feed.is_observed(topic::nodes));
 }
 
 void service::publish_batch() {

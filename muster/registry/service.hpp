@@ -66,7 +66,7 @@ class service {
     event_log& log;
     metrics::registry_metrics& metrics;
     registry::listener& listener;
-    audit_sink audit{};  ///< empty: no event log
+    audit_sink audit{};  ///< empty: no audit trail
   };
 
   using change_done = replication_driver::change_done;

@@ -62,7 +62,7 @@ void session_registry::destroy(session::session_id id, done answer) {
     if (info) end(*info);
     (*shared_answer)(info ? result<void>{} : fail(std::move(info).error()));
   });
-  if (!posted) (*shared_answer)({});
+  if (!posted) (*shared_answer)({});  // success: the shutdown ends all sessions
 }
 
 void session_registry::acquire_lock(session::session_id id, lock_done answer) {
@@ -89,12 +89,12 @@ void session_registry::when_not_locked(session::session_id id, task on_allowed,
 }
 
 void session_registry::tick(instant now) {
-  const auto is_spared = [this](session::session_id id) {
+  const auto notify_and_spare = [this](session::session_id id) {
     const auto& on_timeout = requests_.at(id.value()).on_timeout;
     if (on_timeout) on_timeout();
     return static_cast<bool>(on_timeout);
   };
-  for (const auto& session : table_.expire(now, is_spared)) end(session);
+  for (const auto& session : table_.expire(now, notify_and_spare)) end(session);
 }
 
 void session_registry::close() {

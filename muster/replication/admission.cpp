@@ -41,7 +41,7 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
     }
     // As in the stock registry, no slave may copy the data of a read-only master while the operator still inspects it.
     if (shared_.phase == phase::read_only) {
-      return objection{refusal::asked_to_leave,
+      return objection{refusal::session_unwanted,
                        fmt::format("master '{}' was started with --readonly: slaves can synchronize with it only after "
                                    "a restart without this option",
                                    self.name)};
@@ -81,8 +81,8 @@ void log_shipper::refuse(peer_id from, const open& received, objection cause) {
 
 void log_shipper::handle_open(peer_id from, const open& received, instant now) {
   if (received.from.incarnation == shared_.incarnation) return;
-  // Each process has at most one session. A newer attempt replaces the session, and an older one is a late duplicate.
-  // If the same attempt arrives again, our answer was lost.
+  // Each process has at most one session per purpose. A newer attempt replaces the session, and an older one is a late
+  // duplicate. If the same attempt arrives again, our answer was lost.
   for (auto& [id, session] : sessions_) {
     if (session.incarnation != received.from.incarnation || session.purpose != received.purpose) continue;
     if (received.attempt < session.attempt) return;
@@ -90,7 +90,7 @@ void log_shipper::handle_open(peer_id from, const open& received, instant now) {
       if (session.stage == session_stage::waiting) answer_open(session);
       return;
     }
-    remove_session(session, refusal::asked_to_leave, "it opens a new session", now);
+    remove_session(session, refusal::session_unwanted, "it opens a new session", now);
     break;
   }
   const follow_verdict verdict = check_follow(received.from, shared_.describe_self());

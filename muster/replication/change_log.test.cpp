@@ -101,6 +101,7 @@ RC_GTEST_PROP(change_log, keeps_its_bounds_and_never_trims_changes_that_it_must_
     log.trim_below(keep_from);
     RC_ASSERT(log.last() == serial{end});
     const bool may_be_trimmed = log.first() <= limits.always_keep_after && log.size() > 0;
+    // A trim spares the entries that were just added, which are fewer than 5.
     RC_ASSERT((!may_be_trimmed || log.held_bytes() <= limits.bytes_hard_max || log.first().value() > end - 5));
   }
 }

@@ -45,7 +45,7 @@ class chaos {
   }
 
  private:
-  options options_of(const std::string& name, role own_role) {
+  options random_options(const std::string& name, role own_role) {
     options out = cluster::defaults(name, own_role);
     out.log_entries_max = 5 + random_.below(60);
     out.message_bytes_max = 30 + random_.below(300);
@@ -54,10 +54,10 @@ class chaos {
   }
 
   void bring_up() {
-    cluster_.start(options_of(names_[0], role::master));
+    cluster_.start(random_options(names_[0], role::master));
     ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is(names_[0], phase::serving); }, seconds{10}));
     for (std::size_t i = 1; i < names_.size(); ++i) {
-      cluster_.start(options_of(names_[i], role::slave));
+      cluster_.start(random_options(names_[i], role::slave));
     }
     cluster_.run(seconds{3});
   }
@@ -100,7 +100,7 @@ class chaos {
       return;
     }
     const std::string chosen = candidates[random_.below(candidates.size())];
-    options settings = options_of(chosen, role::master);
+    options settings = random_options(chosen, role::master);
     settings.force = true;  // this replica has lost nothing, as checked above
     cluster_.start(settings);
   }
@@ -111,7 +111,7 @@ class chaos {
       case 1:
       case 2: {
         const std::string name = random_name();
-        if (!is_running(name)) cluster_.start(options_of(name, role::slave));
+        if (!is_running(name)) cluster_.start(random_options(name, role::slave));
         break;
       }
       case 3: cluster_.cut(random_name(), random_name()); break;
@@ -189,7 +189,7 @@ class chaos {
     // All replicas must run and answer, so that the last master's term is above all others.
     for (const auto& name : names_) {
       if (is_master(name) || !is_running(name) || cluster_.is(name, phase::start_refused)) {
-        cluster_.start(options_of(name, role::slave));
+        cluster_.start(random_options(name, role::slave));
       }
     }
     cluster_.run(seconds{1});
@@ -221,7 +221,7 @@ class chaos {
       // A master may have marked a commit as acknowledged and died before it answered. When it returns as a slave, the
       // new master may lack that commit and rightly refuse the slave. The operator then replaces that slave's database.
       if (needs_operator(name)) {
-        options settings = options_of(name, role::slave);
+        options settings = random_options(name, role::slave);
         settings.initdb_from_replica = master;
         cluster_.start(settings);
       }

@@ -5,8 +5,8 @@
 namespace muster::replication {
 
 void discovery::begin(shared_state& shared, instant now, duration timeout) {
-  round_ = ++shared.last_round;
-  self_ = shared.incarnation;
+  round_ = ++shared.last_discovery_round;
+  own_incarnation_ = shared.incarnation;
   is_running_ = true;
   is_complete_ = false;
   deadline_ = now + timeout;
@@ -16,7 +16,9 @@ void discovery::begin(shared_state& shared, instant now, duration timeout) {
 }
 
 void discovery::handle_description(peer_id from, const description& received, instant now) {
-  if (!is_running_ || received.round != round_ || received.from.incarnation == self_ || now > deadline_) return;
+  if (!is_running_ || received.round != round_ || received.from.incarnation == own_incarnation_ || now > deadline_) {
+    return;
+  }
   const auto found = std::ranges::find(answers_, received.from.incarnation,
                                        [](const answer& candidate) { return candidate.replica.incarnation; });
   if (found == answers_.end()) answers_.push_back({from, received.from});

@@ -26,6 +26,7 @@ class discovery {
   /// Records an answer to this round and ignores answers to others. If a replica answers on several connections, its
   /// first answer counts.
   void handle_description(peer_id from, const description& received, instant now);
+  /// The transport expects no more answers to this round.
   void handle_complete(std::uint64_t round) noexcept;
   void handle_peer_gone(peer_id peer) noexcept;
 
@@ -44,7 +45,7 @@ class discovery {
 
  private:
   std::uint64_t round_{0};
-  uuid self_;
+  uuid own_incarnation_;
   bool is_running_{false};
   bool is_complete_{false};
   instant deadline_{};

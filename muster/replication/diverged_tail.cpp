@@ -34,7 +34,7 @@ bytes encode(const diverged_tail& tail) {
   }
   out.u8(format_version);
   out.string(tail.replica);
-  encode(out, tail.dropped);
+  encode(out, tail.old_history);
   encode(out, tail.master_term);
   out.size(tail.entries.size());
   for (const auto& entry : tail.entries) {
@@ -70,7 +70,7 @@ result<diverged_tail> decode_tail(byte_view file) {
   byte_reader in{content.subspan(magic.size() + 1)};
   diverged_tail out;
   out.replica = std::string{in.string()};
-  out.dropped = decode_history(in);
+  out.old_history = decode_history(in);
   out.master_term = decode_term(in);
   const std::size_t count = in.count(2);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
@@ -90,9 +90,9 @@ std::string tail_file_name(const diverged_tail& tail) {
     const bool is_safe = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
     if (safe_name.size() < name_length_max) safe_name.push_back(is_safe ? c : '-');
   }
-  const serial first = tail.entries.empty() ? next(tail.dropped.last) : tail.entries.front().number;
-  const term last_term = tail.dropped.terms.current();
-  return fmt::format("diverged-{}-{}-{}-term{}-{}.tail", safe_name, first, tail.dropped.last, last_term.number,
+  const serial first = tail.entries.empty() ? next(tail.old_history.last) : tail.entries.front().number;
+  const term last_term = tail.old_history.terms.current();
+  return fmt::format("diverged-{}-{}-{}-term{}-{}.tail", safe_name, first, tail.old_history.last, last_term.number,
                      last_term.id.str().substr(0, 8));
 }
 

@@ -20,12 +20,12 @@ void follower::set_phase(phase next) {
 void follower::start(instant now) { search(now); }
 
 void follower::stop() {
-  end_session(refusal::asked_to_leave, fmt::format("replica '{}' is shutting down", shared_.options.name));
-  step_ = step::stopped;
+  end_session(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name));
+  stage_ = stage::stopped;
 }
 
 void follower::back_off(instant now) {
-  step_ = step::backing_off;
+  stage_ = stage::backing_off;
   const unsigned doublings = std::min(failures_++, 16U);
   due_ = now + shared_.jittered(
                    std::min(shared_.options.retry_delay_min * (1U << doublings), shared_.options.retry_delay_max));
@@ -33,18 +33,20 @@ void follower::back_off(instant now) {
 }
 
 void follower::search(instant now) {
-  step_ = step::searching;
+  stage_ = stage::searching;
   set_phase(phase::searching);
-  round_.begin(shared_, now, shared_.options.discovery_timeout);
+  discovery_.begin(shared_, now, shared_.options.discovery_timeout);
 }
 
 void follower::handle_description(peer_id from, const description& received, instant now) {
-  if (step_ != step::searching) return;
-  round_.handle_description(from, received, now);
+  if (stage_ != stage::searching) return;
+  discovery_.handle_description(from, received, now);
   // `copy_from_` names the replica whose database is to be copied, but all masters have the same name. So if a master
   // that has stepped down answers first, keep waiting for its successor.
   const bool is_source = received.from.name == copy_from_ && received.from.phase != phase::stepped_down;
-  if (copy_from_.empty() ? is_suitable(received.from) : is_source) round_.end_by(now + shared_.options.discovery_grace);
+  if (copy_from_.empty() ? is_suitable(received.from) : is_source) {
+    discovery_.end_by(now + shared_.options.discovery_grace);
+  }
 }
 
 bool follower::is_suitable(const self_description& master) const {
@@ -53,10 +55,10 @@ bool follower::is_suitable(const self_description& master) const {
          master.history.terms.current().number >= own_history.terms.current().number;
 }
 
-void follower::handle_discovery_complete(std::uint64_t round, instant now) { round_.handle_complete(round); }
+void follower::handle_discovery_complete(std::uint64_t round, instant now) { discovery_.handle_complete(round); }
 
 void follower::finish_search(instant now) {
-  round_.cancel();
+  discovery_.cancel();
   if (auto found = copy_from_.empty() ? choose_master(now) : choose_source(now)) {
     open_session(*found, now);
   } else if (!copy_outcome_) {
@@ -67,15 +69,15 @@ void follower::finish_search(instant now) {
 std::optional<discovery::answer> follower::choose_master(instant now) {
   const self_description self = shared_.describe_self();
   std::vector<discovery::answer> masters;
-  std::ranges::copy_if(round_.answers(), std::back_inserter(masters),
+  std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
                        [](const discovery::answer& answer) { return is_serving_master(answer.replica); });
   if (masters.empty()) {
     // Ask a read-only master, if there is one. It will refuse this slave, but then both replicas log the reason.
-    std::ranges::copy_if(round_.answers(), std::back_inserter(masters),
+    std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
                          [](const discovery::answer& answer) { return answer.replica.phase == phase::read_only; });
   }
   if (masters.empty()) {
-    list_answering_replicas();
+    set_replicas_from_answers();
     const std::string text =
         self.history.has_copy()
             ? fmt::format("no master answers; '{}' serves its own copy with {} changes", self.name, self.history.last)
@@ -125,7 +127,7 @@ std::optional<discovery::answer> follower::choose_source(instant now) {
     return std::tuple{is_serving_master(answer.replica), answer.replica.history.terms.current().number,
                       answer.replica.history.last};
   };
-  for (const auto& answer : round_.answers()) {
+  for (const auto& answer : discovery_.answers()) {
     if (answer.replica.name == copy_from_ && (best == nullptr || rank(answer) > rank(*best))) best = &answer;
     names.push_back(fmt::format("'{}'", answer.replica.name));
   }
@@ -137,9 +139,9 @@ std::optional<discovery::answer> follower::choose_source(instant now) {
   return std::nullopt;
 }
 
-void follower::list_answering_replicas() {
+void follower::set_replicas_from_answers() {
   std::vector<replica_info> serving{{shared_.options.name, shared_.options.endpoints}};
-  for (const auto& answer : round_.answers()) {
+  for (const auto& answer : discovery_.answers()) {
     if (answer.replica.history.has_copy() && answer.replica.history.database == shared_.history().database) {
       serving.push_back({answer.replica.name, answer.replica.endpoints});
     }
@@ -150,17 +152,17 @@ void follower::list_answering_replicas() {
 
 void follower::open_session(const discovery::answer& upstream, instant now) {
   upstream_ = upstream;
-  step_ = step::opening;
+  stage_ = stage::opening;
   due_ = now + shared_.options.open_timeout;
   set_phase(phase::opening);
-  shared_.send(upstream.from, open{.attempt = ++attempts_,
+  shared_.send(upstream.from, open{.attempt = ++last_attempt_,
                                    .purpose = copy_from_.empty() ? open_purpose::follow : open_purpose::copy,
                                    .wants_snapshot = wants_snapshot_,
                                    .from = shared_.describe_self()});
 }
 
 void follower::handle_refused(peer_id from, const refused& received, instant now) {
-  if (step_ != step::opening || received.attempt != attempts_ || from != upstream_.from) return;
+  if (stage_ != stage::opening || received.attempt != last_attempt_ || from != upstream_.from) return;
   const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
   if (!copy_from_.empty()) {
     copy_failed(received.message, !is_temporary, now);
@@ -174,12 +176,12 @@ void follower::handle_refused(peer_id from, const refused& received, instant now
 }
 
 void follower::handle_opened(peer_id from, const opened& received, instant now) {
-  const bool is_awaited = step_ == step::opening && received.attempt == attempts_ && from == upstream_.from;
+  const bool is_awaited = stage_ == stage::opening && received.attempt == last_attempt_ && from == upstream_.from;
   if (!is_awaited) {
     if (!session_ || session_->id != received.session) {
       shared_.send(from,
                    closed{.session = received.session,
-                          .reason = refusal::asked_to_leave,
+                          .reason = refusal::session_unwanted,
                           .message = fmt::format("'{}' has abandoned this attempt", shared_.options.name)},
                    shared_.options.versions.min);
     }
@@ -267,14 +269,14 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
 }
 
 void follower::save_tail_after(serial fork, const self_description& master) {
-  step_ = step::saving_tail;
+  stage_ = stage::saving_tail;
   if (is_saving_tail_) {
     return;  // an earlier session has begun to save the tail; its outcome counts for this session too
   }
   const change_log& log = shared_.journal.log();
   diverged_tail tail;
   tail.replica = shared_.options.name;
-  tail.dropped = shared_.history();
+  tail.old_history = shared_.history();
   tail.master_term = master.history.terms.current();
   // Copy the whole tail without a size limit, because any change that is not copied would be lost.
   log.copy_after(std::max(fork, serial{log.first().value() - 1}), std::numeric_limits<std::size_t>::max(),
@@ -295,7 +297,7 @@ void follower::handle_tail_saved(const result<std::string>& outcome, instant now
                    fmt::format("{}; they are saved in {} ('muster db diverged' shows them and can apply them again)",
                                tail_message_, *outcome));
   }
-  if (step_ != step::saving_tail) return;
+  if (stage_ != stage::saving_tail) return;
   if (outcome) {
     begin_session(now);
     return;
@@ -320,7 +322,7 @@ void follower::become_refused(event_kind kind, const std::string& replica, const
 void follower::copy_failed(std::string text, bool is_final, instant now) {
   constexpr unsigned attempts_max = 3;
   if (is_final || ++copy_failures_ >= attempts_max) {
-    step_ = step::stopped;
+    stage_ = stage::stopped;
     copy_outcome_ = fail(errc::unavailable, "{}", text);
   }
 }
@@ -330,7 +332,7 @@ void follower::observe(const self_description& other, instant now) {
   if (!session_) {
     // The master may have restarted with new endpoints. Its `describe` message may be the only way to learn them.
     if (is_suitable(other)) shared_.journal.remember_replica({other.name, other.endpoints}, now);
-    if (step_ == step::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
+    if (stage_ == stage::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;
   }
   const history& master_history = session_->master.history;
@@ -345,11 +347,11 @@ void follower::observe(const self_description& other, instant now) {
 
 void follower::announce_endpoints(instant now) {
   if (!copy_from_.empty()) return;
-  if (step_ == step::opening) {
+  if (stage_ == stage::opening) {
     search(now);  // the pending `open` has the old endpoints, so start again
   } else if (session_) {
     session_->endpoints_changed = true;
-    if (step_ == step::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
+    if (stage_ == stage::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
   }
 }
 

@@ -63,7 +63,7 @@ class follower {
   [[nodiscard]] const std::optional<result<void>>& copy_outcome() const noexcept { return copy_outcome_; }
 
  private:
-  enum class step : std::uint8_t {
+  enum class stage : std::uint8_t {
     stopped,
     backing_off,  ///< waits until `due_`, then searches
     searching,
@@ -98,13 +98,15 @@ class follower {
   [[nodiscard]] bool is_suitable(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
   [[nodiscard]] std::optional<discovery::answer> choose_source(instant now);
-  void list_answering_replicas();
+  void set_replicas_from_answers();
   void open_session(const discovery::answer& upstream, instant now);
+  /// Checks `received` and fills in `verdict`. Returns false if it has refused and ended the session.
   [[nodiscard]] bool accept(const opened& received, follow_verdict& verdict, instant now);
   void save_tail_after(serial fork, const self_description& master);
   void begin_session(instant now);
   void become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now);
   void copy_failed(std::string text, bool is_final, instant now);
+  /// A refused slave stays `refused` while it retries, and a copy is always `copying`.
   void set_phase(phase next);
 
   // follower_session.cpp: an open session
@@ -129,12 +131,12 @@ class follower {
   std::optional<result<void>> copy_outcome_;
   unsigned copy_failures_{0};
 
-  step step_{step::stopped};
+  stage stage_{stage::stopped};
   instant due_{};
   unsigned failures_{0};
   std::string last_master_;
-  discovery round_;
-  std::uint64_t attempts_{0};
+  discovery discovery_;
+  std::uint64_t last_attempt_{0};
   discovery::answer upstream_;
   std::optional<session> session_;
   bool wants_snapshot_{false};

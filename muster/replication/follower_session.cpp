@@ -13,28 +13,28 @@ bool follower::in_session(session_id id, peer_id from) const {
 }
 
 void follower::begin_session(instant now) {
-  step_ = session_->plan == catch_up_plan::log ? step::adopting : step::receiving;
+  stage_ = session_->plan == catch_up_plan::log ? stage::adopting : stage::receiving;
   begin_steps(now);
 }
 
 void follower::begin_steps(instant now) {
   if (shared_.current_step_owner != step_owner::none) return;
-  if (step_ == step::receiving) {
+  if (stage_ == stage::receiving) {
     if (!receiver_) {
       receiver_.emplace(shared_.machine.begin_install());
       acknowledge(now);
     }
     take_next_chunk(now);
-  } else if (step_ == step::following && session_->deferred) {
+  } else if (stage_ == stage::following && session_->deferred) {
     apply(*std::exchange(session_->deferred, std::nullopt), now);
-  } else if (step_ == step::adopting) {
+  } else if (stage_ == stage::adopting) {
     // This replica must store the master's term before it acknowledges any change from that master. Otherwise it could
     // follow a lower term after a restart.
     durable_meta after = shared_.journal.meta();
     after.last_role = role::slave;
     after.history.terms = session_->master.history.terms;
     if (after == shared_.journal.meta()) {
-      step_ = step::following;
+      stage_ = stage::following;
       acknowledge(now);
     } else {
       begin_write(write_kind::terms, shared_.journal.begin_meta(std::move(after)));
@@ -50,7 +50,7 @@ void follower::begin_write(write_kind kind, commit next) {
 
 void follower::acknowledge(instant now) {
   session_->last_sent = now;
-  if (step_ == step::receiving) {
+  if (stage_ == stage::receiving) {
     shared_.send(session_->peer, snapshot_received{.session = session_->id, .next_index = receiver_->next_index()},
                  session_->version);
   } else {
@@ -70,7 +70,7 @@ bool follower::replica_set_shows_own_endpoints() const {
 void follower::handle_append(peer_id from, append received, instant now) {
   if (!in_session(received.session, from) || received.master_term != session_->master.history.terms.current()) return;
   session_->last_received = now;
-  if (step_ != step::following) {
+  if (stage_ != stage::following) {
     return;  // an old duplicate: the master sends no changes until this replica is ready for them
   }
   update_from_master(received, now);
@@ -118,7 +118,7 @@ void follower::apply(append received, instant now) {
     // There are no new changes, or a lost message has left a gap. The acknowledgement tells the master where to
     // continue.
     shared_.journal.advance_acknowledged(std::min(session_->acknowledged, last), now);
-    shared_.journal.advance_replicated(shared_.history().acknowledged, now);
+    shared_.journal.advance_replicated(shared_.history().acknowledged, now);  // the master holds these too
     acknowledge(now);
     return;
   }
@@ -146,8 +146,9 @@ void follower::apply(append received, instant now) {
 void follower::handle_snapshot_chunk(peer_id from, snapshot_chunk received, instant now) {
   if (!in_session(received.session, from)) return;
   session_->last_received = now;
-  if (step_ != step::receiving || !receiver_) {
-    if (step_ == step::following && session_->plan == catch_up_plan::snapshot) {
+  if (stage_ != stage::receiving || !receiver_) {
+    if (stage_ == stage::following && session_->plan == catch_up_plan::snapshot) {
+      // The snapshot is installed, but its acknowledgement may have been lost.
       shared_.send(from, snapshot_received{.session = received.session, .next_index = received.index + 1},
                    session_->version);
     }
@@ -238,7 +239,7 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
   switch (kind) {
     case write_kind::nothing: break;
     case write_kind::terms:
-      step_ = step::following;
+      stage_ = stage::following;
       acknowledge(now);
       break;
     case write_kind::changes:
@@ -254,10 +255,10 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
       acknowledge(now);
       receiver_.reset();
       reset_failures();
-      step_ = step::following;
+      stage_ = stage::following;
       if (copy_outcome_) {
         session_.reset();
-        step_ = step::stopped;
+        stage_ = stage::stopped;
       }
       break;
   }
@@ -307,27 +308,27 @@ void follower::handle_closed(peer_id from, const closed& received, instant now) 
 }
 
 void follower::handle_peer_gone(peer_id peer, instant now) {
-  round_.handle_peer_gone(peer);
+  discovery_.handle_peer_gone(peer);
   if (session_ && session_->peer == peer) {
     end_session(std::nullopt, {});
     lose_master("its connection broke", now);
-  } else if (step_ == step::opening && upstream_.from == peer) {
+  } else if (stage_ == stage::opening && upstream_.from == peer) {
     back_off(now);
   }
 }
 
 void follower::handle_tick(instant now) {
-  switch (step_) {
-    case step::stopped: return;
-    case step::backing_off:
+  switch (stage_) {
+    case stage::stopped: return;
+    case stage::backing_off:
       if (now >= due_) search(now);
       return;
-    case step::searching:
+    case stage::searching:
       // The store may still be writing changes of the previous master. Wait for that write, so that the history that
       // this replica reports to the next master includes these changes.
-      if (round_.is_over(now) && shared_.current_step_owner != step_owner::follower) finish_search(now);
+      if (discovery_.is_over(now) && shared_.current_step_owner != step_owner::follower) finish_search(now);
       return;
-    case step::opening:
+    case stage::opening:
       if (now >= due_) {
         if (copy_from_.empty()) {
           back_off(now);
@@ -336,10 +337,10 @@ void follower::handle_tick(instant now) {
         }
       }
       return;
-    case step::saving_tail:
-    case step::adopting: return;
-    case step::following:
-    case step::receiving: break;
+    case stage::saving_tail:
+    case stage::adopting: return;
+    case stage::following:
+    case stage::receiving: break;
   }
   if (shared_.current_step_owner == step_owner::follower) return;
   if (now >= session_->last_received + silence_timeout()) {
@@ -352,22 +353,23 @@ void follower::handle_tick(instant now) {
 }
 
 duration follower::silence_timeout() const {
-  return step_ == step::receiving ? shared_.options.catch_up_timeout : shared_.options.master_silence_timeout;
+  return stage_ == stage::receiving ? shared_.options.catch_up_timeout : shared_.options.master_silence_timeout;
 }
 
 instant follower::next_deadline() const {
-  switch (step_) {
-    case step::backing_off:
-    case step::opening: return due_;
-    case step::searching: return shared_.current_step_owner == step_owner::follower ? instant_never : round_.deadline();
-    case step::following:
-    case step::receiving:
+  switch (stage_) {
+    case stage::backing_off:
+    case stage::opening: return due_;
+    case stage::searching:
+      return shared_.current_step_owner == step_owner::follower ? instant_never : discovery_.deadline();
+    case stage::following:
+    case stage::receiving:
       if (shared_.current_step_owner == step_owner::follower) return instant_never;
       return std::min(session_->last_received + silence_timeout(),
                       std::max(session_->last_received, session_->last_sent) + 2 * shared_.options.resend_interval);
-    case step::stopped:
-    case step::saving_tail:
-    case step::adopting: break;
+    case stage::stopped:
+    case stage::saving_tail:
+    case stage::adopting: break;
   }
   return instant_never;
 }

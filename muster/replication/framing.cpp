@@ -10,7 +10,7 @@ namespace muster::replication {
 
 namespace {
 
-// A frame is either: 0 | the whole message, or: 1 | message number | number of parts | index of this part | this part.
+// A frame is either (0, the whole message) or (1, message number, number of parts, index of this part, this part).
 constexpr std::uint8_t whole_frame = 0;
 constexpr std::uint8_t part_frame = 1;
 constexpr std::size_t partial_messages_max = 8;

@@ -11,9 +11,9 @@
 
 namespace muster::replication {
 
-/// The largest payload of one frame. A larger message is sent as several frames. That happens only if a single change
-/// to the database exceeds the limit, such as one with a descriptor of a megabyte. The limit exceeds
-/// `options::message_bytes_max`, so that a snapshot chunk with its other fields fits in one frame.
+/// The largest payload of one frame. A larger message is sent as several frames. That is rare; an example is a change
+/// with a descriptor of a megabyte. The limit exceeds `options::message_bytes_max`, so that an ordinary snapshot chunk
+/// with its other fields fits in one frame.
 inline constexpr std::size_t frame_payload_bytes_max = std::size_t{320} * 1024;
 
 /// Splits an encoded message into frames. `number` must be unique among the messages of one connection; use a counter.

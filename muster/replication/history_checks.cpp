@@ -63,12 +63,12 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
     if (other_term.number == own_term.number && other_term.id != own_term.id) return split_brain_message(self, other);
     if (other_term == own_term) return running_master_message(other);
   }
-  const bool is_older = other_term.number < own_term.number;
+  const bool other_is_older = other_term.number < own_term.number;
   // `terms_before` lets this replica undo its term. It is cleared once a change is made in that term or a slave follows
   // this replica. From then on the decision to replace the master of the older term is final.
-  const bool is_final = is_older && !meta.terms_before;
-  if (is_older && !is_final && is_serving_master(other)) return running_master_message(other);
-  if (is_older && meta.last_role == role::master && meta.abandoned && other_term.number <= meta.abandoned->term &&
+  const bool is_final = other_is_older && !meta.terms_before;
+  if (other_is_older && !is_final && is_serving_master(other)) return running_master_message(other);
+  if (other_is_older && meta.last_role == role::master && meta.abandoned && other_term.number <= meta.abandoned->term &&
       other.history.last <= meta.abandoned->last) {
     return {};
   }
@@ -177,8 +177,8 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     const bool other_steps_down = reason.empty() && is_predecessor(other, self);
     if (other.name == self.name && !is_forced_read_only && !other_steps_down) {
       // All masters have the same name, so a replaced master meets its successor here. In that case `reason` explains
-      // the conflict better than the message below, so it takes precedence. Even with --force, two replicas may have
-      // the same name only if `other` will step down or this replica is read-only.
+      // the conflict better than the message below, unless it recommends --force, which is already set. Even with
+      // --force, two replicas may have the same name only if `other` will step down or this replica is read-only.
       if (options.force) reason.clear();
       out.refused = reason.empty() ? fmt::format(
                                          "'{}' is already running, and --force does not stop it. Stop it first, or "
@@ -219,9 +219,9 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   }
   const term own_term = self.history.terms.current();
   const term other_term = other.history.terms.current();
-  const bool is_starting =
+  const bool is_starting_or_read_only =
       other.phase == phase::asking || other.phase == phase::storing_role || other.phase == phase::read_only;
-  if (other.role == role::master && is_starting) return std::nullopt;
+  if (other.role == role::master && is_starting_or_read_only) return std::nullopt;
   if (other_term.number > own_term.number) {
     return fmt::format(
         "{} '{}' has term {}, but this master has only term {}: another master has taken over. This replica accepts no "

@@ -63,8 +63,9 @@ struct start_verdict {
 
 /// Decides whether `self` may start as master. `others` are the replicas that answered, without `self`. The start is
 /// refused if another replica
-/// - runs under the same name (--force does not override this, except together with `read_only`);
-/// - is a master of the same database, or has a higher term;
+/// - runs under the same name and is not a replaced master (--force overrides this only together with `read_only`);
+/// - is a master, even of another database, that `self` has not replaced;
+/// - has a higher term;
 /// - has changes that continue this history, or acknowledged changes that this one lacks;
 /// - has a database while `self` has none.
 ///

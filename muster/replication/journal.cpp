@@ -67,10 +67,10 @@ commit journal::begin(commit out, durable_meta after, std::vector<log_entry> ent
 }
 
 commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
-                              serial log_read_after) {
+                              serial slaves_need_after) {
   // If another replica is promoted to master, this one must drop the changes that only it holds (a `diverged_tail`).
-  // The log keeps those changes, so that they can be saved to a file first. That is needless if no other replica has
-  // ever held a change, because then no other replica can be promoted.
+  // The log keeps those changes, so that they can be saved to a file first. The exception is a lone master, whose
+  // changes no other replica has ever held.
   const serial replicated = after.history.replicated;
   const bool may_have_tail = replicated > serial{0};
   commit out;
@@ -80,7 +80,7 @@ commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_wr
       log_.trim_point({.entries_max = options_.log_entries_max,
                        .bytes_max = options_.log_bytes_max,
                        .bytes_hard_max = options_.log_bytes_hard_max,
-                       .keep_after = may_have_tail ? std::min(log_read_after, replicated) : log_read_after,
+                       .keep_after = may_have_tail ? std::min(slaves_need_after, replicated) : slaves_need_after,
                        .always_keep_after = after.history.acknowledged},
                       entries);
   out.log_needed_from = next(after.history.acknowledged);

@@ -51,10 +51,11 @@ class journal {
   [[nodiscard]] instant flush_due() const noexcept;
 
   /// These functions begin a step. `after` is the metadata that the step stores: pass a modified copy of `meta()`.
-  /// `log_read_after` is the serial after which a slave still needs the log.
+  /// `slaves_need_after` is the serial after which a slave still needs the log.
   [[nodiscard]] commit begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
-                                     serial log_read_after);
+                                     serial slaves_need_after);
   [[nodiscard]] commit begin_meta(durable_meta after);
+  /// These two store a snapshot; see `commit::kind`. `recent` becomes the new log.
   [[nodiscard]] commit begin_replacement_rows(bool is_first, std::vector<row_write> rows);
   [[nodiscard]] commit begin_replacement_swap(bool is_first, durable_meta after, std::vector<log_entry> recent);
 

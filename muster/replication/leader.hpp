@@ -16,7 +16,7 @@
 namespace muster::replication {
 
 /// The work of a started master. It commits proposals in batches, answers callers once the slaves hold their changes,
-/// and steps down permanently when it meets another master of its database.
+/// and steps down permanently when it learns that another master has taken over.
 class leader {
  public:
   leader(shared_state& shared, log_shipper& slaves) noexcept : shared_{shared}, slaves_{slaves}, proposals_{shared} {}
@@ -74,7 +74,7 @@ class leader {
   /// until `expected_after_answer_` proposals are queued.
   instant gather_until_{};
   std::size_t expected_after_answer_{0};
-  /// After `storage_full` the master commits changes one by one, so that a change which frees space can succeed.
+  /// Falls to 1 after a failed commit, so that a change which frees space can succeed alone. Doubles with each success.
   std::size_t batch_changes_max_{1};
   std::string reported_master_;
 };

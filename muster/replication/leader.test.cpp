@@ -285,7 +285,7 @@ TEST(leader, ends_when_the_storage_fails) {
 TEST(leader, reports_a_refusal_only_after_the_changes_that_caused_it_are_acknowledged) {
   running_cluster grid{{"A"}};
   grid.pause("A");
-  const auto tickets = grid.propose_together("M", {"a=1", "a=", "a="});
+  const auto tickets = grid.propose_together("M", {"a=1", "a=", "a="});  // "a=" erases the key
   grid.run(milliseconds{200});
   EXPECT_FALSE(grid.is_answered(tickets[2]));
   grid.resume("A");

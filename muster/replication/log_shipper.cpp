@@ -16,7 +16,7 @@ slave_session* log_shipper::find(session_id id, peer_id from) {
 void log_shipper::close_unknown_session(peer_id from, session_id id) {
   shared_.send(from,
                closed{.session = id,
-                      .reason = refusal::asked_to_leave,
+                      .reason = refusal::session_unwanted,
                       .message = fmt::format("replica '{}' does not have this session any more", shared_.options.name)},
                shared_.options.versions.min);
 }
@@ -51,7 +51,7 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
   if (slave->sent_through && slave->matched >= *slave->sent_through) slave->sent_through.reset();
   forget_delivered_commits();
   if (slave->stage == session_stage::waiting) slave->stage = session_stage::reading;
-  if (slave->stage != session_stage::active && may_be_active(*slave, now)) become_active(*slave, now);
+  if (slave->stage != session_stage::active && may_become_active(*slave, now)) become_active(*slave, now);
   ship(*slave, now);
 }
 
@@ -78,7 +78,7 @@ void log_shipper::handle_snapshot_received(peer_id from, const snapshot_received
   }
   slave->stage = session_stage::reading;
   slave->last_sent = now;
-  if (may_be_active(*slave, now)) become_active(*slave, now);
+  if (may_become_active(*slave, now)) become_active(*slave, now);
   ship(*slave, now);
 }
 
@@ -238,7 +238,7 @@ void log_shipper::send_append(slave_session& slave, std::vector<log_entry> entri
   shared_.send(slave.peer, std::move(out), slave.version);
 }
 
-bool log_shipper::may_be_active(const slave_session& slave, instant now) const {
+bool log_shipper::may_become_active(const slave_session& slave, instant now) const {
   // Normally a slave needs only the changes whose callers have been answered. A slave that recently failed to keep up
   // must also hold the changes whose callers still wait for other slaves. Otherwise these callers would immediately
   // wait for this slave too. A few such slaves could then take turns and make callers wait forever.

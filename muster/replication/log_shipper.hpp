@@ -20,7 +20,7 @@ namespace muster::replication {
 /// The sending end of replication sessions, in each of which one replica receives another's data. A master sends its
 /// changes to its slaves, and any replica sends its database to replicas that copy it.
 ///
-/// This class admits and refuses sessions, helps slaves to catch up, sends them all durable changes, and drops those
+/// This class admits and refuses sessions, helps slaves to catch up, sends them all durable changes, and drops slaves
 /// that exceed their time limit. It does not answer callers: `leader` does that, depending on `matched_by_all`.
 class log_shipper {
  public:
@@ -77,7 +77,7 @@ class log_shipper {
   [[nodiscard]] bool ensure_log_covers(slave_session& slave, instant now);
   void send_append(slave_session& slave, std::vector<log_entry> entries, instant now);
   /// Whether the slave holds every change that was confirmed to a caller.
-  [[nodiscard]] bool may_be_active(const slave_session& slave, instant now) const;
+  [[nodiscard]] bool may_become_active(const slave_session& slave, instant now) const;
   void become_active(slave_session& slave, instant now);
   /// The time at which the slave will exceed one of two time limits. The first limit is for its next answer, and the
   /// second for the oldest change that it has not acknowledged. The second limit catches a slave that answers each

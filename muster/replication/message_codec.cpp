@@ -20,7 +20,7 @@ static_assert(std::is_same_v<std::variant_alternative_t<last_handshake_kind, mes
 /// More replicas than a master can have, but few enough to limit the memory that a malicious message can take.
 constexpr std::size_t replica_set_size_max = 2'048;
 
-// --- parts ---
+// --- parts. `size` writes or reads any number as a varint; `get_enum` takes the highest valid enumerator. ---
 
 void put(byte_writer& out, const replica_info& replica) {
   out.string(replica.name);

@@ -38,7 +38,7 @@ std::string_view to_string(refusal value) noexcept {
     case refusal::missed_bound: return "missed_bound";
     case refusal::log_overrun: return "log_overrun";
     case refusal::stepped_down: return "stepped_down";
-    case refusal::asked_to_leave: return "asked_to_leave";
+    case refusal::session_unwanted: return "asked_to_leave";
     case refusal::storage: return "storage";
     case refusal::cannot_apply: return "cannot_apply";
   }

@@ -79,7 +79,7 @@ struct replica_set {
 struct self_description {
   version_range versions;
   std::string name;
-  uuid incarnation;  ///< random for each process; distinguishes a restarted replica from another with the same name
+  uuid incarnation;  ///< random for each process; distinguishes processes with the same name
   replication::role role{role::slave};
   replication::phase phase{phase::searching};
   replication::history history;
@@ -131,7 +131,7 @@ enum class refusal : std::uint8_t {
   missed_bound,       ///< an acknowledgement came too late: open a new session
   log_overrun,        ///< the slave fell behind the start of the log: open a new session
   stepped_down,       ///< this master has met another one and accepts no more changes
-  asked_to_leave,     ///< the sender ends the session cleanly
+  session_unwanted,   ///< the sender stops, is read-only, rejects a certificate, etc.; printed as "asked_to_leave"
   storage,            ///< the sender's storage refused a change; the message says why
   cannot_apply,       ///< the sender cannot apply a change or a snapshot
 };

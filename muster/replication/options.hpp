@@ -81,8 +81,8 @@ struct options {
   std::size_t message_bytes_max{std::size_t{256} * 1024};  ///< approximate size of a message, and of a snapshot chunk
   std::size_t snapshot_window_chunks{4};                   ///< unacknowledged chunks in flight to one slave
   std::size_t proposals_max{8192};  ///< unanswered proposals; the master refuses more with `limit_exceeded`
-  std::size_t proposal_bytes_max{std::size_t{32} * 1024 * 1024};
-  std::size_t log_entries_max{10'000};  ///< changes kept for returning slaves
+  std::size_t proposal_bytes_max{std::size_t{32} * 1024 * 1024};  ///< of all unanswered proposals together
+  std::size_t log_entries_max{10'000};                            ///< changes kept for returning slaves
   std::size_t log_bytes_max{std::size_t{4} * 1024 * 1024};
   /// The log may grow to this size while a slave catches up. Beyond it, the slave must begin its catch-up again.
   std::size_t log_bytes_hard_max{std::size_t{64} * 1024 * 1024};

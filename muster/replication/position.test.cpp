@@ -88,15 +88,16 @@ RC_GTEST_PROP(fork_point, is_where_the_changes_really_diverge, ()) {
   replicas[0].position.terms.begin({.number = 1, .id = uuid::random(ids)}, serial{1});
   replicas[1] = replicas[0];
   replicas[0].is_master = true;
-  const auto steps = *rc::gen::container<std::vector<int>>(rc::gen::inRange(0, 6));
-  for (const int step : steps) {
-    replica& self = replicas[static_cast<std::size_t>(step % 2)];
-    const replica& other = replicas[static_cast<std::size_t>((step + 1) % 2)];
-    if (step < 2) {
+  // Even actions are the first replica's. 0 and 1 write, 2 and 3 promote, 4 and 5 follow.
+  const auto actions = *rc::gen::container<std::vector<int>>(rc::gen::inRange(0, 6));
+  for (const int action : actions) {
+    replica& self = replicas[static_cast<std::size_t>(action % 2)];
+    const replica& other = replicas[static_cast<std::size_t>((action + 1) % 2)];
+    if (action < 2) {
       if (!self.is_master) continue;
       self.position.last = next(self.position.last);
       self.term_ids.push_back(self.position.terms.current().id);
-    } else if (step < 4) {
+    } else if (action < 4) {
       self.position.terms.begin({.number = self.position.terms.current().number + 1, .id = uuid::random(ids)},
                                 next(self.position.last));
       self.is_master = true;

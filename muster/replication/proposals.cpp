@@ -51,7 +51,7 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
       staged_.push_back({call.id, last, fail(std::move(staged).error()), change_bytes});
       continue;
     }
-    if (out.rows.size() == rows_before) {
+    if (out.rows.size() == rows_before) {  // a change without effect gets no serial
       staged_.push_back({call.id, last, last, change_bytes});
       continue;
     }

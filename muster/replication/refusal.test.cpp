@@ -51,7 +51,7 @@ class refusals : public ::testing::Test {
     cluster_.stop("A");
     cluster_.stop("M");
     cluster_.cut("A", "M");
-    start_replica("M", role::slave);
+    start_replica("M", role::slave);  // so that its next start is a promotion
     cluster_.run(milliseconds{100});
     start_replica("M", role::master);
     start_replica("A", role::master);
@@ -173,7 +173,8 @@ TEST_F(refusals, a_slave_ignores_a_master_of_a_lower_term) {
   cluster_.cut("M", "B");
   start_replica("M", role::master);
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("M", phase::serving); }, seconds{10}));
-  // M learns of term 2 from B as soon as they meet. Even before M knows that term, B must not follow M.
+  // The real M would step down as soon as it met B, so a fake peer plays an M that has not heard of term 2. That peer
+  // does not get B's `describe`, so it answers every round number.
   self_description old_master;
   old_master.name = "M";
   old_master.incarnation = uuid::random(random_);

@@ -20,6 +20,7 @@ result<void> check_options(const options& options) {
   if (options.name.empty()) {
     return fail(errc::invalid_argument, "a replica needs a name: IceGrid.Registry.ReplicaName is empty");
   }
+  // Version 0 is reserved for handshake messages.
   if (options.versions.min == handshake_version || options.versions.min > options.versions.max) {
     return fail(errc::invalid_argument, "the protocol versions {} to {} are invalid: use a range within 1 to 255",
                 options.versions.min, options.versions.max);
@@ -92,6 +93,7 @@ class replica::state {
     proceed(now);
   }
 
+  /// Ends the current *step*, which is one commit to the store.
   void handle_committed(const result<void>& outcome, instant now) {
     MUSTER_INVARIANT(shared_.current_step_owner != step_owner::none, "each outcome belongs to a step");
     detect_pause(now);
@@ -155,9 +157,9 @@ class replica::state {
 
   void stop(instant now) {
     if (is_halted()) return;
-    halt(refusal::asked_to_leave,
+    halt(refusal::session_unwanted,
          {errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)}, now);
-    // Store the values that the journal has recorded and that no commit has stored yet.
+    // Store the metadata that is only in memory so far, such as `history::acknowledged`.
     if (shared_.current_step_owner == step_owner::none && shared_.journal.flush_due() != instant_never && !copier_) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
@@ -177,7 +179,7 @@ class replica::state {
     if (copier_) out = std::min(out, copier_->next_deadline());
     if (follower_) out = std::min(out, follower_->next_deadline());
     if (leader_) out = std::min(out, leader_->next_deadline());
-    if (may_be_replaced()) out = std::min(out, last_input_time_ + shared_.options.master_silence_timeout / 2);
+    if (is_replaceable_master()) out = std::min(out, last_input_time_ + shared_.options.master_silence_timeout / 2);
     return has_started() ? std::min(out, shared_.journal.flush_due()) : out;
   }
 
@@ -226,11 +228,11 @@ class replica::state {
   /// processor time, and another master may have taken over.
   void detect_pause(instant now) {
     const bool was_paused = now - last_input_time_ > shared_.options.master_silence_timeout;
-    if (was_paused && may_be_replaced()) leader_->verify_still_master(now);
+    if (was_paused && is_replaceable_master()) leader_->verify_still_master(now);
     last_input_time_ = now;
   }
 
-  [[nodiscard]] bool may_be_replaced() const noexcept {
+  [[nodiscard]] bool is_replaceable_master() const noexcept {
     return leader_ && !shared_.journal.meta().known_replicas.empty();
   }
 
@@ -278,48 +280,48 @@ class replica::state {
   void dispatch(peer_id from, const open& received, instant now) {
     observe(received.from, now);
     shipper_.handle_open(from, received, now);
-    advance(now);
+    advance_leader(now);
   }
 
   void dispatch(peer_id from, const refused& received, instant now) {
     observe(received.from, now);
-    if (follower* receiver = active_follower()) receiver->handle_refused(from, received, now);
+    if (follower* receiver = current_follower()) receiver->handle_refused(from, received, now);
   }
 
   void dispatch(peer_id from, const opened& received, instant now) {
-    if (follower* receiver = active_follower()) receiver->handle_opened(from, received, now);
+    if (follower* receiver = current_follower()) receiver->handle_opened(from, received, now);
   }
 
   void dispatch(peer_id from, append received, instant now) {
-    if (follower* receiver = active_follower()) receiver->handle_append(from, std::move(received), now);
+    if (follower* receiver = current_follower()) receiver->handle_append(from, std::move(received), now);
   }
 
   void dispatch(peer_id from, snapshot_chunk received, instant now) {
-    if (follower* receiver = active_follower()) receiver->handle_snapshot_chunk(from, std::move(received), now);
+    if (follower* receiver = current_follower()) receiver->handle_snapshot_chunk(from, std::move(received), now);
   }
 
   void dispatch(peer_id from, const appended& received, instant now) {
     shipper_.handle_appended(from, received, now);
-    advance(now);
+    advance_leader(now);
   }
 
   void dispatch(peer_id from, const snapshot_received& received, instant now) {
     shipper_.handle_snapshot_received(from, received, now);
-    advance(now);
+    advance_leader(now);
   }
 
   void dispatch(peer_id from, const closed& received, instant now) {
-    if (follower* receiver = active_follower(); !shipper_.handle_closed(from, received, now) && receiver != nullptr) {
+    if (follower* receiver = current_follower(); !shipper_.handle_closed(from, received, now) && receiver != nullptr) {
       receiver->handle_closed(from, received, now);
     }
-    advance(now);
+    advance_leader(now);
   }
 
-  [[nodiscard]] follower* active_follower() noexcept {
+  [[nodiscard]] follower* current_follower() noexcept {
     return copier_ ? &*copier_ : (follower_ ? &*follower_ : nullptr);
   }
 
-  void advance(instant now) {
+  void advance_leader(instant now) {
     if (leader_) leader_->advance(now);
   }
 
@@ -353,7 +355,7 @@ class replica::state {
     }
     if (copier_) copier_->begin_steps(now);
     if (follower_) follower_->begin_steps(now);
-    if (leader_) advance(now);
+    if (leader_) advance_leader(now);
     if (has_started() && shared_.current_step_owner == step_owner::none && now >= shared_.journal.flush_due()) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
@@ -365,7 +367,7 @@ class replica::state {
     } else {
       shipper_.close_all(reason, cause.message);
     }
-    if (follower* receiver = active_follower()) receiver->stop();
+    if (follower* receiver = current_follower()) receiver->stop();
   }
 
   void storage_failed(const error& cause, instant now) {
@@ -379,7 +381,7 @@ class replica::state {
   shared_state shared_;
   log_shipper shipper_;
   starter starter_;
-  std::optional<follower> copier_;
+  std::optional<follower> copier_;  ///< exists only while --initdb-from-replica copies a database, before the start
   std::optional<leader> leader_;
   std::optional<follower> follower_;
   instant last_input_time_{};

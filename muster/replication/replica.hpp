@@ -38,7 +38,7 @@ struct stored_state {
 ///     }
 ///     wake_at(replica.next_deadline());   // then handle_tick
 ///
-/// All proposals between two calls of `poll_ready` become one commit (group commit). A lone proposal is not delayed.
+/// The proposals between two calls of `poll_ready` share a commit (group commit). An idle master commits at once.
 ///
 /// These rules always hold:
 /// - The master persists each change, then publishes it (shows it to local readers), then sends it to the slaves, then

@@ -16,6 +16,7 @@ namespace {
 using std::chrono::milliseconds;
 
 /// Replaces random ids with letters, in the order of their appearance, so that the output is readable and reproducible.
+/// An id is a UUID (36 characters) or its first 8 digits.
 class id_abbreviator {
  public:
   std::string operator()(const std::string& input) {

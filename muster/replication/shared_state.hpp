@@ -50,11 +50,10 @@ struct shared_state {
   replication::replica_set replica_set;
   ready effects;
   step_owner current_step_owner{step_owner::none};
-  std::uint64_t last_round{0};
+  std::uint64_t last_discovery_round{0};
 
   [[nodiscard]] const replication::history& history() const noexcept { return journal.history(); }
-  /// True if this replica has started as master and has met no later master (one of a higher term). This includes a
-  /// master that accepts no changes because of `options::read_only`.
+  /// True for a master, even a read-only one, that has finished its start and has not stepped down or failed.
   [[nodiscard]] bool is_master_now() const noexcept { return phase == phase::serving || phase == phase::read_only; }
 
   [[nodiscard]] self_description describe_self() const {

@@ -38,8 +38,8 @@ struct slave_session {
 
   session_stage stage{session_stage::waiting};
   serial matched;  ///< the last change that is durable on the slave; while `copying`, the snapshot's last change
-  /// Set to a future time when the slave fails to keep up. Until that time, callers wait for the slave only if it has
-  /// every change.
+  /// Set to a future time when the slave fails to keep up. Until then it skips `joining`, and becomes active only if it
+  /// has every change.
   instant join_not_before{};
 
   /// The last change of the message in flight; empty if there is none. At most one message with changes is in flight.

@@ -29,8 +29,8 @@ class snapshot_receiver {
   void mark_stored() { early_chunks_.erase(next_index_++); }
 
   [[nodiscard]] result<std::vector<row_write>> rows_of(const snapshot_chunk& chunk);
-  /// Checks that `last.history` agrees with `last.recent`, and then checks the new state as a whole. Fails with
-  /// `corrupt` if either check fails.
+  /// Checks that `last.recent` has as many changes as `last.history` leaves unacknowledged, and then checks the new
+  /// state as a whole. Fails with `corrupt` if either check fails.
   [[nodiscard]] result<void> finish(const snapshot_chunk& last);
   [[nodiscard]] std::unique_ptr<snapshot_sink> take_sink() && { return std::move(sink_); }
 

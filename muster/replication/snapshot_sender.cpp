@@ -21,7 +21,7 @@ void snapshot_sender::poll_chunks(session_id session, instant now, std::vector<m
     out.emplace_back(in_flight_.front());
     last_sent_ = now;
   }
-  while (!has_last_chunk_ && in_flight_.size() < options_.snapshot_window_chunks) {
+  while (!has_sent_last_chunk_ && in_flight_.size() < options_.snapshot_window_chunks) {
     snapshot_chunk chunk;
     chunk.session = session;
     chunk.index = next_index_++;
@@ -31,7 +31,7 @@ void snapshot_sender::poll_chunks(session_id session, instant now, std::vector<m
     } else {
       chunk.is_last = true;
       chunk.recent = std::move(recent_);
-      has_last_chunk_ = true;
+      has_sent_last_chunk_ = true;
     }
     in_flight_.push_back(chunk);
     out.emplace_back(std::move(chunk));

@@ -25,7 +25,7 @@ class snapshot_sender {
   /// The serial of the last change that the snapshot contains.
   [[nodiscard]] serial last_serial() const noexcept { return position_.last; }
   /// The receiver has acknowledged all chunks.
-  [[nodiscard]] bool finished() const noexcept { return has_last_chunk_ && in_flight_.empty(); }
+  [[nodiscard]] bool finished() const noexcept { return has_sent_last_chunk_ && in_flight_.empty(); }
   /// The time of the last acknowledgement, or of `start`.
   [[nodiscard]] instant last_progress() const noexcept { return last_progress_; }
 
@@ -44,7 +44,7 @@ class snapshot_sender {
   const options& options_;
   std::deque<snapshot_chunk> in_flight_;
   std::uint64_t next_index_{0};
-  bool has_last_chunk_{false};
+  bool has_sent_last_chunk_{false};
   instant last_progress_{};
   instant last_sent_{};
 };

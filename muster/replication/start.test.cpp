@@ -49,7 +49,7 @@ class start : public ::testing::Test {
     ASSERT_TRUE(serves(name));
     cluster_.crash(name);
   }
-  /// The master M commits a change while it has no slave, and dies.
+  /// The master M commits a change while it has no slave, and dies. That change is its diverged tail.
   void leave_a_tail_behind() {
     cluster_.run(seconds{5});
     cluster_.propose("M", "alone=1");

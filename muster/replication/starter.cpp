@@ -52,10 +52,11 @@ instant starter::next_deadline() const noexcept { return step_ == step::asking ?
 void starter::decide() {
   const auto others = round_.descriptions();
   std::vector<std::string> silent_names;
-  // A promoted slave takes the master's name. A known replica with that name is then the old master, not this one.
-  const bool had_this_name = shared_.journal.meta().last_role == role::master;
+  // A promoted slave takes the master's name. At its first start as master, a known replica with that name is the old
+  // master, whose silence is worth reporting.
+  const bool was_master = shared_.journal.meta().last_role == role::master;
   for (const auto& replica : shared_.journal.meta().known_replicas) {
-    if ((replica.name != shared_.options.name || !had_this_name) &&
+    if ((replica.name != shared_.options.name || !was_master) &&
         std::ranges::find(others, replica.name, &self_description::name) == others.end()) {
       silent_names.push_back(fmt::format("'{}'", replica.name));
     }

@@ -47,7 +47,7 @@ struct commit {
   };
 
   kind operation{kind::changes};
-  /// In a replacement step: drop the rows of an earlier, unfinished replacement, and begin an empty one.
+  /// In a replacement step: first drop the rows of an earlier, unfinished replacement.
   bool replacement_begins{false};
   std::vector<row_write> rows;
   std::vector<log_entry> log_append;

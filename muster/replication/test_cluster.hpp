@@ -39,7 +39,7 @@ class cluster {
     std::unique_ptr<replication::replica> replica;
     bool paused{false};
     std::vector<std::function<void()>> deferred_inputs;  // inputs that arrived while the process was paused
-    std::optional<commit> storing;
+    std::optional<commit> storing;                       // the commit in progress
     instant commit_ends_at{};
     replica_set replicas;
     // Collected from all processes that have run on this node:
@@ -302,14 +302,14 @@ class cluster {
     }
     if (on_send) on_send(from.name, to->second, message.content);
     if (cuts_.contains(std::minmax(from.name, to->second))) return;
-    for (bytes& frame : to_frames(encode(message.content, message.version), ++last_message_, 4096)) {
+    for (bytes& frame : to_frames(encode(message.content, message.version), ++last_sequence_, 4096)) {
       const std::uint64_t copies = random_.chance(faults.lost_percent, 100)         ? 0
                                    : random_.chance(faults.duplicated_percent, 100) ? 2
                                                                                     : 1;
       for (std::uint64_t i = 0; i < copies; ++i) {
         const auto delay = duration{
             static_cast<duration::rep>(1 + random_.below(static_cast<std::uint64_t>(faults.delay_max.count())))};
-        in_flight_.push_back({now_ + delay, ++last_message_, *from.process, message.to, frame});
+        in_flight_.push_back({now_ + delay, ++last_sequence_, *from.process, message.to, frame});
       }
     }
   }
@@ -330,7 +330,7 @@ class cluster {
     return out;
   }
 
-  /// Handles all messages, calls and timers whose time has come, in a fixed order.
+  /// Handles the packets, timers, commits and ticks that are due, in a fixed order.
   void run_due() {
     std::vector<packet> due;
     std::ranges::copy_if(in_flight_, std::back_inserter(due), [&](const packet& entry) { return entry.due <= now_; });
@@ -383,7 +383,7 @@ class cluster {
   std::vector<packet> in_flight_;
   std::vector<std::pair<instant, std::function<void()>>> timers_;
   std::uint64_t last_process_{0};
-  std::uint64_t last_message_{0};
+  std::uint64_t last_sequence_{0};  // numbers both messages and packets
   std::uint64_t last_ticket_{0};
 };
 

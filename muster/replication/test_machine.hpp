@@ -18,8 +18,7 @@ namespace muster::replication::testing {
 inline bytes text(std::string_view content) { return {content.begin(), content.end()}; }
 inline std::string text(byte_view content) { return {content.begin(), content.end()}; }
 
-/// The result of a change "key=value": the value, and the serial of the change. The store keeps the row under this
-/// serial.
+/// The result of a change "key=value": the value, and the serial of the change, which is the row's key in the store.
 struct stored_value {
   serial written_at;
   std::string value;

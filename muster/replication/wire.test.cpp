@@ -177,7 +177,7 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
   content[1] = 200;
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   content[0] = handshake_version;
-  content[1] = 7;
+  content[1] = 7;  // a known kind, but not of the handshake
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   EXPECT_EQ(decode(bytes{}).error().code, errc::corrupt);
 }
@@ -278,12 +278,12 @@ TEST(durable_meta, restored_from_a_backup_has_no_role) {
 TEST(diverged_tail, is_read_whole_or_refused) {
   diverged_tail tail;
   tail.replica = "Old / Master";
-  tail.dropped.last = serial{8};
+  tail.old_history.last = serial{8};
   tail.master_term.number = 2;
   tail.entries = {{serial{7}, shared_bytes{bytes{1, 2}}}, {serial{8}, shared_bytes{bytes{}}}};
   prng source{3};
-  tail.dropped.database = uuid::random(source);
-  tail.dropped.terms.begin({.number = 1, .id = uuid::random(source)}, serial{1});
+  tail.old_history.database = uuid::random(source);
+  tail.old_history.terms.begin({.number = 1, .id = uuid::random(source)}, serial{1});
   const bytes file = encode(tail);
   EXPECT_EQ(*decode_tail(file), tail);
   for (std::size_t i = 0; i < file.size(); ++i) {

@@ -66,8 +66,8 @@ result<void> local_topics::start_actors(state& locked, const topic_id& id, const
     locked.registrar = *registrar;
   }
   constexpr std::size_t backlog_max = 100'000;
-  // A relay is the actor that copies a topic's messages to this node's subscribers. A copy constructor is user code,
-  // which may block or throw. So a relay does not set `is_brief`, and it restarts after every exception.
+  // A relay copies each message for this node's subscribers. The copy constructor is user code, which may block or
+  // throw. So a relay does not set `is_brief`, and it restarts after every exception.
   constexpr supervision always_restart{.on_failure = supervision::action::restart,
                                        .restarts_max = std::numeric_limits<std::size_t>::max(),
                                        .window = std::chrono::milliseconds{1}};

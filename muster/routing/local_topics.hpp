@@ -44,7 +44,7 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
   [[nodiscard]] any_ref relay(const topic_id& id) const;
 
   [[nodiscard]] const receptionist::handle& services() const noexcept { return services_; }
-  [[nodiscard]] actor_kernel::spawn_location here() const;
+  [[nodiscard]] actor_kernel::spawn_location here() const;  ///< where `spawning` puts new actors
 
   // --- for the registrar ---
 

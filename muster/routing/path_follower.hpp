@@ -28,6 +28,7 @@ class path_follower {
   path_follower& operator=(const path_follower&) = delete;
   ~path_follower();
 
+  /// Publishes a dead letter for a message that found no routee.
   void publish_unrouted(const actor_kernel::message_type& type) const;
   [[nodiscard]] error no_actor_error() const;
 

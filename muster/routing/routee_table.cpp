@@ -8,7 +8,7 @@ namespace muster::routing {
 namespace {
 
 /// The address of the node actor, which runs as long as its node is a member. So if a watch on it ends while the node
-/// is still a member, the node has refused the watch: its older build does not support `any_incarnation`.
+/// is still a member, the node has refused the watch: it runs an old build without `any_incarnation`.
 actor_address node_actor_of(const actor_node& node) { return {node, std::string{cluster::node_path}, any_incarnation}; }
 
 }  // namespace
@@ -53,7 +53,7 @@ void routee_table::handle_answer(const actor_address& answer) {
   // would alternate in a tight loop.
   if (found->second.last_answer == answer.incarnation) return;
   found->second = {query_stage::answered, answer.incarnation};
-  effects_.watches.push_back({watched_answer(answer.node, answer.incarnation), true});
+  effects_.watches.push_back({answer_watch_target(answer.node, answer.incarnation), true});
 }
 
 void routee_table::handle_watch_ended(const actor_address& target) {
@@ -103,7 +103,7 @@ bool routee_table::is_awaited(const actor_node& node, const candidate& entry) co
          members_->find(node)->is_reachable;
 }
 
-actor_address routee_table::watched_answer(const actor_node& node, actor_incarnation answer) const {
+actor_address routee_table::answer_watch_target(const actor_node& node, actor_incarnation answer) const {
   return {node, fmt::format("{}{}", cluster::answer_prefix, path_), answer};
 }
 
@@ -114,7 +114,7 @@ void routee_table::forget(const actor_node& node) {
   if (entry.empty()) return;
   effects_.watches.push_back({node_actor_of(node), false});
   if (const auto answer = entry.mapped().last_answer) {
-    effects_.watches.push_back({watched_answer(node, *answer), false});
+    effects_.watches.push_back({answer_watch_target(node, *answer), false});
   }
 }
 

@@ -20,7 +20,7 @@ class routee_table {
  public:
   struct watch_change {
     actor_address target;
-    bool is_wanted{true};
+    bool is_wanted{true};  ///< false: unwatch
   };
   struct effects {
     std::vector<watch_change> watches;     ///< apply them in this order
@@ -58,7 +58,7 @@ class routee_table {
   };
 
   [[nodiscard]] bool is_awaited(const actor_node& node, const candidate& entry) const;
-  [[nodiscard]] actor_address watched_answer(const actor_node& node, actor_incarnation answer) const;
+  [[nodiscard]] actor_address answer_watch_target(const actor_node& node, actor_incarnation answer) const;
   void ask(const actor_node& node);
   void forget(const actor_node& node);
 

@@ -62,7 +62,7 @@ TEST_F(publishing, to_1000_subscribers_on_four_nodes_takes_one_frame_for_each_no
 TEST_F(publishing, delivers_in_order_and_once_although_the_network_reorders_and_duplicates) {
   nodes.start_all(2);
   const auto remote = subscriber_on("B");
-  ASSERT_TRUE(topic_on("B").subscribe(remote.ref()));
+  ASSERT_TRUE(topic_on("B").subscribe(remote.ref()));  // a second time, without effect
   ASSERT_TRUE(sees_nodes("A", 1));
   cluster.network.link_faults = {.duplicated_percent = 30, .in_order = false};
   const auto local = subscriber_on("A");
@@ -92,17 +92,17 @@ TEST_F(publishing, reaches_a_node_only_while_it_has_subscribers) {
   // subscribers, but stops during a long one.
   for (const seconds pause : {seconds{1}, seconds{5}, seconds{5}}) {
     const auto stopping = subscriber_on("B");
-    const auto leaving = subscriber_on("B");
+    const auto unsubscribing = subscriber_on("B");
     ASSERT_TRUE(sees_nodes("A", 1));
     topic_on("A").publish({"in time"});
     cluster.run(seconds{5});
     const std::size_t actors_before = cluster.system("B").actor_count();
     cluster.system("B").stop(stopping.ref());
-    topic_on("B").unsubscribe(leaving.ref());
+    topic_on("B").unsubscribe(unsubscribing.ref());
     EXPECT_EQ(topic_on("A").publish({"too late"}), 1U);
     cluster.run(pause);
     EXPECT_EQ(topic_on("A").node_count(), 0U);
-    EXPECT_EQ(texts(leaving), strings{"in time"});
+    EXPECT_EQ(texts(unsubscribing), strings{"in time"});
     EXPECT_EQ(actors_before - cluster.system("B").actor_count(), pause == seconds{1} ? 1U : 2U);
   }
   EXPECT_EQ(dead_letters_of("A") + dead_letters_of("B"), 0U);

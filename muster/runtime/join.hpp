@@ -14,13 +14,13 @@
 
 namespace muster::cluster {
 
-/// Options for joining a cluster. An option overrides its property, which overrides the default:
+/// Options for joining a cluster:
 ///
 ///     muster::actor_system system{"shop", {.runs_on = *muster::os::actor_pool::make({})}};
 ///     auto cluster = muster::cluster::join(system, {.seeds = {"tcp -h 10.0.0.1 -p 4070"}});
 ///
-/// The comment of an option gives the name of its property without the prefix `cluster.`, so `node-name` stands for
-/// `cluster.node-name`. docs/configuration.md lists all properties.
+/// An option overrides its property, which overrides the default. The comments name each option's property without the
+/// prefix `cluster.`, so `node-name` stands for `cluster.node-name`. docs/configuration.md lists all properties.
 struct join_options {
   /// This node's name, unique in the cluster (`node-name`). The default is the actor system's node name, if set, or
   /// else the host name with a random suffix. TLS requires an explicit name.
@@ -60,9 +60,9 @@ struct join_options {
   std::shared_ptr<const inbound_codecs> codecs{};
 };
 
-/// Makes the system a cluster node, over Ice. Call it once per system. The call returns as soon as the node listens,
-/// and the node is usable from then on. Joining continues in the background until it succeeds; `node::subscribe`
-/// reports the success.
+/// Makes the system a cluster node, over Ice. The call returns as soon as the node listens, and the node is usable from
+/// then on. Joining continues in the background until it succeeds; `node::subscribe` reports the success. A system may
+/// join again, under the same name, after its node has ended.
 ///
 /// The node lives as long as the system, even if the handle is dropped. Fails with `invalid_argument` for a bad option
 /// or property, `already_exists` if the system is already a node or the port is in use, or `not_found` for a missing

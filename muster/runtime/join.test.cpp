@@ -168,7 +168,7 @@ TEST(join, a_node_that_leaves_is_removed_immediately) {
   std::atomic<bool> has_left{false};
   b.node->leave([&] { has_left = true; });
   EXPECT_TRUE(eventually([&] { return has_left.load(); }, 5s));
-  EXPECT_TRUE(eventually([&] { return a.members() == 2 && c.members() == 2; }, 5s));
+  EXPECT_TRUE(eventually([&] { return a.member_count() == 2 && c.member_count() == 2; }, 5s));
   EXPECT_EQ(b.node->members()->phase, phase::ended);
 }
 
@@ -185,7 +185,7 @@ TEST(join, a_node_that_has_left_joins_again_and_its_registered_actor_gets_messag
 
   b.node->leave([&] { has_left = true; });
   ASSERT_TRUE(eventually([&] { return has_left.load(); }));
-  ASSERT_TRUE(eventually([&] { return a.members() == 1 && a.services->lookup(order_key).all_refs.empty(); }));
+  ASSERT_TRUE(eventually([&] { return a.member_count() == 1 && a.services->lookup(order_key).all_refs.empty(); }));
 
   const auto second_join = try_join(*b.system, settings);
   ASSERT_TRUE(second_join) << second_join.error().message;
@@ -236,7 +236,7 @@ TEST(join, a_program_that_ends_is_removed_immediately) {
   auto b = std::make_unique<program>("b", join_options{.seeds = {a.node->address()}});
   ASSERT_TRUE(are_one_cluster(a, *b));
   b.reset();
-  EXPECT_TRUE(eventually([&] { return a.members() == 1; }, 5s));
+  EXPECT_TRUE(eventually([&] { return a.member_count() == 1; }, 5s));
 }
 
 TEST(join, a_program_that_ends_is_removed_even_if_an_actor_is_busy) {
@@ -254,7 +254,7 @@ TEST(join, a_program_that_ends_is_removed_even_if_an_actor_is_busy) {
       .tell(1);
   started.get_future().wait();
   const auto shutdown_result = b->system->shutdown(2s);
-  EXPECT_TRUE(eventually([&] { return a.members() == 1; }, 5s));
+  EXPECT_TRUE(eventually([&] { return a.member_count() == 1; }, 5s));
   release.set_value();
   ASSERT_FALSE(shutdown_result);
   EXPECT_EQ(shutdown_result.error().message,
@@ -293,14 +293,14 @@ TEST(join, works_over_tls_and_checks_the_names_in_the_certificates) {
   // A node whose name differs from its certificate.
   const program intruder{"c", tls_options("b", {a.node->address()})};
   EXPECT_TRUE(a.log.wait_for("impersonated", "it claimed to be 'c'"));
-  EXPECT_EQ(a.members(), 2U);
+  EXPECT_EQ(a.member_count(), 2U);
 }
 
 TEST(join, a_node_of_another_cluster_is_refused_and_logs_both_names) {
   const program a{"a"};
   const program b{"b", {.cluster = "stall", .seeds = {a.node->address()}}};
   EXPECT_TRUE(b.log.wait_for("refused_to_let_join", "'shop'", "'stall'"));
-  EXPECT_EQ(a.members(), 1U);
+  EXPECT_EQ(a.member_count(), 1U);
 }
 
 TEST(join, fails_if_the_system_is_already_a_node) {
@@ -320,7 +320,7 @@ TEST(join, a_failed_attempt_leaves_the_system_as_it_was) {
   EXPECT_THROW((void)join(system, {.listen = "udp -p 1"}), muster::refused);
   const auto joined = try_join(system, {.seeds = {a.node->address()}});
   ASSERT_TRUE(joined) << joined.error().message;
-  EXPECT_TRUE(eventually([&] { return a.members() == 2; }));
+  EXPECT_TRUE(eventually([&] { return a.member_count() == 2; }));
 }
 
 TEST(join, generates_distinct_node_names_if_none_are_given) {

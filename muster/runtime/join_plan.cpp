@@ -199,11 +199,11 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   properties.refuse_unknown();
   if (!properties.outcome()) return fail(properties.outcome().error());
 
-  const auto prefer = [](std::string& option, std::string& property) {
+  const auto option_or_property = [](std::string& option, std::string& property) {
     return option.empty() ? std::move(property) : std::move(option);
   };
-  out.transport_options.listen = prefer(settings.listen, listen);
-  out.transport_options.published = prefer(settings.published, published);
+  out.transport_options.listen = option_or_property(settings.listen, listen);
+  out.transport_options.published = option_or_property(settings.published, published);
   if (settings.probe_interval) out.node.membership.probe_interval = *settings.probe_interval;
   if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;
   if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;
@@ -214,6 +214,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   if (!endpoints) return fail(errc::invalid_argument, "cluster.listen: {}", endpoints.error().message);
   const bool is_encrypted = endpoints->front().is_encrypted();
   if (settings.only_from_origin) only_from_origin = settings.only_from_origin;
+  // If the setting is absent, TLS turns it on; without TLS the value from `settings.more` stays.
   if (only_from_origin || is_encrypted) {
     out.node.gossip.taken_from =
         only_from_origin.value_or(true) ? gossip::news_source::origin_only : gossip::news_source::any_member;

@@ -49,7 +49,7 @@ class program {
   program& operator=(const program&) = delete;
   ~program() = default;
 
-  [[nodiscard]] std::size_t members() const { return node->members()->members.size(); }
+  [[nodiscard]] std::size_t member_count() const { return node->members()->members.size(); }
   [[nodiscard]] bool can_reach(const std::string& name) const {
     for (const auto& peer : node->members()->members) {
       if (peer.node.name == name) return peer.is_reachable;
@@ -67,7 +67,7 @@ class program {
 template <typename... Programs>
 [[nodiscard]] bool are_one_cluster(const Programs&... programs) {
   return eventually([&] {
-    return ((programs.members() == sizeof...(programs)) && ...) &&
+    return ((programs.member_count() == sizeof...(programs)) && ...) &&
            ((programs.node->members()->phase == phase::joined) && ...);
   });
 }

@@ -48,7 +48,7 @@ double one_way_us() {
   tests::event_recorder log;
   const auto sender = std::make_shared<echo>();
   const auto reflector = std::make_shared<echo>();
-  std::string peer_address;
+  std::string peer_address;  // of the side that started last: first the sender, then the reflector
   for (const auto& side : {sender, reflector}) {
     side->own_transport = *ice::cluster_transport::make({.now = os::now}, log);
     const auto address = side->own_transport->start(side);
@@ -89,7 +89,7 @@ double register_to_listing_us() {
     arrival_signal.release();
   });
   b.services->tell(receptionist::subscribe{product_key, subscriber});
-  arrival_signal.acquire();
+  arrival_signal.acquire();  // the initial, empty listing
   const auto service = a.system->spawn<product>("", [](const product&) {});
   std::vector<duration> latencies;
   for (int i = 0; i < 2000; ++i) {

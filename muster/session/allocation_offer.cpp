@@ -1,5 +1,4 @@
-// The part of `allocation_table` that handles a new `offer`: the list of servers and objects that sessions can
-// allocate.
+// The part of `allocation_table` that handles a new `offer`.
 
 #include <algorithm>
 

@@ -94,7 +94,7 @@ class allocation_table {
  private:
   struct server_state {
     const offered_server* offered{nullptr};
-    bool is_exclusive{false};
+    bool is_exclusive{false};                     ///< as offered, or still true because the server has an owner
     std::map<session_id, std::size_t> holders{};  ///< the number of objects that each session holds
   };
   struct object_state {
@@ -105,7 +105,7 @@ class allocation_table {
   /// The requests for one target, and the objects that they may get.
   struct queue {
     std::vector<object_state*> candidates;
-    bool is_enabled{false};
+    bool is_enabled{false};  ///< only for a type: not all of its servers are disabled
     std::set<allocation_ticket> tickets;
     std::set<std::pair<session_id, allocation_ticket>> by_session;
 

@@ -9,6 +9,7 @@
 namespace muster::session {
 
 /// Decides whether an allocation by type may choose a server's objects. An allocation by identity ignores it.
+/// Ordered from best to worst.
 enum class availability : std::uint8_t {
   ready,
   node_awaited,  ///< the server's node is expected to report its state soon, so allocation requests wait

@@ -11,7 +11,7 @@
 
 namespace muster::session {
 
-/// Why a session may not change applications, or take or release the lock, now.
+/// Why a session may not take the lock, release it, or change applications.
 struct access_denied {
   /// Another session holds the lock. If false, no session does.
   bool is_held{};

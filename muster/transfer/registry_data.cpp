@@ -19,7 +19,7 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
     return true;
   });
   const auto is_invalid = [&](const IceGrid::ApplicationInfo& info) {
-    const auto& problems = out.state.find_application(info.descriptor.name)->contents->problems;
+    const auto& problems = out.state.find_application(info.descriptor.name)->granted->problems;
     if (problems.empty()) return false;
     out.skipped.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));
     return true;
@@ -36,21 +36,21 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
 }
 
 result<void> add_entry(const catalog::change& change, validated_data& out) {
-  std::vector<catalog::row> unused;
-  return catalog::apply(out.state, change, ++out.last_row_key, unused);
+  std::vector<catalog::row> unused_rows;
+  return catalog::apply(out.state, change, ++out.last_row_key, unused_rows);
 }
 
 }  // namespace
 
-registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& proxies) {
+registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& codec) {
   registry_data out;
   for (const auto& application : state.applications()) out.applications.push_back(*application.info);
   for (const auto& object : state.objects()) {
-    if (!object.is_deployed()) out.objects.push_back({proxies.write(object.proxy()), std::string{object.type()}});
+    if (!object.is_deployed()) out.objects.push_back({codec.write(object.proxy()), std::string{object.type()}});
   }
   for (const auto& adapter : state.adapters()) {
     out.adapters.push_back(
-        {std::string{adapter.id()}, std::string{adapter.replica_group()}, proxies.write(adapter.proxy())});
+        {std::string{adapter.id()}, std::string{adapter.replica_group()}, codec.write(adapter.proxy())});
   }
   std::ranges::sort(out.applications, {}, [](const IceGrid::ApplicationInfo& info) { return info.descriptor.name; });
   std::ranges::sort(out.objects, {}, &object_data::proxy);
@@ -72,17 +72,17 @@ result<catalog::state> build_catalog(const std::vector<IceGrid::ApplicationInfo>
   return loader.finish();
 }
 
-result<validated_data> validate(registry_data data, const proxy_text_codec& proxies) {
+result<validated_data> validate(registry_data data, const proxy_text_codec& codec) {
   validated_data out;
   if (auto added = add_applications(std::move(data.applications), out); !added) return fail(added.error());
   for (const object_data& object : data.objects) {
-    const auto proxy = proxies.read(object.proxy);
+    const auto proxy = codec.read(object.proxy);
     const auto added = proxy ? add_entry(catalog::add_object{object.type, *proxy}, out) : fail(proxy.error());
     if (!added) out.skipped.push_back(fmt::format("object '{}': {}", object.proxy, added.error().message));
   }
   for (const adapter_data& adapter : data.adapters) {
     const bool is_new = out.state.find_adapter(adapter.id) == nullptr;
-    const auto proxy = is_new ? proxies.read(adapter.proxy) : fail(errc::already_exists, "it appears twice");
+    const auto proxy = is_new ? codec.read(adapter.proxy) : fail(errc::already_exists, "it appears twice");
     const auto added =
         proxy ? add_entry(catalog::set_adapter{adapter.id, adapter.replica_group, *proxy}, out) : fail(proxy.error());
     if (!added) out.skipped.push_back(fmt::format("adapter '{}': {}", adapter.id, added.error().message));

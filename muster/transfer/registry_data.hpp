@@ -39,7 +39,7 @@ struct proxy_text_codec {
 };
 
 /// The lists are sorted, so equal catalogs give equal data.
-[[nodiscard]] registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& proxies);
+[[nodiscard]] registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& codec);
 
 /// Builds a catalog with these applications, including invalid ones. The keys of their database rows are 1, 2, and so
 /// on. Fails with `corrupt` if two applications have the same name.
@@ -53,6 +53,6 @@ struct validated_data {
 
 /// Builds a catalog of the entries that a master would accept. Applications may refer to each other in any order. If an
 /// object or adapter conflicts with an application, the application wins.
-[[nodiscard]] result<validated_data> validate(registry_data data, const proxy_text_codec& proxies);
+[[nodiscard]] result<validated_data> validate(registry_data data, const proxy_text_codec& codec);
 
 }  // namespace muster::transfer

@@ -25,12 +25,13 @@ class json_writer {
   static json::object record(const Record& value, json::object out) {
     const name_list names = names_of(value);
     std::size_t index = 0;
-    std::apply([&](const auto&... members) { (add(out, names.at(index++), write(members)), ...); }, members_of(value));
+    std::apply([&](const auto&... members) { (add_unless_empty(out, names.at(index++), write(members)), ...); },
+               members_of(value));
     return out;
   }
 
  private:
-  static void add(json::object& out, std::string_view name, json::value value) {
+  static void add_unless_empty(json::object& out, std::string_view name, json::value value) {
     const bool is_empty = value.is_null() || value == "" || value == json::array() || value == json::object();
     if (!is_empty) out[name] = std::move(value);
   }
@@ -75,7 +76,7 @@ class json_writer {
 /// Reads records from JSON, and keeps the first error. `path` says where a value is, in the notation of jq.
 class json_reader {
  public:
-  /// `extra` names members that the caller reads.
+  /// `extra`: the names of further allowed members, which the caller reads itself.
   template <typename Record>
   void record(const json::value& from, Record& to, const std::string& path, const name_list& extra) {
     if (!from.is_object()) return refuse(path, "expected an object");
@@ -186,7 +187,7 @@ std::string to_text(const registry_data& data) {
   json::value document =
       json_writer::record(data, json::object{{"format", format_name}, {"version", text_format_version}});
   std::string text = write_document(document);
-  if (utf8_prefix(text) == text.size()) return text;
+  if (utf8_prefix_length(text) == text.size()) return text;
   // Ice for C++ accepts any bytes in a string, so the data may not be valid UTF-8. Mark the export, so that the import
   // accepts it.
   document.get_object()["rawBytes"] = true;
@@ -202,7 +203,7 @@ result<registry_data> from_text(std::string_view text) {
   if (!has_member(*document, "version", text_format_version)) {
     return fail(errc::incompatible, ".version: this program reads only version {} of the format", text_format_version);
   }
-  if (const auto valid_bytes = utf8_prefix(text);
+  if (const auto valid_bytes = utf8_prefix_length(text);
       valid_bytes != text.size() && !has_member(*document, "rawBytes", true)) {
     return fail(errc::invalid_argument, "line {} is not in UTF-8; save the file as UTF-8", line_at(text, valid_bytes));
   }

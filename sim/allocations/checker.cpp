@@ -16,6 +16,7 @@ bool matches(const session::offered_object& object, const session::allocation_ta
 
 void checker::handle_offer(const session::offer& new_offer) {
   offer_ = new_offer;
+  // Forgets the objects that are no longer offered.
   std::erase_if(holders_, [this](const auto& entry) { return states_for({entry.second, entry.first, {}}).empty(); });
   update_owners();
 }

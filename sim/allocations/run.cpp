@@ -67,7 +67,7 @@ class master {
     if (clock_.now() < clients_vanish_at_) clock_.after(random_ms(1000), [this] { update_offer(); });
   }
 
-  // One step of a client. If its session has expired during a long pause, the client creates a new one.
+  // One step of a client. If it has no live session, for example after a long pause, it creates one.
   void client_step(session::session_id id) {
     if (!sessions_.keep_alive(id, clock_.now())) {
       id = sessions_.create(session::session_kind::client, "user", std::chrono::seconds{1}, clock_.now()).value();
@@ -114,7 +114,7 @@ class master {
 
   void schedule_tick() {
     const auto next = std::min(sessions_.next_deadline(), table_.next_deadline());
-    if (next == instant_never || !ticks_.insert(next).second) return;
+    if (next == instant_never || !scheduled_ticks_.insert(next).second) return;
     clock_.at(next, [this] {
       for (const auto& expired : sessions_.expire(clock_.now())) end_session(expired.id);
       check();
@@ -146,7 +146,7 @@ class master {
   session::session_table sessions_;
   session::allocation_table table_;
   checker checker_;
-  std::set<instant> ticks_;
+  std::set<instant> scheduled_ticks_;
   std::string violation_;
   run_outcome outcome_;
 };

@@ -63,7 +63,7 @@ void inject_fault(grid& sim, fault kind) {
 void start_faults(grid& sim) {
   sim.clock().after(until_next_fault(sim.run.random, sim.run.settings.fault_interval), [&sim] {
     const auto& faults = sim.run.settings.faults;
-    if (sim.run.is_fault_free || faults.empty()) return;
+    if (sim.run.faults_have_ended || faults.empty()) return;
     inject_fault(sim, faults[sim.run.random.below(faults.size())]);
     start_faults(sim);
   });

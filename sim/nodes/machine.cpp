@@ -30,6 +30,7 @@ grid_node::action_done machine::perform(const grid_node::host_action& action) {
   } else if (const auto* install = std::get_if<grid_node::install_server>(&action.content)) {
     auto& files = directories_[server];
     files.installed = install->plan;
+    // The server's first option is its `desired_server::generation`.
     files.generation = std::max<std::uint64_t>(files.generation, std::stoull(install->plan->options.front()));
   } else if (run_.fails_by_chance()) {
     done.failure = error{errc::unavailable, "the host has failed"};
@@ -124,6 +125,7 @@ void machine::shut_down(const std::string& server) {
     });
   };
   if (auto* sim_replica = any_running(replicas_, run_.random)) {
+    // Without a proxy, this unregisters the adapter.
     sim_replica->request(server, node_protocol::register_adapter{server, server}, exit_later);
   } else {
     exit_later(false);

@@ -71,7 +71,7 @@ void node::turn() {
     if (const auto entry = links_.extract(link)) entry.mapped().conn->to_replica.close();
   }
   for (const auto& request : effects.new_links) connect(request);
-  if (effects.wants_search) search();
+  if (effects.wants_search) search_replicas();
   timer_.wake_at(core_->next_deadline());
   if (!core_->has_stopped()) return;
   if (!core_->failure().empty()) run_.report_violation("{} gives up: {}", machine_.name(), core_->failure());
@@ -103,7 +103,7 @@ void node::input_in_order(instant& last_time, task input) {
 
 // --- Links ---
 
-void node::search() {
+void node::search_replicas() {
   for (node_index peer = 0; peer < replicas_.size(); ++peer) {
     if (!replicas_[peer].is_running() || network_.cuts().is_cut(index_, peer)) continue;
     input_at(run_.clock.now() + run_.delay(run_.settings.network_delay_max),

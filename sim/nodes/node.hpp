@@ -40,7 +40,7 @@ class node {
   void connect(const grid_node::new_link& request);
   void receive(node_protocol::link_id link, std::optional<node_protocol::to_node> message);
   void send(grid_node::outgoing message);
-  void search();
+  void search_replicas();
   void handle_ended(const grid_node::process_ended& ended);
   /// Passes an input to the core at `time`, unless this process has ended by then.
   void input_at(instant time, task input);

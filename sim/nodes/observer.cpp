@@ -39,18 +39,18 @@ void observer::turn() {
   const auto effects = feed_.poll_ready();
   if (!effects.overflowed.empty()) {
     subscription_ = feed_.subscribe(observation::topic::nodes);
-    is_busy_ = false;
+    is_delivery_pending_ = false;
     return turn();
   }
-  if (is_busy_) {
+  if (is_delivery_pending_) {
     if (!effects.deliveries.empty()) run_.report_violation("an observer gets two deliveries at once");
     return;
   }
   for (const auto& delivery : effects.deliveries) {
     for (const auto& notification : delivery.notifications) receive(*notification);
-    is_busy_ = true;
+    is_delivery_pending_ = true;
     run_.clock.after(run_.delay(std::chrono::seconds{3}), [this, id = delivery.subscription] {
-      if (id == subscription_) is_busy_ = false;
+      if (id == subscription_) is_delivery_pending_ = false;
       feed_.handle_delivered(id);
       turn();
     });

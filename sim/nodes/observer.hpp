@@ -19,8 +19,8 @@ class observer {
   void handle_grid_state(const deployment::grid_state& nodes);
 
  private:
-  /// The observed value of each node, server and adapter. The key is the node's name and the item's name. Default
-  /// values have no entry.
+  /// The observed value of each node, server and adapter. The key is the node's name, paired with "", the server's id,
+  /// or '@' and the adapter's id. Default values have no entry.
   using facts = std::map<std::pair<std::string, std::string>, std::string>;
 
   [[nodiscard]] static facts facts_of(const deployment::grid_state& nodes);
@@ -33,7 +33,7 @@ class observer {
   observation::subscription_id subscription_;
   deployment::grid_state current_state_;
   facts observed_facts_;
-  bool is_busy_{false};
+  bool is_delivery_pending_{false};
 };
 
 }  // namespace muster::sim::nodes

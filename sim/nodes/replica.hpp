@@ -35,6 +35,7 @@ class replica {
   /// Sends the command to the node that this replica's catalog names for the server.
   void request(const std::string& server, node_protocol::command command, const call_done& done);
   void locate(const std::string& id, const locate_done& done);
+  /// Opens a call that waits for the nodes to apply this replica's catalog.
   void await_applied();
 
   [[nodiscard]] bool is_running() const noexcept { return tracker_ != nullptr; }

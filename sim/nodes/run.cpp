@@ -17,7 +17,7 @@ void run_for(grid& sim, duration time) {
 void end_faults(grid& sim) {
   using std::chrono::seconds;
   sim.run.log_line("sim", "** the faults end");
-  sim.run.is_fault_free = true;
+  sim.run.faults_have_ended = true;
   sim.net.cuts().heal_all();
   for (auto& sim_replica : sim.replicas) sim_replica.start();
   // Wait first: `check_converged` could pass too early, while delayed messages and slow processes are still under way.

@@ -15,7 +15,7 @@ struct run_options {
 };
 
 /// Runs one grid. In the first phase, callers change the application and use its servers while faults occur. Then the
-/// grid must become quiet (checker.hpp). Finally the master is killed, unless it is the only replica. Each running
+/// grid must converge (checker.hpp). Finally the master is killed, unless it is the only replica. Each running
 /// replica must then locate every enabled server that starts on demand.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_options& options);
 

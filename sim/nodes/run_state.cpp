@@ -7,7 +7,7 @@
 namespace muster::sim::nodes {
 
 duration run_state::delay(duration delay_max) {
-  if (is_fault_free) delay_max = std::min<duration>(delay_max, std::chrono::milliseconds{2});
+  if (faults_have_ended) delay_max = std::min<duration>(delay_max, std::chrono::milliseconds{2});
   return duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(delay_max.count())))};
 }
 

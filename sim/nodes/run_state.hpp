@@ -18,12 +18,12 @@ struct run_state {
   prng& random;
   trace& log;
   scheduler clock{};
-  bool is_fault_free{false};  ///< the faults are over, and nothing is slow
-  std::string violation{};    ///< describes the first check that failed
+  bool faults_have_ended{false};  ///< from then on, nothing is slow
+  std::string violation{};        ///< describes the first check that failed
 
   /// A random time up to `delay_max`.
   [[nodiscard]] duration delay(duration delay_max);
-  [[nodiscard]] bool fails_by_chance() { return !is_fault_free && random.chance(settings.failure_percent, 100); }
+  [[nodiscard]] bool fails_by_chance() { return !faults_have_ended && random.chance(settings.failure_percent, 100); }
 
   template <typename... Args>
   void log_line(std::string_view source, fmt::format_string<Args...> text, Args&&... args) {

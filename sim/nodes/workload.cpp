@@ -12,8 +12,9 @@ void change_application(grid& sim) {
   const auto serial = sim.catalog_history.last_serial();
   master.catch_up(serial);
   master.await_applied();
-  for (auto& slave : sim.replicas) {
-    sim.clock().after(sim.run.delay(sim.run.settings.slave_lag_max), [&slave, serial] { slave.catch_up(serial); });
+  for (auto& sim_replica : sim.replicas) {
+    sim.clock().after(sim.run.delay(sim.run.settings.slave_lag_max),
+                      [&sim_replica, serial] { sim_replica.catch_up(serial); });
   }
 }
 
@@ -45,8 +46,9 @@ void make_random_call(grid& sim, replica& sim_replica) {
 }  // namespace
 
 void start_workload(grid& sim) {
+  // Calls are spaced like faults, with their own mean.
   sim.clock().after(until_next_fault(sim.run.random, sim.run.settings.call_interval), [&sim] {
-    if (sim.run.is_fault_free) return;
+    if (sim.run.faults_have_ended) return;
     if (auto* sim_replica = any_running(sim.replicas, sim.run.random)) make_random_call(sim, *sim_replica);
     start_workload(sim);
   });

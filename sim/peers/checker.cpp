@@ -67,12 +67,12 @@ void checker::on_turn(node_index index, const cluster::node_core& core, const re
   state.just_gone.clear();
   state.just_up.clear();
   report_verdicts(index, core, effects);
-  // A rejoin comes after the deliveries of its turn, so check them before `check_name` changes `state.self`.
+  // A rejoin comes after the deliveries of its turn, so check them before `check_incarnation` changes `state.self`.
   check_deliveries(state, effects);
-  check_name(state, core, effects);
+  check_incarnation(state, core, effects);
   if (effects.renamed) {
     addresses_[state.self] = core.address();
-    watches_.on_renamed(index, state.self);
+    watches_.on_new_incarnation(index, state.self);
   }
   check_members(state, core, effects);
   check_reachability(state, core, effects);
@@ -101,9 +101,9 @@ void checker::on_terminated(node_index index, const cluster::node_core& core, wa
   const bool is_from_before_rejoin =
       earlier != state.before_rejoin.end() && earlier->second == node.incarnation.value();
   node_state target_state = is_member ? node_state::member : node_state::unknown;
+  if (state.just_up.contains(node)) target_state = node_state::unknown;
   // A peer may have told the watching node that the watched actor's node is gone. That can happen before the two nodes
   // have ever met, or after the watching node has rejoined.
-  if (state.just_up.contains(node)) target_state = node_state::unknown;
   if (state.just_gone.contains(node) || core.phase() == phase::ended ||
       ((!is_member || is_from_before_rejoin) &&
        (watches_.has_later_incarnation(node) || ledger_.gone_since(to_origin(node)) ||
@@ -137,7 +137,7 @@ void checker::on_tell_by_listing(node_index index, std::uint64_t number, const a
 void checker::on_ended(node_index index) {
   messages_.on_ended(index);
   watches_.on_ended(index);
-  if (views_[index].listings) listings_sent_ += views_[index].listings->listings_sent();
+  if (views_[index].listings) listings_sent_by_ended_ += views_[index].listings->listings_sent();
   views_[index].listings.reset();
 }
 
@@ -146,14 +146,14 @@ void checker::on_violation(node_index index, std::string text) {
 }
 
 std::uint64_t checker::listings_sent() const noexcept {
-  std::uint64_t out = listings_sent_;
+  std::uint64_t out = listings_sent_by_ended_;
   for (const view& state : views_) out += state.listings ? state.listings->listings_sent() : 0;
   return out;
 }
 
-// --- this node's own name ---
+// --- this node's own incarnation ---
 
-void checker::check_name(view& state, const cluster::node_core& core, const ready& effects) {
+void checker::check_incarnation(view& state, const cluster::node_core& core, const ready& effects) {
   require(core.self() == state.self || effects.renamed == core.self(), state,
           "it changed its incarnation to {} without reporting the change", core.self().incarnation);
   if (core.self() == state.self) return;
@@ -269,7 +269,7 @@ void checker::check_members(view& state, const cluster::node_core& core, const r
 
 void checker::report_verdicts(node_index index, const cluster::node_core& core, const ready& effects) {
   const view& state = views_[index];
-  if (core.self() != state.self) messages_.on_declared_down(index, index);
+  if (core.self() != state.self) messages_.on_declared_down(index, index);  // it has rejoined
   if (core.phase() == phase::ended) {
     if (state.phase == phase::ended) return;
     return core.members()->why_ended.empty() ? messages_.on_left(index) : messages_.on_declared_down(index, index);
@@ -351,8 +351,7 @@ void checker::apply_change(view& state, const gossip::change& change) {
 void checker::check_changes(view& state, const cluster::node_core& core, const registration_news& news) {
   for (const auto& change : news.changes) apply_change(state, change);
   const auto& registrations = core.registrations();
-  // An *origin* is a node incarnation that registers actors. An unchanged root hash means that this node has the same
-  // version of each origin's registrations as before.
+  // An unchanged root hash means that this node has the same version of each origin's registrations as before.
   const bool is_root_unchanged = registrations.root_hash() == state.root_hash;
   state.root_hash = registrations.root_hash();
   if (is_root_unchanged && news.changes.empty() && news.nodes.empty()) return;
@@ -446,7 +445,7 @@ void checker::check_frames(view& state, const ready& effects) {
 
 void checker::check_deliveries(view& state, const ready& effects) {
   for (const auto& delivery : effects.deliveries) {
-    std::uint64_t number = 0;
+    std::uint64_t number = 0;  // from `on_tell`; it is the whole content
     for (const std::uint8_t octet : delivery.message.content) number = number << 8U | octet;
     auto& last_number = state.delivered[delivery.from];
     require(number > last_number, state, "message {} of {}#{} is delivered after message {}", number,

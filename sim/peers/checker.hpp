@@ -86,9 +86,9 @@ class checker {
     came_back,        ///< a node rejoined under a new incarnation
     ended_by_others,  ///< a node stopped because it lacked a majority or a later incarnation replaced it
     whole_installed,  ///< a node installed all registrations of an origin in one step
-    in_chunks,
-    gap,
-    left_out,  ///< registrations were omitted because of a bound
+    in_chunks,        ///< a node sent a gossip `chunk`
+    gap,              ///< a node saw a gap in an origin's versions
+    left_out,         ///< registrations were omitted because of a bound
     message_delivered,
     told_by_listing,  ///< a message was sent to an actor listed as reachable, so it must arrive
     actor_ended,      ///< a watched actor has stopped
@@ -106,9 +106,9 @@ class checker {
   };
   struct origin_view {
     gossip::version version;
-    std::uint64_t sum{0};
+    std::uint64_t sum{0};  ///< of the hashes of `visible`
     std::set<gossip::registration> visible;
-    std::map<gossip::registration, gossip::version> vanished;
+    std::map<gossip::registration, gossip::version> vanished;  ///< with the version at which each vanished
   };
   /// The state of one process, derived from its effects.
   struct view {
@@ -127,7 +127,7 @@ class checker {
     std::set<actor_node> just_up;
     std::map<gossip::origin_id, origin_view> origins;
     std::uint64_t root_hash{0};
-    std::uint64_t remote_sum{0};
+    std::uint64_t remote_sum{0};                    ///< for `listing_checker::expect`
     std::map<actor_node, std::uint64_t> delivered;  ///< the number of each sender's last delivered message
     gossip::counters counters;
     std::unique_ptr<listing_checker> listings;
@@ -140,7 +140,7 @@ class checker {
     }
   }
 
-  void check_name(view& state, const cluster::node_core& core, const cluster::ready& effects);
+  void check_incarnation(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_members(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void apply_event(view& state, const cluster::member_event& event);
   /// Tells `message_checker` which nodes were declared unreachable or removed. If the run has had a fault, the messages
@@ -170,7 +170,7 @@ class checker {
   std::vector<view> views_;
   /// For each sender, the intended receiver of each of its messages. Message 1 is at index 0.
   std::map<actor_node, std::vector<actor_node>> receivers_;
-  std::uint64_t listings_sent_{0};
+  std::uint64_t listings_sent_by_ended_{0};
   std::vector<std::uint64_t> coverage_ = std::vector<std::uint64_t>(situations);
   std::string violation_;
 };

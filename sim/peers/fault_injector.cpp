@@ -170,7 +170,7 @@ void fault_injector::move_one() {
   // Like a real operator, never move the last node that is at a seed address.
   if (free_hosts.empty() || (run_.at(index).host() < run_.settings().seeds && !other_seed_stays)) return;
   const node_index to = free_hosts[run_.random().below(free_hosts.size())];
-  run_.at(index).kill(run_.random().chance(1, 2));
+  run_.at(index).kill(/*host_goes_down=*/run_.random().chance(1, 2));
   log_fault(name_of(index), fmt::format("moves to {}", host_name_of(to)));
   run_.move(index, to);
 }

@@ -11,7 +11,7 @@
 
 namespace muster::sim::peers {
 
-/// The hash of one registration. A set's digest is the sum of these, so it is independent of order.
+/// The hash of one registration. Sets are compared by the sum of these, which is independent of order.
 [[nodiscard]] std::uint64_t hash_of_registration(const gossip::registration& registration);
 
 /// The true registrations of every *origin* (one incarnation of a node) at every version, that is, after each of its

@@ -84,7 +84,7 @@ void listing_checker::on_directory_update(const receptionist::directory_update& 
 
 std::uint64_t listing_checker::sum_of(const snapshot_ptr& rows) {
   if (!rows) return 0;
-  if (rows == last_summed_) return last_sum_;
+  if (rows == cached_rows_) return cached_sum_;
   std::uint64_t sum = 0;
   std::size_t count = 0;
   const row* previous = nullptr;
@@ -97,8 +97,8 @@ std::uint64_t listing_checker::sum_of(const snapshot_ptr& rows) {
   });
   require(count > 0 && count == rows->size(), "the listing of '{}' reports {} rows but has {}", rows->key(),
           rows->size(), count);
-  last_summed_ = rows;
-  last_sum_ = sum;
+  cached_rows_ = rows;
+  cached_sum_ = sum;
   return sum;
 }
 
@@ -120,7 +120,7 @@ void listing_checker::on_find(const any_key& key, const snapshot_ptr& rows) {
 void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber,
                                     const listing_table::subscribe_result& outcome) {
   auto& subscribers = last_listings_[key];
-  const auto& bounds = settings_.subscribers;
+  const auto& bounds = settings_.subscriber_bounds;
   const bool is_over_key_limit = subscribers.size() >= bounds.subscribers_per_key_max;
   const bool is_over_total_limit = subscriptions_ >= bounds.subscribers_total_max;
   listing_table::outcome expected = listing_table::outcome::subscribed;

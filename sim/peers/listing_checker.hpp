@@ -74,8 +74,8 @@ class listing_checker {
     std::optional<std::uint64_t> sum;  ///< of all rows; computed on demand
   };
   std::map<any_key, expected_listing> listings_;
-  receptionist::snapshot_ptr last_summed_;
-  std::uint64_t last_sum_{0};
+  receptionist::snapshot_ptr cached_rows_;
+  std::uint64_t cached_sum_{0};
   std::map<gossip::origin_id, std::size_t> row_counts_;
   std::set<gossip::origin_id> unreachable_;
   std::uint64_t remote_sum_{0};

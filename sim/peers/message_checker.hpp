@@ -79,7 +79,7 @@ class message_checker {
   const scheduler& clock_;
   std::function<void(node_index, std::string)> on_violation_;
   std::vector<machine> nodes_;
-  bool has_had_fault_{false};  ///< a fault has occurred since the cluster settled
+  bool has_had_fault_{false};  ///< a fault has occurred; `on_settled` resets this
   bool is_settled_{false};
   std::map<message_id, tracked_message> in_flight_;
   std::deque<std::pair<instant, message_id>> deadlines_;

@@ -45,7 +45,7 @@ class network {
   [[nodiscard]] links& all_links() noexcept { return links_; }
 
   void process_started(node_index host);
-  /// If the host is down too, peers see silence instead of broken and refused connections.
+  /// Without `host_answers` the host is down too, and peers see silence instead of broken and refused connections.
   void process_ended(node_index host, bool host_answers);
   void send(node_index from, node_index to, cluster::channel channel, cluster::shared_frame frame);
   /// Simulates a connection reset, which both ends may notice.
@@ -60,6 +60,7 @@ class network {
     std::set<node_index> connected;  ///< the peers whose frames have reached this process
   };
 
+  /// Only the process `process_id` may receive the frame; 0 means any.
   void arrive(node_index from, node_index to, std::uint64_t process_id, const cluster::shared_frame& frame);
   void report_lost(node_index observer, node_index peer);
   void report_refused(node_index observer, node_index peer);

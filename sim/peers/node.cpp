@@ -109,14 +109,14 @@ void node::start() {
     proc.drift_ppm =
         static_cast<std::int64_t>(proc.random.below(2 * drift_max + 1)) - static_cast<std::int64_t>(drift_max);
   }
-  if (!reuses_incarnation || first_wall_clock_ms_ == 0) first_wall_clock_ms_ = wall_clock_ms();
+  if (!reuses_incarnation || incarnation_ms_ == 0) incarnation_ms_ = wall_clock_ms();
 
   cluster::options settings = env_.settings.node_options;
   settings.name = name_;
   settings.cluster = "site";
   for (node_index seed = 0; seed < env_.settings.seeds; ++seed) settings.seeds.push_back(address_of(seed));
   auto new_core =
-      cluster::node_core::make(std::move(settings), address_of(host_), first_wall_clock_ms_, proc.random, local_now());
+      cluster::node_core::make(std::move(settings), address_of(host_), incarnation_ms_, proc.random, local_now());
   if (!new_core) {
     env_.checks.on_violation(index_, fmt::format("it cannot start: {}", new_core.error().message));
     return;
@@ -127,7 +127,7 @@ void node::start() {
   env_.checks.on_started(index_, *proc.core);
   proc.driver = std::make_unique<receptionist_driver>(env_.settings, gossip::node_id{name_}, env_.defect, proc.random,
                                                       env_.checks.listings(index_));
-  run_node([](process&) {});
+  feed_core([](process&) {});  // Schedules the first turn.
 }
 
 void node::kill(bool host_goes_down) {
@@ -146,7 +146,7 @@ void node::end_process(bool host_answers) {
 void node::leave() {
   if (!process_) return;
   env_.log.line(env_.clock.now(), name_, "is asked to leave");
-  run_node([this](process& proc) {
+  feed_core([this](process& proc) {
     if (sabotaged(sabotage::leaves_at_once)) return proc.core->handle_leave(local_now());
     proc.core->handle_drain(local_now());
     withdraw_all(proc);
@@ -197,7 +197,7 @@ void node::deliver(const cluster::shared_frame& frame) {
   if (!process_) return;
   env_.log.line(env_.clock.now(), name_, "<- {}", brief(*frame));
   if (sabotaged(sabotage::ignores_newcomers) && is_from_newcomer(*frame)) return;
-  run_node([this, frame](process& proc) { proc.core->handle_frame(*frame, {}, local_now()); });
+  feed_core([this, frame](process& proc) { proc.core->handle_frame(*frame, {}, local_now()); });
 }
 
 bool node::is_from_newcomer(const bytes& frame) const {
@@ -210,18 +210,18 @@ bool node::is_from_newcomer(const bytes& frame) const {
 
 void node::connection_lost(node_index to_host) {
   env_.log.line(env_.clock.now(), name_, "loses its connection to {}", host_name_of(to_host));
-  run_node([this, to_host](process& proc) { proc.core->handle_connection_lost(address_of(to_host), local_now()); });
+  feed_core([this, to_host](process& proc) { proc.core->handle_connection_lost(address_of(to_host), local_now()); });
 }
 
 void node::connection_refused(node_index to_host) {
   env_.log.line(env_.clock.now(), name_, "is refused a connection to {}", host_name_of(to_host));
-  run_node([this, to_host](process& proc) { proc.core->handle_connection_refused(address_of(to_host), local_now()); });
+  feed_core([this, to_host](process& proc) { proc.core->handle_connection_refused(address_of(to_host), local_now()); });
 }
 
-void node::run_node(std::function<void(process&)> callback) {
+void node::feed_core(std::function<void(process&)> callback) {
   if (!process_) return;
   if (is_paused_) {
-    process_->deferred.push_back([this, callback = std::move(callback)](process&) { run_node(callback); });
+    process_->deferred.push_back([this, callback = std::move(callback)](process&) { feed_core(callback); });
     return;
   }
   callback(*process_);
@@ -241,7 +241,7 @@ void node::post(instant& last_due, std::function<void(process&)> callback) {
 }
 
 void node::post_to_node(std::function<void(process&)> callback) {
-  post(process_->last_to_node, [this, callback = std::move(callback)](process&) { run_node(callback); });
+  post(process_->last_to_node, [this, callback = std::move(callback)](process&) { feed_core(callback); });
 }
 
 void node::post_to_receptionist(std::function<void(process&)> callback) {
@@ -403,7 +403,7 @@ void node::schedule_tick() {
     process_->next_tick = instant_never;
     if (is_paused_) return;
     if (process_->core->next_deadline() <= local_now()) {
-      run_node([this](process& process) { process.core->handle_tick(local_now()); });
+      feed_core([this](process& process) { process.core->handle_tick(local_now()); });
     } else {
       schedule_tick();
     }
@@ -445,7 +445,7 @@ void node::apply_step(const receptionist_driver::step& step) {
 
 void node::tell(const actor_node& node) {
   if (!process_ || is_paused_) return;
-  run_node([this, node](process& proc) {
+  feed_core([this, node](process& proc) {
     tell(proc, {node, "/user/actor", actor_incarnation{1}}, env_.checks.on_tell(*proc.core, node));
   });
 }
@@ -485,7 +485,7 @@ bool node::has_lossless_link(node_index other_host) const {
 
 void node::watch(const actor_address& target) {
   if (!process_ || is_paused_) return;
-  run_node([this, target](process& proc) {
+  feed_core([this, target](process& proc) {
     if (target.node == proc.core->self()) return;  // A local watch does not involve the node.
     const watch_number number = env_.checks.watches().on_watch(index_, target);
     env_.log.line(env_.clock.now(), name_, "watches {} ({})", target, number);
@@ -501,7 +501,7 @@ void node::watch(const actor_address& target) {
 
 void node::unwatch() {
   if (!process_ || is_paused_ || process_->local_actors.watches().empty()) return;
-  run_node([this](process& proc) {
+  feed_core([this](process& proc) {
     const auto& watches = proc.local_actors.watches();
     if (watches.empty()) return;
     const auto [number, chosen_watch] =
@@ -539,7 +539,7 @@ void node::apply_watch_effects(const ready& effects) {
   }
   for (const auto& watcher : effects.terminated) {
     env_.log.line(env_.clock.now(), name_, "learns of the end of {}", watcher.target());
-    watcher.terminated();
+    watcher.notify_terminated();
   }
   for (const watch_number number : proc.local_actors.take_terminated()) {
     env_.checks.on_terminated(index_, *proc.core, number);

@@ -89,7 +89,8 @@ class node {
 
   [[nodiscard]] instant local_now() const;
   [[nodiscard]] std::uint64_t wall_clock_ms() const;
-  void run_node(std::function<void(process&)> callback);
+  /// Runs a function that gives the core an input, then schedules a turn. Deferred while the process is paused.
+  void feed_core(std::function<void(process&)> callback);
   /// These run a function on the receptionist's strand or on the cluster node's strand, after a short delay and in call
   /// order. The function waits while the process is paused, and is dropped if the process ends.
   void post_to_receptionist(std::function<void(process&)> callback);
@@ -126,7 +127,7 @@ class node {
   instant paused_since_{};
   std::uint64_t last_process_id_{0};
   std::int64_t wall_offset_ms_{0};
-  std::uint64_t first_wall_clock_ms_{0};
+  std::uint64_t incarnation_ms_{0};  ///< the wall clock time that determines the process's first incarnation
   std::unique_ptr<process> process_;
 };
 

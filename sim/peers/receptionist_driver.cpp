@@ -24,7 +24,7 @@ receptionist_driver::receptionist_driver(const scenario& settings, gossip::node_
       random_{random},
       checker_{checker},
       published_{std::make_shared<receptionist::snapshot_table>()},
-      table_{settings.subscribers, published_, std::move(own_node), nullptr} {}
+      table_{settings.subscriber_bounds, published_, std::move(own_node), nullptr} {}
 
 void receptionist_driver::add(const any_key& key, const gossip::entry& entry) {
   if (table_.has_own(key, entry) || own_.size() >= settings_.node_options.gossip.registrations_per_origin_max) return;

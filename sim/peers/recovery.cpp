@@ -54,7 +54,7 @@ void recovery::heal() {
   }
   run_.net().always_report_disconnects();
   run_.checks().messages().on_fault_everywhere();
-  run_.set_restart_after(restart_delay_max);
+  run_.set_restart_after_max(restart_delay_max);
   for (node_index i = 0; i < run_.size(); ++i) {
     run_.at(i).resume();
     if (!run_.at(i).is_running()) {
@@ -106,7 +106,7 @@ bool recovery::listings_are_correct() {
       const auto rows = run_.at(i).driver()->published().find(any_key{key_of(k)});
       if (!rows) continue;
       rows->for_each([&](const receptionist::row& row) {
-        if (!rows->is_reachable(row)) listed_sum += 1;
+        if (!rows->is_reachable(row)) listed_sum += 1;  // Spoils the sum: every row must be reachable.
         listed_sum += hash_of_row(rows->key().view(),
                                   {row.origin->is_own ? self : row.origin->id, {row.path, row.incarnation, row.type}});
       });
@@ -171,8 +171,8 @@ void recovery::run() {
 
 void recovery::send_during_leave() {
   run_.checks().messages().on_settled();
-  // Send one message between each pair of nodes. Messages are numbered, so this one shows its receiver which earlier
-  // ones are missing. The receiver stops waiting for those after `gap_timeout`.
+  // First clear the gaps that lost messages have left in the sequence numbers. One message between each pair of nodes
+  // reveals a gap to its receiver, which skips it after `gap_timeout`.
   for (node_index to = 0; to < run_.size(); ++to) {
     const auto registrations = run_.at(to).driver()->own();
     for (node_index from = 0; from < run_.size() && !registrations.empty(); ++from) {
@@ -214,7 +214,7 @@ void recovery::send_during_leave() {
 }
 
 void recovery::end_watches() {
-  workload_.stop_watched();
+  workload_.stop_all_watchable();
   const auto remaining_watches = [this] {
     std::size_t out = 0;
     for (node_index i = 0; i < run_.size(); ++i) {

@@ -43,8 +43,8 @@ class run_state final : private network::receiver {
   /// Swaps the addresses of two machines without running processes.
   void swap(node_index first, node_index second);
 
-  /// Sets the longest delay before an ended process restarts.
-  void set_restart_after(duration delay_max) noexcept { restart_after_max_ = delay_max; }
+  /// The longest delay before an ended process restarts.
+  void set_restart_after_max(duration delay_max) noexcept { restart_after_max_ = delay_max; }
   /// Starts the machine's process after `delay`, unless one is running by then.
   void start_later(node_index index, duration delay);
 

@@ -181,7 +181,8 @@ class large_cluster final : private network::receiver {
   totals counts_;
 };
 
-/// Calls `make_change`, then runs until `counter` has risen by `expected` or `timeout` has passed.
+/// Calls `make_change`, then runs until `counter` has risen by `expected` or `timeout` has passed. If
+/// `expected` is 0, it runs until the timeout.
 scale_phase measure_spread(large_cluster& simulated, std::string label, const std::function<void()>& make_change,
                            std::uint64_t large_cluster::totals::*counter, std::uint64_t expected, duration timeout) {
   scale_phase out;
@@ -254,6 +255,7 @@ scale_report run_scale(const scale_options& settings) {
   };
   add_phase(
       "one registers", [&] { simulated.add(nodes / 2, "one-service"); }, &totals::additions, nodes);
+  // The extra node has the index `nodes`. It sees every other node come up, and each of them sees it.
   add_phase(
       "one joins", [&] { simulated.start_later(nodes, duration{}); }, &totals::up, 2 * nodes);
   add_phase(
@@ -286,7 +288,7 @@ std::string markdown_table(const scale_report& report) {
       "joins ended after {:.0f} s\n\n"
       "| what happens | until all know | rounds | messages per node | bytes per node | busiest node | false alarms |\n"
       "| --- | --- | --- | --- | --- | --- | --- |\n",
-      report.nodes, report.bytes_per_node_pair(), static_cast<double>(report.heap_bytes) / nodes / 1e6, report.events,
+      report.nodes, report.heap_per_node_pair(), static_cast<double>(report.heap_bytes) / nodes / 1e6, report.events,
       in_seconds(report.quiet_after));
   for (const scale_phase& phase : report.phases) {
     const std::string elapsed_text =

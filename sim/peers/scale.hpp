@@ -41,7 +41,7 @@ struct scale_report {
   std::uint64_t events{0};
   std::vector<scale_phase> phases;
 
-  [[nodiscard]] double bytes_per_node_pair() const noexcept {
+  [[nodiscard]] double heap_per_node_pair() const noexcept {
     return static_cast<double>(heap_bytes) / static_cast<double>(nodes) / static_cast<double>(nodes);
   }
 };

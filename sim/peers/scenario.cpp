@@ -154,7 +154,8 @@ scenario scenario::from_seed(prng& random, bool is_long) {
   out.safety_duration = seconds{10 + static_cast<std::int64_t>(random.below(is_big ? 10 : 40))} * (is_long ? 6 : 1);
   draw_node_options(random, out.nodes, out.node_options);
   if (random.chance(1, 4)) {
-    out.subscribers = {.subscribers_per_key_max = 1 + random.below(3), .subscribers_total_max = 1 + random.below(12)};
+    out.subscriber_bounds = {.subscribers_per_key_max = 1 + random.below(3),
+                             .subscribers_total_max = 1 + random.below(12)};
   }
   if (random.chance(1, 3)) out.node_options.gossip.taken_from = gossip::news_source::origin_only;
   // A node usually sends a message to each node that newly appears in its listings. Some runs omit this message,
@@ -193,7 +194,7 @@ std::string scenario::describe() const {
       gossip_options.relay_fan_out, gossip_options.transfer_window_chunks, gossip_options.transfers_max,
       gossip_options.registrations_per_origin_max, gossip_options.registrations_max, gossip_options.keys_max,
       gossip_options.taken_from == gossip::news_source::origin_only ? ", origin_only" : "",
-      subscribers.subscribers_per_key_max, subscribers.subscribers_total_max, ms(safety_duration));
+      subscriber_bounds.subscribers_per_key_max, subscriber_bounds.subscribers_total_max, ms(safety_duration));
 }
 
 std::string key_of(std::size_t number) { return fmt::format("key-{}", number); }

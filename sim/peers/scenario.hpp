@@ -20,7 +20,7 @@ enum class sabotage : std::uint8_t {
   loses_changes,           ///< now and then a change never reaches the receptionist
   raises_the_dead,         ///< a registration of a member that was removed is shown again
   invents_registrations,   ///< a registration is shown that was never made
-  forgets_withdrawals,     ///< a deregistration never reaches the cluster
+  forgets_withdrawals,     ///< now and then a deregistration never reaches the cluster
   skips_versions,          ///< now and then a deregistration never reaches the receptionist
   repeats_listings,        ///< a subscriber gets the same listing twice
   withholds_listings,      ///< a subscriber is not notified of a change
@@ -112,7 +112,7 @@ struct scenario {
   duration safety_duration{std::chrono::seconds{40}};
   /// The options of every node. Each process sets the name, the cluster and the seeds itself.
   cluster::options node_options;
-  receptionist::listing_table::bounds subscribers;
+  receptionist::listing_table::bounds subscriber_bounds;
 
   [[nodiscard]] static scenario from_seed(prng& random, bool is_long);
   [[nodiscard]] std::string describe() const;

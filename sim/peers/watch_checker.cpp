@@ -13,10 +13,10 @@ constexpr int timeout_percent_min = 90;
 void watch_checker::on_started(node_index index, const actor_node& identity) {
   processes_[index] = process{};
   processes_[index].id = ++last_process_id_;
-  on_renamed(index, identity);
+  on_new_incarnation(index, identity);
 }
 
-void watch_checker::on_renamed(node_index index, const actor_node& identity) {
+void watch_checker::on_new_incarnation(node_index index, const actor_node& identity) {
   processes_[index].self = identity;
   process_ids_[identity] = processes_[index].id;
   std::uint64_t& latest = latest_incarnations_[identity.name];
@@ -90,14 +90,14 @@ void watch_checker::on_turn(node_index index, bool is_member) {
 }
 
 std::string watch_checker::overdue() const {
-  for (const process& host : processes_) {
-    for (const auto& [number, watch] : host.watches) {
+  for (const process& watcher : processes_) {
+    for (const auto& [number, watch] : watcher.watches) {
       if (!watch.is_open) continue;
       const actor_node& target_node = watch.target.node;
       const bool is_running =
           std::ranges::any_of(processes_, [&](const process& candidate) { return candidate.self == target_node; });
       if (is_running && !has_stopped(watch.target)) continue;
-      return fmt::format("{} never learned of the end of {} (watch {})", host.self.name, watch.target, number);
+      return fmt::format("{} never learned of the end of {} (watch {})", watcher.self.name, watch.target, number);
     }
   }
   return {};

@@ -40,16 +40,15 @@ class watch_checker {
     stopped,
     node_gone,
     given_up,  ///< the actor's node stayed unknown
-    other,
+    other,     ///< possibly a low `watches_per_node_max`
   };
 
   watch_checker(const scenario& settings, const scheduler& clock,
                 std::function<void(node_index, std::string)> on_violation)
       : settings_{settings}, clock_{clock}, on_violation_{std::move(on_violation)}, processes_(settings.nodes) {}
 
-  /// A process starts or rejoins with this identity.
   void on_started(node_index index, const actor_node& identity);
-  void on_renamed(node_index index, const actor_node& identity);
+  void on_new_incarnation(node_index index, const actor_node& identity);
   void on_ended(node_index index);
   void on_actor_stopped(node_index index, const cluster::actor_key& key);
 

@@ -77,6 +77,7 @@ void workload::stop_actor(node_index index, std::uint64_t actor) {
     std::vector<gossip::registration> owned;
     for (const auto& registration : driver.own()) {
       const auto path_text = registration.entry.path.view();
+      // `entry_of` may have padded the path with '-'.
       if (path_text.substr(0, path.size()) == path &&
           (path_text.size() == path.size() || path_text[path.size()] == '-'))
         owned.push_back(registration);
@@ -107,7 +108,7 @@ void workload::watch_random_actor(node_index from) {
   run_.at(from).watch(past_targets_.back());
 }
 
-void workload::stop_watched() {
+void workload::stop_all_watchable() {
   for (node_index i = 0; i < run_.size(); ++i) {
     for (std::size_t actor = 0; actor < run_.settings().watchable; ++actor) run_.at(i).stop_watchable(actor);
   }

@@ -20,8 +20,7 @@ class workload {
   void reduce_registrations();
   /// Removes all registrations of this machine.
   void withdraw_all(node_index index);
-  /// Stops every actor that may be watched.
-  void stop_watched();
+  void stop_all_watchable();
 
  private:
   void schedule_next();

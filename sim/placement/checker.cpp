@@ -7,7 +7,7 @@ namespace muster::sim::placement {
 std::size_t checker::handle_start(const std::string& key, const programs::process& host) {
   const std::size_t number = actors_.size();
   actors_.push_back({key, &host});
-  if (!actors_.back().is_alive()) return number;
+  if (!actors_.back().is_alive()) return number;  // Its process was killed.
   const instant now = run_.clock.now();
   run_.log.line(now, host.name, "starts actor {} for {}", number, key);
   const auto [latest, is_first] = latest_actor_.try_emplace(key, number);

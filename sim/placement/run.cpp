@@ -14,7 +14,7 @@ struct numbered {
   static constexpr std::string_view message_name = "sim.placement.numbered";
   std::uint64_t number{0};
 };
-constexpr std::uint64_t timer_number = UINT64_MAX;
+constexpr std::uint64_t timer_number = UINT64_MAX;  // marks the messages of an actor's own timer
 constexpr std::uint64_t entity_count = 8;
 
 /// An actor that informs the checker of each of its actions.
@@ -40,7 +40,7 @@ class placement_workload final : public programs::workload {
  public:
   placement_workload(programs::run_state& run, sabotage defect)
       : run_{run}, defect_{defect}, checker_{run, run.keeps_majority} {
-    if (defect == sabotage::ignores_majority) run.keeps_majority = false;
+    if (defect == sabotage::ignores_majority) run.keeps_majority = false;  // The checker still relies on it.
     run.pauses_stop_clocks = defect == sabotage::stops_clocks;
     if (!run.keeps_majority) options_.members_min = run.node_count / 2 + 1;
     options_.idle_timeout = std::chrono::milliseconds{run.random.chance(1, 2) ? 800 : 60'000};
@@ -51,11 +51,11 @@ class placement_workload final : public programs::workload {
     if (started.name == "E" && run_.random.chance(1, 3)) return;
     const auto services = receptionist::start(*started.system, started.node);
     const handles new_handles{services,
-                              {*started.system, started.node, services, key_, options_},
+                              {*started.system, started.node, services, singleton_key_, options_},
                               {*started.system, started.node, "cart", options_}};
     handles_.emplace(&started, new_handles);
     if (started.name == "D" && run_.random.chance(1, 3)) return;
-    new_handles.singleton.host<reporting_actor>(std::string{key_.id()}, &checker_, &started);
+    new_handles.singleton.host<reporting_actor>(std::string{singleton_key_.id()}, &checker_, &started);
     new_handles.carts.host<reporting_actor>(&checker_, &started);
   }
 
@@ -64,7 +64,7 @@ class placement_workload final : public programs::workload {
   void probe(process& from) override {
     for (std::uint64_t target = 0; target <= entity_count; ++target) send(from, target);
     const auto found = handles_.find(&from);
-    if (found != handles_.end() && found->second.services.lookup(key_).refs.size() != 1) {
+    if (found != handles_.end() && found->second.services.lookup(singleton_key_).refs.size() != 1) {
       run_.report_violation("{} does not list exactly one singleton", from.name);
     }
   }
@@ -83,7 +83,7 @@ class placement_workload final : public programs::workload {
     const auto found = handles_.find(&from);
     if (found == handles_.end()) return;
     const bool is_entity = target < entity_count;
-    const std::string key = is_entity ? fmt::format("cart-{}", target) : std::string{key_.id()};
+    const std::string key = is_entity ? fmt::format("cart-{}", target) : std::string{singleton_key_.id()};
     const auto to = is_entity ? found->second.carts.ref(key) : found->second.singleton.ref();
     const numbered sent{checker_.handle_send(key, from)};
     if (defect_ != sabotage::drops_messages || sent.number % 100 != 0) to.tell(sent);
@@ -92,7 +92,7 @@ class placement_workload final : public programs::workload {
 
   programs::run_state& run_;
   const sabotage defect_;
-  const service_key<numbered> key_{"singleton"};
+  const service_key<numbered> singleton_key_{"singleton"};
   checker checker_;
   placement_options options_;
   std::map<const process*, handles> handles_;

@@ -81,7 +81,7 @@ void fleet::kill(process& target) {
   run_.log.line(run_.clock.now(), target.name, "is killed");
   target.state = process::lifecycle::killed;
   network_.kill(target.name);
-  target.system->begin_shutdown();
+  target.system->begin_shutdown();  // Peers hear nothing of this, and checkers ignore it.
 }
 
 void fleet::repair() {

@@ -67,7 +67,7 @@ class workload {
   virtual void start(process& started) = 0;
   /// One random action of a running process.
   virtual void act(process& host) = 0;
-  /// Called for each running process when the faults are over and the cluster is quiet.
+  /// Sends test messages from each running process, once the faults are over and the cluster is quiet.
   virtual void probe(process& from) = 0;
   /// Called two seconds after the calls of `probe`.
   virtual void check_at_end() = 0;

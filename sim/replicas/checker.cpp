@@ -82,7 +82,7 @@ void checker::on_durable(node_index index, const durable_step& step) {
     check_replacement(index, before, after, step);
   }
   if (!violation_.empty()) return;
-  check_position(index);
+  check_rows_digest(index);
   if (++node_view.steps % 8 == 0 && !step.appended.empty()) check_log_bound(index, step);
   const phase phase_at_begin = step.begun_in;
   if (phase_at_begin == phase::refused || phase_at_begin == phase::start_refused ||
@@ -154,7 +154,7 @@ void checker::check_saved_tail(node_index index, const history& before, std::uin
       require(false, index, "saved a tail that cannot be read: {}", tail.error().message);
       return;
     }
-    if (tail->dropped.last != before.last || tail->dropped.terms != before.terms || tail->entries.empty() ||
+    if (tail->old_history.last != before.last || tail->old_history.terms != before.terms || tail->entries.empty() ||
         tail->entries.front().number.value() != fork + 1) {
       continue;
     }
@@ -171,7 +171,7 @@ void checker::check_saved_tail(node_index index, const history& before, std::uin
   require(false, index, "drops the changes {} to {} and no saved tail holds them", fork + 1, before.last);
 }
 
-void checker::check_position(node_index index) {
+void checker::check_rows_digest(node_index index) {
   const view& node_view = views_[index];
   const std::uint64_t last = node_view.history.last.value();
   if (last == 0) {
@@ -257,7 +257,7 @@ bool checker::had_no_effect(node_index index, const call& request, serial number
   const auto change = catalog::decode(request.change);
   if (!change) return false;
   const auto* record = ledger_.find(ledger::position_of(nodes_[index]->replica()->history(), number.value()));
-  const bool is_own_change = record != nullptr && !record->answered && request.start_time <= record->durable_at &&
+  const bool is_own_change = record != nullptr && !record->confirmed && request.start_time <= record->durable_at &&
                              std::ranges::equal(record->change.view(), request.change);
   return !is_own_change && catalog::changes_nothing(record != nullptr ? record->state : catalog::state{}, *change);
 }
@@ -271,8 +271,8 @@ void checker::check_success(node_index index, const call& request, serial number
   require(record != nullptr && std::ranges::equal(record->change.view(), request.change), index,
           "answers with serial {}, which belongs to another change", number);
   if (!violation_.empty()) return;
-  require(!record->answered, index, "gives the serial {} to two calls", number);
-  record->answered = true;
+  require(!record->confirmed, index, "gives the serial {} to two calls", number);
+  record->confirmed = true;
   require(number.value() > views_[index].last_success, index, "answers change {} after change {}", number,
           views_[index].last_success);
   views_[index].last_success = number.value();
@@ -289,7 +289,7 @@ void checker::check_success(node_index index, const call& request, serial number
   require(active_slaves >= settings_.options.active_slaves_min || views_[index].slaves_just_left, index,
           "says that change {} is done with {} active slaves, but at least {} are required", number, active_slaves,
           settings_.options.active_slaves_min);
-  answered_.push_back(ledger::position_of(master_history, number.value()));
+  confirmed_.push_back(ledger::position_of(master_history, number.value()));
 }
 
 std::size_t checker::check_active_slaves_hold(node_index index, const history& master_history, std::uint64_t number) {
@@ -353,7 +353,7 @@ void checker::check_log_bound(node_index index, const durable_step& step) {
 
 bool checker::holds_all_confirmed_changes(node_index index) const {
   const history& disk_history = views_[index].history;
-  return std::ranges::all_of(answered_, [&](const ledger::position& change) {
+  return std::ranges::all_of(confirmed_, [&](const ledger::position& change) {
     return disk_history.last.value() >= change.number &&
            disk_history.terms.term_of(serial{change.number}).id == change.term;
   });
@@ -375,10 +375,10 @@ bool checker::may_be_refused(node_index slave, node_index master) const {
   return slave_term.number >= master_term.number && slave_term.id != master_term.id;
 }
 
-void checker::check_at_end(node_index index, bool must_keep_answered) {
+void checker::check_at_end(node_index index, bool must_keep_confirmed) {
   const history& disk_history = views_[index].history;
-  if (must_keep_answered) {
-    for (const auto& change : answered_) {
+  if (must_keep_confirmed) {
+    for (const auto& change : confirmed_) {
       require(disk_history.last.value() >= change.number &&
                   disk_history.terms.term_of(serial{change.number}).id == change.term,
               index, "has lost change {}, which was confirmed to a caller", change.number);

@@ -70,14 +70,14 @@ class checker {
   void check_full_state(node_index index);
   /// Called at the end: replays the history of `index` through `model`, an independent implementation of the catalog,
   /// and checks that no caller still waits.
-  void check_at_end(node_index index, bool must_keep_answered);
+  void check_at_end(node_index index, bool must_keep_confirmed);
 
   /// The last replica set (list of replicas) that the replica at `index` has reported.
   [[nodiscard]] const replication::replica_set& known_replicas(node_index index) const {
     return views_[index].replicas;
   }
 
-  [[nodiscard]] std::uint64_t answered_count() const noexcept { return answered_.size(); }
+  [[nodiscard]] std::uint64_t confirmed_count() const noexcept { return confirmed_.size(); }
   [[nodiscard]] std::size_t waiting_count() const noexcept { return waiting_.size(); }
 
  private:
@@ -88,9 +88,9 @@ class checker {
     std::uint64_t last_success{0};  ///< the serial of the last success that the running process reported
     std::uint64_t turns{0};
     std::uint64_t steps{0};
-    bool is_overwritten{false};    ///< the operator replaced the database, and the replica has not been active since
-    bool slaves_just_left{false};  ///< a slave was dropped in the current effects
-    instant running_since{};       ///< before this time the process was not running, so it could not answer
+    bool is_overwritten{false};         ///< the database is a first, ordered or restored copy; cleared once active
+    bool slaves_just_left{false};       ///< a slave was dropped in the current effects
+    instant running_since{};            ///< before this time the process was not running, so it could not answer
     replication::replica_set replicas;  ///< the last replica set that the replica reported
   };
   struct call {
@@ -115,7 +115,7 @@ class checker {
   void check_replacement(node_index index, const replication::history& before, const replication::history& after,
                          const durable_step& step);
   void check_saved_tail(node_index index, const replication::history& before, std::uint64_t fork);
-  void check_position(node_index index);
+  void check_rows_digest(node_index index);
   /// Whether the call had no effect, because the state after change `number` already contained the requested change.
   [[nodiscard]] bool had_no_effect(node_index index, const call& request, replication::serial number) const;
   void check_success(node_index index, const call& request, replication::serial number);
@@ -123,6 +123,7 @@ class checker {
   [[nodiscard]] std::size_t check_active_slaves_hold(node_index index, const replication::history& master_history,
                                                      std::uint64_t number);
   void check_log_bound(node_index index, const durable_step& step);
+  /// Whether `holder` has the same changes as `reference`, up to `number`.
   [[nodiscard]] static bool covers(const replication::history& holder, const replication::history& reference,
                                    std::uint64_t number);
 
@@ -132,7 +133,7 @@ class checker {
   ledger ledger_;
   std::vector<view> views_;
   std::map<ticket, call> waiting_;
-  std::vector<ledger::position> answered_;
+  std::vector<ledger::position> confirmed_;
   std::set<std::uint64_t> refused_changes_;  ///< digests of unique changes that were refused and must exist nowhere
   std::string violation_;
 };

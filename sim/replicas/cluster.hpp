@@ -15,8 +15,8 @@
 
 namespace muster::sim::replicas {
 
-/// The machines of one run, the network between them, the callers, and the checker. fault_injector.hpp causes the
-/// faults, and run.hpp controls the run.
+/// The machines of one run, the network between them, the callers, and the checker. A process that ends restarts
+/// after a random delay. fault_injector.hpp causes the faults, and run.hpp controls the run.
 class cluster final : private network::receiver, private node_observer {
  public:
   cluster(const scenario& settings, sabotage defect, prng& random, trace& log);

@@ -169,8 +169,8 @@ void fault_injector::handle_refused_start(node_index index) {
   }
   if (cluster_.desired(index).options.role != role::master) return;
   // This replica was refused as master, because another replica has more changes or a higher term. So the simulated
-  // operator chooses the master again. A careful operator never gives up an acknowledged change. A reckless one chooses
-  // the replica with the highest term.
+  // operator chooses the master again. A careful operator chooses one that holds every confirmed change, and so can
+  // safely use --force. A reckless one chooses the replica with the highest term.
   const auto rank = [&](node_index i) {
     const auto& history = cluster_.checks().durable_history(i);
     return std::tuple{is_careful && cluster_.checks().holds_all_confirmed_changes(i), history.terms.current().number,

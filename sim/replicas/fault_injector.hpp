@@ -8,8 +8,8 @@
 
 namespace muster::sim::replicas {
 
-/// Causes the faults of the scenario, and plays the human operator, who restarts and promotes replicas. Each fault
-/// schedules its own end.
+/// Causes the faults of the scenario, and plays the human operator, who restarts and promotes replicas. A fault that
+/// lasts for a time, such as a partition, schedules its own end.
 class fault_injector {
  public:
   fault_injector(cluster& simulation, sabotage defect);

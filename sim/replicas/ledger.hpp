@@ -31,7 +31,7 @@ class ledger {
     catalog::state state;          ///< after the change
     std::uint64_t rows_digest{0};  ///< the digest of the rows of `state`, as first found on a disk
     bool rows_known{false};
-    bool answered{false};  ///< a caller was told that this change has succeeded
+    bool confirmed{false};  ///< a caller was told that this change has succeeded
   };
 
   /// The position of change `number`. `history` tells in which term that change was written.

@@ -56,6 +56,7 @@ void model::apply(const catalog::change& change) {
               groups_of_adapters_.erase(step.id);
               return;
             }
+            // Otherwise the id names a replica group.
             for (auto& [adapter, group] : groups_of_adapters_) {
               if (group == step.id) group.clear();
             }

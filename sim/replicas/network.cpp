@@ -18,7 +18,7 @@ network::network(const options& settings, scheduler& clock, prng& random, trace&
       links_{settings.nodes, random},
       process_ids_(settings.nodes, 0) {}
 
-network::endpoint network::endpoint_of(peer_id peer) noexcept {
+network::end_id network::end_id_of(peer_id peer) noexcept {
   return {static_cast<std::size_t>((peer.value() - 1) / 2), static_cast<std::size_t>((peer.value() - 1) % 2)};
 }
 
@@ -45,16 +45,16 @@ peer_id network::connect(node_index from, node_index to) {
   return peer_id_of({connections_.size() - 1, 0});
 }
 
-bool network::is_open(peer_id peer) const { return !connections_[endpoint_of(peer).index].is_broken; }
+bool network::is_open(peer_id peer) const { return !connections_[end_id_of(peer).index].is_broken; }
 
 node_index network::far_end(peer_id peer) const {
-  const endpoint near = endpoint_of(peer);
+  const end_id near = end_id_of(peer);
   return connections_[near.index].ends[1 - near.side].node;
 }
 
 void network::send(peer_id to, bytes content) {
-  const endpoint near = endpoint_of(to);
-  const endpoint far{near.index, 1 - near.side};
+  const end_id near = end_id_of(to);
+  const end_id far{near.index, 1 - near.side};
   connection& link = connections_[near.index];
   if (link.is_broken) return;
   if (options_.style == style::streams) {
@@ -72,7 +72,7 @@ void network::send(peer_id to, bytes content) {
   clock_.after(links_.delay(), [this, far, copy = std::move(content)]() mutable { deliver(far, std::move(copy)); });
 }
 
-void network::deliver_from_stream(const endpoint& to) {
+void network::deliver_from_stream(const end_id& to) {
   end& receiving = connections_[to.index].ends[to.side];
   const end& sending = connections_[to.index].ends[1 - to.side];
   if (receiving.knows_broken || receiving.in_flight.empty()) return;
@@ -93,7 +93,7 @@ void network::deliver_from_stream(const endpoint& to) {
   deliver(to, std::move(content));
 }
 
-void network::deliver(const endpoint& to, bytes content) {
+void network::deliver(const end_id& to, bytes content) {
   end& receiving = connections_[to.index].ends[to.side];
   if (receiving.knows_broken) return;
   const std::uint64_t process_id = process_ids_[receiving.node];
@@ -115,11 +115,11 @@ void network::break_connection(std::size_t index) {
     if (end.knows_broken || end.process_id == 0 || !random_.chance(options_.disconnects_reported_percent, 100)) {
       continue;
     }
-    clock_.after(links_.delay(), [this, receiver_end = endpoint{index, side}] { report_disconnect(receiver_end, 0); });
+    clock_.after(links_.delay(), [this, receiver_end = end_id{index, side}] { report_disconnect(receiver_end, 0); });
   }
 }
 
-void network::report_disconnect(const endpoint& receiver_end, int attempts) {
+void network::report_disconnect(const end_id& receiver_end, int attempts) {
   end& end = connections_[receiver_end.index].ends[receiver_end.side];
   if (end.knows_broken || end.process_id == 0 || end.process_id != process_ids_[end.node]) return;
   // While the network is cut, this end cannot learn that the connection has broken. It learns that when the cut heals,
@@ -147,7 +147,7 @@ void network::always_report_disconnects() {
     for (std::size_t side = 0; side < 2; ++side) {
       if (connections_[index].is_broken && !connections_[index].ends[side].knows_broken) {
         clock_.after(links_.delay(),
-                     [this, receiver_end = endpoint{index, side}] { report_disconnect(receiver_end, 0); });
+                     [this, receiver_end = end_id{index, side}] { report_disconnect(receiver_end, 0); });
       }
     }
   }

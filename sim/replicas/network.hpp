@@ -53,6 +53,7 @@ class network {
   [[nodiscard]] bool is_open(peer_id peer) const;
   /// The machine at the other end.
   [[nodiscard]] node_index far_end(peer_id peer) const;
+  /// `to` is the sender's own id for the connection; each end has a different one.
   void send(peer_id to, bytes content);
 
   [[nodiscard]] sim::links& links() noexcept { return links_; }
@@ -76,19 +77,19 @@ class network {
     bool is_broken{false};
   };
 
-  struct endpoint {
-    std::size_t index;
+  struct end_id {
+    std::size_t index;  ///< in `connections_`
     std::size_t side;
   };
-  [[nodiscard]] static endpoint endpoint_of(peer_id peer) noexcept;
-  [[nodiscard]] static peer_id peer_id_of(const endpoint& point) noexcept {
-    return peer_id{2 * point.index + point.side + 1};
+  [[nodiscard]] static end_id end_id_of(peer_id peer) noexcept;
+  [[nodiscard]] static peer_id peer_id_of(const end_id& location) noexcept {
+    return peer_id{2 * location.index + location.side + 1};
   }
   /// `to` is the receiving end.
-  void deliver(const endpoint& to, bytes content);
-  void deliver_from_stream(const endpoint& to);
+  void deliver(const end_id& to, bytes content);
+  void deliver_from_stream(const end_id& to);
   void break_connection(std::size_t index);
-  void report_disconnect(const endpoint& receiver_end, int attempts);
+  void report_disconnect(const end_id& receiver_end, int attempts);
 
   options options_;
   scheduler& clock_;

@@ -153,7 +153,7 @@ void node::start(const start_options& options) {
   }
   proc.replica = std::move(*created);
   world_.observer.on_started(index_);
-  post([](process&) {});
+  post([](process&) {});  // runs the first turn
 }
 
 void node::kill() {
@@ -463,16 +463,16 @@ void node::begin_discovery(const replication::discover& request) {
   }
   // Even if there is no replica to ask, report the end of the discovery only after a delay, as the real program does.
   world_.clock.after(microseconds{50}, [this, process_id = proc.id] {
-    if (process_ && process_->id == process_id) check_discovery();
+    if (process_ && process_->id == process_id) try_end_discovery();
   });
 }
 
 void node::handle_discovery_answer(peer_id peer, std::uint64_t round) {
   process& proc = *process_;
-  if (proc.is_discovering && proc.discovery_round == round && proc.awaited_peers.erase(peer) != 0) check_discovery();
+  if (proc.is_discovering && proc.discovery_round == round && proc.awaited_peers.erase(peer) != 0) try_end_discovery();
 }
 
-void node::check_discovery() {
+void node::try_end_discovery() {
   process& proc = *process_;
   if (!proc.is_discovering || !proc.awaited_peers.empty() || !world_.settings.reports_discovery_complete) return;
   proc.is_discovering = false;

@@ -125,11 +125,12 @@ class node {
   void save_tail(replication::save_tail&& tail);
   void begin_discovery(const replication::discover& request);
   void handle_discovery_answer(peer_id peer, std::uint64_t round);
-  void check_discovery();
+  void try_end_discovery();
   void handle_message(peer_id from, replication::message message);
   void send(peer_id to, const replication::message& message, std::uint8_t version);
   void end_process(bool refused_to_start);
   [[nodiscard]] bool has_defect(sabotage defect) const noexcept { return world_.defect == defect; }
+  /// True if a sabotage drops this message before the replica sees it.
   [[nodiscard]] bool intercept(peer_id from, const replication::message& message);
 
   node_index index_;

@@ -40,7 +40,7 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
 
   finish_outcome(out, simulation.checks().violation(), simulation.clock(), log);
   out.events_of_kind = simulation.event_counts();
-  out.work_done = simulation.checks().answered_count();
+  out.work_done = simulation.checks().confirmed_count();
   return out;
 }
 

@@ -27,9 +27,9 @@ TEST(simulation, another_seed_gives_another_trace) {
 }
 
 TEST(simulation, commits_many_changes_despite_faults) {
-  std::uint64_t answered = 0;
-  for (std::uint64_t seed = 1; seed <= 8; ++seed) answered += run_seed(seed, {}).work_done;
-  EXPECT_GT(answered, 500U) << "a simulation in which nothing happens proves nothing";
+  std::uint64_t confirmed = 0;
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) confirmed += run_seed(seed, {}).work_done;
+  EXPECT_GT(confirmed, 500U) << "a simulation in which nothing happens proves nothing";
 }
 
 TEST(simulation, produces_every_kind_of_replication_event) {

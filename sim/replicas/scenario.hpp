@@ -70,9 +70,9 @@ struct scenario {
   network::style transport{network::style::datagrams};
   link_quality quality;
   std::uint32_t disconnects_reported_percent{100};
-  std::size_t frame_bytes_max{262'144};  ///< longer messages travel as several frames
-  bool reports_discovery_complete{true};
-  bool masters_know_locator{true};
+  std::size_t frame_bytes_max{262'144};   ///< longer messages travel as several frames
+  bool reports_discovery_complete{true};  ///< otherwise `handle_discovery_complete` is never called
+  bool masters_know_locator{true};        ///< otherwise a master's discovery asks only the replicas it knows
 
   duration commit_time_max{std::chrono::milliseconds{2}};
   /// Whether other input waits while a commit is in progress, as it does on the real strand.
@@ -85,9 +85,9 @@ struct scenario {
   std::size_t names{20};
   std::uint32_t invalid_percent{5};
   std::uint32_t misdirected_percent{5};  ///< the share of calls that go to any replica, not only to a master
-  std::uint32_t barrier_percent{5};
+  std::uint32_t barrier_percent{5};      ///< the share of calls that only wait for earlier changes
 
-  duration safety_duration{std::chrono::seconds{40}};
+  duration safety_duration{std::chrono::seconds{40}};  ///< of the phase with faults
   /// Common to all processes; name, role, force and initdb_from_replica are set for each one.
   replication::options options;
 

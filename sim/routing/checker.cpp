@@ -85,11 +85,11 @@ void checker::check_routees(const process& owner, std::span<const any_ref> route
   }
 }
 
-void checker::check_at_quiet(const process& owner, std::size_t routee_count, std::size_t topic_node_count) {
+void checker::check_when_settled(const process& owner, std::size_t routee_count, std::size_t topic_node_count) {
   std::set<const process*> worker_hosts;
   std::set<const process*> subscriber_hosts;
   for (const receiver& target : receivers_) {
-    if (is_eligible(target)) (target.is_worker ? worker_hosts : subscriber_hosts).insert(target.host);
+    if (should_get_messages(target)) (target.is_worker ? worker_hosts : subscriber_hosts).insert(target.host);
   }
   if (routee_count != worker_hosts.size() || topic_node_count != subscriber_hosts.size()) {
     run_.report_violation("in the quiet cluster, {} routes to {} of {} workers and publishes to {} of {} nodes",
@@ -98,11 +98,12 @@ void checker::check_at_quiet(const process& owner, std::size_t routee_count, std
 }
 
 bool checker::is_established(const receiver& target, const process& sender, instant sent_at) const {
-  return is_eligible(target) && std::max(target.since, programs_.at(&sender).since) + discovery_timeout <= sent_at &&
+  return should_get_messages(target) &&
+         std::max(target.since, programs_.at(&sender).since) + discovery_timeout <= sent_at &&
          run_.is_fault_free(sent_at, run_.clock.now());
 }
 
-bool checker::is_eligible(const receiver& target) const {
+bool checker::should_get_messages(const receiver& target) const {
   return !target.is_retired && target.host->state == process::lifecycle::running &&
          (!target.is_worker || programs_.at(target.host).has_role);
 }

@@ -42,7 +42,7 @@ class checker {
   void handle_receipt(receiver& target, std::uint64_t number);
 
   void check_routees(const programs::process& owner, std::span<const any_ref> routees);
-  void check_at_quiet(const programs::process& owner, std::size_t routee_count, std::size_t topic_node_count);
+  void check_when_settled(const programs::process& owner, std::size_t routee_count, std::size_t topic_node_count);
 
  private:
   struct program {
@@ -57,7 +57,7 @@ class checker {
   /// True if the sender must have known the receiver at `sent_at`, the receiver still runs, and no fault has occurred
   /// since then.
   [[nodiscard]] bool is_established(const receiver& target, const programs::process& sender, instant sent_at) const;
-  [[nodiscard]] bool is_eligible(const receiver& target) const;
+  [[nodiscard]] bool should_get_messages(const receiver& target) const;
 
   programs::run_state& run_;
   std::map<const programs::process*, program> programs_;

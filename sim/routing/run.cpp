@@ -39,7 +39,7 @@ class routing_workload final : public programs::workload {
 
   void probe(process& from) override {
     const program& app = programs_.at(&from);
-    checker_.check_at_quiet(from, app.workers.routees().view().size(), app.publications.node_count());
+    checker_.check_when_settled(from, app.workers.routees().view().size(), app.publications.node_count());
     for (std::size_t i = 0; i < run_.node_count; ++i) send_job(from);
     publish(from);
   }
@@ -83,7 +83,7 @@ class routing_workload final : public programs::workload {
     const auto& workers = programs_.at(&sender).workers;
     const auto routees = workers.routees().refs;
     checker_.check_routees(sender, std::vector<any_ref>{routees->begin(), routees->end()});
-    const auto routee = workers.pick(0);
+    const auto routee = workers.pick(0);  // 0 stands in for the job, which has no number yet
     if (!routee) return;
     const std::uint64_t number = checker_.handle_job(sender, routee);
     if (defect_ != sabotage::drops_jobs) routee.tell(number);

@@ -14,7 +14,7 @@ enum class sabotage : std::uint8_t {
   ignores_role,
   misnames_worker,
   drops_jobs,
-  drops_news,
+  drops_news,  ///< "news" is the topic
   publishes_twice,
   delays_news,
   stays_subscribed,

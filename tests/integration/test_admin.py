@@ -70,7 +70,7 @@ class AdminTest(unittest.TestCase):
         self.assertIn("using slave `slave1'", self.admin("object list"))
         self.slave.kill()
         self.slave.start(wait=False)
-        wait_until(self.slave.answers, "the slave serves its copy")
+        wait_until(self.slave.accepts_clients, "the slave serves its copy")
         output = self.admin("object list")
         self.assertIn("using slave `slave1'", output)
         self.assertIn("hello", output.split())

@@ -90,7 +90,7 @@ class FileTest(NodeTest):
 
     def test_a_user_without_a_mapped_account_gets_no_file(self) -> None:
         accounts = self.grid.scratch / "accounts"
-        accounts.write_text("nobody alice\n")
+        accounts.write_text("nobody alice\n")  # maps only the user alice, to the account nobody
         self.node.stop()
         self.sync(server("a", logs=[str(self.file)], user="nobody"))
         self.node.start(IceGrid__Node__UserAccounts=accounts)

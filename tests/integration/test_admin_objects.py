@@ -149,14 +149,14 @@ class AdminObjectTest(FacetTest):
                       internal.ice_invoke("inspect", Ice.OperationMode.Normal, read_of_standard_output)[1])
 
     def test_calls_to_a_suspended_server_are_limited_and_delay_no_other_calls(self) -> None:
-        self.check_stopped_server(self.grid.session(self.master).getAdmin(), self.admin)
+        self.check_suspended_server(self.grid.session(self.master).getAdmin(), self.admin)
 
     def test_calls_to_a_suspended_server_do_not_lock_out_the_other_clients_of_a_router(self) -> None:
         with Router(self.grid, "AdminSessionManager") as router, router.session(IceGrid.AdminSessionPrx) as busy, \
                 router.session(IceGrid.AdminSessionPrx) as other:
-            self.check_stopped_server(busy.getAdmin(), other.getAdmin())
+            self.check_suspended_server(busy.getAdmin(), other.getAdmin())
 
-    def check_stopped_server(self, busy: IceGrid.AdminPrx, other: IceGrid.AdminPrx) -> None:
+    def check_suspended_server(self, busy: IceGrid.AdminPrx, other: IceGrid.AdminPrx) -> None:
         server_properties = properties(busy.getServerAdmin("a"))
         pid = self.admin.getServerPid("a")
         os.kill(pid, signal.SIGSTOP)

@@ -72,12 +72,12 @@ class ChangeTest(AllocationTest):
         self.ann, self.bob = self.sessions("ann", "bob")
         self.deploy(server_with("a", SEAT))
         self.ann.allocateObjectById(SEAT)
-        by_id, to_grant, by_type = (self.waiting(self.bob, target) for target in (SEAT, TYPE, TYPE))
+        by_id, first_by_type, second_by_type = (self.waiting(self.bob, target) for target in (SEAT, TYPE, TYPE))
         self.sync(server_with("a", SEAT, deactivationTimeout="9"), server_with("b", DESK))
-        self.assertEqual(granted(to_grant), DESK)
+        self.assertEqual(granted(first_by_type), DESK)
         self.admin.removeApplication("app")
         self.assertRaises(IceGrid.ObjectNotRegisteredException, granted, by_id)
-        self.assert_refused(by_type, "registered")
+        self.assert_refused(second_by_type, "registered")
 
     def test_allocation_by_type_skips_disabled_and_unreachable_servers(self) -> None:
         self.start_grid()

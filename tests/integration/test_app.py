@@ -125,7 +125,7 @@ class WithoutARegistry(AppTest):
         self.assertIn("--default-templates FILE", self.refusal("validate", EVERYTHING_XML))
         self.assertIn("--locator", self.refusal("list"))
         self.assertIn("FILE is required", self.app("add", status=2).stderr)
-        self.grid.add("Master")
+        self.grid.add("Master")  # not started
         self.assertIn("the master cannot be reached", self.refusal("add", self.write("A")))
 
 
@@ -265,7 +265,7 @@ class WithAStockRegistry(AppTest):
         super().setUp()
         self.grid.add("Master").start()
 
-    def take_library(self) -> Any:
+    def remove_and_return_descriptor(self) -> Any:
         descriptor = self.grid.admin().getApplicationInfo("Library").descriptor
         self.app("remove", "Library")
         return to_comparable(descriptor)
@@ -276,11 +276,11 @@ class WithAStockRegistry(AppTest):
                           ["verbose", "city=Graz", "extra=a=b"]):
             with self.subTest(arguments):
                 self.grid.icegridadmin(f"application add -n '{EVERYTHING_XML}' {' '.join(arguments)}")
-                expected = self.take_library()
+                expected = self.remove_and_return_descriptor()
                 self.assertNotIn(expected, descriptors)
                 descriptors.append(expected)
                 self.app("add", EVERYTHING_XML, *arguments)
-                self.assertEqual(self.take_library(), expected)
+                self.assertEqual(self.remove_and_return_descriptor(), expected)
 
     def test_list_and_describe_show_the_problems_of_a_stored_application(self) -> None:
         # A stock registry does not notice a cycle of variables that are never used.

@@ -36,7 +36,7 @@ class DaemonCases:
                 os.kill(pid, signal.SIGKILL)
 
     def command(self, *lines: str) -> list[str]:
-        """Returns the command that starts `self.member`, with these lines in a second configuration file."""
+        """Returns the command that starts `self.member`, with these lines in a second, Windows-style file."""
         self.file.write_text("\r\n".join(lines), encoding="utf-8-sig")
         return [self.verb, f"--Ice.Config={self.member.write_configuration(self.member.configuration())},{self.file}"]
 
@@ -72,7 +72,7 @@ class DaemonCases:
                     if "level=info" not in line and "warning: numeric property" not in line]
         self.assertEqual(len(warnings), len(lines), warnings)
         for number, cause in enumerate(lines.values(), 1):
-            places = [f"{self.file} line {number}{end}" for end in ":)"]
+            places = [f"{self.file} line {number}{end}" for end in ":)"]  # the number ends at ":" or ")"
             self.assertIn(cause, "".join(line for line in warnings if any(place in line for place in places)))
         self.assertNotIn("secret", self.errors.read_text())
 

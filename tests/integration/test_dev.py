@@ -51,7 +51,7 @@ class Run(Program):
         super().__exit__(*exception)
 
     def wait_ready(self):
-        self.wait_line(r"^  3\. ")
+        self.wait_line(r"^  3\. ")  # the last suggestion
         return self
 
     def suggestions(self):

@@ -52,7 +52,7 @@ class CachesTest(ExampleTest):
         anna = self.start("caches", "serve", name="anna")
         bert = self.start("caches", "serve", name="bert", seed=anna.address)
         carl, dora = clients = [self.start("caches", "use", name=name, seed=anna.address) for name in ("carl", "dora")]
-        for client in clients:
+        for client in clients:  # "?" counts the caches, and "!" clears them.
             wait_until(lambda: client.write_line("?") or "2 caches, 2 subscribed" in client.lines,
                        "both caches are found")
         carl.write_line("apple")
@@ -141,7 +141,7 @@ class CartsTest(ExampleTest):
         anna = self.start("carts", file, name="anna")
         nodes = [anna, *(self.start("carts", file, name=name, seed=anna.address) for name in ("bert", "carl", "dora"))]
         keys = range(200)
-        with contextlib.closing(sqlite3.connect(file)) as database, database:
+        with contextlib.closing(sqlite3.connect(file)) as database, database:  # commits, then closes
             database.executemany("INSERT INTO items VALUES (?, ?, 'x')", ((key, n) for key in keys for n in range(500)))
         for key in keys:
             nodes[key % len(nodes)].write_line(f"{key} tea")
@@ -157,7 +157,7 @@ class OperatorTest(ExampleTest):
         anna = self.start("hello", "offer", name="anna")
         cluster = self.enterContext(Cluster(properties={"cluster.name": "examples"}))
         console = cluster.add("console").start(seeds=[anna.address])
-        console.follow("hello")
+        console.subscribe("hello")
         listing = console.wait_listing("hello", ["anna/user/greeter"])
         self.assertEqual([ref["type"] for ref in listing["refs"]], ["example.hello"])
         self.assertEqual(console.listing("hello")["refs"], listing["refs"])

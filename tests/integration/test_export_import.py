@@ -132,7 +132,7 @@ class TextTest(TransferTest):
         self.import_text(json.dumps(extended), "--replace")
         objects.wait_active_slaves(self.master.start(), 1)
         objects.add(self.master, "later")
-        self.assertCountEqual(objects.names(slave), ["later"])
+        self.assertCountEqual(objects.object_names(slave), ["later"])
         self.assertEqual(len(json.loads(self.export())["objects"]), 21)
         self.assertEqual(muster("db", "export", slave.database, "-"), self.export())
         node.wait_up().wait_log("server_data_kept")
@@ -174,7 +174,7 @@ class TextTest(TransferTest):
         self.assertEqual(self.export(), before)
 
     def test_a_wrong_size_in_a_file_of_icegriddb_is_refused_without_a_crash(self) -> None:
-        header = b"\x07IceGrid" + (30708).to_bytes(4, "little")
+        header = b"\x07IceGrid" + (30708).to_bytes(4, "little")  # Ice 3.7.8
         self.file.write_bytes(header + bytes(5) + b"more")
         self.assertIn("is damaged", muster("db", "import", self.file, self.master.database, status=1))
         # The next case makes an allocation fail, and a sanitizer would then end the process.

@@ -14,7 +14,8 @@ import Ice
 from support.forgetful_firewall import ForgetfulFirewall
 from support.grid import MUSTER, PATIENCE_S, Grid, suspend, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
-from support.objects import (TYPE, Stream, add, administration, duration_s, locate, names, target, wait_active_slaves)
+from support.objects import (TYPE, Stream, add, administration, duration_s, locate, object_names, target,
+                             wait_active_slaves)
 from test_stock_cpp import Pinger
 
 # The master waits for a slave for at most Muster.Registry.ReplicationTimeout, which is 2 s. ONE_WAIT_S is the time
@@ -52,7 +53,7 @@ class StoppedSlaveTest(unittest.TestCase):
             metrics = self.master.metrics()
             self.assertEqual(metrics["muster_active_slaves"], 1)
             self.assertEqual(metrics['muster_slaves_dropped_total{reason="timed_out"}'], 1)
-            self.assertEqual(names(self.other), {"before", "first", "second"})
+            self.assertEqual(object_names(self.other), {"before", "first", "second"})
         self.assertIn("slave1", self.master.log())
 
     def test_two_suspended_slaves_delay_many_changes_by_only_one_timeout(self):
@@ -74,7 +75,7 @@ class StoppedSlaveTest(unittest.TestCase):
             slave.resume()
         wait_active_slaves(self.master, 3)
         for slave in (self.suspended, self.other, third):
-            self.assertEqual(len(names(slave)), 14)
+            self.assertEqual(len(object_names(slave)), 14)
 
     def test_a_suspended_slave_catches_up_when_it_resumes(self):
         self.suspended.suspend()
@@ -82,9 +83,9 @@ class StoppedSlaveTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
         self.suspended.resume()
         wait_active_slaves(self.master, 2)
-        self.assertEqual(names(self.suspended), {"before", "missed"})
+        self.assertEqual(object_names(self.suspended), {"before", "missed"})
         add(self.master, "after")
-        self.assertEqual(names(self.suspended), {"before", "missed", "after"})
+        self.assertEqual(object_names(self.suspended), {"before", "missed", "after"})
 
 
 class KilledSlaveTest(unittest.TestCase):
@@ -99,7 +100,7 @@ class KilledSlaveTest(unittest.TestCase):
             self.assertEqual(master.metrics()['muster_slaves_dropped_total{reason="disconnected"}'], 1)
             slave.start()
             wait_active_slaves(master, 1)
-            self.assertEqual(names(slave), {"alone"})
+            self.assertEqual(object_names(slave), {"alone"})
 
     def test_a_new_slave_becomes_active_and_stays_active(self):
         with Grid() as grid:
@@ -127,7 +128,7 @@ class SilentConnectionTest(unittest.TestCase):
                 wait_active_slaves(master, 0)
                 add(master, "missed")
                 wait_active_slaves(master, 1)
-                self.assertEqual(names(slave), {"missed"})
+                self.assertEqual(object_names(slave), {"missed"})
 
     def test_a_slave_searches_on_a_new_connection_if_the_old_one_is_silent(self):
         with Grid() as grid:
@@ -181,9 +182,9 @@ class KilledMasterTest(unittest.TestCase):
                     master.kill()
                 acknowledged |= stream.acknowledged
                 attempted |= stream.attempted
-                self.assertEqual(acknowledged - names(slave), set(), "the slave has lost these objects")
+                self.assertEqual(acknowledged - object_names(slave), set(), "the slave has lost these objects")
                 master.start()
-                stored = names(master)
+                stored = object_names(master)
                 self.assertEqual(acknowledged - stored, set(), "the master has lost these objects")
                 self.assertEqual(stored - attempted, set(), "no client has added these objects")
 
@@ -229,10 +230,10 @@ class FullMapTest(unittest.TestCase):
                     self.assertEqual(locate(replica, "big0").ice_getIdentity().name, "big0")
                 for number in range(count):
                     admin.removeObject(Ice.Identity(name=f"big{number}"))
-                self.assertEqual(names(slave), set())
+                self.assertEqual(object_names(slave), set())
                 for number in range(count // 2):
                     admin.addObjectWithType(self.big_proxy(client, number), TYPE)
-                self.assertEqual(len(names(slave)), count // 2)
+                self.assertEqual(len(object_names(slave)), count // 2)
 
     def test_a_log_line_and_a_metric_warn_in_advance(self):
         with Grid(properties=self.SETTINGS) as grid:
@@ -263,12 +264,12 @@ class FullMapTest(unittest.TestCase):
                 count, _ = self.fill(client, admin)
             master.kill()
             master.start()
-            self.assertEqual(len(names(master)), count)
+            self.assertEqual(len(object_names(master)), count)
             with administration(master) as (client, admin):
                 with self.assertRaises(IceGrid.DeploymentException):
                     admin.addObjectWithType(self.big_proxy(client, count), TYPE)
                 admin.removeObject(Ice.Identity(name="big0"))
-            self.assertEqual(len(names(master)), count - 1)
+            self.assertEqual(len(object_names(master)), count - 1)
 
     def test_a_slave_with_too_small_a_map_reports_it_and_delays_no_change(self):
         with Grid() as grid:
@@ -283,7 +284,7 @@ class FullMapTest(unittest.TestCase):
                 slave.wait_log("2 MiB")
                 self.assertLess(duration_s(lambda: admin.addObjectWithType(target(client, "more"), TYPE)), NO_WAIT_S)
                 self.assertEqual(master.metrics()["muster_active_slaves"], 0)
-            self.assertFalse(slave.answers(), "the slave has no copy, but serves clients")
+            self.assertFalse(slave.accepts_clients(), "the slave has no copy, but serves clients")
 
 
 class FullDiskTest(unittest.TestCase):
@@ -306,10 +307,10 @@ class FullDiskTest(unittest.TestCase):
                 for number in range(count):
                     admin.removeObject(Ice.Identity(name=f"big{number}"))
                 admin.addObjectWithType(target(client, "small"), TYPE)
-                self.assertEqual((names(master), names(slave)), ({"small"}, {"small"}))
+                self.assertEqual((object_names(master), object_names(slave)), ({"small"}, {"small"}))
             master.kill()
             master.start(prefix=self.FULL_AT_6_MIB)
-            self.assertEqual(names(master), {"small"})
+            self.assertEqual(object_names(master), {"small"})
 
 
 class SlaveWithoutMasterTest(unittest.TestCase):
@@ -318,13 +319,13 @@ class SlaveWithoutMasterTest(unittest.TestCase):
             master, slave = grid.add("Master"), grid.add("slave1")
             slave.start(wait=False)
             slave.wait_log("no data yet")
-            self.assertFalse(slave.answers())
+            self.assertFalse(slave.accepts_clients())
             self.assertTrue(slave.is_running())
 
             master.start()
             add(master, "first")
             slave.wait_serving()
-            self.assertEqual(names(slave), {"first"})
+            self.assertEqual(object_names(slave), {"first"})
 
     def test_a_client_of_an_empty_slave_fails_over_to_the_next_replica(self):
         with Grid() as grid:
@@ -351,12 +352,12 @@ class DuplicateNameTest(unittest.TestCase):
             second.wait_log("slave1")
             self.assertIn("name", second.health()["trouble"])
             self.assertLess(duration_s(lambda: add(master, "undisturbed")), NO_WAIT_S)
-            self.assertEqual(names(first), {"undisturbed"})
-            self.assertFalse(second.answers())
+            self.assertEqual(object_names(first), {"undisturbed"})
+            self.assertFalse(second.accepts_clients())
 
             first.kill()
             second.wait_serving()
-            self.assertEqual(names(second), {"undisturbed"})
+            self.assertEqual(object_names(second), {"undisturbed"})
 
 
 class BackupTest(unittest.TestCase):
@@ -381,11 +382,11 @@ class BackupTest(unittest.TestCase):
             restored.replica_name = "Master"
             self.db("restore", copy, restored.database)
             restored.start()
-            stored = names(restored)
+            stored = object_names(restored)
             self.assertEqual(before - stored, set(), "these objects are missing from the backup")
             self.assertEqual(stored - stream.attempted, set())
             add(restored, "after")
-            self.assertIn("after", names(restored))
+            self.assertIn("after", object_names(restored))
 
     def test_a_master_restored_with_cp_begins_a_new_term_and_refuses_a_slave_with_later_changes(self):
         with Grid() as grid:
@@ -413,7 +414,7 @@ class BackupTest(unittest.TestCase):
                 add(master, name)
             slave.start(wait=False)
             slave.wait_phase("refused")
-            self.assertEqual(names(slave), {"common", "after-the-copy"})
+            self.assertEqual(object_names(slave), {"common", "after-the-copy"})
             slave.stop()
             master.stop()
             master.start()
@@ -441,7 +442,7 @@ class BackupTest(unittest.TestCase):
             slave.wait_phase("refused")
             for replica in (master, slave):
                 replica.wait_log("--initdb-from-replica")
-            self.assertEqual(names(slave), {"lost", "lost as well"})
+            self.assertEqual(object_names(slave), {"lost", "lost as well"})
 
     def test_backup_and_restore_overwrite_nothing(self):
         with Grid() as grid:
@@ -454,7 +455,7 @@ class BackupTest(unittest.TestCase):
                     self.db(verb, source, destination)
                 self.assertEqual(len(raised.exception.stderr.strip().splitlines()), 1)
                 self.assertIn(destination, raised.exception.stderr)
-            self.assertEqual(names(master), {"kept"})
+            self.assertEqual(object_names(master), {"kept"})
 
     def test_a_restored_database_gets_the_owner_of_its_directory_or_of_the_parent(self):
         with Grid() as grid:

@@ -11,9 +11,9 @@ import Ice
 from support.certificates import Authority
 from support.grid import INSTANCE, PATIENCE_S, Grid, wait_until
 from support.ice_client import IceGrid, communicator
-from support.objects import TYPE, names, target, wait_active_slaves
+from support.objects import TYPE, object_names, target, wait_active_slaves
 from support.ports import free_port
-from test_sessions import open_sessions
+from test_sessions import session_count
 
 # The registry's Slice files include only a part of Glacier2.
 Ice.loadSlice(f"-I{Ice.getSliceDir()} --all {Ice.getSliceDir()}/Glacier2/Router.ice")
@@ -87,17 +87,17 @@ class RoutedTest(unittest.TestCase):
             admin = session.getAdmin()
             admin.addObjectWithType(target(client, "routed"), TYPE)
             self.assertEqual(sorted(admin.getAllRegistryNames()), ["Master", "slave1"])
-            self.assertEqual(names(self.slave), {"routed"})
-            self.assertEqual(open_sessions(self.master), 1)
+            self.assertEqual(object_names(self.slave), {"routed"})
+            self.assertEqual(session_count(self.master), 1)
             router_prx.destroySession()
-            wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with the router's session")
+            wait_until(lambda: session_count(self.master) == 0, "the session has ended with the router's session")
 
     def test_a_session_ends_with_the_connection_to_the_router(self):
         with Router(self.grid, "AdminSessionManager") as router:
             with self.routed_client(router) as client:
                 self.session(client, IceGrid.AdminSessionPrx)
-                self.assertEqual(open_sessions(self.master), 1)
-            wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with its client")
+                self.assertEqual(session_count(self.master), 1)
+            wait_until(lambda: session_count(self.master) == 0, "the session has ended with its client")
 
     def test_the_objects_of_a_routed_session_are_not_reachable_at_the_client_endpoint(self):
         with Router(self.grid, "AdminSessionManager") as router, self.routed_client(router) as client:
@@ -132,7 +132,7 @@ class RoutedTest(unittest.TestCase):
                 capture_output=True, text=True, timeout=60, check=False, env={**os.environ, "ICE_CONFIG": ""})
             self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
             self.assertEqual(sorted(result.stdout.split()), ["Master", "slave1"])
-        self.assertEqual(names(self.slave), {"added"})
+        self.assertEqual(object_names(self.slave), {"added"})
 
 
 class SecureRouterTest(unittest.TestCase):
@@ -141,6 +141,7 @@ class SecureRouterTest(unittest.TestCase):
             "IceGrid.Registry.AdminSessionManager.Endpoints": "tcp -h 127.0.0.1:ssl -h 127.0.0.1"}))
         authority = Authority(grid.directory, "ours")
         master = grid.add("Master").start(**authority.issue("Master"))
+        # The proxy option -s makes the router use only secure endpoints.
         with Router(grid, "AdminSessionManager -s", **authority.issue("router")) as router, \
                 communicator(Ice__Default__Router=router.proxy) as client:
             session = IceGrid.AdminSessionPrx.uncheckedCast(

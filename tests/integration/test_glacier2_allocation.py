@@ -28,7 +28,7 @@ def reachable(session: Ice.ObjectPrx) -> set[str]:
 
 
 class FilterTest(AllocationTest):
-    def connect(self, properties: dict[str, str], **router_properties: str) -> IceGrid.SessionPrx:
+    def start_and_connect(self, properties: dict[str, str], **router_properties: str) -> IceGrid.SessionPrx:
         self.grid.properties = {**ADMIN_SESSIONS, **CLIENT_SESSIONS, **properties}
         self.start_grid()
         b_adapter = adapter(allocatables=[well_known("desk", "::Desk")], objects=[well_known("known")])
@@ -38,7 +38,7 @@ class FilterTest(AllocationTest):
         return self.enterContext(self.router.session(IceGrid.SessionPrx))
 
     def test_without_filters_clients_take_turns_and_reach_everything(self) -> None:
-        session = self.connect({})
+        session = self.start_and_connect({})
         with self.router.session(IceGrid.SessionPrx) as other_session:
             other_session.allocateObjectByType(TYPE).ice_ping()
             call = self.waiting(session, SEAT)
@@ -47,7 +47,7 @@ class FilterTest(AllocationTest):
         self.assertEqual(reachable(session), set(TARGETS))
 
     def test_clients_and_administrators_log_in_with_their_certificates(self) -> None:
-        self.connect(FILTERS)
+        self.start_and_connect(FILTERS)
         self.sync(server_with("b", DESK, activation="session"))
         certificate = Authority(self.grid.directory, "ours").issue("ann")
 
@@ -66,7 +66,7 @@ class FilterTest(AllocationTest):
         self.assertEqual(reachable(client), {QUERY})
 
     def test_a_client_reaches_only_its_allocated_objects(self) -> None:
-        session = self.connect(FILTERS)
+        session = self.start_and_connect(FILTERS)
         self.assertEqual(reachable(session), {QUERY})
         session.allocateObjectByType(TYPE)
         self.assertEqual(reachable(session), {QUERY, "seat@a.Hello"})
@@ -77,7 +77,7 @@ class FilterTest(AllocationTest):
         self.assertEqual(reachable(session), {QUERY})
 
     def test_filters_follow_an_update_and_the_end_of_the_session(self) -> None:
-        session = self.connect(FILTERS)
+        session = self.start_and_connect(FILTERS)
         for identity in (SEAT, DESK):
             session.allocateObjectById(identity)
         self.sync(server_with("a"), self.server_b)
@@ -86,18 +86,18 @@ class FilterTest(AllocationTest):
         wait_until(lambda: reachable(session) == {QUERY}, "the ended session reaches no server")
 
     def test_an_administrator_reaches_only_administrative_objects(self) -> None:
-        self.connect(FILTERS)
+        self.start_and_connect(FILTERS)
         with Router(self.grid, "AdminSessionManager") as router, router.session(IceGrid.AdminSessionPrx) as session:
             admin = session.getAdmin()
             admin.startServer("a")
             self.assertEqual(reachable(session), {QUERY})
 
     def test_a_router_that_cannot_filter_is_named_in_the_log(self) -> None:
-        self.connect(FILTERS, **{"Glacier2.Server.Endpoints": ""}).allocateObjectById(SEAT).ice_ping()
+        self.start_and_connect(FILTERS, **{"Glacier2.Server.Endpoints": ""}).allocateObjectById(SEAT).ice_ping()
         self.master.wait_log("set Glacier2.Server.Endpoints")
 
     def test_an_object_goes_to_the_next_client_if_a_suspended_router_cannot_update_its_filters(self) -> None:
-        routed_session = self.connect({**FILTERS, "Muster.Registry.VerifierTimeout": "3000"})
+        routed_session = self.start_and_connect({**FILTERS, "Muster.Registry.VerifierTimeout": "3000"})
         ann, = self.sessions("ann")
         ann.allocateObjectById(SEAT)
         self.waiting(routed_session, SEAT)

@@ -98,7 +98,7 @@ class HttpTest(unittest.TestCase):
         port = self.master.http_port
         self.master.start(**{"Muster.Registry.Http.Endpoint": str(port)})
         with open("/proc/net/tcp", encoding="ascii") as file:
-            listening = {line.split()[1] for line in file if line.split()[3] == "0A"}
+            listening = {line.split()[1] for line in file if line.split()[3] == "0A"}  # the state LISTEN
         self.assertIn(f"0100007F:{port:04X}", listening)
         self.assertNotIn(f"00000000:{port:04X}", listening)
 

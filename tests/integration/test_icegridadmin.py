@@ -18,7 +18,7 @@ PAGE = HERE.parent.parent / "docs" / "compatibility.md"
 TABLE_HEAD = "| command | cases | answers, compared with stock |\n| --- | --- | --- |\n"
 PROMPT = ">>> "
 
-# The commands, in the order in which they run. A command that begins with `!` must fail.
+# The commands, in the order in which they run. A command that begins with `!` must fail. Nothing is named `zz`.
 SCRIPT = """
 application add commands.xml; !application add commands.xml; application list; application describe app
 !application describe zz; application diff commands.xml colour=blue; application diff -s commands.xml colour=blue
@@ -99,6 +99,7 @@ class IceGridAdminTest(unittest.TestCase):
             line = step.lstrip("!")
             answers = self.answer(*ours, line), self.answer(*stock, line)
             with self.subTest(line):
+                # Both must fail if the step begins with `!`, and otherwise neither.
                 self.assertEqual(["error:" in answer for answer in answers], [step != line] * 2, answers)
                 cases[next(name for name in cases if f"{line} ".startswith(f"{name} "))].append(
                     self.difference(step, *answers))

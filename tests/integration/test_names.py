@@ -8,7 +8,7 @@ import unittest
 import Ice
 from support.grid import INSTANCE, Grid
 from support.ice_client import IceGrid, communicator, locator_of
-from support.objects import TYPE, administration, names, wait_active_slaves
+from support.objects import TYPE, administration, object_names, wait_active_slaves
 
 NAMES = (
     "with spaces",
@@ -90,7 +90,7 @@ class NamesTest(unittest.TestCase):
         with administration(self.master) as (_, admin):
             for identity in identities:
                 admin.removeObject(identity)
-        self.assertEqual(names(self.slave), set())
+        self.assertEqual(object_names(self.slave), set())
 
     def test_types(self):
         with administration(self.master) as (client, admin):
@@ -101,8 +101,8 @@ class NamesTest(unittest.TestCase):
             with communicator(self.grid.locator_of(replica)) as client:
                 query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
                 for number, name in enumerate(NAMES):
-                    object_names = [proxy.ice_getIdentity().name for proxy in query.findAllObjectsByType(name)]
-                    self.assertEqual(object_names, [f"object{number}"], name)
+                    found_names = [proxy.ice_getIdentity().name for proxy in query.findAllObjectsByType(name)]
+                    self.assertEqual(found_names, [f"object{number}"], name)
 
         self.check_everywhere(check)
 
@@ -208,13 +208,13 @@ class LargeStateTest(unittest.TestCase):
             target = client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000")
             numbers = iter(range(LARGE_COUNT))
             while calls := [
-                    admin.addObjectWithTypeAsync(target.ice_identity(Ice.Identity(name=cls.name(number))), TYPE)
+                    admin.addObjectWithTypeAsync(target.ice_identity(Ice.Identity(name=cls.object_name(number))), TYPE)
                     for number in itertools.islice(numbers, 500)]:
                 for call in calls:
                     call.result()
 
     @staticmethod
-    def name(number):
+    def object_name(number):
         return f"one of very many objects, with a name of some length: {number:06}"
 
     def add_slave(self, name, *options):
@@ -227,7 +227,7 @@ class LargeStateTest(unittest.TestCase):
         self.assertEqual(replica.metrics()["muster_objects"], LARGE_COUNT)
         with communicator(self.grid.locator_of(replica)) as client:
             for number in (0, 1, LARGE_COUNT // 2, LARGE_COUNT - 1):
-                self.assertTrue(locator_of(client).findObjectById(Ice.Identity(name=self.name(number))))
+                self.assertTrue(locator_of(client).findObjectById(Ice.Identity(name=self.object_name(number))))
 
     def test_a_fresh_slave_and_a_copy_from_a_slave_have_all_objects(self):
         slave = self.add_slave("slave1")

@@ -82,7 +82,7 @@ class OnDemandTest(NodeTest):
 
     def test_clients_can_distinguish_an_unavailable_adapter_from_an_unknown_one(self) -> None:
         self.deploy(server("manual", activation="manual"), server("missing", exe="/no/such/program"),
-                    server("exits", {"Test.ExitCode": "3"}), away=[server("away")])
+                    server("exits", {"Test.ExitCode": "3"}), away=[server("away")])  # the node `away` never runs
         for replica in self.grid.replicas:
             for name in ("manual", "missing", "exits", "away"):
                 with self.subTest(name), self.assertRaises(Ice.NoEndpointException):

@@ -34,6 +34,7 @@ class DataTest(NodeTest):
         super().setUp()
         self.master = self.grid.add("Master").start()
         self.admin.addApplication(application("other", node1=[server("witness")]))
+        # The backup has the server "witness", but lacks SERVER and BOX.
         self.backup = shutil.copytree(self.master.database, os.path.join(self.grid.directory, "backup"))
         self.node = self.grid.add_node("node1").start()
         self.deploy(SERVER, BOX)
@@ -69,7 +70,7 @@ class DataTest(NodeTest):
 
     def test_an_update_that_a_node_cannot_install_deletes_nothing(self) -> None:
         other_node = self.grid.add_node("node2").start()
-        other_node.server_directory("b").symlink_to(self.grid.scratch)
+        other_node.server_directory("b").symlink_to(self.grid.scratch)  # so node2 cannot install b
         descriptor = application(node1=[icebox("box", [service("One")])], node2=[server("b")])
         with self.assertRaises(IceGrid.DeploymentException) as raised:
             self.admin.syncApplication(descriptor)
@@ -100,7 +101,7 @@ class DataTest(NodeTest):
         self.assertTrue((self.grid.scratch / "outside").exists())
 
     def test_data_that_cannot_be_deleted_is_logged(self) -> None:
-        self.node.server_directory("a").joinpath(*["d"] * 300).mkdir(parents=True)
+        self.node.server_directory("a").joinpath(*["d"] * 300).mkdir(parents=True)  # too deep to delete
         self.admin.removeApplication("app")
         self.node.wait_log("trash_not_emptied")
         self.assertIn(str(self.node.data / "muster/trash"), self.node.log())

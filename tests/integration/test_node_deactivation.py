@@ -43,7 +43,7 @@ class ServerStopTest(DeactivationTest):
         stops = {
             "stopped": lambda: self.admin.stopServer("stopped"),
             "updated": lambda: self.sync(server("updated", envs=["A=1"], **never_stops)),
-            "removed": self.sync,
+            "removed": self.sync,  # with no servers
             "with-node": self.node.stop,
         }
         for name, stop in stops.items():

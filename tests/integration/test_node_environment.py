@@ -16,6 +16,7 @@ ACCOUNT = "daemon" if IS_ROOT else pwd.getpwuid(os.geteuid()).pw_name
 class ConfigurationTest(NodeTest):
     def test_the_file_has_the_properties_of_descriptor_and_node(self) -> None:
         self.start_grid(has_slave=True, IceGrid__Node__PropertiesOverride='Both=node Quoted="two words"')
+        # The empty value unsets Test.Journal.
         self.deploy(server("a", {"Own": "${application}/${node}", "Both": "descriptor", "Test.Journal": ""},
                            adapters=[adapter(replicaGroupId="group")]), groups=[group()])
         self.assertEqual(self.node.server_properties("a"), {
@@ -99,7 +100,7 @@ class ProcessTest(ScriptTest):
 
     def test_a_server_inherits_no_open_file_and_no_signal_setting(self) -> None:
         self.start_grid(prefix=["sh", "-c", 'trap "" USR1; exec "$@" 7</dev/null', "sh"])
-        # Descriptor 3 is the directory that ls itself has opened.
+        # File descriptor 3 is the directory that ls itself has opened.
         self.assertEqual(self.output_of("ls /proc/self/fd"), ["0", "1", "2", "3"])
         # This server runs without a shell, because a shell would reset the blocked signals.
         self.deploy(server("b", exe="grep", options=["-sE", "^Sig(Blk|Ign)", "--", "/proc/self/status"]))

@@ -46,7 +46,7 @@ class ReplicaFailureTest(NodeTest):
         self.master.kill()
         self.slave.kill()
         self.slave.start(wait=False)
-        wait_until(self.slave.answers, "the slave answers")
+        wait_until(self.slave.accepts_clients, "the slave answers")
         self.assertEqual(self.ask("demand.Hello"), "demand")
         self.assertEqual(self.admin.getServerPid("always"), self.pid)
 

@@ -58,7 +58,7 @@ class GroupTest(NodeTest):
     def test_adaptive_prefers_the_node_with_the_lower_load_factor(self) -> None:
         while os.getloadavg()[0] < 0.05:
             pass  # A load factor has no effect at load zero, so this busy loop creates some load.
-        self.node.stop()
+        self.node.stop()  # The restart reports the new load.
         self.node.start()
         self.grid.add_node("node2").start()
         self.deploy()

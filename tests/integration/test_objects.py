@@ -19,7 +19,7 @@ class ObjectsTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
         self.client, self.admin = self.enterContext(administration(self.master))
 
-    def server(self, is_active=True):
+    def serve_object(self, is_active=True):
         client = self.enterContext(communicator())
         adapter = client.createObjectAdapterWithEndpoints("Server", "tcp -h 127.0.0.1")
         proxy = adapter.add(Hello(), Ice.stringToIdentity("asked"))
@@ -28,14 +28,14 @@ class ObjectsTest(unittest.TestCase):
         return self.client.stringToProxy(client.proxyToString(proxy))
 
     def test_an_object_is_asked_for_its_type(self):
-        self.admin.addObject(self.server())
+        self.admin.addObject(self.serve_object())
         self.assertEqual(self.admin.getObjectInfo(Ice.stringToIdentity("asked")).type, "::Demo::Hello")
         with administration(self.slave) as (_, admin):
             self.assertEqual(admin.getObjectInfo(Ice.stringToIdentity("asked")).type, "::Demo::Hello")
 
     def test_adding_objects_that_do_not_answer_times_out_and_delays_no_other_calls(self):
         # The server accepts connections, but never dispatches requests.
-        silent_proxy = self.server(is_active=False)
+        silent_proxy = self.serve_object(is_active=False)
         pending_calls = [self.admin.addObjectAsync(silent_proxy.ice_identity(Ice.Identity(name=f"silent{number}")))
                          for number in range(50)]
         self.assertLess(duration_s(lambda: add(self.master, "undisturbed")), 1)

@@ -33,7 +33,7 @@ def proxy(grid: NodeGrid, name: str, port: int = 1) -> Ice.ObjectPrx:
     return grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p {port}")
 
 
-def states(observers: Observers) -> list[State]:
+def server_states(observers: Observers) -> list[State]:
     return [call[2].state for call in observers.calls["Node"] if call[0] == "updateServer"]
 
 
@@ -70,7 +70,7 @@ class LikeStockTest(unittest.TestCase):
         grid.open_gate("a")
         observers.wait("Node", "updateServer", 3)
 
-    def calls(self, is_stock: bool) -> dict[str, Any]:
+    def record_calls(self, is_stock: bool) -> dict[str, Any]:
         with NodeGrid(is_stock) as grid:
             master = grid.add("Master").start()
             early = observe(open_session(grid.client(), master))
@@ -80,7 +80,7 @@ class LikeStockTest(unittest.TestCase):
             self.change_applications(open_session(grid.client(), master))
             self.start_server(grid, early)
             late = observe(open_session(grid.client(), master))
-            late.calls["Node"][0][1][0].servers.sort(key=lambda info: info.id)
+            late.calls["Node"][0][1][0].servers.sort(key=lambda info: info.id)  # node1, as nodeInit reported it
             grid.admin().stopServer("a")
             early.wait("Node", "updateServer", 5)
             node.stop()
@@ -91,13 +91,13 @@ class LikeStockTest(unittest.TestCase):
             early.wait("Application", "applicationRemoved")
             early.wait("Object", "objectRemoved", 3)
             calls = {kind: comparable(recorded) for kind, recorded in early.calls.items()}
-            # The registry's own objects change in no fixed order, and the stock registry also reports unchanged
-            # objects.
+            # The calls after the fifth are about the registry's own objects. They have no fixed order, and the stock
+            # registry also reports unchanged objects.
             calls["Object"][5:] = sorted({str(call) for call in calls["Object"][5:]})
             return calls | {f"late {kind}": comparable(recorded[0]) for kind, recorded in late.calls.items()}
 
     def test_observers_get_the_calls_that_the_stock_registry_makes(self) -> None:
-        stock, ours = self.calls(is_stock=True), self.calls(is_stock=False)
+        stock, ours = self.record_calls(is_stock=True), self.record_calls(is_stock=False)
         for kind, expected in stock.items():
             with self.subTest(kind):
                 self.assertEqual(ours[kind], expected)
@@ -133,13 +133,14 @@ class ObserverTest(NodeTest):
         master = self.grid.add("Master", Muster__Registry__ObserverQueueMax=5).start()
         session = self.session(master, "sloth")
         slow, fast = observe(session), observe(self.session(master))
-        slow.answer = Ice.Future()
+        slow.answer = Ice.Future()  # blocks its calls
         self.addCleanup(slow.answer.set_result, None)
         for count in range(1, 11):
             self.add_object(f"o{count}")
             fast.wait("Object", "objectAdded", count)
         master.wait_log("event=observer_dropped topic=objects user=sloth")
         self.assertIn("ObserverQueueMax", master.log())
+        # Each session had five observers.
         self.assertEqual([master.metrics()[f"muster_observers{suffix}"] for suffix in ("", "_dropped_total")], [9, 1])
         (objects,) = observe(session).wait("Object", "objectInit")
         self.assertEqual([info.type for info in objects].count("::T"), 10)
@@ -205,9 +206,9 @@ class ObserverTest(NodeTest):
         observers = observe(self.session(self.master))
         self.admin.removeApplicationAsync("app")
         self.assertNotEqual(observers.wait("Node", "updateServer")[1].pid, 0)
-        self.assertNotIn(State.Destroyed, states(observers))
+        self.assertNotIn(State.Destroyed, server_states(observers))
         self.grid.open_gate("a")
-        wait_until(lambda: states(observers)[-1] == State.Destroyed, "the server is destroyed")
+        wait_until(lambda: server_states(observers)[-1] == State.Destroyed, "the server is destroyed")
 
     def test_a_removed_inactive_server_is_reported_as_destroyed_only_once(self) -> None:
         self.start_grid()
@@ -216,7 +217,7 @@ class ObserverTest(NodeTest):
         self.admin.removeApplication("app")
         self.node.stop()
         observers.wait("Node", "nodeDown")
-        self.assertEqual(states(observers), [State.Destroyed])
+        self.assertEqual(server_states(observers), [State.Destroyed])
 
     def test_reports_that_reach_a_replica_together_are_not_merged(self) -> None:
         self.start_grid(has_slave=True)

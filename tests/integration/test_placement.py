@@ -98,8 +98,8 @@ class LosslessTest(PlacementTest):
             wait_served(members)
             oldest = members.pop(0)
             members[0].wait_answers(f"singleton on {oldest.name}", 3)
-            oldest.do("rest")
-            oldest.tally()
+            oldest.do("rest")  # stops the load
+            oldest.tally()  # saves the outcomes before the process ends
             self.assertEqual(oldest.quit(), 0, oldest.errors())
             oldest.join()
             start_serving([oldest], 25_000)

@@ -23,7 +23,7 @@ TYPE = "::Test::Object"
 
 
 class SimulatedDisk:
-    """The simulated disk of one replica."""
+    """The disk of one replica. With seed 0, no unsynced write survives."""
 
     def __init__(self, replica, seed):
         self.replica = replica

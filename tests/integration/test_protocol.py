@@ -15,18 +15,18 @@ import uuid
 import Ice
 from support.certificates import Authority
 from support.grid import INSTANCE, PATIENCE_S, Grid
-from support.objects import add, duration_s, names, wait_active_slaves
+from support.objects import add, duration_s, object_names, wait_active_slaves
 
 SLICE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "slice")
 Ice.loadSlice(f"-I{SLICE} -I{Ice.getSliceDir()} --all {SLICE}/Muster/Replica.ice")
 import Muster  # noqa: E402  pylint: disable=wrong-import-position
 
-HANDSHAKE = 0
+HANDSHAKE_VERSION = 0
 OPEN, REFUSED, OPENED = 2, 3, 4
 FOLLOW = 0
 NO_COMMON_VERSION = 2
 UNFRAGMENTED = b"\x00"
-ATTEMPT = 4711
+ATTEMPT = 4711  # any number; the answer repeats it
 
 
 def encode_string(content):
@@ -38,18 +38,18 @@ def encode_string(content):
 MASTER, SLAVE = 0, 1
 
 
-def encode_description(name, versions, role=SLAVE):
+def encode_description(name, version_range, role=SLAVE):
     """The description of a replica that has never had a copy of the database."""
     phase_searching = 5
     no_history = bytes(16) + bytes(1) + bytes(3)  # no database, no term; last, acknowledged and replicated are 0
-    return (bytes(versions) + encode_string(name) + uuid.uuid4().bytes + bytes([role, phase_searching]) + no_history +
-            encode_string(""))
+    return (bytes(version_range) + encode_string(name) + uuid.uuid4().bytes + bytes([role, phase_searching]) +
+            no_history + encode_string(""))  # "": no endpoints
 
 
-def encode_open(name, versions, role=SLAVE):
-    """The message that asks for a session as a slave."""
-    return (bytes([HANDSHAKE, OPEN]) + struct.pack("<Q", ATTEMPT) + bytes([FOLLOW, 0]) +
-            encode_description(name, versions, role))
+def encode_open(name, version_range, role=SLAVE):
+    """The message that asks for a session as a slave. The 0 asks for no snapshot."""
+    return (bytes([HANDSHAKE_VERSION, OPEN]) + struct.pack("<Q", ATTEMPT) + bytes([FOLLOW, 0]) +
+            encode_description(name, version_range, role))
 
 
 class Reader:
@@ -108,9 +108,9 @@ class Peer(Muster.Replica):
     def send(self, content):
         self.remote.deliver(UNFRAGMENTED + content)
 
-    def open(self, versions, extra_fields=b""):
+    def open(self, version_range, extra_fields=b""):
         """Asks for a session as a slave. Returns the version and kind of the answer, and a reader for the rest."""
-        self.send(encode_open(self.name, versions) + extra_fields)
+        self.send(encode_open(self.name, version_range) + extra_fields)
         answer = Reader(self.answers.get(timeout=PATIENCE_S))
         assert answer.take(1) == UNFRAGMENTED
         version, kind = answer.u8(), answer.u8()
@@ -130,15 +130,15 @@ class VersionTest(unittest.TestCase):
         _, kind, answer = self.peer("newer").open((1, 9))
         self.assertEqual(kind, OPENED)
         answer.u64()  # the session
-        self.assertEqual(answer.u8(), 1)
+        self.assertEqual(answer.u8(), 1)  # the version
 
     def test_fields_that_a_newer_handshake_appends_are_ignored(self):
         _, kind, _ = self.peer("newer").open((1, 9), extra_fields=b"something that we do not know yet")
         self.assertEqual(kind, OPENED)
 
-    def refusal_message(self, name, versions):
-        version, kind, answer = self.peer(name).open(versions)
-        self.assertEqual((version, kind, answer.u8()), (HANDSHAKE, REFUSED, NO_COMMON_VERSION))
+    def refusal_message(self, name, version_range):
+        version, kind, answer = self.peer(name).open(version_range)
+        self.assertEqual((version, kind, answer.u8()), (HANDSHAKE_VERSION, REFUSED, NO_COMMON_VERSION))
         message = answer.string()
         self.master.wait_log(name)
         self.assertIn(message[:40], self.master.log())
@@ -171,7 +171,7 @@ class StrangerTest(unittest.TestCase):
                         pass  # The replica closes the connection after such a message.
             replica.wait_log("replica_message_unreadable")
         add(self.master, "undisturbed")
-        self.assertEqual(names(self.slave), {"undisturbed"})
+        self.assertEqual(object_names(self.slave), {"undisturbed"})
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
 
     def test_a_wrong_sequence_size_crashes_no_replica(self):
@@ -194,7 +194,7 @@ class StrangerTest(unittest.TestCase):
                         with Peer(replica, "next") as peer:
                             peer.remote.ice_ping()
         add(self.master, "alive")
-        self.assertEqual(names(self.slave), {"alive"})
+        self.assertEqual(object_names(self.slave), {"alive"})
 
     def test_a_slave_that_opens_a_session_and_falls_silent_delays_no_change(self):
         with Peer(self.master, "silent") as peer:
@@ -217,7 +217,7 @@ class StrangerTest(unittest.TestCase):
                 peer.remote.ice_ping()
             self.assertTrue(replica.is_running())
         add(self.master, "alive")
-        self.assertEqual(names(self.slave), {"alive"})
+        self.assertEqual(object_names(self.slave), {"alive"})
 
 
 class CertificateTest(unittest.TestCase):

@@ -33,7 +33,7 @@ def kill_three_times(test, survivors, victim):
     all_actors = [*surviving_actors, f"{victim.name}/user/of-{victim.name}"]
     for node in survivors:
         node.register("work", f"of-{node.name}")
-        node.follow("work")
+        node.subscribe("work")
     durations_ms = []
     for attempt in range(3):
         if attempt:
@@ -58,7 +58,7 @@ def kill_three_times(test, survivors, victim):
 
 
 class KillTest(unittest.TestCase):
-    """These nodes use the default timings."""
+    """These nodes use the default timings: the value None unsets each property of QUICK."""
 
     def test_kill_9_immediately_shrinks_refs_equally_at_all_survivors(self):
         cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))
@@ -83,7 +83,7 @@ class ThreeNodesTest(unittest.TestCase):
 
     def test_all_nodes_see_a_registration_and_a_deregistration(self):
         for node in self.nodes:
-            node.follow("printer")
+            node.subscribe("printer")
         self.a.register("printer", "laser")
         self.b.register("printer", "ink")
         for node in self.nodes:
@@ -94,14 +94,14 @@ class ThreeNodesTest(unittest.TestCase):
             node.wait_listing("printer", ["B/user/ink"])
 
     def test_keys_may_contain_spaces_and_non_ascii_characters(self):
-        self.b.follow('"third floor \\u00e9"')
+        self.b.subscribe('"third floor \\u00e9"')
         self.a.tell('register "third floor é" laser')
         self.b.wait_listing("third floor é", ["A/user/laser"])
 
     def test_a_message_reaches_all_listed_actors_and_is_echoed(self):
         for node, name in ((self.a, "one"), (self.b, "two")):
             node.register("work", name)
-        self.c.follow("work")
+        self.c.subscribe("work")
         self.c.wait_listing("work", ["A/user/one", "B/user/two"])
         self.assertEqual(self.c.ask('send work "hello, é"', "sent")["count"], 2)
         for node in (self.a, self.b):
@@ -112,7 +112,7 @@ class ThreeNodesTest(unittest.TestCase):
 
     def test_a_stopped_actor_leaves_all_listings_and_its_watchers_are_notified(self):
         self.a.register("work", "goes")
-        self.b.follow("work")
+        self.b.subscribe("work")
         self.b.wait_listing("work", ["A/user/goes"])
         self.assertEqual(self.b.ask("watch work", "watching")["count"], 1)
         since = self.b.mark()
@@ -122,7 +122,7 @@ class ThreeNodesTest(unittest.TestCase):
 
     def test_a_stopped_actor_registered_with_keep_stays_listed_and_its_messages_are_dead_letters(self):
         self.a.tell("register work stays --keep")
-        self.b.follow("work")
+        self.b.subscribe("work")
         self.b.wait_listing("work", ["A/user/stays"])
         self.a.ask("stop stays", "terminated")
         self.b.tell("send work x")
@@ -131,7 +131,7 @@ class ThreeNodesTest(unittest.TestCase):
 
     def test_a_leave_is_seen_immediately(self):
         self.c.register("work", "goes")
-        self.a.follow("work")
+        self.a.subscribe("work")
         self.a.wait_listing("work", ["C/user/goes"])
         since = self.a.mark()
         start_us = now_us()
@@ -175,7 +175,7 @@ class ThreeNodesTest(unittest.TestCase):
             process.stdin.write(b"find nothing\n" * 5000)
             process.stdin.write(b"register work heard\n")
             process.stdin.flush()
-            self.a.follow("work")
+            self.a.subscribe("work")
             self.a.wait_listing("work", ["D/user/heard"])
             self.assertEqual(self.a.ask("send work still-there", "sent")["count"], 1)
             self.a.wait_event("echoed")
@@ -206,7 +206,7 @@ class MembersTest(unittest.TestCase):
     def test_a_node_restarted_at_the_same_address_immediately_replaces_its_old_incarnation(self):
         a, b = self.cluster.start("A", "B")
         b.register("work", "old")
-        a.follow("work")
+        a.subscribe("work")
         old_ref = a.wait_listing("work", ["B/user/old"])["refs"][0]
         b.kill()
         since = a.mark()
@@ -220,7 +220,7 @@ class MembersTest(unittest.TestCase):
         self.cluster.properties["cluster.removal-timeout"] = "500ms"
         a, b, c = self.cluster.start("A", "B", "C")
         b.register("work", "gone")
-        a.follow("work")
+        a.subscribe("work")
         a.wait_listing("work", ["B/user/gone"])
         since = a.mark()
         b.kill()
@@ -231,7 +231,7 @@ class MembersTest(unittest.TestCase):
     def test_a_briefly_suspended_node_is_unreachable_and_comes_back(self):
         a, b, c = nodes = self.cluster.start("A", "B", "C")
         b.register("work", "slow")
-        a.follow("work")
+        a.subscribe("work")
         a.wait_listing("work", ["B/user/slow"])
         since = a.mark()
         b.suspend()
@@ -281,7 +281,7 @@ class MembersTest(unittest.TestCase):
     def test_subscriptions_over_the_total_limit_are_rejected_with_the_name_of_the_limit(self):
         self.cluster.properties["cluster.receptionist.max-subscribers-total"] = "1"
         a, = self.cluster.start("A")
-        a.follow("one")
+        a.subscribe("one")
         rejection = a.ask("subscribe two", "rejected")
         self.assertEqual((rejection["key"], rejection["reason"], rejection["limit"]),
                          ("two", "max_subscribers_total", 1))
@@ -293,7 +293,7 @@ class MembersTest(unittest.TestCase):
         self.assertEqual([event for event in a.events("listing")
                           if event["key"] == "two" and event["answers"] == "subscribe"], [])
         a.ask("unsubscribe one", "unsubscribed")
-        a.follow("two")
+        a.subscribe("two")
         a.wait_listing("two", ["A/user/second"])
 
     def test_subscriptions_over_the_limit_per_key_are_rejected_until_a_subscriber_stops(self):
@@ -307,7 +307,7 @@ class MembersTest(unittest.TestCase):
         rejection = a.ask("subscribe work three", "rejected")
         self.assertEqual((rejection["key"], rejection["subscriber"]["path"], rejection["reason"], rejection["limit"]),
                          ("work", "/user/three", "max_subscribers_per_key", 2))
-        a.follow("elsewhere")
+        a.subscribe("elsewhere")
         total_rejection = a.ask("subscribe more three", "rejected")
         self.assertEqual((total_rejection["reason"], total_rejection["limit"]), ("max_subscribers_total", 3))
         # The rejected subscriber gets no listings. The accepted subscribers also see registrations on other nodes.
@@ -328,8 +328,8 @@ class MembersTest(unittest.TestCase):
         self.cluster.properties["cluster.receptionist.max-subscribers-per-key"] = "1"
         a, b = self.cluster.start("A", "B")
         for node in (a, b):
-            node.follow("one")
-            node.follow("two")
+            node.subscribe("one")
+            node.subscribe("two")
             node.ask("subscribe one", "listing")
         b.register("one", "first")
         for node in (a, b):
@@ -436,7 +436,7 @@ cluster {{
         b = self.cluster.add("B", port)
         b.run(["--json", "--config", path])
         wait_met(a, b)
-        b.follow("one")
+        b.subscribe("one")
         self.assertEqual(b.ask("subscribe two", "rejected")["limit"], 1)
 
     def test_text_output_has_no_colours_without_a_terminal(self):

@@ -15,7 +15,7 @@ VISITS = 10
 
 class TenNodesTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))
+        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # None means the default.
         self.senders = []
 
     def start(self, name, port=None):
@@ -67,7 +67,7 @@ class TenNodesTest(unittest.TestCase):
             node.register(KEY, f"of-{node.name}")
         for visit in range(VISITS):
             visitor = self.cluster.add(f"visitor-{visit}").start()
-            visitor.follow(KEY)
+            visitor.subscribe(KEY)
             visitor.wait_listing(KEY, [f"{node.name}/user/of-{node.name}" for node in nodes])
             visitor.tell(f"send {KEY} word-{visit}", "quit")
             self.assertEqual(visitor.wait_end(), 0)

@@ -16,7 +16,7 @@ class NetworkTest(unittest.TestCase):
         properties = {f"cluster.{name.replace('_', '-')}": value for name, value in properties.items()}
         cluster = self.enterContext(Cluster(properties={"cluster.silence-timeout": "2s", **properties}))
         nodes = [cluster.add(name) for name in "ABC"]
-        seed = [self.network.add(node) for node in nodes][0]
+        seed = [self.network.add(node) for node in nodes][0]  # A's endpoint on this network
         for node in nodes:
             node.start(seeds=[seed])
         wait_met(*nodes)
@@ -54,8 +54,8 @@ class PartitionTest(NetworkTest):
 
     def test_a_partition_makes_nodes_unreachable_and_the_cluster_recovers_automatically(self):
         a, b, c = self.start_three()
-        a.follow("work")
-        c.follow("work")
+        a.subscribe("work")
+        c.subscribe("work")
         self.network.cut("C")
         listing = a.wait_listing("work", ["A/user/of-A", "B/user/of-B"])
         self.assertEqual(len(listing["all_refs"]), 3)

@@ -31,7 +31,7 @@ class PausesTest(unittest.TestCase):
         self.all_refs = [f"{node.name}/user/of-{node.name}" for node in self.nodes]
         wait_equal("work", self.nodes, self.all_refs)
         for node in self.nodes:
-            node.follow("work")
+            node.subscribe("work")
 
     def pause(self, node, pause_s, during_pause):
         """Suspends the node for `pause_s`. Checks that all others drop its actors and later reach it again."""

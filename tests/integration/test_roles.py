@@ -7,7 +7,7 @@ import unittest
 import Ice
 from support.grid import INSTANCE, Grid, wait_until
 from support.ice_client import IceGrid, communicator
-from support.objects import TYPE, add, administration, names, target, wait_active_slaves
+from support.objects import TYPE, add, administration, object_names, target, wait_active_slaves
 
 CHANGES = {
     "addApplication": lambda _: (IceGrid.ApplicationDescriptor(name="app"),),
@@ -44,7 +44,7 @@ class SlaveTest(unittest.TestCase):
                     self.assertIn(message, raised.exception.reason)
                     self.assertLess(time.monotonic() - start_time, IMMEDIATE_S)
             self.assertEqual(admin.getAllApplicationNames(), [])
-        self.assertEqual(names(self.slave), {"kept"})
+        self.assertEqual(object_names(self.slave), {"kept"})
 
     def check_refuses_client_session(self):
         with communicator(self.grid.locator_of(self.slave)) as client:
@@ -66,7 +66,7 @@ class SlaveTest(unittest.TestCase):
         # The slave remembers the master's name after a restart.
         self.slave.kill()
         self.slave.start(wait=False)
-        wait_until(self.slave.answers, "the slave serves its own copy")
+        wait_until(self.slave.accepts_clients, "the slave serves its own copy")
         self.check_refuses_changes(message)
         self.check_refuses_client_session()
 
@@ -75,7 +75,7 @@ class SlaveTest(unittest.TestCase):
         second.start(**{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
         wait_active_slaves(self.master, 2)
         add(self.master, "new")
-        self.assertEqual(names(second), {"kept", "new"})
+        self.assertEqual(object_names(second), {"kept", "new"})
 
 
 class TwoMastersTest(unittest.TestCase):
@@ -90,6 +90,7 @@ class TwoMastersTest(unittest.TestCase):
         # The internal endpoints get new ports at each start.
         grid, master, first, second = self.start_three(IceGrid__Registry__Internal__Endpoints="tcp -h 127.0.0.1")
         master.kill()
+        # Promote each slave while the other is suspended.
         for promoted, other in ((first, second), (second, first)):
             other.suspend()
             if other is first:
@@ -114,11 +115,11 @@ class TwoMastersTest(unittest.TestCase):
         self.assertEqual(first.health()["term"], 3)
         second.replica_name = "slave2"
         second.start()
-        self.assertEqual(names(second), {"kept", "of-slave1"})
+        self.assertEqual(object_names(second), {"kept", "of-slave1"})
         self.assertEqual(len(glob.glob(f"{second.database}/diverged-*")), 1)
 
     def test_a_slave_that_lacks_acknowledged_changes_becomes_master_only_by_force(self):
-        grid, master, current, outdated = self.start_three()
+        grid, master, up_to_date, outdated = self.start_three()
         outdated.stop()
         wait_active_slaves(master, 1)
         # Make two changes, because the second tells the running slave that the first is acknowledged.
@@ -134,13 +135,13 @@ class TwoMastersTest(unittest.TestCase):
         # With --force the outdated slave becomes the master. The slave that has more changes refuses to follow it.
         outdated.start("--force", **{"Ice.Default.Locator": grid.locator})
         add(outdated, "forced")
-        current.wait_phase("refused")
-        self.assertIn("--initdb-from-replica", current.health()["trouble"])
-        for replica in (current, outdated):
+        up_to_date.wait_phase("refused")
+        self.assertIn("--initdb-from-replica", up_to_date.health()["trouble"])
+        for replica in (up_to_date, outdated):
             replica.wait_log("--initdb-from-replica")
         self.assertIn("event=slave_refused replica=slave1", outdated.log())
-        self.assertEqual(names(current), {"kept", "acknowledged", "after"})
-        self.assertEqual(glob.glob(f"{current.database}/diverged-*"), [])
+        self.assertEqual(object_names(up_to_date), {"kept", "acknowledged", "after"})
+        self.assertEqual(glob.glob(f"{up_to_date.database}/diverged-*"), [])
 
 
 if __name__ == "__main__":

@@ -107,7 +107,7 @@ class LosslessTest(MemberTest):
             self.assert_received(others, numbers)
             for client in clients:
                 client.wait_answers(restarted.name)
-                client.do("rest")
+                client.do("rest")  # stops the load
                 self.assertEqual(client.failures(), [])
 
     def test_subscribers_that_block_delay_no_other_subscriber(self) -> None:

@@ -16,10 +16,10 @@ from support.nodes import NodeGrid
 from support.objects import TYPE, target
 from support.observers import observe
 from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
-from test_sessions import open_sessions, registry_of
+from test_sessions import registry_of, session_count
 
 TIMEOUT_S = 2
-NO_CONTROL = {"Glacier2.Server.Endpoints": ""}
+NO_SESSION_CONTROL = {"Glacier2.Server.Endpoints": ""}
 Heartbeat = Ice.ACMHeartbeat
 
 
@@ -31,6 +31,7 @@ class LifeTest(unittest.TestCase):
 
     def direct(self, user: str, heartbeat: Heartbeat = Heartbeat.HeartbeatOff,
                acm_timeout_s: int = TIMEOUT_S) -> IceGrid.AdminSessionPrx:
+        """A session without a router. Ice sends any heartbeats twice per `acm_timeout_s`."""
         client = self.enterContext(communicator(self.grid.locator))
         session = registry_of(client, self.master).createAdminSession(user, "any")
         session.ice_getConnection().setACM(acm_timeout_s, Ice.ACMClose.CloseOff, heartbeat)
@@ -79,6 +80,7 @@ class LifeTest(unittest.TestCase):
         self.master = self.grid.add("Master", IceGrid__Registry__SessionTimeout=TIMEOUT_S).start()
         ice_36, ice_37 = self.direct("3.6"), self.direct("3.7", Heartbeat.HeartbeatAlways)
         busy = self.direct("3.8").getAdmin()
+        # `keepAlive` returns None.
         wait_until(lambda: ice_36.keepAlive() or busy.ice_pingAsync().exception(), "the busy session has ended")
         ice_37.keepAlive()
 
@@ -110,7 +112,7 @@ class LifeTest(unittest.TestCase):
     def test_a_session_lives_as_long_as_its_router_keeps_it(self) -> None:
         self.start()
         idle_sessions = [self.routed(self.start_router(**properties)) for properties in (
-            {}, NO_CONTROL, {**NO_CONTROL, "Ice.ACM.Client.Timeout": "1"})]
+            {}, NO_SESSION_CONTROL, {**NO_SESSION_CONTROL, "Ice.ACM.Client.Timeout": "1"})]
         # Like a router of Ice 3.8, this router reports a session timeout and never pings the session. Its client never
         # calls the session either; it calls only the locator.
         client = self.routed(self.start_router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
@@ -136,19 +138,19 @@ class LifeTest(unittest.TestCase):
             self.routed(router)
         self.assertRaises(IceGrid.PermissionDeniedException, self.direct, "third")
         router.process.kill()
-        wait_until(lambda: open_sessions(self.master) == 0, "the router's sessions have ended")
+        wait_until(lambda: session_count(self.master) == 0, "the router's sessions have ended")
         self.direct("third")
         self.master.wait_log("router_lost")
 
     def test_sessions_end_when_their_router_is_suspended_or_is_killed_without_a_session_control(self) -> None:
         self.start(1)
-        suspended, killed = self.start_router(), self.start_router(**NO_CONTROL)
+        suspended, killed = self.start_router(), self.start_router(**NO_SESSION_CONTROL)
         for router in (suspended, killed):
             self.routed(router)
-        self.assertEqual(open_sessions(self.master), 2)
+        self.assertEqual(session_count(self.master), 2)
         suspend(suspended.process)
         killed.process.kill()
-        wait_until(lambda: open_sessions(self.master) == 0, "the sessions of both routers have ended")
+        wait_until(lambda: session_count(self.master) == 0, "the sessions of both routers have ended")
 
 
 if __name__ == "__main__":

@@ -18,7 +18,7 @@ def registry_of(client, replica):
     return IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Registry{suffix}"))
 
 
-def open_sessions(replica):
+def session_count(replica):
     metrics = replica.metrics()
     return sum(value for name, value in metrics.items() if name.startswith("muster_sessions{"))
 
@@ -54,8 +54,8 @@ class SessionsTest(unittest.TestCase):
     def test_a_session_ends_with_its_connection(self):
         with self.client() as other_client:
             self.session(other_client)
-            self.assertEqual(open_sessions(self.master), 1)
-        wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with its connection")
+            self.assertEqual(session_count(self.master), 1)
+        wait_until(lambda: session_count(self.master) == 0, "the session has ended with its connection")
 
     def test_a_session_ends_when_its_client_is_silent(self):
         self.master.stop()
@@ -65,7 +65,7 @@ class SessionsTest(unittest.TestCase):
         with self.client() as other_client:
             active = self.session(other_client)
             active.ice_getConnection().setACM(1, Ice.ACMClose.CloseOff, Ice.ACMHeartbeat.HeartbeatAlways)
-            wait_until(lambda: open_sessions(self.master) == 1, "the silent session has ended")
+            wait_until(lambda: session_count(self.master) == 1, "the silent session has ended")
             active.keepAlive()
         with self.assertRaises((Ice.ObjectNotExistException, Ice.ConnectionLostException, Ice.CloseConnectionException,
                                 Ice.ConnectionTimeoutException)):
@@ -158,13 +158,13 @@ class SessionsTest(unittest.TestCase):
             # With a sanitizer the resident memory proves nothing, because freed memory stays in quarantine. But the
             # sanitizer itself reports leaks at exit.
             run_cycles(CYCLES // 5)
-            self.assertEqual(open_sessions(self.master), 0)
+            self.assertEqual(session_count(self.master), 0)
             self.assertEqual(self.master.stop(), 0)
             return
         run_cycles(CYCLES // 20)
         before = self.master.anonymous_kb()
         run_cycles(CYCLES)
-        self.assertEqual(open_sessions(self.master), 0)
+        self.assertEqual(session_count(self.master), 0)
         # Any growth in memory must stay below 50 bytes for each session that was created and destroyed.
         self.assertLess(self.master.anonymous_kb() - before, CYCLES * 50 // 1000)
 

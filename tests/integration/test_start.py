@@ -9,7 +9,7 @@ import unittest
 import Ice
 from support.grid import MUSTER, PATIENCE_S, Grid, free_port, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
-from support.objects import TYPE, Stream, add, administration, names, target, wait_active_slaves
+from support.objects import TYPE, Stream, add, administration, object_names, target, wait_active_slaves
 
 
 class InterruptedStartTest(unittest.TestCase):
@@ -20,7 +20,7 @@ class InterruptedStartTest(unittest.TestCase):
             "when its program runs": lambda: b"registry" in command_line(replica.process.pid),
             "when its directory is locked": lambda: os.path.exists(os.path.join(replica.database, "muster.lock")),
             "when it writes to its log": replica.log,
-            "when it accepts connections": replica.answers,
+            "when it accepts connections": replica.accepts_clients,
         }
 
     def setUp(self):
@@ -41,7 +41,7 @@ class InterruptedStartTest(unittest.TestCase):
                 # If the program has not installed its signal handler yet, the signal kills it.
                 self.assertIn(self.master.wait_end(), (0, -signal.SIGTERM))
         self.master.start()
-        self.assertEqual(names(self.master), {"kept"})
+        self.assertEqual(object_names(self.master), {"kept"})
 
     def test_kill_9_at_any_moment_of_a_start_leaves_a_database_that_opens(self):
         for moment, is_reached in self.interruptions(self.master).items():
@@ -51,13 +51,13 @@ class InterruptedStartTest(unittest.TestCase):
                 self.master.kill()
                 subprocess.run([MUSTER, "db", "check", self.master.database], check=True, capture_output=True)
         self.master.start()
-        self.assertEqual(names(self.master), {"kept"})
+        self.assertEqual(object_names(self.master), {"kept"})
 
     def test_a_new_slave_gets_a_complete_copy_despite_kill_9_at_any_moment_of_its_start(self):
         self.master.start(**{"Muster.Registry.Log.MaxChanges": "1"})
         with Stream(self.master, "many") as stream:
             stream.wait_acknowledged(2000)
-        expected = names(self.master)
+        expected = object_names(self.master)
         slave = self.grid.add("slave1")
         for moment, is_reached in self.interruptions(slave).items():
             with self.subTest(moment):
@@ -65,7 +65,7 @@ class InterruptedStartTest(unittest.TestCase):
                 wait_until(is_reached, moment)
                 slave.kill()
         slave.start()
-        self.assertEqual(names(slave), expected)
+        self.assertEqual(object_names(slave), expected)
 
 
 def command_line(pid):
@@ -94,7 +94,7 @@ class ServiceTest(unittest.TestCase):
             self.notification(0.01)
         master.start()
         self.assertIn("READY=1", self.notification(PATIENCE_S))
-        self.assertTrue(slave.answers())
+        self.assertTrue(slave.accepts_clients())
         slave.stop()
         self.assertIn("STOPPING=1", self.notification(PATIENCE_S))
 
@@ -113,7 +113,7 @@ class ServiceTest(unittest.TestCase):
             master.start(wait=False, env={"NOTIFY_SOCKET": self.path})
             has_accepted = False
             while master.is_running():
-                has_accepted = has_accepted or master.answers()
+                has_accepted = has_accepted or master.accepts_clients()
             self.assertEqual(master.wait_end(), 1)
             self.assertFalse(has_accepted)
             self.assertEqual(self.notification(PATIENCE_S), ["STOPPING=1"], f"attempt {attempt}")
@@ -178,7 +178,7 @@ class ReadOnlyTest(unittest.TestCase):
             add(master, "kept")
             master.stop()
             master.start("--readonly", wait=False)
-            wait_until(lambda: names(master) == {"kept"}, "the master answers")
+            wait_until(lambda: object_names(master) == {"kept"}, "the master answers")
             with administration(master) as (client, admin):
                 for change in (lambda: admin.addObjectWithType(target(client, "new"), TYPE),
                                lambda: admin.removeObject(Ice.Identity(name="kept")),
@@ -192,12 +192,12 @@ class ReadOnlyTest(unittest.TestCase):
             slave = grid.add("slave1").start(wait=False)
             slave.wait_phase("refused")
             slave.wait_log("--readonly")
-            self.assertFalse(slave.answers())
+            self.assertFalse(slave.accepts_clients())
             master.stop()
             master.start()
             slave.wait_serving()
             add(master, "new")
-            self.assertEqual(names(slave), {"kept", "new"})
+            self.assertEqual(object_names(slave), {"kept", "new"})
 
 
 if __name__ == "__main__":

@@ -39,13 +39,13 @@ class DirectoryTest(StockAndMusterTest):
         muster("db", "backup", self.ours.database, self.copy)
         muster("db", "check", self.copy)
         objects.add(self.ours.start(), "later")
-        self.assertCountEqual(objects.names(self.ours), ["kept", "later"])
+        self.assertCountEqual(objects.object_names(self.ours), ["kept", "later"])
         self.assertEqual(self.ours.log().count("database_shared"), 1)
 
     def test_the_stock_registry_does_not_start_while_muster_uses_the_directory(self) -> None:
         self.assertEqual(self.stock.start(wait=False).wait_end(), 1)
         self.assertIn("icedb.lock", self.stock.log())
-        self.assertNotIn("applications", muster("db", "stat", self.ours.database))
+        self.assertNotIn("applications", muster("db", "stat", self.ours.database))  # a stock registry's table
 
     def test_a_writer_that_evades_the_lock_is_noticed(self) -> None:
         Path(self.ours.database, "icedb.lock").unlink()
@@ -130,7 +130,8 @@ class LargeAnswerTest(StockAndMusterTest):
                     admin.updateApplication(IceGrid.ApplicationUpdateDescriptor("app", variables={name: large_text}))
                 self.assertEqual(admin.getApplicationInfo("app").descriptor.variables["b"], large_text)
             with self.assertRaises(Ice.MemoryLimitException):
-                replica.grid.admin().getAllObjectInfos("")
+                replica.grid.admin().getAllObjectInfos("")  # this client has the default limit
+        # Each reply has about 1,200,000 bytes.
         for operation in ("getObjectInfosByType", "findAllObjectsByType", "getApplicationInfo", "getAllObjectInfos"):
             self.assertEqual(self.ours.log().count(f"event=large_reply operation={operation} bytes=120"), 1, operation)
 

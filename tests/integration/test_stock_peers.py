@@ -5,7 +5,7 @@ import subprocess
 import unittest
 
 from support.grid import Grid
-from support.objects import add, locate, names, wait_active_slaves
+from support.objects import add, locate, object_names, wait_active_slaves
 from support.ports import free_port
 
 
@@ -62,7 +62,7 @@ class StockPeerTest(unittest.TestCase):
         slave.wait_phase("searching")
         slave.wait_log("no_master")
         self.assertTrue(locate(slave, "kept"))
-        self.assertEqual(names(slave), {"kept"})
+        self.assertEqual(object_names(slave), {"kept"})
 
 
 if __name__ == "__main__":

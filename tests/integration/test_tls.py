@@ -78,7 +78,8 @@ class TlsTest(unittest.TestCase):
                 registry.createAdminSessionFromSecureConnection()  # Administrators need a different verifier.
 
     def test_a_replica_with_tls_endpoints_does_not_follow_a_master_with_a_plain_internal_endpoint(self):
-        # The master's client endpoint uses TLS, but its internal endpoint is plain tcp.
+        # The master's client endpoint uses TLS, but its internal endpoint is plain tcp. slave1 follows it anyway,
+        # because its configured locator includes the master. The locator of slave2 does not.
         plain_endpoint = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"
         any_name = {"IceGrid.Registry.RequireReplicaCertCN": "0"}
         self.master.start(**self.authority.issue("Master"), **any_name,
@@ -89,7 +90,7 @@ class TlsTest(unittest.TestCase):
         new_slave.start(wait=False, **self.authority.issue("slave2"), **any_name,
                         **{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
         new_slave.wait_log("no data yet")
-        self.assertFalse(new_slave.answers(), "the slave got a copy")
+        self.assertFalse(new_slave.accepts_clients(), "the slave got a copy")
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
         # Only the plain endpoint was the obstacle: once the master's internal endpoint uses TLS, the slave follows it.
         self.master.stop()
@@ -171,7 +172,7 @@ class TlsTest(unittest.TestCase):
         self.slave.start(wait=False, **self.authority.issue("somebody"))
         self.slave.wait_log("RequireReplicaCertCN")
         self.master.wait_log("somebody")
-        self.assertFalse(self.slave.answers(), "the slave got a copy")
+        self.assertFalse(self.slave.accepts_clients(), "the slave got a copy")
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 0)
 
         self.slave.kill()
@@ -189,7 +190,7 @@ class TlsTest(unittest.TestCase):
         self.slave.wait_log("impostor")
         self.master.wait_log("question_refused")
         # The slave serves its own copy of the database. It may begin to do so before or after it refuses the master.
-        wait_until(self.slave.answers, "the slave answers")
+        wait_until(self.slave.accepts_clients, "the slave answers")
         with self.client(self.alice, self.slave) as client:
             self.assertTrue(locator_of(client).findObjectById(Ice.stringToIdentity("kept")))
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 0)
@@ -199,7 +200,7 @@ class TlsTest(unittest.TestCase):
         self.slave.protocol = "tcp"  # Its own ssl endpoints would need a certificate.
         self.slave.start(wait=False, **{"IceGrid.Registry.RequireReplicaCertCN": "0"}, **self.authority.trust())
         self.slave.wait_log("no_master")
-        self.assertFalse(self.slave.answers(), "the slave got a copy")
+        self.assertFalse(self.slave.accepts_clients(), "the slave got a copy")
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 0)
 
     def test_replicas_need_a_certificate_even_if_clients_do_not(self):
@@ -211,7 +212,7 @@ class TlsTest(unittest.TestCase):
         self.slave.start(wait=False, **self.authority.trust(), **lenient)
         for replica in (self.master, self.slave):
             replica.wait_log("sent no certificate")
-        self.assertFalse(self.slave.answers(), "the slave got a copy")
+        self.assertFalse(self.slave.accepts_clients(), "the slave got a copy")
         self.slave.stop()
         self.slave.protocol = "ssl"
         self.slave.start(**self.authority.issue("slave1"), **lenient)
@@ -265,7 +266,7 @@ class MixedTest(unittest.TestCase):
                         **{"Ice.Default.Locator": self.grid.locator_of(self.master)})
         new_slave.wait_log("no internal endpoint with TLS")
         new_slave.wait_log("no data yet")
-        self.assertFalse(new_slave.answers(), "the slave got a copy")
+        self.assertFalse(new_slave.accepts_clients(), "the slave got a copy")
 
     def test_a_false_master_at_the_plain_port_used_before_tls_is_not_contacted(self):
         slave = self.grid.add("slave1")

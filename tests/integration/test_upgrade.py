@@ -29,7 +29,7 @@ class ClusterTest(unittest.TestCase):
         node.program = program
         node.start()
         node.tell(f"register {KEY} of-{name}", f"register kept of-{name}-too --keep")
-        node.follow(KEY)
+        node.subscribe(KEY)
         return node
 
     def check(self, nodes):
@@ -199,7 +199,7 @@ class InvalidApplicationsTest(unittest.TestCase):
         admin.addObjectWithType(self.grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Dynamic")
 
     def update_ambiguously(self) -> int:
-        """Makes an update that the two versions apply differently. Returns how many server instances remain."""
+        """Removes a server instance by an id that only the current version resolves. Returns how many remain."""
         admin = self.grid.admin(self.master)
         admin.addApplication(from_template("renamed", descriptors.server("${id}"), id="old"))
         admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(
@@ -232,7 +232,7 @@ class InvalidApplicationsTest(unittest.TestCase):
 
     def test_the_slave_is_upgraded_first(self) -> None:
         self.check_reported(self.run_as(self.slave, MUSTER), "stored")
-        self.add_invalid("logged")
+        self.add_invalid("logged")  # these reach the slave through the replication log
         self.assertEqual(self.update_ambiguously(), 1)
         self.check_reported(self.slave, "logged")
         self.assertNotIn("does not apply", self.slave.log())

@@ -6,7 +6,7 @@ import unittest
 import Ice
 from support.grid import Grid, wait_until
 from support.ice_client import communicator, locator_of
-from support.objects import Stream, administration, names, target, wait_active_slaves
+from support.objects import Stream, administration, object_names, target, wait_active_slaves
 from test_registration import proxy, registry_at
 
 ROUNDS = 150
@@ -62,11 +62,11 @@ class VisibilityTest(unittest.TestCase):
                 slave.start()
                 self.assertFalse(streams[0].is_stopped.is_set(), "a call has failed")
             wait_active_slaves(self.master, 2)
-        expected = names(self.master)
+        expected = object_names(self.master)
         for stream in streams:
             self.assertEqual(stream.acknowledged - expected, set())
         for slave in self.slaves:
-            wait_until(lambda replica=slave: names(replica) == expected, f"{slave.name} has all objects")
+            wait_until(lambda replica=slave: object_names(replica) == expected, f"{slave.name} has all objects")
 
     def test_many_clients_change_the_same_object_and_all_replicas_agree(self):
         with administration(self.master) as (client, admin):

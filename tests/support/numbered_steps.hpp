@@ -23,11 +23,11 @@ inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
   std::vector<commit> out(1);
   out.front().meta = meta;
   if (number % 9 != 0) {
-    commit& step = out.front();
-    step.rows = {{1, number, content(number)}, {2, number % 3, content(number + 1)}};
-    if (number > 4) step.rows.push_back({1, number - 4, std::nullopt});
-    step.log_append = {{replication::serial{number}, replication::shared_bytes{content(number + 2)}}};
-    step.log_trim_below = replication::serial{number > 6 ? number - 6 : 0};
+    commit& part = out.front();
+    part.rows = {{1, number, content(number)}, {2, number % 3, content(number + 1)}};
+    if (number > 4) part.rows.push_back({1, number - 4, std::nullopt});
+    part.log_append = {{replication::serial{number}, replication::shared_bytes{content(number + 2)}}};
+    part.log_trim_below = replication::serial{number > 6 ? number - 6 : 0};
     return out;
   }
   out.resize(3);
@@ -47,15 +47,15 @@ inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
 inline store_content content_after(std::uint64_t last) {
   store_content out;
   for (std::uint64_t number = 1; number <= last; ++number) {
-    for (const auto& step : numbered_step(number)) {
-      if (step.operation == replication::commit::kind::changes) {
-        out.change(step);
+    for (const auto& part : numbered_step(number)) {
+      if (part.operation == replication::commit::kind::changes) {
+        out.apply(part);
         continue;
       }
-      if (step.replacement_begins) out = {};
-      out.write(step.rows);
-      out.append_log(step.log_append);
-      out.meta = step.meta;
+      if (part.replacement_begins) out = {};
+      out.write(part.rows);
+      out.append_log(part.log_append);
+      out.meta = part.meta;
     }
   }
   return out;

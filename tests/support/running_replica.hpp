@@ -32,14 +32,14 @@ class memory_store final : public replication::store {
   result<void> commit(replication::commit&& step) override {
     using kind = replication::commit::kind;
     if (step.operation == kind::changes) {
-      content_->change(step);
+      content_->apply(step);
       return {};
     }
     if (step.replacement_begins) replacement_ = {};
     replacement_.write(step.rows);
     if (step.operation == kind::replacement_swap) {
       step.rows.clear();
-      replacement_.change(step);
+      replacement_.apply(step);
       *content_ = std::exchange(replacement_, {});
     }
     return {};
@@ -130,7 +130,7 @@ class running_replica {
                                                        .log = log,
                                                        .metrics = metrics,
                                                        .listener = *host_},
-                                                      7));
+                                                      /*seed=*/7));
     peers_.attach(*service_);
     host_->attach(*service_);
     host_->start();
@@ -150,7 +150,7 @@ class running_replica {
     while (service_->current()->view.builtins->locator().is_null() ||
            !service_->current()->view.builtins->locator().has_endpoints()) {
       if (os::now() > deadline) throw std::runtime_error{"the well-known objects did not get their endpoints in time"};
-      run_turn();
+      wait_for_strand();
     }
   }
 
@@ -219,7 +219,7 @@ class running_replica {
     return value_or_throw(config::read_registry_settings(properties_with(extra))).settings;
   }
 
-  void run_turn() {
+  void wait_for_strand() {
     std::promise<void> ran;
     strand_.post([&] { ran.set_value(); });
     ran.get_future().get();

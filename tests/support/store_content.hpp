@@ -37,7 +37,7 @@ struct store_content {
     }
   }
 
-  void change(const replication::commit& step) {
+  void apply(const replication::commit& step) {
     write(step.rows);
     append_log(step.log_append);
     log.erase(log.begin(), log.lower_bound(step.log_trim_below.value()));

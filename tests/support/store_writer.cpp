@@ -74,9 +74,9 @@ class writer {
  private:
   result<std::string> apply_steps(std::uint64_t count) {
     for (std::uint64_t i = 0; i < count; ++i) {
-      for (auto& step : tests::numbered_step(last_step_ + 1)) {
-        meta_ = step.meta;
-        if (auto outcome = store_.commit(std::move(step)); !outcome) return fail(std::move(outcome).error());
+      for (auto& part : tests::numbered_step(last_step_ + 1)) {
+        meta_ = part.meta;
+        if (auto outcome = store_.commit(std::move(part)); !outcome) return fail(std::move(outcome).error());
       }
       print_line(fmt::format("ack {}", ++last_step_));
     }

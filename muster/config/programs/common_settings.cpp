@@ -23,7 +23,7 @@ constexpr obsolete_property obsolete_properties[] = {
     {"IceGrid.Registry.DefaultEncoding", "does not exist in Ice 3.7 and has no effect"},
 };
 
-bool has_checked_prefix(std::string_view name) {
+bool has_icegrid_or_muster_prefix(std::string_view name) {
   constexpr std::string_view prefixes[] = {"icegrid.", "muster."};
   return std::any_of(std::begin(prefixes), std::end(prefixes), [&](std::string_view prefix) {
     return name.size() > prefix.size() &&
@@ -62,7 +62,7 @@ bool is_node_property(std::string_view name) { return name.starts_with("IceGrid.
 
 result<void> check_properties(const property_map& properties, daemon_kind program, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
-    if (value.empty() || (!has_checked_prefix(name) && find_property(name) == nullptr)) continue;
+    if (value.empty() || (!has_icegrid_or_muster_prefix(name) && find_property(name) == nullptr)) continue;
     if (is_for_other_program(name, program)) {
       warnings.push_back(fmt::format("{} has no effect, because {}", name,
                                      program == daemon_kind::node ? "IceGrid.Node.CollocateRegistry is off"

@@ -44,7 +44,8 @@ enum class daemon_kind { registry, node };
 
 [[nodiscard]] result<void> check_default_protocol(const property_map& properties);
 
-/// Parses the endpoints, and fills in the defaults from Ice.Default.Protocol and Ice.Default.Host.
+/// Parses the endpoints, and fills in the defaults from Ice.Default.Protocol and Ice.Default.Host. An invalid text
+/// gives no endpoints.
 [[nodiscard]] std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text);
 
 void warn_if_log_is_lost(const start_options& start, const log_settings& log, std::vector<std::string>& warnings);

@@ -32,7 +32,7 @@ result<void> check_values_follow(const CLI::App& app, std::span<const std::strin
 
 daemon_parser::daemon_parser(std::string_view program, const std::string& summary, const std::string& registry_heading)
     : app_{summary, std::string{program}} {
-  app_.set_help_flag();
+  app_.set_help_flag();  // removes CLI11's own --help
   app_.add_flag("-h,--help", shows_help_, "Show this text.");
   app_.add_flag("-v,--version", shows_version_, "Show the version.");
   app_.add_flag("--list-properties", lists_properties_, "Show the table of all known properties.");

@@ -7,7 +7,7 @@
 
 namespace muster::config {
 
-result<host_port_text> parse_host_port(std::string_view text) {
+result<host_and_port> parse_host_port(std::string_view text) {
   const std::size_t colon = text.rfind(':');
   std::string_view host = colon == std::string_view::npos ? std::string_view{} : text.substr(0, colon);
   const std::string_view port = colon == std::string_view::npos ? text : text.substr(colon + 1);
@@ -25,7 +25,7 @@ result<host_port_text> parse_host_port(std::string_view text) {
   if (std::any_of(host.begin(), host.end(), is_invalid)) {
     return fail(errc::invalid_argument, "the host has an invalid character");
   }
-  return host_port_text{host.empty() ? "127.0.0.1" : std::string{host}, static_cast<std::uint16_t>(*number)};
+  return host_and_port{host.empty() ? "127.0.0.1" : std::string{host}, static_cast<std::uint16_t>(*number)};
 }
 
 }  // namespace muster::config

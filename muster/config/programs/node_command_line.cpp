@@ -11,7 +11,7 @@ constexpr const char* node_description =
     "Runs a node, which starts, watches and stops the servers that applications assign to this machine. The node finds "
     "the replicas of the registry through Ice.Default.Locator (or the plug-in IceLocatorDiscovery).";
 
-constexpr const char* collocated_heading = "With IceGrid.Node.CollocateRegistry=1";
+constexpr const char* registry_options_heading = "With IceGrid.Node.CollocateRegistry=1";
 
 constexpr const char* node_footer = R"(
 PROPERTIES
@@ -87,13 +87,13 @@ result<node_command_line> parse_node_command_line(std::string_view program, std:
     return fail(errc::invalid_argument, "--deploy: this option may be given only once");
   }
 
-  auto common = daemon_parser{program, node_description, collocated_heading}.parse(rest);
+  auto common = daemon_parser{program, node_description, registry_options_heading}.parse(rest);
   if (!common) return fail(common.error());
   return node_command_line{*std::move(common), std::move(deploy)};
 }
 
 std::string node_help(std::string_view program) {
-  daemon_parser parser{program, node_description, collocated_heading};
+  daemon_parser parser{program, node_description, registry_options_heading};
   parser.app()
       .add_option("--deploy")
       ->description(

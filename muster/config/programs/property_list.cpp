@@ -11,12 +11,12 @@ bool is_one_of(char c, std::string_view characters) { return characters.find(c) 
 result<std::vector<std::string>> split_entries(std::string_view list) {
   std::vector<std::string> entries(1);
   char open_quote = '\0';
-  const auto is_quote = [&](char c) { return open_quote == '\0' ? is_one_of(c, "'\"") : c == open_quote; };
+  const auto toggles_quote = [&](char c) { return open_quote == '\0' ? is_one_of(c, "'\"") : c == open_quote; };
   for (std::size_t i = 0; i < list.size(); ++i) {
     const char c = list[i];
-    if (c == '\\' && i + 1 < list.size() && (is_quote(list[i + 1]) || is_one_of(list[i + 1], "\\#="))) {
+    if (c == '\\' && i + 1 < list.size() && (toggles_quote(list[i + 1]) || is_one_of(list[i + 1], "\\#="))) {
       entries.back() += list[++i];
-    } else if (is_quote(c)) {
+    } else if (toggles_quote(c)) {
       open_quote = open_quote == '\0' ? c : '\0';
     } else if (open_quote == '\0' && is_one_of(c, ", \t\r\n")) {
       entries.emplace_back();

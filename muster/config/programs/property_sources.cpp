@@ -30,6 +30,7 @@ property_line split_line(std::string_view line) {
       out.value.emplace();
       continue;
     }
+    // Skip a backslash that escapes the next character.
     if (line[i] == '\\' && line.find_first_of("\\#= ", i + 1) == i + 1) ++i;
     (out.value ? *out.value : out.name) += line[i];
   }
@@ -111,6 +112,7 @@ bool is_whole_number(std::string_view value) {
 
 /// Returns why a known property with a valid value has no effect, or an empty string if it has an effect.
 std::string no_effect_reason(const property_map& properties, std::string_view name, std::string_view value) {
+  // LMDB.Path shows that this program runs a registry.
   if (name == "Ice.ACM.Server.Close" && value != "3" && properties.contains("IceGrid.Registry.LMDB.Path")) {
     return "a registry always uses 3";
   }
@@ -170,7 +172,7 @@ void property_sources::add_file(std::string_view file, std::string_view text) {
 }
 
 std::string property_sources::explain(std::string message, const property_map& properties) const {
-  // A name may contain blanks, for example if the line begins with the shell's "export".
+  // The name may be more than the message's first word: the line "export A.B=1" sets the property "export A.B".
   std::string name = message.substr(0, message.find(" has no effect"));
   if (!locations_.contains(name)) name = leading_name(message);
   if (is_quoted(value_of(properties, name))) message += "; Ice takes the quotes literally, so remove them";

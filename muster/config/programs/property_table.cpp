@@ -122,6 +122,7 @@ result<void> check_form(const property_spec& spec, std::string_view value) {
       if (auto parsed = parse_proxy(value); !parsed) return fail(parsed.error());
       return {};
     case value_kind::proxy_options:
+      // "any" is a dummy identity.
       if (auto parsed = parse_proxy("any " + std::string{value}); !parsed) return fail(parsed.error());
       return {};
     case value_kind::host_port:

@@ -20,7 +20,7 @@ enum class value_kind : std::uint8_t {
   bytes,
   percent,
   text,      ///< anything
-  identity,  ///< anything that is valid in an identity
+  identity,  ///< part of an Ice identity: any text without control characters
   path,      ///< a file or directory; not checked here
   endpoints,
   proxy,
@@ -40,14 +40,14 @@ enum class support : std::uint8_t {
 /// from it.
 struct property_spec {
   /// The full name. In `adapter_suffixes` and `proxy_suffixes` it is only the suffix: `Endpoints` for
-  /// `IceGrid.Node.Endpoints`.
+  /// `IceGrid.Node.Endpoints`. A final `*` is a wildcard.
   std::string_view name;
   value_kind kind{};
   std::string_view default_value;  ///< the default as text; empty if there is none
   std::int64_t min{};              ///< the smallest allowed number
   std::int64_t max{};
   support support_level{};
-  std::string_view description;  ///< the description in the documentation
+  std::string_view description;
   std::string_view alternative;  ///< for `ignored`: what Muster does instead
 };
 

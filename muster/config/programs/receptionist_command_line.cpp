@@ -56,7 +56,7 @@ EXIT STATUS
 /// The parser for the options, with the variables for their values.
 struct receptionist_parser {
   explicit receptionist_parser(std::string_view program) : app{receptionist_description, std::string{program}} {
-    app.set_help_flag();
+    app.set_help_flag();  // removes CLI11's own --help
     app.add_flag("-h,--help", shows_help, "Show this text.");
     app.add_flag("-v,--version", shows_version, "Show the version.");
     app.add_option("--name", out.name, "Name of this node, unique in the cluster.")->type_name("NAME");

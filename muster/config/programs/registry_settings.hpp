@@ -79,7 +79,7 @@ struct trace_settings {
   friend bool operator==(const trace_settings&, const trace_settings&) = default;
 };
 
-/// How a replica finds the others.
+/// How a replica or a node finds the replicas.
 struct locator_settings {
   std::string default_locator;   ///< Ice.Default.Locator
   bool uses_discovery_plugin{};  ///< IceLocatorDiscovery is loaded
@@ -138,7 +138,7 @@ struct log_settings {
 struct start_options {
   bool warns_of_security{true};  ///< false: --nowarn
   bool read_only{};
-  bool force{};
+  bool force{};  ///< start as master even if another replica has a higher term or more changes
   std::optional<std::string> initialise_from_replica{};
   bool changes_directory{};   ///< a daemon whose working directory becomes /
   bool closes_descriptors{};  ///< a daemon that closes standard error
@@ -189,8 +189,8 @@ struct settings_with_warnings {
 /// - An invalid value: `invalid_argument`, with one line that names the property, its value and the allowed values.
 /// - An unknown name below `IceGrid.` or `Muster.`: `invalid_argument`, with the most similar known name.
 ///   A warning would not be enough, because the misspelt property may be a security setting.
-/// - A property of Ice 3.7 that has no effect in Muster: a warning.
-/// - Properties of other subsystems (`Ice.`, `IceSSL.`, `IceGrid.Node.` …) are ignored unless the registry needs them.
+/// - A property of a node, or one of Ice 3.7 that has no effect in Muster: a warning.
+/// - Properties of other subsystems (`Ice.`, `IceSSL.` …) are ignored unless the registry needs them.
 [[nodiscard]] result<settings_with_warnings> read_registry_settings(const property_map& properties,
                                                                     const start_options& start = {});
 

@@ -181,6 +181,7 @@ result<command> parse_import(std::span<const std::string> arguments) {
           ->type_name("LOCATOR");
   app.add_flag("--replace", out.replaces, "Replace the data that is already in the database.");
   app.add_flag("--skip-invalid", out.skips_invalid, "Skip invalid entries, and list them.");
+  // The options write to `out`, so the lambda's command is only a placeholder.
   auto parsed = parser.parse(
       rest, [](const verb_parser&) { return command{import_database{}}; }, R"(
 EXAMPLES

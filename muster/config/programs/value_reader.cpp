@@ -16,7 +16,7 @@ std::string value_reader::text(std::string_view name) {
   const std::string_view value = raw(name);
   if (value.empty()) return std::string{spec->default_value};
   if (auto status = check_value(name, *spec, value); !status) {
-    if (outcome_) outcome_ = std::move(status);
+    if (outcome_) outcome_ = std::move(status);  // keep only the first error
     return std::string{spec->default_value};
   }
   return std::string{value};

@@ -69,6 +69,7 @@ class tree_builder {
  private:
   static tree_builder& builder_of(void* self) { return *static_cast<tree_builder*>(self); }
 
+  /// Expat's lines include `standalone_declaration`, and its columns begin at 0.
   [[nodiscard]] position current_position() const {
     return {XML_GetCurrentLineNumber(parser_.get()) - 1, XML_GetCurrentColumnNumber(parser_.get()) + 1};
   }
@@ -94,12 +95,12 @@ class tree_builder {
     }
   }
 
-  void open(std::string_view name, const char** values) {
+  void open(std::string_view name, const char** names_and_values) {
     if (open_elements_.size() > depth_max) refuse(fmt::format("elements are nested more than {} deep", depth_max));
     if (!charge(sizeof(element) + name.size())) return;
     open_elements_.push_back({.start = current_position(), .name = std::string{name}});
-    for (; *values != nullptr; values += 2) {
-      const auto& attribute = open_elements_.back().attributes.emplace_back(values[0], values[1]);
+    for (; *names_and_values != nullptr; names_and_values += 2) {
+      const auto& attribute = open_elements_.back().attributes.emplace_back(names_and_values[0], names_and_values[1]);
       if (!charge(sizeof(attribute) + attribute.first.size() + attribute.second.size())) return;
     }
   }

@@ -84,7 +84,7 @@ result<std::string> convert(std::string_view file, std::string_view content, con
   return text;
 }
 
-void blank_declaration(std::string& text) {
+void blank_out_declaration(std::string& text) {
   const std::string_view declaration = find_declaration(text);
   if (declaration.empty()) return;
   const auto begin = text.begin() + (declaration.data() - text.data());
@@ -99,13 +99,13 @@ result<std::string> decode_text(std::string_view file, std::string_view content,
   const std::string encoding = detected.empty() ? declared_encoding(content) : detected;
   auto text = convert(file, content, encoding);
   if (!text) return text;
-  if (detected.empty() && *text != content && utf8_prefix(content) == content.size()) {
+  if (detected.empty() && *text != content && utf8_prefix_length(content) == content.size()) {
     warnings.push_back(with_position(
         file, {}, fmt::format("the file looks like UTF-8, but is read as {} because it declares that", encoding)));
   }
   if (text->starts_with(utf8_bom)) text->erase(0, utf8_bom.size());
   if (text->ends_with('\x1A')) text->pop_back();  // the end-of-file mark that Windows' `copy` command appends
-  blank_declaration(*text);
+  blank_out_declaration(*text);
   return text;
 }
 

@@ -28,7 +28,7 @@ bool takes_service(const scope& context) {
   return (context.icebox || context.service_template) && !context.service && !context.service_instance;
 }
 
-bool takes_adapter(const scope& context) { return context.service || (context.server && !context.icebox); }
+bool in_service_or_plain_server(const scope& context) { return context.service || (context.server && !context.icebox); }
 
 constexpr placement in_application{"<application>", is_top_of_application};
 constexpr placement in_node_or_template{"<node> or <server-template>", takes_server};
@@ -43,12 +43,14 @@ struct element_kind {
 constexpr auto element_kinds = std::to_array<element_kind>({
     {"adapter",
      rules::adapter,
-     {"<server> or <service>", [](const scope& context) { return takes_adapter(context) && !context.adapter; }}},
+     {"<server> or <service>",
+      [](const scope& context) { return in_service_or_plain_server(context) && !context.adapter; }}},
     {"allocatable", rules::object, {"<adapter>", [](const scope& context) { return context.adapter != nullptr; }}},
     {"application", rules::application, {"<icegrid>", [](const scope& context) { return !context.application; }}},
     {"dbenv",
      rules::database,
-     {"<server> or <service>", [](const scope& context) { return takes_adapter(context) && !context.database; }}},
+     {"<server> or <service>",
+      [](const scope& context) { return in_service_or_plain_server(context) && !context.database; }}},
     {"dbproperty",
      rules::database_property,
      {"<dbenv>", [](const scope& context) { return context.database != nullptr; }}},

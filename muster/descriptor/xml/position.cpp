@@ -26,7 +26,7 @@ std::string with_position(std::string_view file, position location, std::string_
 std::string excerpt(std::string_view text) {
   constexpr std::size_t quoted_bytes_max = 80;
   const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
-  const std::size_t size = utf8_prefix(line.substr(0, quoted_bytes_max));
+  const std::size_t size = utf8_prefix_length(line.substr(0, quoted_bytes_max));
   return fmt::format("{}{}", line.substr(0, size), size < line.size() ? "..." : "");
 }
 

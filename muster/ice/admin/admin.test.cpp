@@ -1,4 +1,4 @@
-// `IceGrid::Admin` over a real connection: objects, adapters and registries.
+// `IceGrid::Admin` over a real connection: objects, adapters and registries. The instance name is "T".
 
 #include <arpa/inet.h>
 #include <gmock/gmock.h>

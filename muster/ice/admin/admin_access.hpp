@@ -29,6 +29,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
   /// The proxy for `AdminSession::getAdminCallbackTemplate`: servers reach the administrator's own objects through it.
   /// Null for a session through Glacier2, because Glacier2 routes such callbacks.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> callback_template();
+  /// Finds where `request.last_lines` begin, and responds with an iterator that reads from there.
   void open_file(const registry::process_name& process, const node_protocol::file_read& request, file_reply response,
                  session_host::exception_callback exception);
   void close();

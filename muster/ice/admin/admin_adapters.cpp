@@ -15,7 +15,7 @@ namespace {
 void answer_adapters(const session_host& host, const std::vector<locator::adapter_entry>& entries,
                      const std::function<void(const IceGrid::AdapterInfoSeq&)>& response) {
   std::size_t reply_bytes = 0;
-  for (const auto& entry : entries) {
+  for (const auto& entry : entries) {  // Each of the two strings has a size prefix of at most 5 bytes.
     reply_bytes += entry.id.size() + entry.proxy.size() + entry.replica_group.size() + 10;
   }
   log_if_large_reply(host.communicator(), "getAdapterInfo", reply_bytes);

@@ -38,7 +38,7 @@ void admin_servant::getRegistryInfoAsync(std::string name, reply<IceGrid::Regist
 
 void admin_servant::getRegistryAdminAsync(std::string name, proxy_reply response, exception_callback exception,
                                           const Ice::Current&) const {
-  answer_admin({registry::process_kind::replica, std::move(name)}, response, exception);
+  answer_admin_proxy({registry::process_kind::replica, std::move(name)}, response, exception);
 }
 
 void admin_servant::shutdownRegistryAsync(std::string name, done response, exception_callback exception,

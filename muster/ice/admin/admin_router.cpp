@@ -81,8 +81,8 @@ void admin_router::remove_session(const session_owner& owner, session::session_i
 std::pair<std::shared_ptr<admin_router::caller>, registry::requester> admin_router::identify(
     const Ice::Current& current) const {
   if (current.con) {
-    const bool is_router = current.adapter.get() == glacier2_adapter_;
-    const auto key = is_router ? owner_key{nullptr, peer_certificate(current.con)} : owner_key{current.con, ""};
+    const bool is_glacier2 = current.adapter.get() == glacier2_adapter_;
+    const auto key = is_glacier2 ? owner_key{nullptr, peer_certificate(current.con)} : owner_key{current.con, ""};
     const std::lock_guard lock{mutex_};
     if (const auto found = callers_.find(key); found != callers_.end()) {
       // A client or Glacier2 router may have several sessions, and a request does not say to which one it belongs.

@@ -57,7 +57,8 @@ class admin_router final : public Ice::BlobjectArrayAsync {
   /// Identifies a caller: a client by its connection, a Glacier2 router by its certificate.
   using owner_key = std::pair<Ice::ConnectionPtr, std::string>;
 
-  /// The caller and its session. Throws `Ice::ObjectNotExistException` if the caller has no session.
+  /// The caller and its session; only an address if it has several. Throws `Ice::ObjectNotExistException` if it has
+  /// none.
   [[nodiscard]] std::pair<std::shared_ptr<caller>, registry::requester> identify(const Ice::Current& current) const;
 
   const config::registry_settings& settings_;

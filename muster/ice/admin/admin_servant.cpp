@@ -8,8 +8,8 @@
 
 namespace muster::ice {
 
-void admin_servant::answer_admin(const registry::process_name& process, const proxy_reply& response,
-                                 const exception_callback& exception) const {
+void admin_servant::answer_admin_proxy(const registry::process_name& process, const proxy_reply& response,
+                                       const exception_callback& exception) const {
   const auto process_host = administration().host_of(process);
   process_host ? response(access_->admin_of(process)) : exception(to_admin_exception(process_host.error()));
 }

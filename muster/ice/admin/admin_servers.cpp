@@ -45,7 +45,7 @@ void admin_servant::getServerAdminAsync(std::string id, proxy_reply response, ex
   const auto reply_if_reachable = [&](const std::shared_ptr<Ice::ObjectPrx>& proxy) {
     administration().server_status(id, reply_callback([response, proxy] { response(proxy); }, exception));
   };
-  answer_admin({registry::process_kind::server, id}, reply_if_reachable, exception);
+  answer_admin_proxy({registry::process_kind::server, id}, reply_if_reachable, exception);
 }
 
 void admin_servant::enableServerAsync(std::string id, bool enabled, done response, exception_callback exception,
@@ -110,7 +110,7 @@ void admin_servant::getNodeInfoAsync(std::string name, reply<IceGrid::NodeInfo> 
 
 void admin_servant::getNodeAdminAsync(std::string name, proxy_reply response, exception_callback exception,
                                       const Ice::Current&) const {
-  answer_admin({registry::process_kind::node, std::move(name)}, response, exception);
+  answer_admin_proxy({registry::process_kind::node, std::move(name)}, response, exception);
 }
 
 void admin_servant::getNodeProcessorSocketCountAsync(std::string name, std::function<void(int)> response,

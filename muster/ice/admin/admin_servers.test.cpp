@@ -97,7 +97,7 @@ class admin_servers : public ::testing::Test {
   }
 
   IceGrid::ServerDescriptorSeq& servers() { return app_.nodes["node1"].servers; }
-  void apply(std::future<void> change, std::vector<std::string> failures = {}) {
+  void confirm_on_node(std::future<void> change, std::vector<std::string> failures = {}) {
     node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number, std::move(failures)});
     change.get();
   }
@@ -131,8 +131,9 @@ TEST_F(admin_servers, and_their_node_are_described_as_the_node_reported_them) {
   EXPECT_EQ(admin_->getNodeHostname("node1"), "box");
   EXPECT_EQ(admin_->getNodeProcessorSocketCount("node1"), 2);
   auto removal = admin_->removeApplicationAsync("app");
-  node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number});  // The servers have stopped.
-  apply(std::move(removal));
+  // A removal takes two assignments: the first stops the servers, the second deletes their data.
+  node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number});
+  confirm_on_node(std::move(removal));
   EXPECT_THAT(admin_->getAllNodeNames(), ElementsAre("node1")) << "a connected node needs no application";
 }
 
@@ -180,7 +181,8 @@ TEST_F(admin_servers, delay_the_answer_to_a_change_until_their_silent_node_disco
 
 TEST_F(admin_servers, that_cannot_be_installed_are_named_and_can_be_changed_again) {
   servers().push_back(descriptor::sample::server("new"));
-  const auto reason = reason_of<DeploymentException>([&] { apply(admin_->syncApplicationAsync(app_), {"no space"}); });
+  const auto reason =
+      reason_of<DeploymentException>([&] { confirm_on_node(admin_->syncApplicationAsync(app_), {"no space"}); });
   EXPECT_THAT(reason, HasSubstr("is stored"));
   EXPECT_THAT(reason, HasSubstr("no space"));
   EXPECT_THAT(reason_of<DeploymentException>([&] { (void)admin_->getServerState("new"); }),
@@ -188,12 +190,12 @@ TEST_F(admin_servers, that_cannot_be_installed_are_named_and_can_be_changed_agai
   servers().pop_back();
   auto removal = admin_->syncApplicationWithoutRestartAsync(app_);
   node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number});  // The server has stopped.
-  EXPECT_NO_THROW(apply(std::move(removal)));
+  EXPECT_NO_THROW(confirm_on_node(std::move(removal)));
 }
 
 TEST_F(admin_servers, accept_only_property_changes_without_a_restart) {
   servers()[0]->propertySet.properties.push_back({"Colour", "red"});
-  apply(admin_->syncApplicationWithoutRestartAsync(app_));
+  confirm_on_node(admin_->syncApplicationWithoutRestartAsync(app_));
   for (const auto& server : servers()) server->exe = "/bin/other";
   EXPECT_THAT(refusal_without_restart(), HasSubstr("the servers `down', `up' would need to be stopped"));
   EXPECT_EQ(admin_->getApplicationInfo("app").revision, 2);
@@ -219,7 +221,7 @@ TEST_F(admin_servers, are_not_restarted_by_a_change_without_restart_that_races_w
   auto second = admin_->syncApplicationWithoutRestartAsync(app_);
   admin_->ice_ping();  // Requests are dispatched in order, so both have arrived.
   both_sent.set_value();
-  apply(std::move(first));
+  confirm_on_node(std::move(first));
   EXPECT_THAT(reason_of<DeploymentException>([&] { second.get(); }), HasSubstr("`up'"));
 }
 

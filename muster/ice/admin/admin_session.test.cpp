@@ -94,7 +94,7 @@ TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions
   std::promise<void> lock_acquired;
   std::promise<void> change_proposed;
   // Another session passes the lock check. Joe then acquires the lock before that session's change is applied, so the
-  // answer to Joe must wait for the change.
+  // answer to Joe must wait for the change. The callbacks block the strand to force this order.
   service.sessions().when_not_locked(
       session::session_id{12345},
       [&] {
@@ -169,7 +169,7 @@ TEST_F(admin_session, calls_its_observer_while_another_session_makes_changes) {
   for (int number = 0; number < 50; ++number) {
     admin->addObjectWithType(ann_.proxy(fmt::format("o{}:tcp -h 127.0.0.1 -p 1", number)), "::T");
   }
-  EXPECT_TRUE(tests::eventually([&] { return observer->calls == 51; }));
+  EXPECT_TRUE(tests::eventually([&] { return observer->calls == 51; }));  // `objectInit`, then 50 additions
 }
 
 TEST_F(admin_session, reports_unknown_and_unreachable_owners_of_files) {
@@ -214,7 +214,7 @@ TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
     const auto registry =
         Ice::uncheckedCast<IceGrid::RegistryPrx>(joe.registry()->ice_connectionId(std::to_string(number++)));
     const auto session = registry->createAdminSession("joe", "");
-    // Half of the connections close without a message to the replica.
+    // Half of the connections close gracefully after a ping; the others are aborted.
     if (number % 2 == 0) session->ice_connectionId(registry->ice_getConnectionId())->ice_ping();
     registry->ice_getCachedConnection()->close(number % 2 == 0 ? Ice::ConnectionClose::Gracefully
                                                                : Ice::ConnectionClose::Forcefully);

@@ -51,10 +51,10 @@ void watch_shared_objects(const open_adapters& adapters, const session_host& hos
 
 }  // namespace
 
-result<void> add_administration(const open_adapters& adapters, verifier_sources passwords,
+result<void> add_administration(const open_adapters& adapters, verifier_sources sources,
                                 registry::template_reader read_templates) {
-  passwords.locator = adapters.locator;
-  auto verifiers = make_verifiers(adapters.communicator, adapters.settings, passwords);
+  sources.locator = adapters.locator;
+  auto verifiers = make_verifiers(adapters.communicator, adapters.settings, sources);
   if (!verifiers) return fail(std::move(verifiers).error());
 
   const registry::administration::ports ports{

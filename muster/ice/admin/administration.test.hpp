@@ -74,14 +74,14 @@ class administrator {
 
  private:
   // With a timeout of 0 the Ice run time forgets closed connections immediately, not at its next search for idle ones.
-  static Ice::InitializationData without_idle_connections() {
+  static Ice::InitializationData with_zero_acm_timeout() {
     Ice::InitializationData init_data;
     init_data.properties = Ice::createProperties();
     init_data.properties->setProperty("Ice.ACM.Client.Timeout", "0");
     return init_data;
   }
 
-  const Ice::CommunicatorHolder client_{without_idle_connections()};
+  const Ice::CommunicatorHolder client_{with_zero_acm_timeout()};
   std::shared_ptr<IceGrid::RegistryPrx> registry_;
 };
 

@@ -22,8 +22,8 @@ class callback_router final : public Ice::BlobjectArrayAsync, public std::enable
 
   void ice_invokeAsync(byte_range parameters, std::function<void(bool, const byte_range&)> response,
                        std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
-  /// Closes the connection forcefully if callbacks are unanswered. A graceful close would wait until the administrator
-  /// reads them.
+  /// For shutdown: closes the connection forcefully if callbacks are unanswered. A graceful close would wait until the
+  /// administrator reads them.
   void abandon();
 
  private:

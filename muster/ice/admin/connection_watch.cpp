@@ -21,14 +21,15 @@ void send_heartbeat(const Ice::ConnectionPtr& connection) {
 
 void connection_watch::add_client(const Ice::ConnectionPtr& connection, session::session_id id) {
   if (!add(connection, id, [&sessions = sessions_, id] { sessions.destroy(id, [](const result<void>&) {}); })) return;
+  // This is the connection's first session.
   answer_heartbeats(connection);
   if (timeout_ == duration::zero()) return;
   // Ice would close an idle connection before the session's time is up. By default it would also send
   // heartbeats on a timer while a request waits, for example for an allocation. So switch off both behaviours.
   const auto original_acm = connection->getACM();
-  const bool is_default = original_acm.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
+  const bool is_default_heartbeat = original_acm.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
   connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff,
-                     is_default ? Ice::ACMHeartbeat::HeartbeatOff : original_acm.heartbeat);
+                     is_default_heartbeat ? Ice::ACMHeartbeat::HeartbeatOff : original_acm.heartbeat);
   const std::lock_guard lock{mutex_};
   connections_.at(connection).configured_acm = original_acm;
 }
@@ -70,7 +71,7 @@ void connection_watch::remove(const Ice::ConnectionPtr& connection, session::ses
 
 void connection_watch::handle_request(const Ice::Current& current) {
   if (!current.con) return;
-  // An Ice 3.8 client expects signs of life even on a connection without a session.
+  // An Ice 3.8 client expects signs of life even without a session, so begin at the connection's first request.
   if (current.requestId == 1) answer_heartbeats(current.con);
   // The client cannot rely on the reply as a sign of life: the request may be oneway, or the reply may be slow.
   if (renew(current.con)) send_heartbeat(current.con);

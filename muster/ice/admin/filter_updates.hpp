@@ -45,7 +45,7 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
 
   const ports ports_;
   session::router_filter filter_;
-  std::map<session::filter_kind, std::shared_ptr<Ice::ObjectPrx>> sets_;
+  std::map<session::filter_kind, std::shared_ptr<Ice::ObjectPrx>> sets_;  ///< the router's filters, fetched on demand
   std::vector<session::filter_call> calls_;  ///< the rest of this round; the first call is in progress
   std::vector<update_done> this_round_;
   std::vector<update_done> next_round_;

@@ -46,7 +46,7 @@ class proxy_observer_link final : public registry::observer_link,
     call_observer(
         observer_, *notification,
         [self = shared_from_this(), delivery] {
-          self->connections_->handle_answer(self->session_connection_);
+          self->connections_->handle_answer(self->session_connection_);  // keeps the session alive
           self->proceed(delivery);
         },
         [delivery](const std::exception_ptr& exception) {

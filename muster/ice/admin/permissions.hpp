@@ -34,7 +34,7 @@ class permissions_verifier {
                      verdict_done done) = 0;
 };
 
-/// Checks a user by the properties of the TLS connection. Any thread may call it, and it does not block.
+/// Checks a user by the details of the TLS connection. Any thread may call it, and it does not block.
 class ssl_permissions_verifier {
  public:
   ssl_permissions_verifier() = default;

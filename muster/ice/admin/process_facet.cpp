@@ -40,7 +40,7 @@ result<void> open_process_administration(const Ice::CommunicatorPtr& communicato
       communicator->addAdminFacet(std::make_shared<process_facet>(std::move(original), std::move(on_shutdown)),
                                   facet_name);
     }
-    if (!endpoints.empty()) (void)communicator->getAdmin();
+    if (!endpoints.empty()) (void)communicator->getAdmin();  // opens the adapter
     return {};
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "cannot listen at Ice.Admin.Endpoints={}: {}", endpoints,

@@ -85,7 +85,7 @@ void routed_session::handle_session_timeout() {
 void routed_session::ping() {
   if (std::exchange(is_pinging_, true)) return;
   const auto report = [self = shared_from_this()](const std::string& failure) {
-    self->strand().post([self, failure] { self->handle_ping(failure); });
+    self->strand().post([self, failure] { self->handle_ping_outcome(failure); });
   };
   const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(check_interval_);
   try {
@@ -97,7 +97,7 @@ void routed_session::ping() {
   }
 }
 
-void routed_session::handle_ping(const std::string& failure) {
+void routed_session::handle_ping_outcome(const std::string& failure) {
   is_pinging_ = false;
   const bool has_missed_before = std::exchange(has_missed_ping_, !failure.empty());
   if (failure.empty() || has_ended_) return;
@@ -118,7 +118,7 @@ void routed_session::handle_ended() {
   ports_.watch->remove(std::exchange(connection_, nullptr), id_);
   // A client can destroy this session but keep its session with the router. It must then lose access to the objects
   // that it had allocated.
-  update_filters({});
+  update_filters(/*done=*/{});
 }
 
 // --- Filters ---

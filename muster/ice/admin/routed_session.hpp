@@ -40,6 +40,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   void record_request(const Ice::ConnectionPtr& connection);
   /// Like `record_request`, but any thread may call it.
   void handle_request(const Ice::ConnectionPtr& connection);
+  /// Called after each `check_interval` without a request.
   void handle_session_timeout();
   void handle_ended();
 
@@ -52,7 +53,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
  private:
   void handle_closed(const Ice::ConnectionPtr& connection);
   void ping();
-  void handle_ping(const std::string& failure);
+  void handle_ping_outcome(const std::string& failure);
   void give_up(event warning, const std::string& reason);
   [[nodiscard]] executor& strand() const noexcept { return ports_.service.sessions().strand(); }
 

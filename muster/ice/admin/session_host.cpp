@@ -61,7 +61,7 @@ struct session_host::session_objects {
   }
 };
 
-// The id and the objects exist only after the session was created.
+// `id` is set, and the objects are served, only once the session is created.
 struct session_host::session_state {
   open_request request;
   session::session_id id{};
@@ -103,6 +103,7 @@ duration session_host::session_timeout() const {
 }
 
 std::shared_ptr<Ice::Object> session_host::with_keep_alive(std::shared_ptr<Ice::Object> servant) const {
+  // An empty owner matches every caller.
   return std::make_shared<owned_object>(
       session_owner{}, std::move(servant),
       [watch = watch_](const Ice::Current& current) { watch->handle_request(current); });
@@ -147,14 +148,14 @@ void session_host::begin(session_state& state, const open_done& on_opened, const
   const bool is_client = request.kind == session::session_kind::client;
   trace("session_created", request.kind, request.user);
   auto& routed = state.objects.routed;
-  std::function<void()> on_allocation;
+  std::function<void()> on_allocations_changed;
   if (request.router) {
     routed = std::make_shared<routed_session>(routed_session::ports{service_, log_, watch_}, state.id, request.user,
                                               *request.router);
     routed->record_request(request.router->connection);
-    on_allocation = [routed] { routed->update_filters({}); };
+    on_allocations_changed = [routed] { routed->update_filters(/*done=*/{}); };
   }
-  if (is_client) service_.allocator().handle_created(state.id, request.user, std::move(on_allocation));
+  if (is_client) service_.allocator().handle_created(state.id, request.user, std::move(on_allocations_changed));
   const auto proxy = add_objects({state.id, request.user, request.owner.address()}, request, state.objects);
   if (request.owner.connection) watch_->add_client(request.owner.connection, state.id);
   if (!routed) return on_opened(proxy);

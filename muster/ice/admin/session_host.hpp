@@ -53,6 +53,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   [[nodiscard]] registry::administration& administration() const noexcept { return *administration_; }
   [[nodiscard]] const config::registry_settings& settings() const noexcept { return settings_; }
   [[nodiscard]] const Ice::CommunicatorPtr& communicator() const noexcept { return communicator_; }
+  /// Not a Glacier2 router: it forwards requests to `Ice.Admin` objects.
   [[nodiscard]] admin_router& router() const noexcept { return *router_; }
   [[nodiscard]] const Ice::ObjectAdapterPtr& server_adapter() const noexcept { return server_adapter_; }
   [[nodiscard]] executor& background() const noexcept { return background_; }

@@ -27,7 +27,7 @@ config::property_map with_managers(const config::property_map& extra = {}) {
 /// A fake of the router's `SessionControl`. The test decides when it answers.
 class session_control final : public Glacier2::SessionControl {
  public:
-  using timeout_reply = std::function<void(int)>;
+  using timeout_reply = std::function<void(int seconds)>;
 
   void getSessionTimeoutAsync(timeout_reply response, std::function<void(std::exception_ptr)>,
                               const Ice::Current&) override {
@@ -106,7 +106,7 @@ TEST_F(session_managers, serve_others_while_they_wait_for_a_router) {
   const auto other = manager("AdminSessionManager")->create("quick", nullptr);
   EXPECT_NO_THROW(other->destroy());
   EXPECT_NO_THROW(joe_.session()->destroy());
-  respond.get()(0);
+  respond.get()(/*seconds=*/0);
   const auto session = pending.get();
   ASSERT_NE(session, nullptr);
   EXPECT_NO_THROW(session->ice_ping());
@@ -116,7 +116,7 @@ TEST_F(session_managers, serve_others_while_they_wait_for_a_router) {
 TEST_F(session_managers, end_a_session_that_its_router_has_forgotten) {
   router_adapter_->activate();
   auto pending = manager("SessionManager")->createAsync("brief", control_proxy_);
-  control_->timeout_request.get_future().get()(1);
+  control_->timeout_request.get_future().get()(/*seconds=*/1);
   const auto session = pending.get();
   router_adapter_->remove(control_proxy_->ice_getIdentity());
   EXPECT_TRUE(master_.replica.log.wait_for("session_ended", "kind=client", "user=brief"));

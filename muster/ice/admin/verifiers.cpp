@@ -46,7 +46,7 @@ class password_file_verifier final : public permissions_verifier {
 };
 
 // A verifier may refuse a user by its answer or by `PermissionDeniedException`. Any other exception is a failure.
-void answer_failure(const std::exception_ptr& exception, const verdict_done& done) {
+void report_exception(const std::exception_ptr& exception, const verdict_done& done) {
   try {
     std::rethrow_exception(exception);
   } catch (const Glacier2::PermissionDeniedException& denial) {
@@ -66,9 +66,9 @@ void call_verifier(const Start& start, verdict_done done) {
         [shared_done](bool is_allowed, std::string reason) {
           (*shared_done)(verdict{is_allowed, std::move(reason)});
         },
-        [shared_done](const std::exception_ptr& exception) { answer_failure(exception, *shared_done); });
+        [shared_done](const std::exception_ptr& exception) { report_exception(exception, *shared_done); });
   } catch (const Ice::Exception&) {
-    answer_failure(std::current_exception(), *shared_done);
+    report_exception(std::current_exception(), *shared_done);
   }
 }
 

@@ -11,9 +11,8 @@
 namespace muster::ice {
 
 /// Views bytes that the Ice run time passes in, such as the parameters of a request.
-[[nodiscard]] inline byte_view to_view(const std::pair<const Ice::Byte*, const Ice::Byte*>& encapsulation) noexcept {
-  return {reinterpret_cast<const std::uint8_t*>(encapsulation.first),
-          static_cast<std::size_t>(encapsulation.second - encapsulation.first)};
+[[nodiscard]] inline byte_view to_view(const std::pair<const Ice::Byte*, const Ice::Byte*>& range) noexcept {
+  return {reinterpret_cast<const std::uint8_t*>(range.first), static_cast<std::size_t>(range.second - range.first)};
 }
 
 /// Views `content` as the pair of pointers that Ice's functions take. The bytes must live until the call has returned.

@@ -36,7 +36,7 @@ class large_reply_log final : public Ice::Plugin {
 
 }  // namespace
 
-void log_large_replies(Ice::Communicator& communicator, event_log& log) {
+void set_large_reply_log(Ice::Communicator& communicator, event_log& log) {
   communicator.getPluginManager()->addPlugin(large_reply_log::name, std::make_shared<large_reply_log>(log));
 }
 

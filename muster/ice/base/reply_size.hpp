@@ -9,14 +9,14 @@
 
 namespace muster::ice {
 
-/// Whether a client with Ice's default `Ice.MessageSizeMax` may close its connection if a result has this size.
+/// Whether a result of this size may exceed the default `Ice.MessageSizeMax`. The client then closes its connection.
 [[nodiscard]] constexpr bool is_large_reply(std::size_t result_bytes) noexcept {
   constexpr std::size_t header_bytes = 64;
   return result_bytes + header_bytes > std::size_t{1024} * 1024;
 }
 
 /// Makes `log_if_large_reply` write to `log`, which must outlive the communicator.
-void log_large_replies(Ice::Communicator& communicator, event_log& log);
+void set_large_reply_log(Ice::Communicator& communicator, event_log& log);
 
 /// Logs the first large reply of an operation. It logs a later one only if the size has doubled, so that clients cannot
 /// fill the log. Any thread may call it.

@@ -40,8 +40,8 @@ own_certificate::own_certificate(const config::property_map& properties)
   if (file_.empty()) return;
   const auto directory = config::value_of(properties, "IceSSL.DefaultDir");
   try {
-    const bool is_full_path = directory.empty() || file_.starts_with('/');
-    certificate_ = IceSSL::Certificate::load(is_full_path ? file_ : directory + '/' + file_);
+    const bool is_used_as_given = directory.empty() || file_.starts_with('/');
+    certificate_ = IceSSL::Certificate::load(is_used_as_given ? file_ : directory + '/' + file_);
   } catch (const IceUtil::Exception&) {
     // Not an error: the IceSSL plug-in reads more formats than `load` does, and it reports a file that it cannot use.
   }

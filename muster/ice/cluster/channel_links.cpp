@@ -26,7 +26,8 @@ send_outcome channel_links::send(const std::string& address, const cluster::shar
 
 bool channel_links::has_room(const std::string& address, std::size_t frame_bytes) const {
   const auto link = find(address);
-  return link ? link->has_room(frame_bytes) : cluster_link::has_room(0, frame_bytes, in_flight_bytes_max_);
+  return link ? link->has_room(frame_bytes)
+              : cluster_link::has_room(/*in_flight=*/0, frame_bytes, in_flight_bytes_max_);
 }
 
 std::size_t channel_links::in_flight_bytes(const std::string& address) const {
@@ -72,7 +73,7 @@ std::shared_ptr<cluster_link> channel_links::find_or_make(const std::string& add
   // Addresses come from other nodes, so validate them before they reach Ice.
   const auto parsed = parse_cluster_address(address);
   if (!parsed || parsed->is_encrypted != context_->is_secure) {
-    ++context_->counters.unreadable_addresses;
+    ++context_->counters.unusable_addresses;
     context_->log_failure("node_address_not_usable", address,
                           !parsed               ? parsed.error().message
                           : context_->is_secure ? "this node uses only TLS"

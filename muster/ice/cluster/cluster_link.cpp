@@ -78,7 +78,7 @@ cluster_link::send_result cluster_link::send(const cluster::shared_frame& frame)
     const std::lock_guard lock{mutex_};
     if (is_retired_ || is_closing_) {
       in_flight_bytes_.fetch_sub(cost_bytes);
-      return is_closing_ ? send_result::accepted : send_result::retired;
+      return is_closing_ ? send_result::accepted : send_result::retired;  // a closing link drops frames silently
     }
     queue_.push_back(frame);
     if (state_ == state::idle) {
@@ -125,7 +125,8 @@ void cluster_link::transmit(Muster::ClusterNodePrx& proxy, const cluster::shared
   try {
     proxy.deliverAsync(
         to_range(*frame), nullptr,
-        [self, frame](const std::exception_ptr&) { self->report_lost(frame); },  // `handle_closed` reports the failure
+        // `handle_closed` reports the loss of the connection.
+        [self, frame](const std::exception_ptr&) { self->report_lost(frame); },
         [self, size](bool) { self->release_in_flight(size); });
   } catch (const Ice::LocalException&) {
     report_lost(frame);
@@ -152,20 +153,20 @@ bool cluster_link::leads_to_self(const Ice::ConnectionPtr& connection) const {
   const auto ip = std::dynamic_pointer_cast<Ice::IPConnectionInfo>(info);
   if (!ip) return false;
   // Only one process can listen on a given address and port. If this process listens on all interfaces or by a host
-  // name, assume that it has the port on each address of this host.
+  // name, assume that it has the port on each address of this host, where remote and local address are equal.
   return std::ranges::any_of(context_->listeners, [&](const link_context::listener& listener) {
     return listener.port == ip->remotePort &&
            ip->remoteAddress == (is_specific_address(listener.host) ? listener.host : ip->localAddress);
   });
 }
 
-cluster_link::close_reason cluster_link::reason_to_refuse(const std::string& expected_name) const {
+cluster_link::close_reason cluster_link::reason_to_reject(const std::string& expected_name) const {
   if (expected_name.empty()) return close_reason::none;
   if (is_own_address_) return close_reason::own_address;
   return context_->is_secure && peer_name_ != expected_name ? close_reason::misnamed : close_reason::none;
 }
 
-void cluster_link::refuse(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,
+void cluster_link::reject(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,
                           const std::string& expected_name) {
   if (reason == close_reason::own_address) {
     context_->log_failure(
@@ -231,7 +232,7 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
     expected_name = context_->expected_name_at(address_);
     peer_name_ = peer_name;
     is_own_address_ = is_own_address;
-    close_reason_ = reason = reason_to_refuse(expected_name);
+    close_reason_ = reason = reason_to_reject(expected_name);
     connection_ = connection;
     proxy_ = Ice::uncheckedCast<Muster::ClusterNodePrx>(connection->createProxy({"node", ""})->ice_oneway());
     state_ = state::open;
@@ -246,7 +247,7 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   });
   // Ice calls the callback immediately if the connection is already closed.
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
-  if (reason != close_reason::none) return refuse(connection, reason, peer_name, expected_name);
+  if (reason != close_reason::none) return reject(connection, reason, peer_name, expected_name);
   context_->clear_failure(address_);
   pump();
 }
@@ -259,11 +260,11 @@ void cluster_link::check_name() {
   {
     const std::lock_guard lock{mutex_};
     if (state_ != state::open || close_reason_ != close_reason::none) return;
-    close_reason_ = reason = reason_to_refuse(expected_name);
+    close_reason_ = reason = reason_to_reject(expected_name);
     to_close = connection_;
     peer_name = peer_name_;
   }
-  if (reason != close_reason::none) refuse(to_close, reason, peer_name, expected_name);
+  if (reason != close_reason::none) reject(to_close, reason, peer_name, expected_name);
 }
 
 void cluster_link::handle_not_connected(const std::exception_ptr& exception) {

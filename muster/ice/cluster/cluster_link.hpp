@@ -27,15 +27,15 @@ inline constexpr std::size_t flight_overhead_bytes = 512;
 /// passes them to Ice, in order and without holding a lock. Thread-safe. Internal to this folder.
 class cluster_link final : public std::enable_shared_from_this<cluster_link> {
  public:
-  /// `endpoints` is the parsed address. `on_idle` is called when a connection ends with no frames queued.
+  /// `endpoints` is `address` in canonical form. `on_idle` is called when a connection ends with no frames queued.
   cluster_link(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator, std::string address,
                std::string endpoints, std::size_t in_flight_bytes_max,
                std::function<void(const std::shared_ptr<cluster_link>&)> on_idle);
 
   enum class send_result : std::uint8_t { accepted, refused, retired };
   [[nodiscard]] send_result send(const cluster::shared_frame& frame);
-  /// Whether `send` would accept a frame of this size. The limit here is slightly lower than in `send`, because a
-  /// caller may ask once and then send many frames.
+  /// Whether `send` would accept a frame of this size. It keeps a sixteenth of the limit in reserve, because a caller
+  /// may ask once for many frames, and each adds `flight_overhead_bytes`.
   [[nodiscard]] bool has_room(std::size_t frame_bytes) const noexcept {
     return has_room(in_flight_bytes_, frame_bytes, in_flight_bytes_max_);
   }
@@ -63,8 +63,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   enum class state : std::uint8_t { idle, connecting, open };
   enum class close_reason : std::uint8_t {
     none,
-    silent,
-    misnamed,
+    silent,       ///< no heartbeats, or `disconnect` was called
+    misnamed,     ///< the peer's certificate lacks the expected name
     own_address,  ///< the address leads back to this process
   };
 
@@ -79,9 +79,9 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   void report_lost(const cluster::shared_frame& frame);
   [[nodiscard]] bool leads_to_self(const Ice::ConnectionPtr& connection) const;
   /// Why the open connection must not be used for the expected node, or `none`. Call it under the lock.
-  [[nodiscard]] close_reason reason_to_refuse(const std::string& expected_name) const;
+  [[nodiscard]] close_reason reason_to_reject(const std::string& expected_name) const;
   /// Logs the reason and closes the connection.
-  void refuse(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,
+  void reject(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,
               const std::string& expected_name);
   void finish_connection(bool is_closing);
   [[nodiscard]] bool is_silent() const;

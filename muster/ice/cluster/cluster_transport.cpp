@@ -251,7 +251,7 @@ cluster_transport_counters cluster_transport::counters() const {
           .refused = totals.refused,
           .lost = totals.lost,
           .oversized = totals.oversized,
-          .unreadable_addresses = totals.unreadable_addresses,
+          .unusable_addresses = totals.unusable_addresses,
           .unnamed = totals.unnamed,
           .misnamed = totals.misnamed,
           .heartbeats = totals.heartbeats};

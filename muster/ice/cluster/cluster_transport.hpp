@@ -30,11 +30,11 @@ struct cluster_transport_options {
   std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};
   std::chrono::milliseconds connect_timeout{3000};
   /// A connection without a heartbeat for this long is replaced at its next use, because TCP can take minutes to
-  /// recover from a partition. Peers send four heartbeats in this time, or two if it is set to its minimum of 1 s.
+  /// recover from a partition. Peers send at least four heartbeats in this time, or two if it is 1 s, the minimum.
   std::chrono::seconds silence_timeout{8};
   /// How long a shutdown waits for queued frames to be sent and connections to close.
   std::chrono::milliseconds stop_timeout{1000};
-  std::function<instant()> now{};  ///< the steady clock
+  std::function<instant()> now{};  ///< the steady clock; required
 };
 
 /// Totals since the transport started.
@@ -43,7 +43,7 @@ struct cluster_transport_counters {
   std::uint64_t refused{0};      ///< frames for which there was no room
   std::uint64_t lost{0};         ///< accepted frames whose connection broke or could not be opened
   std::uint64_t oversized{0};    ///< outgoing or incoming frames that were dropped as too large
-  std::uint64_t unreadable_addresses{0};
+  std::uint64_t unusable_addresses{0};
   std::uint64_t unnamed{0};     ///< frames dropped because the peer's certificate has no name
   std::uint64_t misnamed{0};    ///< connections closed because the peer's certificate has an unexpected name
   std::uint64_t heartbeats{0};  ///< heartbeats received on outgoing connections

@@ -349,7 +349,7 @@ TEST(cluster_transport, drops_and_logs_frames_for_an_invalid_address) {
   EXPECT_EQ(a.send("node @ adapter", "x"), send_outcome::accepted);
   EXPECT_EQ(a.send("udp -h 127.0.0.1 -p 1", "x"), send_outcome::accepted);
   EXPECT_EQ(a.send("ssl -h 127.0.0.1 -p 1", "x"), send_outcome::accepted);
-  EXPECT_EQ(a.transport->counters().unreadable_addresses, 3U);
+  EXPECT_EQ(a.transport->counters().unusable_addresses, 3U);
   EXPECT_TRUE(a.log.wait_for("node_address_not_usable", "ssl -h 127.0.0.1 -p 1", "listens without"));
 }
 

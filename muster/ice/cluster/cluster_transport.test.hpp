@@ -142,7 +142,7 @@ struct test_node {
 
 inline std::string text_of(const inbox::received_frame& frame) { return {frame.frame.begin(), frame.frame.end()}; }
 
-/// A peer that accepts a connection and then does only what the test says.
+/// A listening socket that never reads, and accepts or hangs up only when the test says.
 class raw_peer {
  public:
   raw_peer() : listener_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)} {

@@ -52,7 +52,7 @@ struct link_context {
     std::atomic<std::uint64_t> refused{0};
     std::atomic<std::uint64_t> lost{0};
     std::atomic<std::uint64_t> oversized{0};
-    std::atomic<std::uint64_t> unreadable_addresses{0};
+    std::atomic<std::uint64_t> unusable_addresses{0};
     std::atomic<std::uint64_t> unnamed{0};
     std::atomic<std::uint64_t> misnamed{0};
     std::atomic<std::uint64_t> heartbeats{0};
@@ -63,7 +63,7 @@ struct link_context {
   /// The name of the node that should answer at this address, as set by `expect`; empty if none is set.
   [[nodiscard]] std::string expected_name_at(const std::string& address) const;
   void expect(const std::string& address, std::string_view name);
-  /// Whether the node at this address has departed, so that a refused connection is not worth logging.
+  /// Whether `expect` has cleared the name at this address. A refused connection is then not worth logging.
   [[nodiscard]] bool has_departed(const std::string& address) const;
 
   /// Logs a failure once per address, until `clear_failure` is called for it.

@@ -87,7 +87,7 @@ class message_streams::parts {
       Ice::registerIceSSL(false);
       Ice::InitializationData init_data;
       init_data.properties = Ice::createProperties();
-      init_data.logger = {log_, &log_->logger};
+      init_data.logger = {log_, &log_->logger};  // shares ownership of `log_`
       for (const auto& [name, value] : properties_) init_data.properties->setProperty(name, value);
       return Ice::initialize(init_data);
     } catch (const std::exception&) {

@@ -13,7 +13,7 @@ namespace muster::ice {
 /// transport, so calls through the proxies share no connection, thread or limit with the cluster.
 class message_streams final : public message::ice_streams {
  public:
-  /// Uses the Ice and IceSSL properties for proxies and calls, plus Ice.AcceptClassCycles and Ice.ClassGraphDepthMax.
+  /// Uses only the properties that affect proxies and calls, plus Ice.AcceptClassCycles and Ice.ClassGraphDepthMax.
   /// Ice.Override.ConnectTimeout defaults to 3 s and Ice.Override.CloseTimeout to 1 s. If Ice rejects the properties on
   /// first use, that is logged once, and messages that contain proxies or Slice class instances cannot be decoded.
   message_streams(const config::property_map& properties, std::shared_ptr<event_log> log);

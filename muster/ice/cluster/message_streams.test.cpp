@@ -245,7 +245,7 @@ TEST_F(messages_with_ice_types, tolerate_missing_or_extra_fields_at_the_end_of_a
   bytes content = content_of(house{1, some_room("a"), nullptr, ""});
   ASSERT_EQ(content.back(), 0) << "an empty street";
   content.pop_back();
-  --content.at(1);
+  --content.at(1);  // the size of the block
   const auto older = read<house>(content);
   ASSERT_TRUE(older) << "a message from an older build without the street field";
   EXPECT_EQ(older->first->name, "a");
@@ -285,12 +285,12 @@ enum class naming { by_name, by_number, by_empty_name, by_nothing };
 /// not fail on the memory limit, which grows with the size of the message.
 bytes unknown_instances(std::size_t levels, naming mode) {
   constexpr unsigned has_table = 0x08;
-  constexpr unsigned size_and_last = 0x30;
+  constexpr unsigned has_size_and_is_last = 0x30;
   writer block;
   for (std::size_t left = levels + 1; left != 0; --left) {
     const bool is_first = left == levels + 1;
-    const unsigned flags = size_and_last | (left == 1 ? 0 : has_table);
-    const auto write_flags = [&](unsigned name) { block.u8(static_cast<std::uint8_t>(flags | name)); };
+    const unsigned flags = has_size_and_is_last | (left == 1 ? 0 : has_table);
+    const auto write_flags = [&](unsigned type_id_kind) { block.u8(static_cast<std::uint8_t>(flags | type_id_kind)); };
     block.u8(1);  // an instance
     if (mode == naming::by_nothing) {
       write_flags(0);
@@ -363,7 +363,7 @@ bytes chain_of(std::size_t count) {
     block.string({});
     block.size(i == 0 ? 0 : 1);
     if (i != 0) block.size(i + 2);  // the previous room's id; "top" has id 2 and the first room id 3
-    block.raw(bytes{0, 0});
+    block.raw(bytes{0, 0});         // `way`: a null proxy
   }
   block.raw(bytes{0, 0});
   return content_with_block(block.written());

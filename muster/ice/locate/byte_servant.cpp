@@ -70,7 +70,7 @@ bool byte_servant::ice_invoke(std::pair<const Ice::Byte*, const Ice::Byte*> in, 
   switch (answer(current.operation, params, out)) {
     case reply_kind::reply: check_reply_size(out, current); return true;
     case reply_kind::user_exception: return false;
-    case reply_kind::no_such_operation: break;
+    case reply_kind::not_handled: break;
   }
   if (!types_.answer(current.operation, params, out)) throw_no_such_operation(current);
   return true;

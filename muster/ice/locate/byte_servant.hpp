@@ -52,9 +52,9 @@ class byte_servant : public Ice::BlobjectArray {
                   const Ice::Current& current) final;
 
  protected:
-  enum class reply_kind : std::uint8_t { reply, user_exception, no_such_operation };
+  enum class reply_kind : std::uint8_t { reply, user_exception, not_handled };
 
-  /// Appends the encapsulation of the reply or of the user exception.
+  /// Appends the encapsulation of the reply or of the user exception. After `not_handled`, `object_types` is tried.
   [[nodiscard]] virtual reply_kind answer(const std::string& operation, byte_view params, bytes& reply) = 0;
 
  private:

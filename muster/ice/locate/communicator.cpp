@@ -122,7 +122,7 @@ void set_daemon_properties(const config::locator_settings& locator, property_set
   }
 }
 
-config::property_map complete_node_properties(const config::node_settings& settings, config::property_map properties) {
+config::property_map with_node_defaults(const config::node_settings& settings, config::property_map properties) {
   property_setter setter{properties};
   set_daemon_properties(settings.locator, setter);
   // A replica that does not respond delays the end of the process by at most this time.
@@ -144,7 +144,7 @@ result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, 
     init_data.properties = to_ice_properties(completed);
     init_data.logger = std::make_shared<event_logger>(log);
     auto communicator = Ice::initialize(init_data);
-    log_large_replies(*communicator, log);
+    set_large_reply_log(*communicator, log);
     return communicator;
   } catch (const Ice::Exception&) {
     return fail(errc::invalid_argument, "{}", explain_start_failure(configured, std::current_exception()));
@@ -157,7 +157,7 @@ config::property_map with_registry_defaults(const config::registry_settings& set
                                             config::property_map properties) {
   property_setter setter{properties};
   set_daemon_properties(settings.locator, setter);
-  setter.force("Ice.ACM.Server.Close", "3");
+  setter.force("Ice.ACM.Server.Close", "3");  // CloseOnInvocationAndIdle
   // A client that does not respond delays the end of the process by at most this time.
   setter.set_default("Ice.Override.CloseTimeout", "2000");
   set_adapter_properties(settings, setter);
@@ -172,7 +172,7 @@ result<Ice::CommunicatorPtr> make_communicator(const config::registry_settings& 
 
 result<Ice::CommunicatorPtr> make_communicator(const config::node_settings& settings,
                                                const config::property_map& properties, event_log& log) {
-  return initialize(properties, complete_node_properties(settings, properties), log);
+  return initialize(properties, with_node_defaults(settings, properties), log);
 }
 
 }  // namespace muster::ice

@@ -29,7 +29,7 @@ class locator_recorder final : public byte_servant {
 
  protected:
   reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override {
-    if (operation != "foundLocator") return reply_kind::no_such_operation;
+    if (operation != "foundLocator") return reply_kind::not_handled;
     const auto request = unwrap(locator::read_proxy(params));
     const std::lock_guard lock{mutex_};
     locators_.push_back(request.params);

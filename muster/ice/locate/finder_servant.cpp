@@ -6,7 +6,7 @@
 namespace muster::ice {
 
 byte_servant::reply_kind finder_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
-  if (operation != "getLocator") return reply_kind::no_such_operation;
+  if (operation != "getLocator") return reply_kind::not_handled;
   const auto request = unwrap(locator::read_no_params(params));
   const auto state = service_.current();
   locator::append_proxy_reply(request.version, state->view.builtins->locator().content(), reply);

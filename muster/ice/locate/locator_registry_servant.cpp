@@ -9,10 +9,10 @@ namespace muster::ice {
 namespace {
 
 using metrics::registration_kind;
-using metrics::registration_outcome;
+using outcome_label = metrics::registration_outcome;
 
-registration_outcome outcome_of(registry::registration_failure failure) noexcept {
-  return to_locator_exception(failure) ? registration_outcome::refused : registration_outcome::failed;
+outcome_label outcome_of(registry::registration_failure failure) noexcept {
+  return to_locator_exception(failure) ? outcome_label::refused : outcome_label::failed;
 }
 
 }  // namespace
@@ -70,8 +70,8 @@ void locator_registry_servant::set_process(const locator::request<locator::adapt
                                            response_callback response, exception_callback error) {
   registry::process_registration registration{std::string{request.params.adapter_id}, request.params.proxy};
   service_.register_process(std::move(registration),
-                            make_reply_callback(request.version, registration_kind::server_process, false,
-                                                std::move(response), std::move(error)));
+                            make_reply_callback(request.version, registration_kind::server_process,
+                                                /*is_removal=*/false, std::move(response), std::move(error)));
 }
 
 registry::registration_done locator_registry_servant::make_reply_callback(locator::encoding version,
@@ -82,7 +82,7 @@ registry::registration_done locator_registry_servant::make_reply_callback(locato
           error = std::move(error)](const registry::registration_outcome& outcome) {
     auto& counters = metrics_.registrations[kind];
     if (outcome) {
-      counters[is_removal ? registration_outcome::removed : registration_outcome::registered].add();
+      counters[is_removal ? outcome_label::removed : outcome_label::registered].add();
       response(true, to_range(locator::void_reply(version)));
       return;
     }

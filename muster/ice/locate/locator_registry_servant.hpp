@@ -13,11 +13,11 @@
 namespace muster::ice {
 
 /// Serves `<instance>/LocatorRegistry` (`Ice::LocatorRegistry`), where servers register their adapters. The registry's
-/// strand handles the registrations one at a time. A registration is answered once it is durable and every active
-/// replica has it. A refused one is answered with the reason.
+/// strand handles the registrations one at a time. That of a deployed adapter goes to its node. A dynamic adapter's is
+/// answered once it is durable and every active replica has it. A refused one is answered with the reason.
 class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  public:
-  /// `logs_registrations`: whether to log successful registrations. The service always logs the refused ones.
+  /// `logs_registrations`: whether to log successful registrations of adapters. The service always logs refused ones.
   locator_registry_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
                            bool logs_registrations)
       : service_{service}, metrics_{metrics}, log_{log}, logs_registrations_{logs_registrations} {}

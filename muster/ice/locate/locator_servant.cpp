@@ -63,13 +63,14 @@ byte_servant::reply_kind locator_servant::answer(const std::string& operation, b
   if (operation == "getLocalQuery") {
     return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.local_query(); });
   }
-  return reply_kind::no_such_operation;
+  return reply_kind::not_handled;
 }
 
 byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& reply) {
   const auto request = unwrap(locator::read_identity(params));
   const auto state = service_.current();
   auto lookup = locator::resolver::find_object(state->view, request.params);
+  // `<instance>/MusterReplica` is not in the view.
   if (!lookup.is_found() && request.params.name == replica_object_name &&
       state->view.builtins->is_reserved(request.params)) {
     lookup = {locate_result::status_code::found, options_.replica.content()};
@@ -94,7 +95,8 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
 
   const auto state = service_.current();
   auto& buffers = scratch_of_this_thread();
-  auto lookup = resolver_.find_adapter(state->view, request.params, request.version, buffers.random, buffers.merged);
+  auto lookup =
+      resolver_.find_adapter(state->view, request.params, request.version, buffers.random, buffers.group_proxy);
   if (lookup.should_wait()) {
     answer_later(incoming, request, std::move(lookup.to_activate), current);
     return false;
@@ -118,7 +120,7 @@ void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapte
       const auto state = service_.current();
       auto& buffers = scratch_of_this_thread();
       const auto lookup =
-          locator::resolver::find_adapter_after_waiting(state->view, id, version, buffers.random, buffers.merged);
+          locator::resolver::find_adapter_after_waiting(state->view, id, version, buffers.random, buffers.group_proxy);
       write_answer(*pending, {version, id}, lookup, current);
     } catch (const Ice::Exception&) {
       pending->completed(std::current_exception());

@@ -41,7 +41,7 @@ class locator_servant final : public byte_servant {
   // The random generator and the buffers that a dispatch thread reuses from request to request.
   struct scratch {
     prng random;
-    bytes merged;
+    bytes group_proxy;
     bytes reply;
   };
   using adapter_request = locator::request<std::string_view>;

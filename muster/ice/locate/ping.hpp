@@ -19,7 +19,7 @@ struct ping_answer {
   std::string failure;    ///< why the endpoint is not up, in one line; else empty
 };
 
-/// Asks every endpoint of a locator's proxy which replica answers there. Blocks for up to `timeout` at each endpoint,
+/// Asks every endpoint of a locator's proxy which replica answers there. Blocks for up to `timeout` on each request,
 /// and uses a communicator of its own, so it is meant for command-line tools. `invalid_argument` if the text is not a
 /// direct proxy, or if Ice refuses the properties.
 [[nodiscard]] result<std::vector<ping_answer>> ping_locator(const std::string& proxy_text, duration timeout,

@@ -66,7 +66,7 @@ byte_servant::reply_kind query_servant::answer(const std::string& operation, byt
     locator::append_proxies_reply(request.version, views, reply);
     return reply_kind::reply;
   }
-  return reply_kind::no_such_operation;
+  return reply_kind::not_handled;
 }
 
 }  // namespace muster::ice

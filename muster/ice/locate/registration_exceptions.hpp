@@ -14,7 +14,7 @@ namespace muster::ice {
     registry::registration_failure failure) noexcept;
 
 /// The refusal as a C++ exception: the interface's exception if there is one, otherwise `Ice::UnknownException` with
-/// the reason. The server's run time throws it to the code that activates the adapter.
+/// the reason. In the server, Ice rethrows it to the code that activates the adapter.
 [[nodiscard]] std::exception_ptr to_exception(const registry::registration_refusal& refusal);
 
 }  // namespace muster::ice

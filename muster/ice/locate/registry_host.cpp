@@ -147,7 +147,7 @@ void registry_host::open() {
     return;
   }
   // Even the first client must find this replica's well-known objects. So the adapters take requests only after
-  // the service has published the new endpoints.
+  // the service has published the new endpoints. `describe` is only a barrier: the strand runs its tasks in order.
   service_->set_endpoints(endpoints());
   service_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });
 }

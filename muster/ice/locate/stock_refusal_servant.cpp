@@ -5,7 +5,8 @@
 namespace muster::ice {
 
 byte_servant::reply_kind stock_refusal_servant::answer(const std::string& operation, byte_view, bytes&) {
-  if (operation.starts_with("ice_")) return reply_kind::no_such_operation;  // the base class answers these
+  // `not_handled` leaves the request to the base class, which answers `ice_ping` and the like.
+  if (operation.starts_with("ice_")) return reply_kind::not_handled;
   log_.write(event{severity::warning, "stock_peer_refused"}
                  .with("operation", operation)
                  .with("message",

@@ -7,9 +7,9 @@
 
 namespace muster::ice {
 
-/// Refuses IceGrid's own nodes and replicas, which look for their registry at `<instance>/InternalRegistry-…`. Muster
-/// and IceGrid use different protocols between registries and nodes, so they cannot work together. The exception
-/// explains this, and appears in the peer's log.
+/// Refuses *stock* nodes and replicas (IceGrid's own), which look for their registry at
+/// `<instance>/InternalRegistry-…`. Muster uses other protocols between registries and nodes. The exception explains
+/// this, and appears in the peer's log.
 class stock_refusal_servant final : public byte_servant {
  public:
   explicit stock_refusal_servant(event_log& log)

@@ -107,7 +107,7 @@ void link_table::close(link_id id, std::string reason) {
     target->close_reason = std::move(reason);
   }
   // A graceful close would wait until the peer has read all queued messages. So close forcefully if many bytes are
-  // still queued.
+  // still queued; the limit for first messages is merely reused as the threshold.
   const bool is_stuck = target->unsent_bytes > first_message_bytes_max;
   target->connection->close(is_stuck ? Ice::ConnectionClose::Forcefully : Ice::ConnectionClose::Gracefully);
 }

@@ -35,7 +35,7 @@ void replica_connector::open(const grid_node::new_link& request) {
   }
   {
     const std::lock_guard lock{mutex_};
-    open_links_.insert(link);
+    wanted_links_.insert(link);
   }
   const auto replica = internal->ice_identity(links_.identity())
                            ->ice_collocationOptimized(false)
@@ -58,9 +58,9 @@ void replica_connector::handle_connected(link_id link, const Ice::ConnectionPtr&
   }
   links_.add(link, connection);
   std::unique_lock lock{mutex_};
-  const bool is_still_open = open_links_.contains(link);
+  const bool is_still_wanted = wanted_links_.contains(link);
   lock.unlock();
-  if (!is_still_open) return links_.close(link);
+  if (!is_still_wanted) return links_.close(link);
   handlers_.connected(link);
 }
 
@@ -71,7 +71,7 @@ void replica_connector::send(const grid_node::outgoing& message) {
 void replica_connector::close(link_id link) {
   {
     const std::lock_guard lock{mutex_};
-    open_links_.erase(link);
+    wanted_links_.erase(link);
   }
   links_.close(link);
 }

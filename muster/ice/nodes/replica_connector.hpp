@@ -46,7 +46,7 @@ class replica_connector {
   const Ice::ObjectAdapterPtr adapter_;
 
   std::mutex mutex_;
-  std::set<link_id> open_links_;  ///< the links that were opened and not yet closed
+  std::set<link_id> wanted_links_;  ///< from `open` until `close`, even while still connecting
 };
 
 }  // namespace muster::ice

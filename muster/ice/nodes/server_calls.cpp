@@ -59,20 +59,20 @@ void server_calls::start(const grid_node::set_properties& call, const answer_cal
 void server_calls::start(const grid_node::map_user& call, const answer_callback& finish) {
   const auto& user = call.user.empty() ? accounts_.default_user : call.user;
   if (user.empty()) return finish({});
-  result<std::string> fallback;
+  result<std::string> without_account;  // success for the default user
   if (!call.user.empty()) {
-    fallback = fail(errc::not_found, "IceGrid.Node.{} has no account for user '{}'",
-                    accounts_.mapper ? "UserAccountMapper" : "UserAccounts", user);
+    without_account = fail(errc::not_found, "IceGrid.Node.{} has no account for user '{}'",
+                           accounts_.mapper ? "UserAccountMapper" : "UserAccounts", user);
   }
   if (!accounts_.mapper) {
     const auto found = accounts_.by_user.find(user);
-    return finish(found == accounts_.by_user.end() ? fallback : found->second);
+    return finish(found == accounts_.by_user.end() ? without_account : found->second);
   }
-  const auto on_failure = [finish, fallback, user](const std::exception_ptr& failure) {
+  const auto on_failure = [finish, without_account, user](const std::exception_ptr& failure) {
     try {
       std::rethrow_exception(failure);
     } catch (const IceGrid::UserAccountNotFoundException&) {
-      finish(fallback);
+      finish(without_account);
     } catch (...) {
       finish(
           fail(errc::unavailable, "IceGrid.Node.UserAccountMapper failed for user '{}': {}", user, to_text(failure)));

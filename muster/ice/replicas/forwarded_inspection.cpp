@@ -53,7 +53,7 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
 void replica_servant::inspectAsync(byte_range request, std::function<void(const byte_range&)> response,
                                    std::function<void(std::exception_ptr)>, const Ice::Current& current) {
   const auto done = [response = std::move(response)](const result<node_protocol::inspection_result>& outcome) {
-    response(to_range(node_protocol::encode(node_protocol::make_reply(0, outcome))));
+    response(to_range(node_protocol::encode(node_protocol::make_reply(/*request_id=*/0, outcome))));
   };
   const auto transport = transport_.lock();
   const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;

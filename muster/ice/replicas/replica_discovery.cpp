@@ -95,7 +95,6 @@ class replica_transport::discovery_round {
     try_send([&] {
       replica->ice_getConnectionAsync(
           [self, replica, is_retry](const Ice::ConnectionPtr& connection) {
-            // There is no connection if these are this replica's own endpoints: Ice calls its own adapters directly.
             const auto link = connection ? self->transport_->link_of(connection) : nullptr;
             if (!link) return;
             if (link->try_begin_question()) {
@@ -172,7 +171,7 @@ class replica_transport::discovery_round {
     }
   }
 
-  static void send_question(question pending, const std::shared_ptr<replica_link>& link) {
+  static void send_question(pending_question pending, const std::shared_ptr<replica_link>& link) {
     const auto self = pending.round;
     {
       // The swap may leave the last reference to the previous round in `pending`. The destructor of that round takes
@@ -319,7 +318,7 @@ void replica_transport::discover(replication::discover request) {
   }
 }
 
-void replica_transport::repeat_question(const question& unanswered) {
+void replica_transport::repeat_question(const pending_question& unanswered) {
   discovery_round::connect_and_ask(unanswered.round, unanswered.retry_target, true);
 }
 

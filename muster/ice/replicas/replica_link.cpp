@@ -23,7 +23,7 @@ void replica_link::send(const replication::message& message, std::uint8_t versio
     close();
     return;
   }
-  for (auto& frame : replication::to_frames(replication::encode(message, version), ++last_frame_number_)) {
+  for (auto& frame : replication::to_frames(replication::encode(message, version), ++last_message_number_)) {
     const auto frame_bytes = frame.size();
     in_flight_bytes_.fetch_add(frame_bytes);
     const auto self = shared_from_this();

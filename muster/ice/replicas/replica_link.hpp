@@ -61,7 +61,7 @@ class replica_link : public std::enable_shared_from_this<replica_link> {
   const std::size_t in_flight_bytes_max_;
   std::atomic<std::size_t> in_flight_bytes_{0};
   std::atomic<unsigned> unanswered_questions_{0};
-  std::atomic<std::uint64_t> last_frame_number_{0};
+  std::atomic<std::uint64_t> last_message_number_{0};
   replication::frame_assembly assembly_;  // used by the dispatch thread only
 };
 

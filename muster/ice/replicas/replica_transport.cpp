@@ -172,7 +172,7 @@ std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPt
 }
 
 void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
-  question unanswered;
+  pending_question unanswered;
   replication::peer_id peer;
   {
     const std::lock_guard lock{mutex_};
@@ -226,9 +226,10 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   const auto& reason = *problem;
   log_.write(
       event{severity::error, "replica_certificate_refused"}.with("replica", sender->name).with("message", reason));
-  // The refusal puts the reason into the peer's log as well.
+  // The refusal puts the reason into the peer's log as well. Its `from` is a copy of the peer's description, with this
+  // replica's name and role.
   replication::refused refusal{.attempt = 0,
-                               .reason = replication::refusal::asked_to_leave,
+                               .reason = replication::refusal::session_unwanted,
                                .message = fmt::format("replica '{}' refuses: {}", options_.replica_name, reason),
                                .from = *sender};
   refusal.from.name = options_.replica_name;
@@ -272,7 +273,7 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
     return;
   }
   if (const auto* refusal = std::get_if<replication::refused>(&**message)) log_refused_question(*link, *refusal);
-  question answered;
+  pending_question answered;  // outlives the lock, because the destructor of its round takes the same mutex
   const bool is_answer = std::holds_alternative<replication::description>(**message);
   service_->handle_message(link->id(), std::move(**message));
   if (!is_answer) return;

@@ -75,7 +75,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// requests are answered or have failed, and the destructor notifies the service.
   class discovery_round;
   friend class discovery_round;
-  struct question;
+  struct pending_question;
 
   replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options, event_log& log);
   void make_bidirectional_adapter();
@@ -86,7 +86,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   void handle_closed(const Ice::ConnectionPtr& connection);
   /// Sends `describe` once more, because its connection ended before the answer came. If this process was suspended,
   /// the connection may have ended long ago, and the first `describe` never arrived.
-  static void repeat_question(const question& unanswered);
+  static void repeat_question(const pending_question& unanswered);
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
   /// Why the connection's certificate does not match the sender that the peer claims to be; nothing if it does.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
@@ -107,13 +107,13 @@ class replica_transport final : public registry::transport, public std::enable_s
   std::unordered_map<const Ice::Connection*, std::uint64_t> by_connection_;
   std::uint64_t last_peer_{0};
   /// A `describe` message that waits for its answer.
-  struct question {
+  struct pending_question {
     std::shared_ptr<discovery_round> round;
     /// The replica to ask again if the connection ends; null if this is already the second try.
     std::shared_ptr<Ice::ObjectPrx> retry_target;
   };
-  std::unordered_map<std::uint64_t, question> pending_questions_;  ///< by the peer that has not answered yet
-  std::set<std::string> logged_failures_;                          ///< the failures of the last round
+  std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< by peer
+  std::set<std::string> logged_failures_;                                  ///< the failures of the last round
   std::string logged_refusal_;  ///< the last refusal in the log, which is not logged again
   bool is_closed_{false};
 };

@@ -99,7 +99,7 @@ void actor_pool::execute_here(runnable& turn) {
   int chain_length = 0;
   runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
   if (successor != nullptr) submit(*successor);
-  // Touch no member from here on: the pool may have been destroyed after that turn.
+  // Touch no member from here on: the turns may all have finished, and the pool may be destroyed.
   last_send_time = os::now();
 }
 

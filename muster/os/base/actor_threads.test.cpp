@@ -140,10 +140,10 @@ TEST(actor_threads, of_all_kinds_lose_no_message_from_concurrent_senders) {
   constexpr int per_sender = 3'000;
   constexpr int forward_every = 64;
   constexpr std::array kinds{actor_threads::shared, actor_threads::blocking, actor_threads::own};
-  constexpr std::size_t count = 4 * kinds.size() + 1;
-  constexpr int expected = static_cast<int>(count) * senders * (per_sender + per_sender / forward_every);
+  constexpr std::size_t actor_count = 4 * kinds.size() + 1;
+  constexpr int expected = static_cast<int>(actor_count) * senders * (per_sender + per_sender / forward_every);
 
-  std::vector<std::atomic<bool>> in_turn_flags(count);
+  std::vector<std::atomic<bool>> in_turn_flags(actor_count);
   std::atomic<int> handled{0};
   std::vector<actor_ref<int>> actors;
   actor_system system{"pool", {.runs_on = pool_of({.threads = 2, .blocking_threads = 2})}};
@@ -151,11 +151,11 @@ TEST(actor_threads, of_all_kinds_lose_no_message_from_concurrent_senders) {
     const auto handle = [&](int message) {
       EXPECT_FALSE(is_in_turn.exchange(true));
       // Also send messages between the actors, so that every kind of thread is a sender.
-      if (message % forward_every == 0) actors[static_cast<std::size_t>(message / forward_every) % count].tell(1);
+      if (message % forward_every == 0) actors[static_cast<std::size_t>(message / forward_every) % actor_count].tell(1);
       is_in_turn = false;
       ++handled;
     };
-    actors.push_back(actors.size() + 1 == count
+    actors.push_back(actors.size() + 1 == actor_count
                          ? system.spawn_system<int>({.name = "brief", .is_brief = true}, handle)
                          : system.spawn<int>({.threads = kinds[actors.size() % kinds.size()]}, handle));
   }

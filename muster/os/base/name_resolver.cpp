@@ -94,7 +94,7 @@ name_resolver::~name_resolver() {
     is_busy = state_->is_busy;
   }
   state_->changed.notify_one();
-  // getaddrinfo(3) cannot be interrupted, so detach a busy thread. It touches only the shared state.
+  // getaddrinfo(3) cannot be interrupted, so detach a busy thread. It does not touch this object.
   if (is_busy) {
     thread_.detach();
   } else {

@@ -14,7 +14,7 @@ struct chain_state {
 };
 thread_local chain_state current_chain;
 
-bool has_own_threads(const runnable& turn) noexcept {
+bool needs_separate_thread(const runnable& turn) noexcept {
   return turn.turns() == turn_kind::blocking || turn.turns() == turn_kind::own_thread;
 }
 
@@ -44,7 +44,7 @@ bool turn_chain::try_set_successor(const void* pool, runnable& turn) noexcept {
   if (current_chain.pool != pool || !current_chain.is_brief || current_chain.successor != nullptr ||
       current_chain.running == &turn)
     return false;
-  if (current_chain.is_on_sender ? !turn.suits_tellers() : has_own_threads(turn)) return false;
+  if (current_chain.is_on_sender ? !turn.suits_tellers() : needs_separate_thread(turn)) return false;
   current_chain.successor = &turn;
   return true;
 }

@@ -19,7 +19,7 @@ class turn_chain {
     user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
     sender,       ///< a sender's thread, inside `tell`: system turns only
   };
-  /// The maximum length of a chain. After that many turns, the next successor goes to the pool's queue.
+  /// The maximum length of a chain. After that many turns, the next successor goes to the back of the pool's queue.
   static constexpr int length_max = 8;
 
   /// Runs `first` and its successors, and increments `length` for each turn. Returns a successor that the caller must
@@ -28,6 +28,7 @@ class turn_chain {
 
   /// True if this thread is running a turn of any pool.
   [[nodiscard]] static bool is_running() noexcept;
+  /// True if this thread is running a turn of `pool` as a `thread_kind::sender`.
   [[nodiscard]] static bool is_at_teller(const void* pool) noexcept;
   /// Makes `turn` the successor of the current turn. Returns false if the caller must queue it instead.
   [[nodiscard]] static bool try_set_successor(const void* pool, runnable& turn) noexcept;

@@ -77,7 +77,8 @@ class turn_schedule {
   [[nodiscard]] bool lacks_threads() const noexcept {
     return threads_ < threads_min() || (waiting_with_slot() != 0 && free_threads() < 2);
   }
-  /// True if an idle thread can exit and still leave one thread for each slot and one for system turns.
+  /// True if an idle thread can exit and still leave one thread for each shared slot, one for each running `lent` or
+  /// `blocking` turn, and one for system turns.
   [[nodiscard]] bool has_spare_threads() const noexcept {
     return threads_ > threads_min() + lent_slots_ + blocking_.running;
   }

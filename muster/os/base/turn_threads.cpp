@@ -114,6 +114,7 @@ void turn_threads::work() noexcept {
       if (sleep(self, lock)) continue;
       break;
     }
+    // A successor that this thread queued and now takes back continues its chain.
     if (turn != successor) chain_length = 0;
     ++self.turn_count;
     if (self.current_slot == slot::shared) ++user_turns_;
@@ -151,6 +152,7 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
     --waking_;
     return true;
   }
+  // The sleep timed out, so this thread is still on the idle stack.
   worker** link = &idle_workers_;
   while (*link != &self) link = &(*link)->next_idle;
   *link = self.next_idle;
@@ -191,7 +193,7 @@ instant turn_threads::check_threads() {
 bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
   struct long_turn {
     pid_t thread;
-    std::uint64_t number;
+    std::uint64_t turn_count;
     bool is_blocked;
   };
   std::vector<long_turn> long_turns;
@@ -212,7 +214,7 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
   bool has_lent = false;
   for (worker* const candidate : workers_) {
     const auto match = std::find_if(long_turns.begin(), long_turns.end(), [&](const long_turn& turn) {
-      return turn.thread == candidate->thread && turn.number == candidate->turn_count;
+      return turn.thread == candidate->thread && turn.turn_count == candidate->turn_count;
     });
     if (match == long_turns.end() || candidate->current_slot != slot::shared || !schedule_.lacks_slots()) continue;
     if (!match->is_blocked) {

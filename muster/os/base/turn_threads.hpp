@@ -31,7 +31,7 @@ class turn_threads {
     std::size_t shared{1};    ///< the most turns of ordinary user actors that run at once
     std::size_t blocking{1};  ///< the most turns of the kind `turn_kind::blocking` that run at once
     duration spin{0};         ///< see `actor_pool::options::spin`
-    /// A thread beyond those needed for `shared`, `blocking` and system turns exits after being idle for this long.
+    /// A spare thread (see `turn_schedule::has_spare_threads`) exits after being idle for this long.
     duration idle_timeout{std::chrono::seconds{5}};
   };
   /// `pool` is the owner's address; `turn_chain` uses it to tell pools apart. `wake_monitor` must make the monitor call
@@ -59,6 +59,7 @@ class turn_threads {
     worker* next_idle{nullptr};
     thread_parker parker{};
   };
+  /// When the monitor calls `check_threads` next, in order of urgency: never, at `next_check_`, or as soon as it can.
   enum class monitor_state : std::uint8_t { idle, check_scheduled, wake_requested };
 
   void work() noexcept;

@@ -23,7 +23,7 @@ std::atomic<int> threads_alive{0};
 struct thread_counter {
   thread_counter() { ++threads_alive; }
   ~thread_counter() { --threads_alive; }
-  void count_me() {}
+  void count_me() {}  // a thread's first use of `counted_thread` constructs it
 };
 thread_local thread_counter counted_thread;
 

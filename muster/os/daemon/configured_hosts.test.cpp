@@ -9,7 +9,6 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-// "nowhere..invalid" is not a valid name, so no name server is asked for it.
 config::registry_settings settings() {
   config::registry_settings out;
   out.endpoints.client = R"(tcp -h 127.0.0.1 -p 4061:tcp -h 0.0.0.0:ws -p 1:tcp -h *)";
@@ -29,6 +28,7 @@ std::string refusal_of(const config::registry_settings& settings) {
 
 TEST(configured_hosts, are_addresses_and_names_of_this_machine) { EXPECT_EQ(refusal_of(settings()), "not refused"); }
 
+// "nowhere..invalid" is not a valid name, so no name server is asked for it.
 TEST(configured_hosts, that_are_unknown_are_refused_with_their_property) {
   auto invalid = settings();
   invalid.endpoints.server = "tcp -h 127.0.0.1:tcp -h nowhere..invalid";

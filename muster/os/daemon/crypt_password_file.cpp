@@ -93,6 +93,7 @@ bool crypt_password_file::accepts(std::string_view user, std::string_view passwo
   if (password.find('\0') != std::string_view::npos) return false;
   const auto scratch = std::make_unique<crypt_data>();
   const char* computed = ::crypt_r(std::string{password}.c_str(), hash.c_str(), scratch.get());
+  // On failure, crypt returns null or a text that starts with '*'.
   return computed != nullptr && computed[0] != '*' && are_equal(computed, hash) && is_known;
 }
 

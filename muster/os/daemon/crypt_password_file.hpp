@@ -28,7 +28,7 @@ class crypt_password_file {
   [[nodiscard]] bool accepts(std::string_view user, std::string_view password) const;
 
   [[nodiscard]] std::size_t user_count() const noexcept { return hashes_.size(); }
-  /// One warning for each line of the file that no password can match.
+  /// One warning for each line with a plain-text password or an unknown kind of hash. Such a user cannot log in.
   [[nodiscard]] const std::vector<std::string>& warnings() const noexcept { return warnings_; }
 
  private:

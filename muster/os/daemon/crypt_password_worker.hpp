@@ -19,8 +19,8 @@ class crypt_password_worker {
  public:
   static constexpr std::size_t waiting_max = 256;
 
-  /// Called on the worker's thread, or on the caller's thread if the check is refused. The error is `limit_exceeded` if
-  /// the queue is full, and `unavailable` if the worker stops before it reaches the check.
+  /// Called on the worker's thread, or on the caller's thread with `limit_exceeded` if the queue is full. The
+  /// destructor answers the checks that still wait with `unavailable`.
   using answer = std::function<void(result<bool> accepted)>;
 
   explicit crypt_password_worker(crypt_password_file passwords);

@@ -206,6 +206,7 @@ daemon_link::~daemon_link() {
   if (!open_pid_file_) return;
   std::error_code ignored;
   if (pid_in(pid_file_) != ::getpid() && std::filesystem::file_size(pid_file_, ignored) != 0) return;
+  // After Ice.ChangeUser the daemon may lack the right to remove the file.
   if (!std::filesystem::remove(pid_file_, ignored)) (void)!::ftruncate(open_pid_file_.get(), 0);
 }
 

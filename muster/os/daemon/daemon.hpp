@@ -56,7 +56,7 @@ class daemon_link {
 /// opened.
 ///
 /// On success, returns only in the daemon. The calling process waits: it exits with status 0 when the daemon is ready,
-/// or with status 1 if the daemon ends before that. Errors are returned in the calling process.
+/// or with status 1 if the daemon ends before that. Errors in a forked process are printed, not returned.
 [[nodiscard]] result<daemon_link> daemonise(const daemon_options& options);
 
 /// Appends standard output and error to the files of Ice.StdOut and Ice.StdErr. An empty name changes nothing.

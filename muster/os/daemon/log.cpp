@@ -67,7 +67,7 @@ class log_file_sink final : public spdlog::sinks::base_sink<std::mutex> {
   }
 
   log_file file_;
-  bool had_room_{true};
+  bool had_room_{true};  ///< so that only the first of successive failures is logged
 };
 
 result<spdlog::sink_ptr> file_sink(const std::string& file, log_file::limits bounds) {
@@ -89,11 +89,12 @@ result<spdlog::sink_ptr> make_sink(const config::log_settings& settings) {
     case config::log_target::standard_error: return standard_error_sink();
     case config::log_target::file: return file_sink(settings.file, {settings.file_bytes_max, settings.archives_max});
     case config::log_target::syslog:
+      // The LOG_* facilities of <syslog.h> are the numbers of RFC 5424, shifted by 3 bits.
       return std::make_shared<spdlog::sinks::syslog_sink_mt>(settings.program, LOG_PID, settings.syslog_facility << 3,
-                                                             true);
+                                                             /*enable_formatting=*/true);
     case config::log_target::journal:
 #ifdef MUSTER_HAVE_SYSTEMD
-      return std::make_shared<spdlog::sinks::systemd_sink_mt>(settings.program, true);
+      return std::make_shared<spdlog::sinks::systemd_sink_mt>(settings.program, /*enable_formatting=*/true);
 #else
       return fail(errc::unsupported, "Ice.UseSystemdJournal=1: this program was built without systemd; set it to 0");
 #endif

@@ -83,6 +83,7 @@ class connection : public std::enable_shared_from_this<connection> {
       write(text_response(http::status::request_header_fields_too_large, "the request's header is too large"), false);
     } else if (ec && ec.category() == make_error_code(http::error::bad_method).category() &&
                ec != http::error::end_of_stream && ec != http::error::partial_message) {
+      // Any other error of the HTTP parser; `bad_method` only supplies the category.
       write(text_response(http::status::bad_request, "this is not an HTTP request"), false);
     } else if (!ec) {
       respond();

@@ -19,8 +19,8 @@ namespace muster::os {
 /// that a server may change at any time. Names must have passed `check_file_name`. Any thread may use it.
 class directory {
  public:
-  /// A mode for directories that servers under other accounts must enter to reach their files. The node's umask
-  /// must not restrict it.
+  /// A mode for directories that servers under other accounts must enter to reach their files. `open_or_make` sets it
+  /// regardless of the umask.
   static constexpr mode_t public_mode = 0755;
   static constexpr mode_t private_mode = 0700;
 

@@ -29,7 +29,7 @@ bool is_unfinished_character(std::string_view text) {
 }
 
 /// Cuts the text to the whole characters that fit in `bytes_max` bytes, and replaces bytes that are not UTF-8 with '?'.
-/// Returns true if `bytes_max` was too small.
+/// Each line costs `line_overhead_bytes` instead of its line break. Returns true if `bytes_max` was too small.
 bool fit_text(std::string& text, std::size_t bytes_max) {
   std::size_t used = node_protocol::line_overhead_bytes;
   std::size_t end = 0;

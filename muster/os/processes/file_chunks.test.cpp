@@ -21,7 +21,7 @@ class followed_file : public ::testing::Test {
     std::string text;
     for (bool is_at_end = false; !is_at_end;) {
       const auto chunk = read_chunk(path_, {.from = position_, .bytes_max = bytes_max}).value();
-      EXPECT_EQ(utf8_prefix(chunk.text), chunk.text.size());
+      EXPECT_EQ(utf8_prefix_length(chunk.text), chunk.text.size());
       text += chunk.text;
       position_ = chunk.next;
       is_at_end = chunk.is_at_end;

@@ -60,10 +60,10 @@ void file_reader::read_server_file(const descriptor::server_plan& plan, bool all
                                    const node_protocol::inspection_done& done) {
   const auto file = file_of_server(plan, request);
   if (!file) return done(fail(file.error()));
-  auto read = [path = *file, name = plan.user, allows_root, request]() -> result<node_protocol::file_chunk> {
-    const auto user = account_for(name, allows_root);
+  auto read = [path = *file, user_name = plan.user, allows_root, request]() -> result<node_protocol::file_chunk> {
+    const auto user = account_for(user_name, allows_root);
     if (!user) return fail(user.error());
-    if (!*user) return read_chunk(path, request);
+    if (!*user) return read_chunk(path, request);  // the server runs under the node's account
     const file_user_guard guard{**user};
     if (guard.is_active()) return read_chunk(path, request);
     return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
@@ -77,7 +77,7 @@ void file_reader::post(const std::filesystem::path& path, std::function<result<n
     --waiting_reads_;
     return done(fail(errc::limit_exceeded, "{} file reads are already waiting", waiting_reads_max));
   }
-  jobs_.post(path, path.parent_path(), [this, read = std::move(read), done] {
+  jobs_.post(/*queue=*/path, /*lane=*/path.parent_path(), [this, read = std::move(read), done] {
     auto chunk = read();
     --waiting_reads_;
     chunk ? done(node_protocol::inspection_result{*std::move(chunk)}) : done(fail(chunk.error()));

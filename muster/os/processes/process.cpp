@@ -29,7 +29,7 @@ bool process::has_ended() const {
 
 result<void> process::signal(int number) const {
   const auto send = [&](int signo) { return ::syscall(SYS_pidfd_send_signal, fd(), signo, nullptr, 0) == 0; };
-  // While the process exists, no other process group can reuse its group id.
+  // Signal 0 tests that the process exists. While it does, its group id cannot be reused.
   if (number == SIGKILL && send(0)) ::killpg(group_, SIGKILL);
   if (send(number) || errno == ESRCH) return {};
   const std::string reason = system_message(errno);

@@ -19,7 +19,7 @@ struct process_exit {
 /// The destructor leaves it running.
 class process {
  public:
-  /// The process must lead its process group. Fails with `not_found` if no process has the pid.
+  /// Assumes that the process leads its process group. Fails with `not_found` if no process has the pid.
   [[nodiscard]] static result<process> open(pid_t pid);
 
   [[nodiscard]] pid_t pid() const { return pid_; }

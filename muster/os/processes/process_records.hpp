@@ -32,7 +32,7 @@ class process_records {
   [[nodiscard]] result<std::vector<surviving_process>> survivors() const;
 
  private:
-  /// Fails with `not_found` if the record is incomplete or its process has ended.
+  /// Fails with `not_found` if the record is incomplete or too long, or if its process has ended.
   [[nodiscard]] result<surviving_process> find(const std::string& server) const;
 
   const directory& files_;

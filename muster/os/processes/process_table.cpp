@@ -37,7 +37,7 @@ void process_table::report_ends(const end_handler& on_end) const {
       MUSTER_INVARIANT(errno == EINTR, "epoll_wait fails only when it is interrupted");
       continue;
     }
-    if (ready.data.ptr == nullptr) return;
+    if (ready.data.ptr == nullptr) return;  // `stop_event_`
     std::unique_lock lock{mutex_};
     // Copy the name, because `reap` may remove the entry while `on_end` runs.
     const std::string server = static_cast<entry_map::value_type*>(ready.data.ptr)->first;

@@ -57,6 +57,7 @@ TEST_F(hosted_files, are_erased_for_one_service_or_the_whole_server) {
   EXPECT_EQ(perform("s", grid_node::erase_data{"a"}), "");
   EXPECT_FALSE(exists(server_dir / "data_a"));
   EXPECT_TRUE(exists(server_dir / "data_b"));
+  // "" erases the whole server. The later erasures find nothing, which is not an error.
   for (const char* service : {"", "", "b"}) EXPECT_EQ(perform("s", grid_node::erase_data{service}), "");
   EXPECT_FALSE(exists(server_dir));
   EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));

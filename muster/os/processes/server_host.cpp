@@ -116,6 +116,7 @@ class server_host::parts {
   result<void> run(const std::string& server, const grid_node::erase_data& action) {
     if (auto erased = files_.erase(server, action.service); !erased) return erased;
     empty_trash();
+    // Erasing the whole server also removes its mark as disabled.
     return action.service.empty() ? node_.store_enabled(server, /*is_enabled=*/true) : result<void>{};
   }
 
@@ -164,7 +165,7 @@ class server_host::parts {
 
   void report_end(const std::string& server) {
     auto exit_status = processes_.reap(server);
-    if (!exit_status) return;
+    if (!exit_status) return;  // Another process of its group still runs.
     records_.remove(server);
     report_.ended({.server = server, .has_failed = exit_status->has_failed, .cause = std::move(exit_status->cause)});
   }

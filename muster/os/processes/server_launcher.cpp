@@ -50,7 +50,7 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   if (!out || ::fstat(out.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) {
     return file_descriptor{};
   }
-  ::fcntl(out.get(), F_SETFL, O_APPEND);
+  ::fcntl(out.get(), F_SETFL, O_APPEND);  // clears the O_NONBLOCK that `open_file` sets
   // Ice opens the file again, as the server's user.
   if (user && status.st_uid != user->user && ::fchown(out.get(), user->user, user->group) != 0) {
     return logs->failure("change the owner of", name);

@@ -63,7 +63,7 @@ TEST(data_directory, has_one_owner_and_names_it_to_others) {
   EXPECT_EQ(acquire_error(scratch.path(), errc::locked), "the database directory '" + scratch.path().string() +
                                                              "' is in use by process " + std::to_string(::getpid()) +
                                                              ": each replica needs its own directory");
-  first = fail(errc::not_found, "gone");
+  first = fail(errc::not_found, "gone");  // releases the lock
   EXPECT_TRUE(data_directory::acquire(scratch.path())) << "a lock file that its owner left behind locks nothing";
 }
 

@@ -46,7 +46,7 @@ result<database_probe> examine(MDB_txn* txn, const std::filesystem::path& direct
   if (const int status = lmdb::environment::list_tables(txn, names); status != 0) {
     return lmdb::failure(status, fmt::format("cannot read the database in '{}'", directory.string()));
   }
-  std::uint64_t version = 0;
+  std::uint64_t version = 0;  // stays 0 unless the database is Muster's
   if (std::ranges::find(names, format::meta_table) != names.end()) {
     auto record = find_meta(txn, format::format_key);
     if (!record) return fail(std::move(record).error());
@@ -232,8 +232,8 @@ result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesys
   return generation_in(txn->get(), directory);
 }
 
-result<std::optional<bytes>> read_record(lmdb::environment& env, const std::filesystem::path& directory,
-                                         std::string_view name) {
+result<std::optional<bytes>> read_meta_record(lmdb::environment& env, const std::filesystem::path& directory,
+                                              std::string_view name) {
   auto txn = begin_read(env, directory);
   if (!txn) return fail(std::move(txn).error());
   auto record = find_meta(txn->get(), name);

@@ -40,8 +40,9 @@ struct database_probe {
 [[nodiscard]] result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesystem::path& directory);
 
 /// A record of the table `meta` (database_format.hpp), or nothing if there is none yet.
-[[nodiscard]] result<std::optional<bytes>> read_record(lmdb::environment& env, const std::filesystem::path& directory,
-                                                       std::string_view name);
+[[nodiscard]] result<std::optional<bytes>> read_meta_record(lmdb::environment& env,
+                                                            const std::filesystem::path& directory,
+                                                            std::string_view name);
 
 /// The names of the tables that other programs have added to Muster's database.
 [[nodiscard]] std::vector<std::string> foreign_tables(lmdb::environment& env);

@@ -11,7 +11,7 @@
 /// The format of a replica's LMDB file. It has these tables:
 ///
 /// - `meta`, keyed by name:
-///   - `format`: the text "muster registry" and the format's `version`
+///   - `format`: the text "muster registry" and the format's `version` (`byte_writer::size`)
 ///   - `generation` (u64): the generation of the current rows
 ///   - `state`: the `replication::durable_meta`, written with each commit; the store does not interpret it
 ///   - `home`: the `file_identity` of the original database file. A file with another identity is a copy, until

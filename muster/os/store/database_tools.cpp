@@ -70,7 +70,7 @@ std::uint64_t pages_of(const MDB_stat& stat) noexcept {
   return stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
 }
 
-std::uint64_t number_at(lmdb::cursor& cursor, MDB_cursor_op position) noexcept {
+std::uint64_t key_at(lmdb::cursor& cursor, MDB_cursor_op position) noexcept {
   MDB_val key{};
   MDB_val value{};
   std::uint64_t number = 0;
@@ -103,8 +103,8 @@ int count_pages(MDB_txn* txn, database_report& out) {
     if (name == database_format::log_table) {
       lmdb::cursor cursor;
       if (status = cursor.open(txn, table); status != 0) return status;
-      out.log_first = number_at(cursor, MDB_FIRST);
-      out.log_last = number_at(cursor, MDB_LAST);
+      out.log_first = key_at(cursor, MDB_FIRST);
+      out.log_last = key_at(cursor, MDB_LAST);
     }
   }
   out.pages_used = used;
@@ -196,10 +196,10 @@ result<database_report> measure_database(const std::filesystem::path& directory)
   out.page_bytes = env->page_bytes();
   out.map_bytes = env->map_bytes();
   out.pages_lost = high_water - std::min(high_water, out.pages_used + out.pages_free);
-  const auto state = read_record(*env, directory, database_format::state_key);
+  const auto state = read_meta_record(*env, directory, database_format::state_key);
   if (!state) return fail(state.error());
   out.state = state->value_or(bytes{});
-  const auto instance = read_record(*env, directory, database_format::instance_key);
+  const auto instance = read_meta_record(*env, directory, database_format::instance_key);
   if (!instance) return fail(instance.error());
   if (*instance) out.instance_name.assign((*instance)->begin(), (*instance)->end());
   return out;
@@ -219,16 +219,16 @@ result<database_report> check_database(const std::filesystem::path& directory, r
   return measure_database(directory);
 }
 
-result<std::uint64_t> backup_database(const std::filesystem::path& database, const std::filesystem::path& folder) {
+result<std::uint64_t> backup_database(const std::filesystem::path& database, const std::filesystem::path& backup) {
   auto env = open_for_reading(database);
   if (!env) return fail(std::move(env).error());
-  auto ready = check_empty(folder, "a backup");
-  if (ready) ready = make_target_directory(folder);
-  return ready ? copy_database(*env, folder) : fail(std::move(ready).error());
+  auto ready = check_empty(backup, "a backup");
+  if (ready) ready = make_target_directory(backup);
+  return ready ? copy_database(*env, backup) : fail(std::move(ready).error());
 }
 
-result<std::uint64_t> restore_database(const std::filesystem::path& folder, const std::filesystem::path& database) {
-  auto env = open_for_reading(folder);
+result<std::uint64_t> restore_database(const std::filesystem::path& backup, const std::filesystem::path& database) {
+  auto env = open_for_reading(backup);
   if (!env) return fail(std::move(env).error());
   if (auto ready = check_empty(database, "a restored database"); !ready) return fail(std::move(ready).error());
   auto owned = data_directory::acquire(database);

@@ -54,11 +54,11 @@ struct database_report {
 /// with an existing parent. On return the copy is durable. Returns its size in bytes. `already_exists` if the directory
 /// is not empty. An error leaves no partial copy behind.
 [[nodiscard]] result<std::uint64_t> backup_database(const std::filesystem::path& database,
-                                                    const std::filesystem::path& folder);
+                                                    const std::filesystem::path& backup);
 
 /// Creates a replica's database from a backup. During the copy, the target directory is locked in the same way as a
 /// running replica locks it. In all other respects this works like `backup_database`.
-[[nodiscard]] result<std::uint64_t> restore_database(const std::filesystem::path& folder,
+[[nodiscard]] result<std::uint64_t> restore_database(const std::filesystem::path& backup,
                                                      const std::filesystem::path& database);
 
 /// The owner of a database's files.

@@ -27,7 +27,7 @@ using tests::child_process;
 using tests::scratch_directory;
 using tests::store_content;
 
-/// The directory of a *writer*, and the environment that makes its disk fail. A writer is a child process
+/// The directory of a *writer*, and the environment variables that make its disk fail. A writer is a child process
 /// (tests/support/store_writer.cpp) that commits a fixed sequence of numbered *steps* to a store.
 class faulty_disk {
  public:
@@ -47,7 +47,7 @@ class faulty_disk {
     return variables;
   }
 
-  [[nodiscard]] std::vector<std::string> writer(int map_limit_mib = 256) const {
+  [[nodiscard]] std::vector<std::string> writer_command(int map_limit_mib = 256) const {
     return {STORE_WRITER, data().string(), std::to_string(map_limit_mib)};
   }
 
@@ -107,13 +107,13 @@ constexpr int steps_until_cut = 19;
 constexpr std::uint64_t event_stride = tests::threads_sanitized ? 14 : tests::sanitized ? 4 : 1;
 
 /// Cuts the power before a writer's first disk event, then before the second event of a new writer, and so on, until a
-/// writer finishes without a cut.
+/// writer finishes without a cut. Unless `seed_factor` is 0, a random part of the unsynced writes survives.
 void cut_at_every_event(std::uint64_t seed_factor) {
   const faulty_disk disk;
   std::uint64_t cut_event = 1;
   for (;; cut_event += event_stride) {
     disk.reset();
-    child_process writer{disk.writer(),
+    child_process writer{disk.writer_command(),
                          disk.environment({{"POWER_CUT_AT", std::to_string(cut_event)},
                                            {"POWER_CUT_SEED", std::to_string(cut_event * seed_factor)}})};
     writer.write_line("steps " + std::to_string(steps_until_cut));
@@ -141,7 +141,7 @@ TEST(a_power_cut, of_a_disk_whose_syncs_do_nothing_loses_steps) {
   // This proves that the tests above can fail.
   const faulty_disk disk;
   {
-    child_process writer{disk.writer(), disk.environment({})};
+    child_process writer{disk.writer_command(), disk.environment({})};
     writer.write_line("steps 3");
     writer.close_input();
     EXPECT_EQ(last_acknowledged(writer.read_all_lines()), 3U);
@@ -150,7 +150,7 @@ TEST(a_power_cut, of_a_disk_whose_syncs_do_nothing_loses_steps) {
   std::filesystem::copy(disk.surviving_data(), disk.file("honest"));
   EXPECT_EQ(tests::last_step_in(content_of(disk.file("honest")).value()), 3U);
   {
-    child_process writer{disk.writer(), disk.environment({{"POWER_CUT_LIES", "1"}})};
+    child_process writer{disk.writer_command(), disk.environment({{"POWER_CUT_LIES", "1"}})};
     writer.write_line("steps 3");
     writer.close_input();
     EXPECT_EQ(last_acknowledged(writer.read_all_lines()), 6U);
@@ -167,7 +167,7 @@ TEST(a_kill_at_any_instant, loses_no_acknowledged_step) {
   for (int round = 0; round < 25; ++round) {
     std::vector<std::string> lines;
     {
-      child_process writer{disk.writer()};
+      child_process writer{disk.writer_command()};
       writer.write_line("steps 1000000");
       // Kills the writer after some answers, most often during the next commit.
       for (std::uint64_t answers = random.below(20); answers > 0; --answers) {
@@ -205,7 +205,7 @@ void fill_the_disk(std::map<std::string, std::string> disk_options, deletions on
   const faulty_disk disk;
   disk.set_space(6'000'000);
   disk_options["POWER_CUT_SPACE"] = disk.file("space").string();
-  child_process writer{disk.writer(), disk.environment(std::move(disk_options))};
+  child_process writer{disk.writer_command(), disk.environment(std::move(disk_options))};
   ASSERT_EQ(writer.read_line(), "ready");
   expect_steps(writer, 1, 5);
 
@@ -271,7 +271,7 @@ void leave_stale_reader(const std::filesystem::path& data) {
 TEST(a_full_disk, accepts_deletions_after_a_backup_was_killed) {
   const faulty_disk disk;
   disk.set_space(6'000'000);
-  child_process writer{disk.writer(), disk.environment({{"POWER_CUT_SPACE", disk.file("space").string()}})};
+  child_process writer{disk.writer_command(), disk.environment({{"POWER_CUT_SPACE", disk.file("space").string()}})};
   ASSERT_EQ(writer.read_line(), "ready");
   expect_steps(writer, 1, 5);
   writer.write_line("fill 3000");
@@ -289,8 +289,8 @@ TEST(a_failing_disk, stops_all_writes_and_leaves_the_database_intact) {
   for (std::uint64_t event = 0; event <= events; event += event_stride) {
     // The first run has no failure. It counts the events.
     disk.reset();
-    child_process writer{disk.writer(), disk.environment({{"POWER_CUT_FAIL_AT", std::to_string(event)},
-                                                          {"POWER_CUT_COUNT", disk.file("count").string()}})};
+    child_process writer{disk.writer_command(), disk.environment({{"POWER_CUT_FAIL_AT", std::to_string(event)},
+                                                                  {"POWER_CUT_COUNT", disk.file("count").string()}})};
     writer.write_line("steps 4");
     writer.write_line("steps 1");
     writer.close_input();

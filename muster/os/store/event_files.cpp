@@ -58,7 +58,7 @@ bool event_file_writer::has_room() const {
 result<void> event_file_writer::open_newest() {
   const auto numbers = event_file_numbers(directory_);
   if (!numbers) return fail(numbers.error());
-  if (file_) ++number_;
+  if (file_) ++number_;  // The open file is full or deleted.
   number_ = std::max<std::uint64_t>({number_, 1, numbers->empty() ? 0 : *numbers->rbegin()});
   for (const auto number : *numbers) {
     if (number + files_max <= number_) ::unlink((directory_ / event_file_name(number)).c_str());
@@ -119,9 +119,9 @@ result<std::optional<std::string>> event_file_reader::next_line() {
     number_ = *next;
     file_ = std::move(next_file);
     struct stat status {};
-    inode_ = ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
+    inode_at_open_ = ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
     std::error_code ignored;
-    write_time_ = std::filesystem::last_write_time(path, ignored);
+    write_time_at_open_ = std::filesystem::last_write_time(path, ignored);
     partial_line_.clear();
   }
 }
@@ -133,12 +133,12 @@ bool event_file_reader::has_restarted_at(std::uint64_t number) {
   std::error_code ignored;
   if (number < number_) {
     return !std::filesystem::exists(directory_ / event_file_name(number_), ignored) &&
-           std::filesystem::last_write_time(directory_ / event_file_name(number), ignored) > write_time_;
+           std::filesystem::last_write_time(directory_ / event_file_name(number), ignored) > write_time_at_open_;
   }
   struct stat status {};
   if (::stat((directory_ / event_file_name(number)).c_str(), &status) != 0) return false;
   file_.clear();
-  return status.st_ino != inode_ || status.st_size < file_.tellg();
+  return status.st_ino != inode_at_open_ || status.st_size < file_.tellg();
 }
 
 std::optional<std::string> event_file_reader::read_line() {

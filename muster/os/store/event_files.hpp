@@ -62,9 +62,8 @@ class event_file_reader {
   std::filesystem::path directory_;
   std::uint64_t number_{0};
   std::ifstream file_;
-  // The state of the file when it was opened.
-  std::uint64_t inode_{0};
-  std::filesystem::file_time_type write_time_{};
+  std::uint64_t inode_at_open_{0};
+  std::filesystem::file_time_type write_time_at_open_{};
   std::string partial_line_;
   std::uint64_t missed_files_{0};
 };

@@ -103,7 +103,7 @@ class environment {
   [[nodiscard]] std::uint64_t high_water_pages() const noexcept;
   /// Serial number of the last committed transaction.
   [[nodiscard]] std::uint64_t last_transaction() const noexcept;
-  /// No transaction may be open.
+  /// 0 adopts the size that the file records. No transaction may be open.
   [[nodiscard]] int set_map_bytes(std::uint64_t map_bytes) noexcept;
   /// The file descriptor of the data file.
   [[nodiscard]] int file() const noexcept;

@@ -19,8 +19,8 @@ namespace muster::os::lmdb {
 [[nodiscard]] int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
                              std::map<std::uint8_t, std::uint64_t>* tree_pages);
 
-/// Drops the tables of one generation, or of all others.
 enum class generations { only, all_but };
+/// Drops the tables of one generation, or of all others.
 [[nodiscard]] int drop_rows(MDB_txn* txn, generations selection, std::uint64_t generation);
 
 [[nodiscard]] int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries);
@@ -28,6 +28,7 @@ enum class generations { only, all_but };
 [[nodiscard]] int trim_log(MDB_txn* txn, replication::serial below);
 /// Erases the oldest log entries until `bytes_to_free` are freed. Keeps those from `keep_from` on.
 [[nodiscard]] int shorten_log(MDB_txn* txn, std::uint64_t bytes_to_free, replication::serial keep_from);
+/// Leaves an empty log table, which it creates if necessary.
 [[nodiscard]] int clear_log(MDB_txn* txn);
 
 [[nodiscard]] int put_meta(MDB_txn* txn, std::string_view key, byte_view value);

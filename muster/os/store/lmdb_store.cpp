@@ -30,11 +30,11 @@ using step_kind = replication::commit::kind;
 constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20U;
 
 /// LMDB's memory map doubles when it is full, but grows by no more than this at a time.
-constexpr std::uint64_t map_step_max_bytes = 1024 * mebibyte;
+constexpr std::uint64_t map_growth_max_bytes = 1024 * mebibyte;
 /// The file grows by an eighth of its length, within these bounds. So a large database rarely needs to grow, and a
 /// small one wastes little disk space.
-constexpr std::uint64_t file_step_min_bytes = mebibyte;
-constexpr std::uint64_t file_step_max_bytes = 64 * mebibyte;
+constexpr std::uint64_t file_growth_min_bytes = mebibyte;
+constexpr std::uint64_t file_growth_max_bytes = 64 * mebibyte;
 /// The file is always this much longer than a step (one call of `commit`) needs, so that deletions find free pages on a
 /// full disk.
 constexpr std::uint64_t file_slack_bytes = mebibyte;
@@ -118,21 +118,21 @@ result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& direc
 }
 
 result<void> lmdb_store::detect_copy() {
-  auto original = read_record(env_, directory_, format::home_key);
+  auto original = read_meta_record(env_, directory_, format::home_key);
   if (!original) return fail(std::move(original).error());
   const bytes identity = file_identity(env_.file());
   if (*original) {
     is_copy_ = **original != identity;
     return {};
   }
-  return write_record(format::home_key, identity);
+  return write_meta_record(format::home_key, identity);
 }
 
 result<void> lmdb_store::record_instance_name() {
   const bytes name{options_.instance_name.begin(), options_.instance_name.end()};
-  const auto recorded = read_record(env_, directory_, format::instance_key);
+  const auto recorded = read_meta_record(env_, directory_, format::instance_key);
   if (!recorded) return fail(recorded.error());
-  return name.empty() || *recorded == name ? result<void>{} : write_record(format::instance_key, name);
+  return name.empty() || *recorded == name ? result<void>{} : write_meta_record(format::instance_key, name);
 }
 
 void lmdb_store::warn(event warning, std::string_view message) const {
@@ -152,7 +152,7 @@ void lmdb_store::warn_if_shared_or_on_network() {
   }
 }
 
-result<void> lmdb_store::write_record(std::string_view name, byte_view value) {
+result<void> lmdb_store::write_meta_record(std::string_view name, byte_view value) {
   lmdb::transaction txn;
   int status = env_.begin_write(txn);
   if (status == 0) status = lmdb::put_meta(txn.get(), name, value);
@@ -166,10 +166,10 @@ result<void> lmdb_store::write_record(std::string_view name, byte_view value) {
 
 result<void> lmdb_store::commit_and_adopt(replication::commit&& step) {
   is_adopting_ = true;
-  auto outcome = commit(std::move(step));
+  auto committed = commit(std::move(step));
   is_adopting_ = false;
-  is_copy_ = is_copy_ && !outcome;
-  return outcome;
+  is_copy_ = is_copy_ && !committed;
+  return committed;
 }
 
 lmdb_store::lmdb_store(std::filesystem::path directory, options settings, lmdb::environment env,
@@ -179,7 +179,7 @@ lmdb_store::lmdb_store(std::filesystem::path directory, options settings, lmdb::
       env_{std::move(env)},
       page_bytes_{env_.page_bytes()},
       pages_limit_{options_.map_limit_bytes / page_bytes_},
-      pages_reserved_{
+      reserve_pages_{
           (options_.reserve_bytes != 0 ? options_.reserve_bytes : default_reserve(options_.map_limit_bytes)) /
           page_bytes_},
       generation_{generation},
@@ -332,7 +332,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
 
 int lmdb_store::commit_open_replacement() {
   if (!replacement_.txn) return 0;
-  int status = reserve_file(env_.high_water_pages() + replacement_.pages() + lmdb::step_overhead_pages);
+  int status = preallocate_file(env_.high_water_pages() + replacement_.pages() + lmdb::step_overhead_pages);
   if (status == 0) status = replacement_.txn.commit();
   replacement_.txn.abort();
   const bool is_large = std::exchange(replacement_.bytes_in_txn, 0) >= large_transaction_bytes;
@@ -358,7 +358,7 @@ int lmdb_store::swap_replacement(const replication::commit& step) {
     status = lmdb::put_meta(txn, format::generation_key, format::encode_generation(replacement_.generation));
   }
   if (status == 0) status = lmdb::put_meta(txn, format::state_key, step.meta);
-  if (status == 0) status = reserve_file(pages_end + free_list_pages);
+  if (status == 0) status = preallocate_file(pages_end + free_list_pages);
   if (status == 0) status = replacement_.txn.commit();
   if (status != 0) return status;
   generation_ = replacement_.generation;
@@ -371,18 +371,18 @@ int lmdb_store::swap_replacement(const replication::commit& step) {
 
 int lmdb_store::admit(const replication::commit& step, std::uint64_t pages_needed, bool& uses_reserve) {
   const std::uint64_t high_water = env_.high_water_pages();
-  if (high_water + pages_needed + pages_reserved_ <= pages_limit_) return 0;
+  if (high_water + pages_needed + reserve_pages_ <= pages_limit_) return 0;
   env_.clear_stale_readers();
   std::uint64_t available_pages = 0;
   if (const int status = count_free_pages(available_pages); status != 0) return status;
   available_pages += pages_limit_ - std::min(pages_limit_, high_water);
-  if (available_pages >= pages_needed + pages_reserved_) return 0;
+  if (available_pages >= pages_needed + reserve_pages_) return 0;
   const int status = check_if_shrinking(step, uses_reserve);
   return status == 0 && !uses_reserve ? MDB_MAP_FULL : status;
 }
 
 int lmdb_store::make_room_on_disk(const replication::commit& step, std::uint64_t pages_needed) {
-  const int status = reserve_file(env_.high_water_pages() + pages_needed + file_slack_bytes / page_bytes_);
+  const int status = preallocate_file(env_.high_water_pages() + pages_needed + file_slack_bytes / page_bytes_);
   if (status == 0) prefill_with_zeros(pages_needed);
   if (!is_disk_full(status)) return status;
   env_.clear_stale_readers();
@@ -414,20 +414,20 @@ bool lmdb_store::grow_map(std::uint64_t pages_end) {
   if (env_.clear_stale_readers() > 0 && pages_end == 0) return true;
   const std::uint64_t current_bytes = env_.map_bytes();
   if (pages_end != 0 && pages_end * page_bytes_ <= current_bytes) return true;
-  const std::uint64_t stepped_bytes = current_bytes + std::min(current_bytes, map_step_max_bytes);
-  const std::uint64_t target_bytes = std::max(stepped_bytes, pages_end * page_bytes_);
+  const std::uint64_t grown_bytes = current_bytes + std::min(current_bytes, map_growth_max_bytes);
+  const std::uint64_t target_bytes = std::max(grown_bytes, pages_end * page_bytes_);
   const std::uint64_t new_bytes = std::min(target_bytes, pages_limit_ * page_bytes_);
   return new_bytes > current_bytes && env_.set_map_bytes(new_bytes) == 0;
 }
 
-int lmdb_store::reserve_file(std::uint64_t pages_end) {
+int lmdb_store::preallocate_file(std::uint64_t pages_end) {
   if (pages_end <= file_pages_) return 0;
   struct stat file_status {};
   if (::fstat(env_.file(), &file_status) != 0) return errno;
   const auto length = static_cast<std::uint64_t>(file_status.st_size);
   file_pages_ = length / page_bytes_;
   if (pages_end <= file_pages_) return 0;
-  const std::uint64_t growth_pages = std::clamp(length / 8, file_step_min_bytes, file_step_max_bytes) / page_bytes_;
+  const std::uint64_t growth_pages = std::clamp(length / 8, file_growth_min_bytes, file_growth_max_bytes) / page_bytes_;
   int status = 0;
   for (const std::uint64_t target : {pages_end + growth_pages, pages_end}) {
     status = lengthen_file(env_.file(), length, target * page_bytes_);
@@ -447,7 +447,7 @@ void lmdb_store::prefill_with_zeros(std::uint64_t pages_needed) {
   if (high_water + std::min(pages_needed, prefill_pages / 4) <= zeroed_pages_end_) return;
   const std::uint64_t from = std::max(zeroed_pages_end_, high_water);
   const std::uint64_t to = std::min(high_water + prefill_pages, file_pages_);
-  // If this fails, the commit fails as well and reports the reason.
+  // A failure is ignored, because the commit does not need the zeros.
   if (from < to && write_zeros(env_.file(), from * page_bytes_, to * page_bytes_) == 0) zeroed_pages_end_ = to;
 }
 
@@ -484,10 +484,10 @@ result<void> lmdb_store::refuse(int status) {
               directory_.string(), pages_limit_ * page_bytes_ / mebibyte);
 }
 
-void lmdb_store::refresh_usage(std::uint64_t pages_used) {
+void lmdb_store::refresh_usage(std::uint64_t pages_written) {
   // Measure after a number of pages as well as after a time, so that a map which fills up quickly still causes a
   // warning.
-  pages_unmeasured_ += pages_used;
+  pages_unmeasured_ += pages_written;
   const bool should_measure = os::now() >= next_measure_ || pages_unmeasured_ > pages_limit_ / measures_per_map;
   if (replacement_.txn) {
     return;  // The usage is updated after the next step that leaves no transaction open.
@@ -506,7 +506,7 @@ void lmdb_store::refresh_usage(std::uint64_t pages_used) {
     const std::lock_guard lock{usage_mutex_};
     usage_.map_bytes = env_.map_bytes();
     usage_.map_limit_bytes = pages_limit_ * page_bytes_;
-    usage_.reserved_bytes = std::min(pages_limit_, pages_reserved_ + lmdb::step_overhead_pages) * page_bytes_;
+    usage_.reserved_bytes = std::min(pages_limit_, reserve_pages_ + lmdb::step_overhead_pages) * page_bytes_;
     usage_.used_bytes = (high_water - std::min(high_water, free_pages_)) * page_bytes_;
     if (should_measure) {
       usage_.disk_free_bytes = disk_free;

@@ -41,7 +41,7 @@ class lmdb_store final : public replication::store {
   struct options {
     std::uint64_t map_bytes = std::uint64_t{100} << 20U;
     std::uint64_t map_limit_bytes = std::uint64_t{16} << 30U;
-    /// 0 means one sixteenth of the limit, but at least 1 MiB and at most 64 MiB.
+    /// 0 means one sixteenth of the limit, clamped to between 1 and 64 MiB, but never more than half the limit.
     std::uint64_t reserve_bytes = 0;
     unsigned warn_percent = 80;
     /// Receives warnings. Called on the thread that commits.
@@ -93,33 +93,37 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] int drop_other_generations();
   [[nodiscard]] result<void> detect_copy();
   [[nodiscard]] result<void> record_instance_name();
-  [[nodiscard]] result<void> write_record(std::string_view name, byte_view value);
+  [[nodiscard]] result<void> write_meta_record(std::string_view name, byte_view value);
   void warn_if_shared_or_on_network();
   void warn(event warning, std::string_view message) const;
 
   // These functions manage space. `pages_end` and `env_.high_water_pages()` are positions, in pages from the start of
   // the file; the latter is the end of the pages ever used. `pages_needed` is the number of pages that one step needs.
+
+  /// Returns MDB_MAP_FULL if the step would leave less than the reserve free and adds more than it erases.
   [[nodiscard]] int admit(const replication::commit& step, std::uint64_t pages_needed, bool& uses_reserve);
   [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_needed);
   [[nodiscard]] int check_if_shrinking(const replication::commit& step, bool& out);
   [[nodiscard]] int count_free_pages(std::uint64_t& out);
+  /// A `pages_end` of 0 asks for any extra room; then clearing stale readers counts as success.
   [[nodiscard]] bool grow_map(std::uint64_t pages_end);
-  [[nodiscard]] int reserve_file(std::uint64_t pages_end);
+  [[nodiscard]] int preallocate_file(std::uint64_t pages_end);
   /// Writes zeros to the pages after `high_water_pages`, which no table uses. No transaction may be open.
   void prefill_with_zeros(std::uint64_t pages_needed);
   /// Returns ENOSPC if a full disk caused the failure. LMDB reports the short write of a full disk as EIO.
   [[nodiscard]] int diagnose_write(int status, std::uint64_t pages_needed);
   [[nodiscard]] std::uint64_t disk_free_bytes() const noexcept;
+  /// Returns the error for `status`. Unless that is `storage_full`, the store accepts no more commits.
   [[nodiscard]] result<void> refuse(int status);
   [[nodiscard]] result<void> reopen();
-  void refresh_usage(std::uint64_t pages_used);
+  void refresh_usage(std::uint64_t pages_written);
 
   const std::filesystem::path directory_;
   const options options_;
   lmdb::environment env_;
   const std::uint64_t page_bytes_;
   const std::uint64_t pages_limit_;
-  const std::uint64_t pages_reserved_;
+  const std::uint64_t reserve_pages_;
   std::uint64_t file_pages_ = 0;
   std::uint64_t zeroed_pages_end_ = 0;  ///< pages from `high_water_pages` up to this one contain zeros
   std::uint64_t generation_;

@@ -103,7 +103,7 @@ TEST(lmdb_store, keeps_committed_data_across_a_restart) {
   steps.push_back(change(4, {{2, 1, bytes_of("written again")}, {1, 4, bytes_of("a")}, {1, 4, bytes_of("b")}}));
   steps.back().log_trim_below = serial{3};
   for (auto& step : steps) {
-    expected.change(step);
+    expected.apply(step);
     ASSERT_TRUE(db->commit(std::move(step)));
   }
   EXPECT_EQ(db.content(), expected);
@@ -416,7 +416,7 @@ RC_GTEST_PROP(lmdb_store, behaves_like_a_plain_map, ()) {
       }
       step.log_trim_below = serial{random.below(number + 2)};
       step.meta = filled(random.below(5000), number);
-      expected.change(step);
+      expected.apply(step);
       RC_ASSERT(outcome(db->commit(std::move(step))) == "done");
     } else if (choice < 9) {
       const bool is_first = !incoming || random.chance(1, 5);

@@ -61,7 +61,7 @@ void serve(const std::vector<std::string>& arguments) {
     std::getline(words >> name >> std::ws, argument);
     report(name, self.commands.at(name)(argument));
   }
-  self.commands.at("rest")({});
+  self.commands.at("rest")({});  // stops the load
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ class journal_writer final : public actor<placed_job> {
 }  // namespace
 
 void add_placement_commands(member& self) {
-  // Hosts a singleton and entities. Afterwards, "load placed" sends requests to them in turn, with this timeout.
+  // Hosts a singleton and entities. Afterwards, "load placed" sends requests to both, with this timeout.
   self.commands["host"] = [&self](const std::string& timeout_ms) {
     const placement_options options{.members_min = 3};
     const cluster::singleton leader{self.system, self.node, self.services, service_key<placed_job>{"leader"}, options};

@@ -33,7 +33,7 @@ def _skip_string(data, offset):
 def sender_name(message):
     """The name of the node that sent a request of the cluster's transport, or None for other requests."""
     with contextlib.suppress(IndexError, struct.error, UnicodeDecodeError):
-        offset = HEADER_BYTES + 4  # the request's number
+        offset = HEADER_BYTES + 4  # request id
         offset = _skip_string(message, _skip_string(message, offset))  # identity
         facet_count, offset = _read_size(message, offset)
         for _ in range(facet_count):
@@ -44,7 +44,7 @@ def sender_name(message):
             offset = _skip_string(message, offset)
         _, offset = _read_size(message, offset + 6)  # the encapsulation's header, then the frame's size
         frame = message[offset:]
-        if frame[0] != 1:
+        if frame[0] != 1:  # the frame version
             return None
         size = frame[10]  # The name's size follows 10 bytes of header. In LEB128, a size below 128 takes one byte.
         return frame[11:11 + size].decode()

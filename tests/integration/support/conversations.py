@@ -47,7 +47,7 @@ class Sender:
         """Stops sending. Afterwards the test may end the node."""
         self.is_stopped.set()
         self.thread.join()
-        with self.lock:
+        with self.lock:  # waits for a send by `_on_event`
             pass
 
     def sent_counts(self):

@@ -42,14 +42,14 @@ def adapter(name: str = "Hello", **members: Any) -> IceGrid.AdapterDescriptor:
     return IceGrid.AdapterDescriptor(**{"name": name, "id": "${server}." + name, "serverLifetime": True, **members})
 
 
-def _communicator(properties: Properties | None, members: dict[str, Any]) -> dict[str, Any]:
+def _with_properties(properties: Properties | None, members: dict[str, Any]) -> dict[str, Any]:
     endpoints = {f"{descriptor.name}.Endpoints": "default -h 127.0.0.1" for descriptor in members["adapters"]}
     return {"propertySet": property_set({**endpoints, **(properties or {})}), **members}
 
 
 def server(name: str, properties: Properties | None = None, **members: Any) -> IceGrid.ServerDescriptor:
     """servers/test_server.cpp, started on demand, with the adapter `<name>.Hello`."""
-    return IceGrid.ServerDescriptor(**_communicator(
+    return IceGrid.ServerDescriptor(**_with_properties(
         {"Test.Journal": SCRATCH + "/${server}.journal", **(properties or {})},
         {"id": name, "exe": f"{PROGRAMS}/test_server", "activation": "on-demand", "adapters": [adapter()], **members}))
 
@@ -73,14 +73,14 @@ def script(name: str, text: str, *arguments: str, **members: Any) -> IceGrid.Ser
 def service(name: str, properties: Properties | None = None, **members: Any) -> IceGrid.ServiceInstanceDescriptor:
     """servers/test_service.cpp, with the adapter `<server>.<name>`."""
     defaults = {"name": name, "entry": f"{PROGRAMS}/test_service:create", "adapters": [adapter(name)]}
-    descriptor = IceGrid.ServiceDescriptor(**_communicator(properties, {**defaults, **members}))
+    descriptor = IceGrid.ServiceDescriptor(**_with_properties(properties, {**defaults, **members}))
     return IceGrid.ServiceInstanceDescriptor(descriptor=descriptor)
 
 
 def icebox(name: str, services: Sequence[IceGrid.ServiceInstanceDescriptor], properties: Properties | None = None,
            **members: Any) -> IceGrid.IceBoxDescriptor:
     defaults = {"id": name, "exe": "icebox++11", "activation": "on-demand", "adapters": [], "services": list(services)}
-    return IceGrid.IceBoxDescriptor(**_communicator(properties, {**defaults, **members}))
+    return IceGrid.IceBoxDescriptor(**_with_properties(properties, {**defaults, **members}))
 
 
 def group(policy: IceGrid.LoadBalancingPolicy | None = None, **members: Any) -> IceGrid.ReplicaGroupDescriptor:

@@ -212,7 +212,8 @@ class Replica(Member):
                 self._assert_running()
             try:
                 health = self.health()
-                if health["phase"] in ("serving", "active") and health["status"] == "serving" and self.answers():
+                if (health["phase"] in ("serving", "active") and health["status"] == "serving"
+                        and self.accepts_clients()):
                     return self
             except (OSError, ValueError, http.client.HTTPException):
                 pass
@@ -220,7 +221,7 @@ class Replica(Member):
                 raise AssertionError(f"{self.name} does not serve:\n{self.grid.last_logs()}")
             time.sleep(0.02)  # the polling interval
 
-    def answers(self):
+    def accepts_clients(self):
         """Whether the client endpoint accepts connections."""
         try:
             with socket.create_connection(("127.0.0.1", self.client_port), timeout=1):

@@ -46,11 +46,11 @@ class Namespaces:
     def add(self, node):
         """Creates a namespace and an address for a node that has not started yet. Returns the node's endpoint."""
         number = len(self._nodes) + 1
-        namespace, port = f"{self._name}-{number}", f"{self._name}p{number}"
-        self._nodes[node.name] = (namespace, port)
+        namespace, interface = f"{self._name}-{number}", f"{self._name}p{number}"
+        self._nodes[node.name] = (namespace, interface)
         _ip("netns", "add", namespace)
-        _ip("link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", namespace)
-        _ip("link", "set", port, "master", self._name, "up")
+        _ip("link", "add", interface, "type", "veth", "peer", "name", "eth0", "netns", namespace)
+        _ip("link", "set", interface, "master", self._name, "up")
         node.host = f"{self._subnet}.{number}"
         node.prefix = ["ip", "netns", "exec", namespace]
         _ip("-n", namespace, "address", "add", f"{node.host}/24", "dev", "eth0")
@@ -75,7 +75,7 @@ class Namespaces:
         return self
 
     def __exit__(self, *_):
-        for namespace, port in self._nodes.values():
-            _ip("link", "delete", port)
+        for namespace, interface in self._nodes.values():
+            _ip("link", "delete", interface)
             _ip("netns", "delete", namespace)
         _ip("link", "delete", self._name)

@@ -44,6 +44,7 @@ def _dotted(properties: Mapping[str, Any]) -> dict[str, Any]:
 
 def _stop_stock(member: Member) -> int:
     """Repeats SIGTERM every 2 s, because a stock program drops signals during its first moments of serving."""
+    # `terminate` returns None, and `wait` raises on a timeout.
     wait_until(lambda: member.process.terminate() or member.process.wait(2) is not None, f"{member.name} ends")
     return member.wait_end()
 
@@ -59,7 +60,7 @@ class StockReplica(Replica):
         return _stop_stock(self)
 
     def wait_serving(self, timeout_s: float = PATIENCE_S) -> Self:
-        wait_until(lambda: self.answers() and self.grid.admin(self), f"{self.name} serves", timeout_s)
+        wait_until(lambda: self.accepts_clients() and self.grid.admin(self), f"{self.name} serves", timeout_s)
         return self
 
 
@@ -135,7 +136,7 @@ class NodeGrid(Grid):
 
     def __init__(self, is_stock: bool = False, **options: Any) -> None:
         self._resources = contextlib.ExitStack()
-        self._resources.callback(os.umask, os.umask(0o022))
+        self._resources.callback(os.umask, os.umask(0o022))  # sets the mask now, and restores it on close
         super().__init__(**options)
         self.is_stock = is_stock
         self.nodes: list[Node] = []

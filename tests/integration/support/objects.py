@@ -22,7 +22,7 @@ def add(replica, name):
         admin.addObjectWithType(target(client, name), TYPE)
 
 
-def names(replica):
+def object_names(replica):
     """The names of all objects of type `TYPE` on this replica."""
     with administration(replica) as (_, admin):
         return {info.proxy.ice_getIdentity().name for info in admin.getObjectInfosByType(TYPE)}

@@ -48,7 +48,7 @@ class Observers:
     def _recorder(self, kind: str, operation: str) -> Callable[..., Ice.Future | None]:
         def record(_servant: Ice.Object, *arguments: Any) -> Ice.Future | None:
             answer = self.answer
-            self.calls[kind].append((operation, *arguments[:-1]))
+            self.calls[kind].append((operation, *arguments[:-1]))  # without Ice.Current
             return answer
         return record
 

@@ -137,8 +137,8 @@ class Node:
         self.tell(f"find {key}")
         return self.wait_event("listing", lambda event: event["answers"] == "find" and event["key"] == key, since=since)
 
-    def follow(self, key):
-        """Subscribes to the key. The subscription ends with the process, so repeat it after a restart."""
+    def subscribe(self, key):
+        """The subscription ends with the process, so repeat it after a restart."""
         self.ask(f"subscribe {key}", "listing")
 
     def wait_listing(self, key, refs, field="refs", since=0, timeout_s=PATIENCE_S):
