@@ -195,8 +195,7 @@ class cluster_transport::parts {
                               .with("listen", options_.listen)
                               .with("why",
                                     "any process that reaches this address can impersonate any node of the cluster; "
-                                    "listen with ssl, or at "
-                                    "the loopback address"));
+                                    "listen with ssl, or at the loopback address"));
       return;
     }
   }
