@@ -24,13 +24,17 @@ struct copied_pipes {
 
   /// Replaces each pipe in `list`, the value of Ice.Config, with the path of its copy.
   result<void> replace_in(std::string& list) {
+    std::size_t previous_end = 0;  // an earlier name in the list may contain this one
     for (const std::string& file : ice::configuration_files({{"Ice.Config", list}})) {
-      const auto offset = list.find(file);
-      if (std::error_code ignored; offset == std::string::npos || !std::filesystem::is_fifo(file, ignored)) continue;
+      const auto offset = list.find(file, previous_end);
+      if (offset == std::string::npos) continue;
+      previous_end = offset + file.size();
+      if (std::error_code ignored; !std::filesystem::is_fifo(file, ignored)) continue;
       auto copy = os::read_text_file(file, configuration_bytes_max).and_then(os::file_in_memory);
       if (!copy) return fail(copy.error().code, "Ice.Config: {}", copy.error().message);
       const std::string path = fmt::format("/proc/self/fd/{}", copy->get());
       list.replace(offset, file.size(), path);
+      previous_end = offset + path.size();
       pipe_by_copy[path] = file;
       copies.push_back(*std::move(copy));
     }

@@ -4,7 +4,9 @@ import contextlib
 import os
 import pwd
 import signal
+import subprocess
 import unittest
+from collections.abc import Iterator
 from pathlib import Path
 
 from support import objects
@@ -12,6 +14,16 @@ from support.certificates import Authority
 from support.commands import muster, run
 from support.grid import MUSTER, Member, wait_until
 from support.nodes import NodeGrid, is_alive, processes_configured_in
+
+
+@contextlib.contextmanager
+def writing_to_pipe(path: Path, text: str) -> Iterator[None]:
+    """Runs a process that writes the text to a named pipe, as soon as the pipe has a reader."""
+    with subprocess.Popen(["bash", "-c", 'printf %s "$1" >"$0"', path, text]) as writer:
+        try:
+            yield
+        finally:
+            writer.kill()
 
 
 class DaemonCases:
@@ -83,6 +95,15 @@ class DaemonCases:
         self.assertEqual(result.returncode, 0, result.stderr)
         self.end()
         self.assertRegex(self.errors.read_text(), r"/dev/fd/\d+ line \d+: .*Ice.Override.Secure.* has no '='")
+
+    def test_a_pipe_is_read_even_if_the_name_of_an_earlier_file_begins_with_its_name(self) -> None:
+        os.mkfifo(self.file)
+        earlier = Path(self.member.write_configuration(self.member.configuration())).rename(f"{self.file}.base")
+        self.enterContext(writing_to_pipe(self.file, "Ice.Override.Secure 1\n"))
+        muster(self.verb, f"--Ice.Config={earlier},{self.file}", "--daemon", "--pidfile", self.pid_file,
+               f"--Ice.StdErr={self.errors}")
+        self.end()
+        self.assertIn(f"{self.file} line 1: ", self.errors.read_text())
 
     def test_a_refusal_names_the_cause_the_file_and_the_line(self) -> None:
         for line, cause in (
