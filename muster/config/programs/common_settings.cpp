@@ -51,7 +51,6 @@ result<void> refuse_unknown(std::string_view name, daemon_kind program) {
 }
 
 bool is_for_other_program(std::string_view name, daemon_kind program) {
-  if (name.starts_with("IceGrid.AdminRouter.")) return true;
   if (program == daemon_kind::registry) return is_node_property(name);
   return name.starts_with("IceGrid.Registry.") || name.starts_with("Muster.Registry.");
 }
@@ -63,7 +62,9 @@ bool is_node_property(std::string_view name) { return name.starts_with("IceGrid.
 result<void> check_properties(const property_map& properties, daemon_kind program, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
     if (value.empty() || (!has_icegrid_or_muster_prefix(name) && find_property(name) == nullptr)) continue;
-    if (is_for_other_program(name, program)) {
+    if (name.starts_with("IceGrid.AdminRouter.")) {
+      warnings.push_back(fmt::format("{} has no effect, because Muster has no object adapter of that name", name));
+    } else if (is_for_other_program(name, program)) {
       warnings.push_back(fmt::format("{} has no effect, because {}", name,
                                      program == daemon_kind::node ? "IceGrid.Node.CollocateRegistry is off"
                                                                   : "this program is a registry and not a node"));

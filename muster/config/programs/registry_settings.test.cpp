@@ -201,6 +201,12 @@ TEST(registry_settings, warn_about_each_property_without_effect) {
               ElementsAre(HasSubstr("IceGrid.Registry.LMDB.Path")));
 }
 
+TEST(registry_settings, do_not_call_a_property_of_the_admin_router_a_property_of_nodes) {
+  EXPECT_THAT(
+      warnings_of(master_with("IceGrid.AdminRouter.Endpoints=tcp")),
+      ElementsAre("IceGrid.AdminRouter.Endpoints has no effect, because Muster has no object adapter of that name"));
+}
+
 TEST(registry_settings, name_the_replacement_of_the_obsolete_database_property) {
   property_map properties = master_with("IceGrid.Registry.Data=/old");
   properties.erase("IceGrid.Registry.LMDB.Path");
