@@ -88,9 +88,9 @@ TEST_F(watch, delivers_nothing_after_unwatch) {
 TEST_F(watch, drops_an_already_queued_notice_after_unwatch) {
   watcher_.tell(begin_watch{watched_.ref()});
   env_.run();
-  watcher_.tell(end_watch{watched_.ref()});
-  // The `terminated` notice is queued behind the message above, before the watcher's turn begins.
+  // The watched actor takes its turn first, so its notice waits behind `end_watch` in the watcher's mailbox.
   env_.system.stop(watched_.ref());
+  watcher_.tell(end_watch{watched_.ref()});
   env_.run();
   EXPECT_TRUE(received_.empty());
 }

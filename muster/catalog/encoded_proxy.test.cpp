@@ -113,7 +113,7 @@ TEST(encoded_proxy, refuses_encodings_that_ice_never_writes) {
   EXPECT_FALSE(parse(from_hex("0161000000020100010100024164"))) << "a boolean with the value 2";
   EXPECT_FALSE(parse(from_hex("ff0100000061000000000100010100024164"))) << "a size that is not in its shortest form";
   EXPECT_FALSE(parse(from_hex("01610000000001000101010100050000000100"))) << "an endpoint shorter than its header";
-  EXPECT_FALSE(parse(from_hex("016100000000010001010101ffffffff000100"))) << "an endpoint of negative size";
+  EXPECT_FALSE(parse(from_hex("01610000000001000101010100ffffffff0100"))) << "an endpoint of negative size";
 }
 
 TEST(encoded_proxy, reads_the_first_of_several_and_leaves_the_rest) {
