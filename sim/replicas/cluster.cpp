@@ -50,9 +50,7 @@ void cluster::start_now(node_index index) {
 }
 
 void cluster::start_later(node_index index, duration delay) {
-  clock_.after(delay, [this, index] {
-    if (desired_[index].restarts) start_now(index);
-  });
+  clock_.after(delay, [this, index] { start_now(index); });
 }
 
 void cluster::on_ended(node_index index, bool refused_to_start) {

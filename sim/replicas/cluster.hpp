@@ -36,7 +36,6 @@ class cluster final : private network::receiver, private node_observer {
   /// The role in which the operator wants a machine's replica to run. Each restart uses this role.
   struct desired_state {
     start_options options;
-    bool restarts{true};  ///< false while the operator keeps the process stopped
   };
   [[nodiscard]] desired_state& desired(node_index index) { return desired_[index]; }
   /// After `delay`, starts the process as `desired`, unless it is already running. Options that apply to one start

@@ -119,7 +119,6 @@ void fault_injector::partition_network() {
 void fault_injector::promote_carefully() {
   const node_index old_master = desired_master();
   // The old master must be down first. Until then it may acknowledge more changes.
-  cluster_.desired(old_master).restarts = false;
   cluster_.at(old_master).kill();
   std::vector<node_index> candidates;
   for (node_index i = 0; i < cluster_.size(); ++i) {
@@ -128,7 +127,6 @@ void fault_injector::promote_carefully() {
       candidates.push_back(i);
     }
   }
-  cluster_.desired(old_master).restarts = true;
   if (candidates.empty()) return;  // The old master restarts as master.
   const node_index new_master = candidates[cluster_.random().below(candidates.size())];
   log_fault(new_master, "is promoted");

@@ -69,8 +69,7 @@ node_index recovery::choose_master() {
 void recovery::assign_roles() {
   for (node_index i = 0; i < cluster_.size(); ++i) {
     const role desired_role = i == master_ ? role::master : role::slave;
-    cluster_.desired(i) = {.options = {.role = desired_role, .force = false, .copy_from = std::nullopt},
-                           .restarts = true};
+    cluster_.desired(i) = {.options = {.role = desired_role, .force = false, .copy_from = std::nullopt}};
     if (!cluster_.at(i).is_running()) {
       cluster_.start_later(i, i == master_ ? milliseconds{1} : milliseconds{50});
     } else if (cluster_.at(i).options().role != desired_role ||
