@@ -90,8 +90,7 @@ void measure_stalled_node(context& env) {
         column(line, contender).push_back(duration_ms(call));
       } catch (const Ice::InvocationTimeoutException&) {
         column(line, contender).push_back(timeout_ms);
-        line.remark +=
-            fmt::format("{}{} gave no answer in that time", line.remark.empty() ? "" : "; ", to_text(contender));
+        line.remark += fmt::format("{}{} timed out", line.remark.empty() ? "" : "; ", to_text(contender));
       }
     };
     deployment.nodes.front()->suspend();

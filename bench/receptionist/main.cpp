@@ -26,7 +26,7 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"many-changes", "100,000 registrations under different keys -> all visible at a remote node",
        measure_many_changes},
       {"first-message", "a newcomer's first message, compared with a known peer's", measure_first_message},
-      {"reads", "lookup and find of a key with 100 remote members", measure_reads},
+      {"reads", "lookup and find of a key with 100 remote actors", measure_reads},
       {"throughput", "register and deregister on one node, acknowledged", measure_throughput},
       {"loss", "kill -9 of a node with 10 and 200,000 registrations", measure_loss},
       {"idle", "traffic of an idle node with 1,000 and 100,000 registrations", measure_idle_traffic},

@@ -53,7 +53,7 @@ void measure_idle_traffic(receptionist_context& env) {
   for (const auto* scope : {"all frames", "gossip alone"}) {
     rows.push_back(
         {.measurement = "idle",
-         .label = fmt::format("idle traffic per node and round (1 s) with {} registrations, {}", large_count, scope),
+         .label = fmt::format("idle traffic per node and second with {} registrations, {}", large_count, scope),
          .unit = "bytes",
          .targets = {at_most(500, target::kind::absolute), at_most(1.15, target::kind::of_constant)},
          .remark = fmt::format("limit: the same with {} registrations", small_count)});

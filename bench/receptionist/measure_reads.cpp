@@ -19,7 +19,7 @@ double per_second(std::size_t count, std::int64_t elapsed_ns) {
 
 void measure_reads(receptionist_context& env) {
   const row lookup{.measurement = "reads",
-                   .label = "lookup of a key with 100 remote members",
+                   .label = "lookup of a key with 100 remote actors",
                    .unit = "1/s",
                    .targets = {at_least(20)}};
   const row find{

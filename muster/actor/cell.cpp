@@ -38,10 +38,10 @@ class terminated_signal final : public envelope {
   const endpoint_ptr stopped_;
 };
 
-class alarm_signal final : public envelope {
+class timer_signal final : public envelope {
  public:
-  explicit alarm_signal(std::uint64_t number) noexcept : number_{number} {}
-  void deliver(cell& to) override { to.deliver_alarm(number_); }
+  explicit timer_signal(std::uint64_t number) noexcept : number_{number} {}
+  void deliver(cell& to) override { to.deliver_timer(number_); }
 
  private:
   const std::uint64_t number_;
@@ -124,7 +124,7 @@ void cell::handle_stop(stop_when stop_mode) {
 
 void cell::handle_terminated(const endpoint_ptr& stopped) { signal(std::make_unique<terminated_signal>(stopped)); }
 
-void cell::handle_timer(std::uint64_t number) { signal(std::make_unique<alarm_signal>(number)); }
+void cell::handle_timer(std::uint64_t number) { signal(std::make_unique<timer_signal>(number)); }
 
 void cell::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watcher, *this); }
 
@@ -385,7 +385,7 @@ bool cell::cancel_timer(timer_id id) {
   return true;
 }
 
-void cell::deliver_alarm(std::uint64_t number) {
+void cell::deliver_timer(std::uint64_t number) {
   if (number == backoff_timer_.number && number != 0) {
     backoff_timer_ = {};
     return;

@@ -114,7 +114,7 @@ class cell : public endpoint, public runnable {
   void deliver_stop();
   void deliver_child_stopped(const endpoint_ptr& stopped);
   void deliver_terminated(const endpoint_ptr& stopped);
-  void deliver_alarm(std::uint64_t number);
+  void deliver_timer(std::uint64_t number);
   [[nodiscard]] bool is_running() const noexcept { return phase_ == phase::running; }
 
  protected:

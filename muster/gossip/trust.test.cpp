@@ -50,15 +50,15 @@ class trust : public ::testing::Test {
 
 TEST_F(trust, forged_registrations_are_not_shown) {
   net_.start_all(3);
-  net_.add("A", "true");
+  net_.add("A", "genuine");
   net_.settle();
   const auto before = net_.view("B");
   const origin_id a = net_.at("A").id;
   const origin_id c = net_.at("C").id;
   const registration forged{shared_text{"forged"}, some_entry("/user/forged")};
-  const registration genuine{shared_text{"true"}, network::entry_for("true", 1)};
+  const registration genuine{shared_text{"genuine"}, network::entry_for("genuine", 1)};
   const std::uint64_t forged_hash = hash_of("forged", forged.entry);
-  const std::uint64_t genuine_hash = hash_of("true", genuine.entry);
+  const std::uint64_t genuine_hash = hash_of("genuine", genuine.entry);
 
   // In A's name, C sends an addition, a removal, a snapshot, a chunk and a digest.
   net_.inject("B", c,
@@ -167,7 +167,7 @@ TEST_F(trust, nodes_with_different_trust_settings_converge) {
 
 TEST_F(trust, repeated_false_claims_that_an_origin_has_a_newer_version_cause_at_most_one_request) {
   net_.start_all(3);
-  net_.add("A", "true");
+  net_.add("A", "genuine");
   net_.settle();
   const std::size_t before = net_.at("B").messages_sent;
   for (int i = 0; i < 1000; ++i) {

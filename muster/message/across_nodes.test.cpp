@@ -61,7 +61,7 @@ struct unheard_of {
 };
 
 struct with_instance {
-  static constexpr std::string_view message_name = "across.furnished";
+  static constexpr std::string_view message_name = "across.with_instance";
   std::shared_ptr<MusterTest::Room> room;
 };
 

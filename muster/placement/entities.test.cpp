@@ -4,7 +4,7 @@ namespace muster::placement::testing {
 
 /// Calls a function whenever it is moved, written or destroyed.
 struct hooked_message {
-  static constexpr std::string_view message_name = "test.placement.meddler";
+  static constexpr std::string_view message_name = "test.placement.hooked";
   static inline std::function<void()> hook;
 
   hooked_message() = default;

@@ -171,13 +171,14 @@ std::string scenario::describe() const {
   const auto& membership = node_options.membership;
   const auto& gossip_options = node_options.gossip;
   return fmt::format(
-      "{} nodes, {} of them seeds, frames {} with delays up to {} us, lost {}/1000, duplicated {}/1000, ends noticed "
+      "{} nodes, {} of them seeds, frames {} with delays up to {} us, lost {}/1000, duplicated {}/1000, disconnects "
+      "reported "
       "{}%; faults about every {} ms up to {} ms long: kill {} lose_host {} kill_many {} leave {} pause {} suspend {} "
       "partition {} cut_link {} reset {} degrade {} clock_jump {} move {} swap {}; restarts within {} ms; turns of {} "
       "us, hops of {} us, drift {} ppm; calls about every {} ms in bursts up to {}, {} keys, {} actors with paths of "
       "{} B{}; watch {} unwatch {} stop_watched {}, {} watches of a node; membership: removal {} ms{}, messages {} B, "
       "chunks {} B; gossip: messages {} B, replies {} B, log {} / {} B, push {} by {} and {}, window {}, transfers {}, "
-      "of an origin {}, of all {}, keys {}{}; subscribers {} per key, {} in all; {} ms",
+      "of an origin {}, of all {}, keys {}{}; subscribers {} per key, {} in all; faults for {} ms",
       nodes, seeds, keeps_order ? "in order" : "out of order", us(quality.delay_max), quality.lost_per_thousand,
       quality.duplicated_per_thousand, disconnects_reported_percent, ms(fault_interval), ms(fault_length_max),
       weights.kill, weights.lose_host, weights.kill_many, weights.leave, weights.pause, weights.suspend,

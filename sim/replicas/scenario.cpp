@@ -120,11 +120,13 @@ std::string scenario::describe() const {
   const auto ms = [](duration value) { return std::chrono::duration_cast<milliseconds>(value).count(); };
   const auto& weights = faults;
   return fmt::format(
-      "{} replicas, a {} operator, {} with delays up to {} ms, lost {}/1000, duplicated {}/1000, ends noticed {}%, "
+      "{} replicas, a {} operator, {} with delays up to {} ms, lost {}/1000, duplicated {}/1000, disconnects reported "
+      "{}%, "
       "frames of {} B; faults about every {} ms up to {} ms long: kill {} kill_all {} stop {} pause {} partition {} "
       "reset {} promote {} disk_full {} disk_broken {} disk_slow {} stage_fails {} copy {} endpoints {} restore {}; "
       "commits up to {} us, {}; drift {} ppm; changes about every {} ms in bursts up to {}, {} names, {}% invalid; "
-      "core: batch {} message {} B window {} proposals {} log {} entries {} B hard {} B, active_slaves_min {}; {} ms",
+      "core: batch {} message {} B window {} proposals {} log {} entries {} B hard {} B, active_slaves_min {}; faults "
+      "for {} ms",
       nodes, policy == operator_policy::careful ? "careful" : "reckless",
       transport == network::style::datagrams ? "datagrams" : "streams", ms(quality.delay_max),
       quality.lost_per_thousand, quality.duplicated_per_thousand, disconnects_reported_percent, frame_bytes_max,

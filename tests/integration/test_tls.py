@@ -77,7 +77,7 @@ class TlsTest(unittest.TestCase):
             with self.assertRaises(IceGrid.PermissionDeniedException):
                 registry.createAdminSessionFromSecureConnection()  # Administrators need a different verifier.
 
-    def test_a_replica_with_tls_endpoints_does_not_follow_a_master_with_a_plain_internal_endpoint(self):
+    def test_a_replica_with_tls_endpoints_follows_a_master_without_tls_only_if_its_locator_names_it(self):
         # The master's client endpoint uses TLS, but its internal endpoint is plain tcp. slave1 follows it anyway,
         # because its configured locator includes the master. The locator of slave2 does not.
         plain_endpoint = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"

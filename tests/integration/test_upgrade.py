@@ -250,7 +250,7 @@ class InvalidApplicationsTest(unittest.TestCase):
         group = descriptors.group(IceGrid.RandomLoadBalancingPolicy("+2"))  # the released version refuses the "+"
         self.grid.admin(self.master).addApplication(descriptors.application("signed", [group]))
         wait_until(lambda: self.applications(self.slave) == self.applications(self.master),
-                   "the slave has taken a snapshot")
+                   "the slave has received a snapshot")
         self.check_reported(self.run_as(self.slave, MUSTER), "stored")
         self.remove_invalid("stored")
 

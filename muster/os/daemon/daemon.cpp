@@ -18,7 +18,7 @@ namespace muster::os {
 namespace {
 
 constexpr char ready_byte = 'R';
-constexpr char failed_byte = 'T';
+constexpr char failed_byte = 'F';
 
 void print_error(const std::string& program, const std::string& message) {
   std::fprintf(stderr, "%s: error: %s\n", program.c_str(), message.c_str());

@@ -98,7 +98,7 @@ TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_fi
   const outcome finished =
       run({.pid_file = "x.pid", .keeps_descriptors = true, .keeps_directory = false}, [&](daemon_link& link) {
         write("in_file_before", content("x.pid"));
-        write("is_named", link.write_pid() ? "yes" : "no");
+        write("pid_written", link.write_pid() ? "yes" : "no");
         write("pid_in_file", content("x.pid"));
         write("pid", std::to_string(::getpid()));
         write("directory", std::filesystem::current_path().string());
@@ -112,7 +112,7 @@ TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_fi
   EXPECT_EQ(finished.status, 0);
   EXPECT_NE(content("pid"), "");
   EXPECT_EQ(content("in_file_before"), "");
-  EXPECT_EQ(content("is_named"), "yes");
+  EXPECT_EQ(content("pid_written"), "yes");
   EXPECT_EQ(content("pid_in_file"), content("pid"));
   EXPECT_EQ(content("directory"), "/");
   EXPECT_EQ(content("session"), "member");
