@@ -185,7 +185,8 @@ void collect_replication(const registry_metrics& metrics, exposition& out) {
   out.add_gauge("muster_term", "This replica's term. A new term begins when a replica becomes master.", metrics.term);
   out.add_gauge("muster_serial", "Serial (sequence number) of the last change that this replica has.", metrics.serial);
   out.add_gauge("muster_acknowledged_serial",
-                "Clients may have been told that the changes up to this serial succeeded.",
+                "Like muster_serial, but only for changes that the master has declared successful, "
+                "as far as this replica knows.",
                 metrics.acknowledged_serial);
   out.add_gauge("muster_active_slaves",
                 "Active slaves. The master answers a change only when all active slaves have it.",
@@ -198,7 +199,7 @@ void collect_replication(const registry_metrics& metrics, exposition& out) {
   out.add_counter("muster_snapshots_sent_total", "Snapshots sent to slaves.", metrics.snapshots_sent);
   out.add_counter("muster_snapshots_installed_total", "Snapshots received and installed.", metrics.snapshots_installed);
   out.add_counter("muster_diverged_tails_saved_total",
-                  "Files in which this replica has saved changes that no other replica had; see muster db diverged.",
+                  "Files in which this replica has saved changes that no other replica had; see `muster db diverged`.",
                   metrics.diverged_tails_saved);
 }
 
@@ -306,7 +307,7 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
 
   const std::lock_guard guard{slaves_mutex_};
   out.begin_family("muster_slave_lag_changes",
-                   "Changes that a connected slave does not have yet, not counting a snapshot on its way.",
+                   "Changes that a connected slave does not have yet. A snapshot in transit counts as received.",
                    prometheus::MetricType::Gauge);
   for (const auto& [name, state] : slaves_) out.add_sample(state.lag_changes, {{"slave", name}});
   out.begin_family("muster_slave_active",

@@ -85,8 +85,9 @@ std::string property_reference() {
 
 `muster registry --list-properties` prints this page; a test compares the two.
 
-Give properties in a file named by `--Ice.Config=FILE` (or the environment variable `ICE_CONFIG`), or on the command
-line as `--Name=Value`. The command line overrides the file. An empty value counts as unset.
+Give properties in files named by `--Ice.Config=FILE,…` (or the environment variable `ICE_CONFIG`), or on the command
+line as `--Name=Value`. A later file overrides an earlier one, and the command line overrides all files, without a
+warning. An empty value counts as unset.
 
 The registry checks all values before it opens anything. It also checks the files, certificates and hosts that they
 name. At the first invalid value it exits with status 1. One line on standard error then names the property, its value
@@ -98,12 +99,13 @@ and what is allowed.
 | a property of Ice 3.7 that is not supported yet | a warning |
 | `IceGrid.Node.…` | a warning, because these properties are only [for nodes](node-properties.md) |
 | `Ice.…`, `IceSSL.…`, `IceMX.…` | passed on to Ice; a warning if Ice does not know the name |
-| the plug-in `Glacier2CryptPermissionsVerifier` | built in; its properties that end in `.PermissionsVerifier` and `.AdminPermissionsVerifier` are read as `CryptPasswords` and `AdminCryptPasswords`, respectively |
+| the plug-in `Glacier2CryptPermissionsVerifier` | not loaded, because the registry checks password files itself |
+| that plug-in's password file, `Glacier2CryptPermissionsVerifier.IceGrid.Registry.PermissionsVerifier` | read as `IceGrid.Registry.CryptPasswords`; likewise `….AdminPermissionsVerifier` as `….AdminCryptPasswords` |
 | any other name, except `IceGridAdmin.…` and those that begin with the name of a loaded plug-in | a warning |
 | a line without `=`, or a line that a later line of the same file overrides | a warning |
 | a property of a disabled feature, or a word such as `true` where Ice expects a number | a warning |
 
-Messages name the file and line of a property. A later file or the command line replaces a value without a warning.
+Messages name the file and line of a property.
 
 On a slave `Ice.MessageSizeMax` must be 0 or at least 512 (KB), because replicas exchange messages of up to 320 KB.
 
@@ -136,9 +138,8 @@ std::string node_property_reference() {
 
 `muster node --list-properties` prints this page; a test compares the two.
 
-A node reads and checks its properties [as the registry does](properties.md). If a value is invalid, or a name below
-`IceGrid.` or `Muster.` is unknown, the node prints one line on standard error and exits with status 1. The registry's
-properties have an effect on a node only with `IceGrid.Node.CollocateRegistry`.
+A node reads and checks its properties [as the registry does](properties.md). The registry's properties have an effect
+on a node only with `IceGrid.Node.CollocateRegistry`.
 
 A node finds the replicas in one of three ways, and configures its servers to find the same ones:
 

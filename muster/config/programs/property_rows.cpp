@@ -72,8 +72,8 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      ""},
     {"IceGrid.Registry.ReplicaSessionTimeout", seconds, "30", 1, day_s, supported,
      "A slave searches for another master when its master is silent for this time, or for "
-     "Muster.Registry.MasterSilenceTimeout if that is shorter. After two searches without an answer on a connection, "
-     "the slave opens a new one. A master drops a silent slave sooner: see Muster.Registry.ReplicationTimeout.",
+     "Muster.Registry.MasterSilenceTimeout if that is shorter. A master drops a silent slave sooner: see "
+     "Muster.Registry.ReplicationTimeout.",
      ""},
     {"IceGrid.Registry.NodeSessionTimeout", seconds, "30", 0, day_s, supported,
      "A node's session ends when the node is silent for this time. With 0, it ends only when its connection closes.",
@@ -127,13 +127,14 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"IceGrid.Registry.RequireNodeCertCN", boolean, "0", 0, int_max, supported,
      "Require that the common name in a node's certificate equals the node's name.", ""},
     {"IceGrid.Registry.SessionFilters", boolean, "0", 0, int_max, supported,
-     "Restrict a client session through Glacier2 to the objects that it has allocated.", ""},
+     "Make Glacier2 routers restrict a client session to the objects that it has allocated.", ""},
     {"IceGrid.Registry.AdminSessionFilters", boolean, "0", 0, int_max, supported,
-     "Restrict an administrative session through Glacier2 to the registry's administrative objects.", ""},
+     "Make Glacier2 routers restrict an administrative session to the registry's administrative objects.", ""},
     {"IceGrid.Registry.UserAccounts", path, "", 0, 0, supported,
-     "File that maps the users of servers to operating system accounts. Each line is `account user`. The file is read "
-     "at the start. The object <instance>/RegistryUserAccountMapper (on a slave: RegistryUserAccountMapper-<replica>) "
-     "answers from it.",
+     "File that maps the `user` attribute of a server's descriptor to the operating system account that runs the "
+     "server. Each line is `account user`. The file is read at the start. The object "
+     "<instance>/RegistryUserAccountMapper (on a slave: RegistryUserAccountMapper-<replica>) offers this mapping to "
+     "nodes; see IceGrid.Node.UserAccountMapper.",
      ""},
 
     // Applications.
@@ -153,7 +154,8 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      ""},
     {"Muster.Registry.DiscoveryTimeout", milliseconds, "2000", 1, hour_ms, supported,
      "How long a replica waits for the answers of other replicas. This applies to a slave that searches for the "
-     "master, and to a master that checks the other replicas at its start.",
+     "master, and to a master that checks the other replicas at its start. If a replica has not answered twice in a "
+     "row, the next attempt uses a new connection to it.",
      ""},
     {"Muster.Registry.MinActiveSlaves", integer, "0", 0, 100, supported,
      "The master refuses changes while fewer than this number of slaves are active.", ""},
@@ -202,8 +204,8 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"IceGrid.Registry.Trace.Adapter", integer, "0", 0, int_max, supported,
      "Level 1 logs adapters that are registered or removed.", ""},
     {"IceGrid.Registry.Trace.Admin", integer, "0", 0, int_max, supported,
-     "Level 1 logs administrative requests. This differs from stock IceGrid, which logs how requests are routed to the "
-     "administrative objects of servers.",
+     "Level 1 logs requests that are routed to the administrative objects of servers. Unlike stock IceGrid, it also "
+     "logs the other requests of administrative sessions.",
      ""},
     {"IceGrid.Registry.Trace.Application", integer, "0", 0, int_max, supported,
      "Level 1 logs applications that are added, updated or removed.", ""},
@@ -279,13 +281,15 @@ constexpr auto node_rows = std::to_array<property_spec>({
 
     // Accounts.
     {"IceGrid.Node.AllowRunningServersAsRoot", boolean, "0", 0, int_max, supported,
-     "Allow root as the user of a server. If the node runs as root, a server that names no user always runs as the "
-     "account `nobody`.",
+     "Allow servers to run as root. Even then, if the node runs as root, a server whose descriptor has no `user` "
+     "attribute gets the user `nobody`, which the next two properties may map to another account.",
      ""},
     {"IceGrid.Node.UserAccountMapper", proxy, "", 0, 0, supported,
-     "Proxy of an IceGrid::UserAccountMapper that maps the user of a server to an account of this machine.", ""},
+     "Proxy of an IceGrid::UserAccountMapper that maps the `user` attribute of a server's descriptor to the account "
+     "that runs the server on this machine.",
+     ""},
     {"IceGrid.Node.UserAccounts", path, "", 0, 0, supported,
-     "File that maps the users of servers to accounts of this machine. Each line is `account user`. Not used if "
+     "Like UserAccountMapper, but a file holds the mapping. Each line is `account user`. Not used if "
      "UserAccountMapper is set.",
      ""},
 
@@ -307,7 +311,7 @@ constexpr auto node_rows = std::to_array<property_spec>({
 
 constexpr auto adapter_rows = std::to_array<property_spec>({
     {"Endpoints", endpoints, "", 0, 0, passed_to_ice,
-     "Endpoints on which the adapter listens. See the adapter's row in the first table.", ""},
+     "Endpoints on which the adapter listens. See the row <adapter>.Endpoints above.", ""},
     {"PublishedEndpoints", endpoints, "", 0, 0, passed_to_ice,
      "Endpoints in the proxies of this adapter, if they differ from the endpoints on which it listens.", ""},
     {"ProxyOptions", proxy_options, "", 0, 0, passed_to_ice, "Options of the proxies of this adapter.", ""},
