@@ -177,7 +177,7 @@ result<void> import_data(const config::import_database& command) {
   if (!has_changed) return fail(has_changed.error());
 
   for (const auto& application : imported->state.applications()) {
-    for (const auto& warning : application.granted->warnings) print_warning(import_program, warning);
+    for (const auto& warning : application.owned->warnings) print_warning(import_program, warning);
   }
   fmt::print("{} {} ({})\n", *has_changed ? "imported into" : "the same data is already in", command.database,
              state_counts_text(imported->state));

@@ -41,7 +41,7 @@ result<std::vector<planned_change>> plan_changes(const config::app_command_line&
       return fail(errc::invalid_argument, "application '{}' is given more than once", change.name);
     }
     change.before = stored.find_application(change.name);
-    change.servers = descriptor::difference_of(change.before ? *change.before->granted : empty,
+    change.servers = descriptor::difference_of(change.before ? *change.before->owned : empty,
                                                change.after ? change.after->expanded : empty);
   }
   return changes;
@@ -107,7 +107,7 @@ result<void> send_change(const config::app_command_line& line, const planned_cha
 json::array changed_values(const planned_change& change) {
   const json::object empty = application_json({}, {});
   return changes_between(
-      change.before ? application_json(change.before->info->descriptor, *change.before->granted) : empty,
+      change.before ? application_json(change.before->info->descriptor, *change.before->owned) : empty,
       change.after ? application_json(*change.after->application, change.after->expanded) : empty);
 }
 

@@ -53,7 +53,7 @@ json::object stored_json(const catalog::application& stored) {
           {"created_by", to_json_text(info.createUser)},
           {"updated", utc_text(info.updateTime)},
           {"updated_by", to_json_text(info.updateUser)},
-          {"problems", texts_json(stored.granted->problems)}};
+          {"problems", texts_json(stored.owned->problems)}};
 }
 
 std::string problems_text(const descriptor::contents& expanded) {
@@ -118,11 +118,11 @@ void list_applications(const config::app_command_line& line, report& out) {
   }
   for (const auto& [name, stored] : by_name) {
     json::object summary = stored_json(*stored);
-    summary["counts"] = counts_json(*stored->granted);
+    summary["counts"] = counts_json(*stored->owned);
     out.add(std::move(summary),
             fmt::format("{:<{}}  revision {} of {} by {}: {}\n{}", name, width, stored->info->revision,
-                        utc_text(stored->info->updateTime), stored->info->updateUser, counts_text(*stored->granted),
-                        problems_text(*stored->granted)));
+                        utc_text(stored->info->updateTime), stored->info->updateUser, counts_text(*stored->owned),
+                        problems_text(*stored->owned)));
   }
 }
 
@@ -131,8 +131,8 @@ void describe_applications(const config::app_command_line& line, report& out) {
   if (!state) return out.add_error(state.error());
   for (const std::string& name : line.names) {
     if (const auto* stored = state->find_application(name)) {
-      for (const std::string& warning : stored->granted->warnings) out.warn(warning);
-      report_application(stored_json(*stored), stored->info->descriptor, *stored->granted, out);
+      for (const std::string& warning : stored->owned->warnings) out.warn(warning);
+      report_application(stored_json(*stored), stored->info->descriptor, *stored->owned, out);
     } else {
       out.add_error(
           {errc::not_found, fmt::format("application '{}' does not exist; muster app list shows the names", name)});

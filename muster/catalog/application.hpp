@@ -19,13 +19,13 @@ struct application final : counted<application> {
       : name{std::move(in_name)},
         info{std::move(in_info)},
         expanded{std::move(in_expanded)},
-        granted{expanded},
+        owned{expanded},
         row_key{in_row_key} {}
-  application(const application& other, std::shared_ptr<const descriptor::contents> granted_contents)
+  application(const application& other, std::shared_ptr<const descriptor::contents> owned_contents)
       : name{other.name},
         info{other.info},
         expanded{other.expanded},
-        granted{std::move(granted_contents)},
+        owned{std::move(owned_contents)},
         row_key{other.row_key} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return name->text(); }
@@ -33,9 +33,9 @@ struct application final : counted<application> {
   ref<interned> name;
   std::shared_ptr<const IceGrid::ApplicationInfo> info;
   std::shared_ptr<const descriptor::contents> expanded;  ///< the expansion of the descriptor
-  /// `expanded` without the entries whose names are already taken, for example by another application or a dynamic
-  /// registration (ownership.hpp). Its `problems` also list the entries that were left out.
-  std::shared_ptr<const descriptor::contents> granted;
+  /// The entries of `expanded` whose names this application owns. A name may be taken already, for example by another
+  /// application or a dynamic registration (ownership.hpp). `problems` also lists the entries that were left out.
+  std::shared_ptr<const descriptor::contents> owned;
   std::uint64_t row_key;
 };
 

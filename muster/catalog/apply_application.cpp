@@ -35,7 +35,7 @@ namespace {
   if (auto groups_exist = check_groups_exist(current, contents, record.id()); !groups_exist) return groups_exist;
   const auto* before = current.find_application(record.id());
   if (before == nullptr) return {};
-  return check_groups_unused(current, *before->granted, contents, record.id(), "update");
+  return check_groups_unused(current, *before->owned, contents, record.id(), "update");
 }
 
 }  // namespace
@@ -96,10 +96,10 @@ result<void> store_application(state& current, const ref<application>& record, c
   applications.push_back(record);
   editor.put_applications(std::move(applications));
   if (origin == change_origin::proposal) {
-    // `check_application` sees only granted names, but another stored application may claim one of this application's
+    // `check_application` sees only owned names, but another stored application may claim one of this application's
     // names too. If the proposal moves that entry into a template, `decide_ownership` may give the name to the other
     // application. The loss is recorded as a problem, which `validate` reports.
-    if (auto valid = descriptor::validate(*next.find_application(record->id())->granted); !valid) return valid;
+    if (auto valid = descriptor::validate(*next.find_application(record->id())->owned); !valid) return valid;
   }
   current = std::move(next);
   return {};
@@ -108,7 +108,7 @@ result<void> store_application(state& current, const ref<application>& record, c
 result<std::uint64_t> drop_application(state& current, std::string_view name, change_origin origin) {
   const auto* existing = current.find_application(name);
   if (existing == nullptr) return unknown_application(name);
-  const auto checked = check_groups_unused(current, *existing->granted, {}, name, "remove");
+  const auto checked = check_groups_unused(current, *existing->owned, {}, name, "remove");
   if (!checked && origin == change_origin::proposal) return fail(checked.error());
   const auto row_key = existing->row_key;
   state_editor editor{current};

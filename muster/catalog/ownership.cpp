@@ -17,8 +17,8 @@ namespace {
 /// An application, and the entries (servers, adapters, replica groups and objects) that it has been granted so far.
 struct claimant {
   ref<application> record;
-  descriptor::contents granted{};
-  std::map<std::string_view, std::size_t> server_positions{};  // in `granted`
+  descriptor::contents owned{};
+  std::map<std::string_view, std::size_t> server_positions{};  // in `owned`
   bool has_lost{false};
 };
 
@@ -32,10 +32,10 @@ class name_grants {
     for (const auto& group : app.record->expanded->replica_groups) {
       const claim_context context{app, location_text(app.record->id(), group)};
       if (!claim_adapter_id(context, "replica group", group.id)) continue;
-      granted_groups_.insert(group.id);
-      auto& granted = app.granted.replica_groups.emplace_back(group);
+      owned_groups_.insert(group.id);
+      auto& owned = app.owned.replica_groups.emplace_back(group);
       std::vector<descriptor::object_entry> no_allocatables;
-      claim_objects(context, granted.objects, no_allocatables);
+      claim_objects(context, owned.objects, no_allocatables);
     }
   }
 
@@ -59,8 +59,8 @@ class name_grants {
   void record_loss(const claim_context& context, const std::string& name, const error& reason) {
     disputed_.insert(name);
     context.app.has_lost = true;
-    if (context.app.granted.problems.size() < descriptor::diagnostics_max) {
-      context.app.granted.problems.push_back(reason.message);
+    if (context.app.owned.problems.size() < descriptor::diagnostics_max) {
+      context.app.owned.problems.push_back(reason.message);
     }
     if (context.server != nullptr && context.server->problem.empty()) context.server->problem = reason.message;
   }
@@ -71,22 +71,22 @@ class name_grants {
       record_loss(context, server.id, name_taken(context.location, "server", server.id, owner->second));
       return;
     }
-    app.server_positions.emplace(server.id, app.granted.servers.size());
-    app.granted.servers.push_back(server);
+    app.server_positions.emplace(server.id, app.owned.servers.size());
+    app.owned.servers.push_back(server);
   }
 
   void claim_adapter(claimant& app, const descriptor::adapter_entry& adapter) {
     const auto position = app.server_positions.find(adapter.server);
     if (position == app.server_positions.end()) return;  // the adapter's server has lost its id to another server
-    const claim_context context{app, location_text(app.record->id(), adapter), &app.granted.servers[position->second]};
+    const claim_context context{app, location_text(app.record->id(), adapter), &app.owned.servers[position->second]};
     // The nodes differ if the application defines this server id twice, and the adapter belongs to the losing server.
     if (context.server->node != adapter.node || !claim_adapter_id(context, "adapter", adapter.id)) return;
-    auto& granted = app.granted.adapters.emplace_back(adapter);
-    if (!adapter.replica_group.empty() && !granted_groups_.contains(adapter.replica_group)) {
+    auto& owned = app.owned.adapters.emplace_back(adapter);
+    if (!adapter.replica_group.empty() && !owned_groups_.contains(adapter.replica_group)) {
       record_loss(context, adapter.replica_group, group_missing(context.location, adapter.replica_group));
-      granted.replica_group.clear();
+      owned.replica_group.clear();
     }
-    claim_objects(context, granted.objects, granted.allocatables);
+    claim_objects(context, owned.objects, owned.allocatables);
   }
 
   [[nodiscard]] bool claim_adapter_id(const claim_context& context, std::string_view kind, const std::string& id) {
@@ -119,7 +119,7 @@ class name_grants {
   std::map<std::string_view, std::string_view> servers_;
   std::map<std::string_view, std::string_view> adapters_;  // also the replica groups
   std::map<Ice::Identity, std::string_view> objects_;
-  std::set<std::string_view> granted_groups_;
+  std::set<std::string_view> owned_groups_;
 };
 
 }  // namespace
@@ -130,10 +130,10 @@ ownership decide_ownership(const state& dynamic, std::vector<ref<application>> a
   claimants.reserve(applications.size());
   for (const auto& record : applications) {
     claimants.push_back({.record = record});
-    auto& granted = claimants.back().granted;
-    granted.nodes = record->expanded->nodes;
-    granted.warnings = record->expanded->warnings;
-    granted.problems = record->expanded->problems;
+    auto& owned = claimants.back().owned;
+    owned.nodes = record->expanded->nodes;
+    owned.warnings = record->expanded->warnings;
+    owned.problems = record->expanded->problems;
   }
   ownership decision;
   name_grants grants{dynamic, decision.disputed};
@@ -142,9 +142,9 @@ ownership decide_ownership(const state& dynamic, std::vector<ref<application>> a
     for (auto& app : claimants) grants.claim_servers(app, from_templates);
   }
   for (auto& app : claimants) {
-    auto granted =
-        app.has_lost ? std::make_shared<const descriptor::contents>(std::move(app.granted)) : app.record->expanded;
-    decision.applications.emplace_back(new application{*app.record, std::move(granted)});
+    auto owned =
+        app.has_lost ? std::make_shared<const descriptor::contents>(std::move(app.owned)) : app.record->expanded;
+    decision.applications.emplace_back(new application{*app.record, std::move(owned)});
   }
   return decision;
 }

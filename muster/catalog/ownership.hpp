@@ -7,7 +7,7 @@
 namespace muster::catalog {
 
 struct ownership {
-  std::vector<ref<application>> applications;  ///< `granted` of each has only the entries that it may deploy
+  std::vector<ref<application>> applications;  ///< `owned` of each has only the entries that it may deploy
   disputed_names disputed;
 };
 

@@ -42,7 +42,7 @@ class clashes : public ::testing::Test {
     return catalog::apply(state_, next_change, ++serial_, rows_);
   }
   [[nodiscard]] std::string problem_of(std::string_view name) const {
-    const auto& problems = state_.find_application(name)->granted->problems;
+    const auto& problems = state_.find_application(name)->owned->problems;
     return problems.empty() ? "" : problems.front();
   }
 

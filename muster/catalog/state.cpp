@@ -21,7 +21,7 @@ namespace {
 }
 
 [[nodiscard]] bool same(const application& left, const application& right) {
-  return left.row_key == right.row_key && left.granted->problems == right.granted->problems &&
+  return left.row_key == right.row_key && left.owned->problems == right.owned->problems &&
          (left.info == right.info || descriptor::encode(*left.info) == descriptor::encode(*right.info));
 }
 

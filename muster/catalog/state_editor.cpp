@@ -116,15 +116,15 @@ void state_editor::put_applications(std::vector<ref<application>> applications) 
 }
 
 void state_editor::deploy(const application& application) {
-  for (const auto& group : application.granted->replica_groups) {
+  for (const auto& group : application.owned->replica_groups) {
     editable_group(state_.groups_, group.id).deployment =
         std::make_shared<const group_deployment>(group_deployment{group, application.name});
     deploy_objects(group.objects, group.id, application.name);
   }
-  for (const auto& server : application.granted->servers) {
+  for (const auto& server : application.owned->servers) {
     state_.servers_.set(ref<deployed_server>{new deployed_server{server, application.name}});
   }
-  for (const auto& entry : application.granted->adapters) {
+  for (const auto& entry : application.owned->adapters) {
     ref<deployed_adapter> adapter{new deployed_adapter{entry, application.name}};
     if (!entry.replica_group.empty()) editable_group(state_.groups_, entry.replica_group).deployed_members.set(adapter);
     state_.deployed_adapters_.set(std::move(adapter));
@@ -146,7 +146,7 @@ void state_editor::undeploy(const application& application) {
   const auto erase_objects = [this](const std::vector<descriptor::object_entry>& objects) {
     for (const auto& entry : objects) erase_object(view_of(entry.id));
   };
-  for (const auto& entry : application.granted->adapters) {
+  for (const auto& entry : application.owned->adapters) {
     erase_objects(entry.objects);
     for (const auto& allocatable : entry.allocatables) state_.allocatables_.erase(view_of(allocatable.id));
     if (!entry.replica_group.empty() && state_.groups_.find(entry.replica_group) != nullptr) {
@@ -155,8 +155,8 @@ void state_editor::undeploy(const application& application) {
     }
     state_.deployed_adapters_.erase(entry.id);
   }
-  for (const auto& server : application.granted->servers) state_.servers_.erase(server.id);
-  for (const auto& group : application.granted->replica_groups) {
+  for (const auto& server : application.owned->servers) state_.servers_.erase(server.id);
+  for (const auto& group : application.owned->replica_groups) {
     erase_objects(group.objects);
     if (state_.groups_.find(group.id) == nullptr) continue;
     editable(state_.groups_, group.id).deployment = nullptr;

@@ -161,14 +161,14 @@ void node_actor::handle(context&, node_input::remote_tell& input) {
     // Check before the message gets its sequence number, so that a refusal leaves no gap.
     std::size_t& unsent = unsent_bytes_[to->address];
     const std::size_t size =
-        input.content.size() + tell_overhead_bytes_max(input.to.path, input.name) + frame_overhead_bytes_max;
+        input.content.size() + tell_overhead_bytes_max(input.to.path, input.type_name) + frame_overhead_bytes_max;
     if (!state_->transport->has_room(to->address, channel::actors, unsent + size)) {
       report_lost({input.to, dead_letter_reason::mailbox_full});
       return;
     }
     unsent += size;
   }
-  core_->handle_tell(input.to, input.name, std::move(input.content));
+  core_->handle_tell(input.to, input.type_name, std::move(input.content));
 }
 
 void node_actor::handle(context& self, node_input::remote_watch& input) {

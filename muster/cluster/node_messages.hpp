@@ -72,7 +72,7 @@ struct frame_lost {
   std::string address;
   shared_frame frame;
 };
-/// A small membership frame. It counts towards the part of `options::arrived_bytes_max` for urgent inputs.
+/// A small membership frame. It waits in the queue of `urgent` inputs, which has its own size limit.
 struct membership_received {
   bytes frame;
   std::string authenticated_name;
@@ -85,18 +85,19 @@ struct wake_up {
 };
 struct remote_tell {
   actor_address to;
-  std::string name;
+  std::string type_name;  ///< the `message_name` of the message's type
   bytes content;
   counted_bytes queued_bytes;
 };
 struct remote_watch {
   death_watch watcher;
-  bool is_wanted{true};
+  bool is_wanted{true};  ///< false: unwatch
 };
 struct remote_stop {
   actor_address target;
   stop_when when{};
 };
+/// A local actor that other nodes watch has ended.
 struct local_ended {
   static constexpr bool dies_with_actor = true;
   actor_key target;
@@ -124,7 +125,7 @@ struct inspect {
 };
 struct subscription {
   actor_ref<member_news> subscriber;
-  bool is_wanted{true};
+  bool is_wanted{true};  ///< false: unsubscribe
 };
 struct add_tenant {
   actor_ref<tenant_news> tenant;
@@ -144,8 +145,8 @@ struct drain {
 struct leave {
   std::function<void()> when_left;
 };
-/// Takes over the subscribers, observers and tenants of the system's previous node. They may react through the node's
-/// handle, so this message is sent only once the handle refers to the new node.
+/// When an actor system joins again, takes over the subscribers, observers and tenants from its earlier join. They may
+/// react by calling their `cluster::node` object, so this is sent only once that object refers to the new node actor.
 struct adopt_listeners {
   static constexpr bool dies_with_actor = true;
 };

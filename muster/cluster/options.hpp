@@ -57,8 +57,8 @@ struct options {
   /// for `drain_quiet`, but at most for `drain_timeout`. With a `drain_timeout` of 0, the node leaves immediately.
   duration drain_quiet{std::chrono::milliseconds{200}};
   duration drain_timeout{std::chrono::seconds{2}};
-  /// After this node rejoins with a new incarnation, it keeps the members that it knew. A member becomes unreachable if
-  /// this node does not meet it again within this time.
+  /// After this node rejoins with a new incarnation, it keeps the members that it knew. Each of them becomes
+  /// unreachable unless the restarted membership protocol reports it as up within this time.
   duration reunion_timeout{std::chrono::seconds{3}};
 
   /// Shared by the nodes of a simulation, like `membership.pool`. If null, every node creates its own `known_node`

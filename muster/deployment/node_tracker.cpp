@@ -26,7 +26,7 @@ bool concerns_nodes(const node_protocol::replica_status& previous, const node_pr
 name_set nodes_named_in(const catalog::state& state) {
   name_set names;
   for (const auto& application : state.applications()) {
-    names.insert(application.granted->nodes.begin(), application.granted->nodes.end());
+    names.insert(application.owned->nodes.begin(), application.owned->nodes.end());
   }
   return names;
 }

@@ -91,12 +91,12 @@ void expand_policy(const descriptor_scope& scope, const IceGrid::LoadBalancingPo
 
 }  // namespace
 
-IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& communicator,
+IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& owner_scope,
                                           const IceGrid::AdapterDescriptor& adapter, const property_index& properties,
                                           std::int32_t ice_version) {
   IceGrid::AdapterDescriptor out{};
-  out.name = communicator.required(adapter.name, "adapter name");
-  const descriptor_scope scope{communicator, "adapter", out.name};
+  out.name = owner_scope.required(adapter.name, "adapter name");
+  const descriptor_scope scope{owner_scope, "adapter", out.name};
   const auto options = default_proxy_options(out.name, properties, ice_version);
   if (!scope.spend(sizeof out + options.size())) return out;
   out.description = scope.description(adapter.description);
@@ -111,11 +111,12 @@ IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& communicator,
   return out;
 }
 
-replica_group_entry expand_group(const descriptor_scope& application, const IceGrid::ReplicaGroupDescriptor& group) {
+replica_group_entry expand_group(const descriptor_scope& application_scope,
+                                 const IceGrid::ReplicaGroupDescriptor& group) {
   replica_group_entry entry;
-  entry.id = without_escapes(application.required(group.id, "replica group id", variables::use::id));
+  entry.id = without_escapes(application_scope.required(group.id, "replica group id", variables::use::id));
   if (entry.id.empty()) return entry;
-  const descriptor_scope scope{application, "replica group", entry.id};
+  const descriptor_scope scope{application_scope, "replica group", entry.id};
   warn_if_quotes_needed(scope, entry.id);
   if (group.loadBalancing) {
     expand_policy(scope, *group.loadBalancing, entry);

@@ -12,13 +12,13 @@
 /// replica group is returned with an empty id, its expansion has failed.
 namespace muster::descriptor {
 
-/// `properties` are the properties of the adapter's server or service. They and `ice_version` determine the default
-/// proxy options.
-[[nodiscard]] IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& communicator,
+/// `owner_scope` and `properties` are those of the adapter's server or service. The properties and `ice_version`
+/// determine the default proxy options.
+[[nodiscard]] IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& owner_scope,
                                                         const IceGrid::AdapterDescriptor& adapter,
                                                         const property_index& properties, std::int32_t ice_version);
 
-[[nodiscard]] replica_group_entry expand_group(const descriptor_scope& application,
+[[nodiscard]] replica_group_entry expand_group(const descriptor_scope& application_scope,
                                                const IceGrid::ReplicaGroupDescriptor& group);
 
 /// Converts objects to entries. The first pass must already have expanded the objects.

@@ -47,9 +47,9 @@ void participant::protocol::merge_about_self(const claim& claim, claim_source so
     }
     return;
   }
-  is_accused_ = true;
-  is_called_unreachable_ =
-      is_called_unreachable_ || (claim.state == claim_state::unreachable && source == claim_source::news);
+  message_accuses_us_ = true;
+  message_calls_us_unreachable_ =
+      message_calls_us_unreachable_ || (claim.state == claim_state::unreachable && source == claim_source::news);
   if (claim.counter >= counter) {
     if (source == claim_source::news && claim.accuser.value() != 0) {
       awareness_.raise_score();  // being suspected is a sign of being slow (Lifeguard, section IV-A)
@@ -98,7 +98,7 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
 void participant::protocol::merge_about_member(slot index, const claim& claim, claim_source source) {
   const auto& entry = table_.at(index);
   if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
-    if (lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
+    if (majority_lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
       announce(index);  // correct the sender before it takes over this member's work
     }
     return;
@@ -168,7 +168,6 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
   add_member(claim, source);
 }
 
-// Returns whether this participant has ended, which happens if it is the holder.
 bool participant::protocol::replace_holder(slot holder, const claim& successor) {
   if (holder != member_table::self) {
     remove(holder, claim_state::removed);
@@ -199,8 +198,8 @@ void participant::protocol::add_member(const claim& claim, claim_source source) 
   const slot index = table_.add(to_member(claim), claim_state::alive, claim.counter, random_);
   mark_changed();
   emit(event_kind::up, table_.at(index).member);
-  if (lease_) lease_->add(index, table_.at(index).member, driver_now_);
-  if (watched_ != none) consider_watching(index);
+  if (majority_lease_) majority_lease_->add(index, table_.at(index).member, now_with_pauses_);
+  if (ring_successor_ != none) consider_as_ring_successor(index);
   if (was_alone && phase_ != phase::leaving) next_probe_ = now_ + jittered(options_.probe_interval) / 2;
   if (source != claim_source::own_join) announce(index);
   mark_joined();
@@ -213,12 +212,12 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
   removal_deadlines_.erase(index);
   table_.set(index, claim_state::alive, counter);
   if (was_unreachable) {
-    if (lease_) lease_->set_reachable(index, driver_now_);
+    if (majority_lease_) majority_lease_->set_reachable(index, now_with_pauses_);
     mark_changed();
     // If `out_.silenced` still holds an unsent report that this member has stopped serving, withdraw it.
     std::erase(out_.silenced, table_.at(index).member);
     emit(event_kind::reachable, table_.at(index).member);
-    if (watched_ != none) consider_watching(index);
+    if (ring_successor_ != none) consider_as_ring_successor(index);
     reconsider_majority();
   }
   announce(index);
@@ -233,49 +232,54 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
   announce(index, accuser);
   if (accuser == self_->incarnation) {
     ++counters_.suspicions;
-    start_probe(index, false);  // the probe carries the suspicion, so the suspect can refute it immediately
+    // The probe carries the suspicion, so the suspect can refute it immediately.
+    start_probe(index, /*is_urgent=*/false);
   } else {
     // Besides the accuser, a few random members ping the suspect. Their expected number does not depend on the
     // cluster's size. They confirm the suspicion or get a refutation.
     if (random_.chance(std::min<std::uint64_t>(table_.size(), options_.suspicion_confirmations + 1), table_.size())) {
-      start_probe(index, false);
+      start_probe(index, /*is_urgent=*/false);
     }
   }
 }
 
 void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool should_announce) {
   // A higher counter means that the member was reachable elsewhere meanwhile, so the votes that declared it *silenced*
-  // (certain to have stopped serving) are invalid.
-  if (lease_ && counter != table_.at(index).counter && lease_->votes().has_silenced(*table_.at(index).member)) {
+  // (certain to have stopped serving) are invalid. Making it alive for a moment discards them.
+  if (majority_lease_ && counter != table_.at(index).counter &&
+      majority_lease_->votes().has_silenced(*table_.at(index).member)) {
     set_alive(index, counter);
   }
   const bool was_reachable = table_.at(index).state != claim_state::unreachable;
   suspicions_.erase(index);
-  if (lease_ && (was_reachable || counter != table_.at(index).counter)) lease_->set_unreachable(index, driver_now_);
+  if (majority_lease_ && (was_reachable || counter != table_.at(index).counter)) {
+    majority_lease_->set_unreachable(index, now_with_pauses_);
+  }
   table_.set(index, claim_state::unreachable, counter);
   if (was_reachable) {
     removal_deadlines_[index] = now_ + options_.removal_timeout;
     set_timer(removal_deadlines_[index], timer_kind::removal, index);
     mark_changed();
     emit(event_kind::unreachable, table_.at(index).member);
-    if (index == watched_) watched_ = none;
+    if (index == ring_successor_) ring_successor_ = none;
     reconsider_majority();
   }
   if (should_announce) announce(index);
-  if (was_reachable && lease_ && !lease_->is_stopped(index)) {
-    start_probe(index, true);  // if the member's host refuses the ping, the member counts as silenced sooner
-  } else if (was_reachable && !lease_) {
+  if (was_reachable && majority_lease_ && !majority_lease_->is_stopped(index)) {
+    // If the member's host refuses the ping, the member counts as silenced sooner.
+    start_probe(index, /*is_urgent=*/true);
+  } else if (was_reachable && !majority_lease_) {
     out_.silenced.push_back(table_.at(index).member);
   }
 }
 
 void participant::protocol::remove(slot index, claim_state state) {
   const member_ptr member = table_.at(index).member;
-  if (lease_) lease_->remove(index, state == claim_state::left, driver_now_);
+  if (majority_lease_) majority_lease_->remove(index, state == claim_state::left, now_with_pauses_);
   table_.remove(index);
   suspicions_.erase(index);
   removal_deadlines_.erase(index);
-  if (index == watched_) watched_ = none;
+  if (index == ring_successor_) ring_successor_ = none;
   if (const auto found = probe_by_target_.find(member.get()); found != probe_by_target_.end()) {
     end_probe(std::uint64_t{found->second});
   }

@@ -39,7 +39,7 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
     out.successor_name = successor.name;
     out.successor_address = successor.address;
   }
-  send_handshake(nullptr, address, target.member->incarnation, out, traffic::bulk);
+  send_without_news(nullptr, address, target.member->incarnation, out, traffic::bulk);
 }
 
 void participant::protocol::handle_removed_notice(const message& message, const removed_notice& notice,
@@ -56,7 +56,7 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     return;
   }
   if (notice.successor > self_->incarnation) {
-    const bool is_new = options_.has_just_started && options_.invited_by.empty() && !is_accepted_;
+    const bool is_new = options_.has_just_started && options_.invited_by.empty() && !was_treated_as_member_;
     if (notice.successor_name == self_->name && notice.successor_address != self_->address && is_new) {
       // Incarnations come from the clock, and this process has just started, so it should have the latest one. The
       // member with the later incarnation is therefore most likely an earlier run of this process, from before the
@@ -81,7 +81,7 @@ void participant::protocol::handle_removed_notice(const message& message, const 
   if (sender_is_removed) {
     // After a long split each side has removed the other. The smaller side rejoins, so the larger one keeps its state.
     // Both sides decide from the same numbers.
-    const auto own_side = std::tuple{table_.reachable(), lowest_address(true)};
+    const auto own_side = std::tuple{table_.reachable(), lowest_address(/*reachable_only=*/true)};
     const auto other_side = std::tuple{static_cast<std::size_t>(notice.side_size), notice.side_lowest};
     const bool keeps_incarnation =
         std::get<0>(own_side) != std::get<0>(other_side)   ? std::get<0>(own_side) > std::get<0>(other_side)
@@ -90,7 +90,7 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     if (keeps_incarnation) {
       if (auto* record = departed_.find(message.from.name, message.from.incarnation);
           record != nullptr && !notice.is_answer) {
-        send_removed_notice(*record, notice.sender.address, true);
+        send_removed_notice(*record, notice.sender.address, /*is_answer=*/true);
       }
       return;
     }
@@ -183,7 +183,8 @@ void participant::protocol::decide_majority() {
   majority_deadline_ = instant_never;
   const std::size_t reachable = table_.reachable();
   const std::size_t unreachable = table_.unreachable();
-  const bool loses_tie = reachable == unreachable && lowest_address(/*reachable_only=*/true) != lowest_address(false);
+  const bool loses_tie =
+      reachable == unreachable && lowest_address(/*reachable_only=*/true) != lowest_address(/*reachable_only=*/false);
   if (reachable > unreachable || (reachable == unreachable && !loses_tie)) return;
   out_.must_leave = fmt::format("{} of {} members are unreachable, {}: with keep_majority this side stops serving",
                                 unreachable, reachable + unreachable,

@@ -12,7 +12,7 @@ majority_lease::majority_lease(const options& options, instant now)
       own_address_{options.address},
       own_incarnation_{options.incarnation},
       newcomer_time_{options.removal_timeout + options.majority_delay},
-      may_serve_alone_{options.has_just_started},
+      may_have_majority_{options.has_just_started},
       stable_since_{now},
       former_size_{options.former_size},
       votes_{options.address, lease_} {}
@@ -40,11 +40,11 @@ bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie
     }
   };
   for (const auto& [index, entry] : voters_) {
-    // While this participant is a newcomer (not `is_settled_`), it cannot tell whether a member that does not agree is
-    // established. So that member counts as a vote against.
+    // While this participant is a newcomer, it cannot tell whether a member that does not agree is established. So that
+    // member counts as a vote against.
     const bool is_in_favour = agrees(entry);
     if (!entry.is_stopped &&
-        (electorate == voter_set::all || entry.is_established || (!is_settled_ && !is_in_favour))) {
+        (electorate == voter_set::all || entry.is_established || (!is_self_established_ && !is_in_favour))) {
       count_vote(entry.member->address, is_in_favour);
     }
   }
@@ -71,11 +71,12 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
 }
 
 bool majority_lease::knows_established() const {
-  return is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return entry.second.is_established; });
+  return is_self_established_ ||
+         std::ranges::any_of(voters_, [](const auto& entry) { return entry.second.is_established; });
 }
 
 bool majority_lease::has_majority(instant since) const {
-  return may_serve_alone_ && former_size_ == 0 &&
+  return may_have_majority_ && former_size_ == 0 &&
          is_majority([&](const voter& voter) { return voter.supported_at >= since; });
 }
 
@@ -87,7 +88,7 @@ bool majority_lease::may_support(const member& asker, instant now) const {
          !votes_.must_withhold_support(asker, now);
 }
 
-std::size_t majority_lease::former_size() const {
+std::size_t majority_lease::size_to_remember() const {
   const auto running_count = std::ranges::count_if(voters_, [](const auto& entry) { return !entry.second.is_stopped; });
   return std::max(former_size_, 1 + static_cast<std::size_t>(running_count) + absent_.size());
 }
@@ -98,8 +99,9 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   const auto matches = [&](const absent_voter& absentee) {
     return absentee.name == member->name || absentee.address == member->address;
   };
-  is_settled_ = is_settled_ && !voters_.empty();  // when a lone member meets another, either may be the newcomer
-  std::erase_if(absent_, matches);                // an absent member has ended if its name or address is reused
+  // When a lone member meets another, either may be the newcomer.
+  is_self_established_ = is_self_established_ && !voters_.empty();
+  std::erase_if(absent_, matches);  // an absent member has ended if its name or address is reused
   votes_.add(member, now);
   // `votes_` counts the new member's vote against a rival only once the rival knows that member, so ping all soon.
   for (auto& [other, peer] : voters_) peer.due_at = std::min(peer.due_at, now + retry_interval());
@@ -107,11 +109,11 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   voter = {};
   voter.member = member;
   voter.added_at = now;
-  voter.is_established = !is_settled_ && started_long_before_us(*member);
+  voter.is_established = !is_self_established_ && started_long_before_us(*member);
   // A new member is assumed to give support for a third of a lease, which leaves time for its first answer.
   voter.supported_at = now - lease_ * 2 / 3;
   stable_since_ = now;
-  may_serve_alone_ = true;
+  may_have_majority_ = true;
 }
 
 void majority_lease::remove(slot index, bool has_left, instant now) {
@@ -216,7 +218,7 @@ void majority_lease::settle(instant now) {
   if (!is_stable) {
     stable_since_ = now;
   } else if (stable_since_ + majority_delay_ <= now) {
-    is_settled_ = true;
+    is_self_established_ = true;
     for (auto& [index, peer] : voters_) {
       peer.is_established = true;
     }
@@ -289,8 +291,9 @@ void majority_lease::update_deadline(instant now) {
       consider(std::max(*entry.lost_at + majority_delay_, now + step));
     }
   }
-  if (!voters_.empty() &&
-      (!is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return !entry.second.is_established; }))) {
+  if (!voters_.empty() && (!is_self_established_ || std::ranges::any_of(voters_, [](const auto& entry) {
+        return !entry.second.is_established;
+      }))) {
     consider(std::max(stable_since_ + majority_delay_, now + step));
   }
 }

@@ -48,7 +48,7 @@ class majority_lease {
   /// Whether this participant, when it answers `asker`, may support it: vote that `asker` may serve.
   [[nodiscard]] bool may_support(const member& asker, instant now) const;
   /// The number of members to pass as `options::former_size` when this process rejoins as a new incarnation.
-  [[nodiscard]] std::size_t former_size() const;
+  [[nodiscard]] std::size_t size_to_remember() const;
 
   struct vote_request {
     std::uint64_t sequence{0};
@@ -107,14 +107,15 @@ class majority_lease {
   [[nodiscard]] bool is_majority(voter_set electorate, const Agrees& agrees, tie_break tie_rule) const;
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
-  /// Whether this participant is established itself (`is_settled_`), or knows an established member.
+  /// Whether this participant is established itself, or knows an established member.
   [[nodiscard]] bool knows_established() const;
   [[nodiscard]] bool has_majority(instant since) const;
-  /// While this participant is new (not `is_settled_`), its member table may be incomplete, so it loses a tied vote.
+  /// While this participant is a newcomer, its member table may be incomplete, so it loses a tied vote.
   [[nodiscard]] tie_break own_tie_break() const noexcept {
-    return is_settled_ ? tie_break::lowest_address_wins : tie_break::loses;
+    return is_self_established_ ? tie_break::lowest_address_wins : tie_break::loses;
   }
   [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
+  /// Ends the wait after a rejoin (`former_size_`), and marks all members as established after a stable period.
   void settle(instant now);
   /// Whether to report this member as silenced now.
   [[nodiscard]] bool try_silence(voter& voter, instant now);
@@ -127,11 +128,11 @@ class majority_lease {
   std::string own_address_;
   incarnation own_incarnation_;
   duration newcomer_time_;        // a member that started this long before us counts as established
-  bool may_serve_alone_;          // false after this process has rejoined, until it meets a member
+  bool may_have_majority_;        // false after this process has rejoined, until it meets a member
   std::map<slot, voter> voters_;  // all but this participant
   std::vector<absent_voter> absent_;
-  bool is_settled_{false};  // this participant is established: it has seen a stable period of `majority_delay_`
-  instant stable_since_;    // since this time no member has joined, and all have supported this participant
+  bool is_self_established_{false};  // this participant has seen a stable period of `majority_delay_`
+  instant stable_since_;             // since this time no member has joined, and all have supported this participant
   bool serves_{true};
   std::size_t former_size_;  // 0 once this participant has found its cluster again
   vote_ledger votes_;

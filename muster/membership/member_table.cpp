@@ -29,7 +29,7 @@ member_table::slot member_table::add(member_ptr member, claim_state state, std::
   by_name_.insert(index, [&](slot other) { return text_key(entries_[other].member->name); });
   by_address_.insert(index, [&](slot other) { return text_key(entries_[other].member->address); });
   ++size_;
-  update_totals(entry, true);
+  update_totals(entry, /*is_added=*/true);
   if (index != self) {
     // Members are pinged in rounds, in the order of `order_`. Insert the new member at a random position among those
     // that this round has not pinged yet (SWIM, section 4.3).
@@ -43,7 +43,7 @@ member_table::slot member_table::add(member_ptr member, claim_state state, std::
 
 void member_table::remove(slot index) {
   entry& entry = entries_[index];
-  update_totals(entry, false);
+  update_totals(entry, /*is_added=*/false);
   --size_;
   by_name_.erase(index, [&](slot other) { return text_key(entries_[other].member->name); });
   by_address_.erase(index, [&](slot other) { return text_key(entries_[other].member->address); });
@@ -53,10 +53,10 @@ void member_table::remove(slot index) {
 
 void member_table::set(slot index, claim_state state, std::uint32_t counter) {
   entry& entry = entries_[index];
-  update_totals(entry, false);
+  update_totals(entry, /*is_added=*/false);
   entry.state = state;
   entry.counter = counter;
-  update_totals(entry, true);
+  update_totals(entry, /*is_added=*/true);
 }
 
 member_table::slot member_table::find_name(std::string_view name) const {

@@ -115,7 +115,7 @@ claim get_claim(byte_reader& in) {
     return out;
   }
   out.counter = get_varint32(in);
-  if (out.state == claim_state::suspect) out.accuser = get_incarnation(in, true);
+  if (out.state == claim_state::suspect) out.accuser = get_incarnation(in, /*may_be_zero=*/true);
   if (with_details) {
     out.address = get_text(in, address_bytes_max);
     out.meta = get_meta(in);
@@ -297,12 +297,12 @@ removed_notice get_removed_notice(byte_reader& in) {
   removed_notice out;
   out.sender = get_introduction(in);
   out.side_size = in.size();
-  out.side_lowest = get_text(in, address_bytes_max, true);
+  out.side_lowest = get_text(in, address_bytes_max, /*may_be_empty=*/true);
   out.is_answer = get_bool(in);
-  out.successor = get_incarnation(in, true);
+  out.successor = get_incarnation(in, /*may_be_zero=*/true);
   if (out.successor.value() != 0) {
     out.successor_name = get_text(in, name_bytes_max);
-    out.successor_address = get_text(in, address_bytes_max, true);
+    out.successor_address = get_text(in, address_bytes_max, /*may_be_empty=*/true);
   }
   return out;
 }
@@ -372,7 +372,7 @@ result<message> decode(byte_view input) {
   message out;
   out.from.name = get_text(in, name_bytes_max);
   out.from.incarnation = get_incarnation(in);
-  out.from.to = get_incarnation(in, true);
+  out.from.to = get_incarnation(in, /*may_be_zero=*/true);
   auto content = get_body(in, message_kind);
   if (!content) return fail(std::move(content).error());
   out.body = *std::move(content);

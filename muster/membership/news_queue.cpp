@@ -100,6 +100,7 @@ void news_queue::mark_sent(std::size_t times_max) {
   for (std::size_t i = 0; i < taken_.size();) {
     const std::uint32_t times = items_[taken_[i]].times + 1;
     const std::size_t first = i;
+    // Advance `i` past the items that have been sent equally often.
     for (; i < taken_.size() && items_[taken_[i]].times + 1 == times; ++i) {
     }
     const std::span group{taken_.data() + first, i - first};

@@ -14,25 +14,27 @@ void participant::protocol::probe_next() {
   // Random probing can leave a member unprobed for seconds. So one probe in two goes to this node's successor on a
   // ring of all members. Each member is then probed regularly by its predecessor, which limits the time to detect a
   // failure.
-  const slot neighbour = is_watch_turn_ ? watched() : none;
-  is_watch_turn_ = !is_watch_turn_;
-  if (const slot index = neighbour != none ? neighbour : table_.next_to_probe(random_); index != none) {
-    start_probe(index, false);
+  const slot successor = is_ring_successor_turn_ ? ring_successor() : none;
+  is_ring_successor_turn_ = !is_ring_successor_turn_;
+  if (const slot index = successor != none ? successor : table_.next_to_probe(random_); index != none) {
+    start_probe(index, /*is_urgent=*/false);
   }
 }
 
-void participant::protocol::consider_watching(slot index) {
+void participant::protocol::consider_as_ring_successor(slot index) {
   // The unsigned difference wraps around, which closes the ring.
   const auto distance = [this](slot other) { return table_.at(other).member->key - self_->key; };
   if (index != member_table::self && table_.at(index).state != claim_state::unreachable &&
-      (watched_ == none || distance(index) < distance(watched_))) {
-    watched_ = index;
+      (ring_successor_ == none || distance(index) < distance(ring_successor_))) {
+    ring_successor_ = index;
   }
 }
 
-participant::protocol::slot participant::protocol::watched() {
-  if (watched_ == none && table_.reachable() > 1) table_.for_each([this](slot index) { consider_watching(index); });
-  return watched_;
+participant::protocol::slot participant::protocol::ring_successor() {
+  if (ring_successor_ == none && table_.reachable() > 1) {
+    table_.for_each([this](slot index) { consider_as_ring_successor(index); });
+  }
+  return ring_successor_;
 }
 
 void participant::protocol::start_probe(slot index, bool is_urgent, bool is_challenge) {
@@ -46,8 +48,8 @@ void participant::protocol::start_probe(slot index, bool is_urgent, bool is_chal
   const std::uint64_t sequence = ++sequence_;
   probe& new_probe = probes_[sequence];
   new_probe.target = target.member;
-  // A member that does not know us would drop a ping, so it gets a `hello` instead. The exception is a *challenge*: a
-  // probe that carries a suspicion for the member to refute. Only a ping can carry that.
+  // A member that does not know us would drop a ping, so it gets a `hello` instead. The exception is a *challenge*,
+  // which asks a member to refute a suspicion found in another member's table. Only a ping can carry that suspicion.
   new_probe.is_hello = !target.knows_us && !is_challenge;
   new_probe.is_challenge = is_challenge;
   probe_by_target_.emplace(target.member.get(), sequence);
@@ -66,11 +68,13 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
   const probe& probe = probes_.at(sequence);
   const member_ptr target = probe.target;
   if (probe.is_hello) {
-    send_handshake(target, {}, target->incarnation,
-                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
-                   traffic::probe);
+    send_without_news(target, {}, target->incarnation,
+                      hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
+                      traffic::probe);
     return;
   }
+  // If our own table lists the target as suspect or unreachable, `send` adds that claim. A challenged member is alive
+  // in our table, so the claim for it to refute is made here.
   std::optional<claim> accusation;
   if (const slot index = table_.find(*target);
       probe.is_challenge && index != none && table_.at(index).state == claim_state::alive) {
@@ -96,11 +100,11 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   probe& probe = found->second;
   const member_ptr target = probe.target;
   // An unreachable member is probed indirectly only with `keep_majority`, to confirm that it refuses connections and so
-  // has stopped. In other cases the probe is useless: the member becomes reachable again only when it refutes the claim
-  // that it is unreachable.
+  // has stopped. Otherwise relays cannot help: only the member's own refutation makes it reachable again, and a relayed
+  // `ack` is not a refutation.
   const slot target_index = table_.find(*target);
   const bool is_unreachable = target_index != none && table_.at(target_index).state == claim_state::unreachable;
-  if (target_index == none || (is_unreachable && !(lease_ && probe.refused))) return;
+  if (target_index == none || (is_unreachable && !(majority_lease_ && probe.refused))) return;
   probe.asked_relays = true;
   const auto is_eligible = [&](slot index) {
     const auto& entry = table_.at(index);
@@ -184,7 +188,7 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   if (!all_refused) return;
   const slot index = table_.find(*pending.target);
   end_probe(sequence);
-  if (index != none && lease_) lease_->set_stopped(index, driver_now_);
+  if (index != none && majority_lease_) majority_lease_->set_stopped(index, now_with_pauses_);
   if (index != none && table_.at(index).state != claim_state::unreachable) {
     // Every relay that answered found that no process listens at the target's address. So the target becomes
     // unreachable at once, without being a suspect first.
@@ -208,7 +212,7 @@ void participant::protocol::probe_challenged_members() {
     const member_ptr member = std::move(challenged_.back());
     challenged_.pop_back();
     if (const slot index = table_.find(*member); index != none && table_.at(index).state == claim_state::alive) {
-      start_probe(index, false, true);
+      start_probe(index, /*is_urgent=*/false, /*is_challenge=*/true);
     }
   }
   if (!challenged_.empty()) next_challenge_ = now_ + options_.gossip_interval;
@@ -221,7 +225,7 @@ void participant::protocol::handle_connection_lost(std::string_view address, ins
     if (index != none && index != member_table::self && table_.at(index).state != claim_state::unreachable) {
       const auto found = probe_by_target_.find(table_.at(index).member.get());
       if (found != probe_by_target_.end()) repeat_probe(found->second);
-      start_probe(index, true);
+      start_probe(index, /*is_urgent=*/true);
     }
   }
   run_timers();
@@ -239,10 +243,10 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
     end_relayed_probe(sequence, true);
   }
 
-  if (const slot index = table_.find_address(address);
-      index != none && index != member_table::self &&
-      (table_.at(index).state != claim_state::unreachable || (lease_ && !lease_->is_stopped(index)))) {
-    start_probe(index, true);
+  if (const slot index = table_.find_address(address); index != none && index != member_table::self &&
+                                                       (table_.at(index).state != claim_state::unreachable ||
+                                                        (majority_lease_ && !majority_lease_->is_stopped(index)))) {
+    start_probe(index, /*is_urgent=*/true);
     if (const auto found = probe_by_target_.find(table_.at(index).member.get()); found != probe_by_target_.end()) {
       const std::uint64_t sequence = found->second;
       probes_.at(sequence).refused = true;

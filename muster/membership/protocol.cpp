@@ -24,7 +24,7 @@ participant::protocol::protocol(options options, prng& random, instant now)
                 : make_member(options_.name, options_.incarnation, options_.address, options_.meta)},
       departed_{options_.removed_max},
       awareness_{options_.awareness_max},
-      driver_now_{now},
+      now_with_pauses_{now},
       now_{now},
       // Start at a random number, so that answers to a previous incarnation do not match.
       sequence_{random_.below(std::uint64_t{1} << 14U)},
@@ -34,7 +34,7 @@ participant::protocol::protocol(options options, prng& random, instant now)
     const bool is_duplicate = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
     if (!is_duplicate) seeds_.push_back({.address = address, .is_self = address == options_.address});
   }
-  if (options_.keep_majority) lease_.emplace(options_, now);
+  if (options_.keep_majority) majority_lease_.emplace(options_, now);
   next_sync_ = now_ + jittered(options_.sync_interval);
   next_heal_ = now_ + jittered(options_.heal_interval);
   join_seeds();
@@ -43,7 +43,7 @@ participant::protocol::protocol(options options, prng& random, instant now)
 // --- time ---
 
 void participant::protocol::advance(instant now) {
-  if (now <= driver_now_) {
+  if (now <= now_with_pauses_) {
     return;  // if the clock jumps back, time stands still until it catches up
   }
   // A deadline that was missed by a long time means that this process was paused and has unread messages. Subtract the
@@ -52,7 +52,7 @@ void participant::protocol::advance(instant now) {
   const instant deadline = next_internal_deadline();
   if (deadline != instant_never && now - paused_total_ > deadline + options_.pause_threshold) {
     const duration overdue = (now - paused_total_) - deadline;
-    paused_total_ += std::min(overdue + options_.probe_timeout, now - driver_now_);
+    paused_total_ += std::min(overdue + options_.probe_timeout, now - now_with_pauses_);
     ++counters_.pauses;
     constexpr std::size_t pause_penalty = 2;
     awareness_.raise_score(pause_penalty);
@@ -62,7 +62,7 @@ void participant::protocol::advance(instant now) {
       request_rejoin(self_->incarnation, {}, "this process was paused for longer than removed members are remembered");
     }
   }
-  driver_now_ = now;
+  now_with_pauses_ = now;
   now_ = now - paused_total_;
 }
 
@@ -76,7 +76,8 @@ instant participant::protocol::next_internal_deadline() const {
 
 instant participant::protocol::next_deadline() const {
   const instant deadline = next_internal_deadline();
-  const instant lease_deadline = lease_ && phase_ != phase::ended ? lease_->next_deadline() : instant_never;
+  const instant lease_deadline =
+      majority_lease_ && phase_ != phase::ended ? majority_lease_->next_deadline() : instant_never;
   return std::min(deadline == instant_never ? instant_never : deadline + paused_total_, lease_deadline);
 }
 
@@ -209,9 +210,9 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   append(first_claim);
   if (const slot index = table_.find(*to); index != none) {
     append(accusation_of(index));  // lets the receiver refute it (Lifeguard, section IV-C: the buddy system)
-    if (lease_) lease_->votes().record_sent(*to, driver_now_);
+    if (majority_lease_) majority_lease_->votes().record_sent(*to, now_with_pauses_);
   }
-  const bool is_vote = lease_ && std::holds_alternative<ack>(out.body);
+  const bool is_vote = majority_lease_ && std::holds_alternative<ack>(out.body);
   if (is_vote) append(refusal_of_support(*to));
   for (const claim& item : extra_claims) {
     append(item);
@@ -226,8 +227,8 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   post(to, {}, kind, std::move(content));
 }
 
-void participant::protocol::send_handshake(const member_ptr& to, std::string_view address, incarnation to_incarnation,
-                                           body content, traffic kind) {
+void participant::protocol::send_without_news(const member_ptr& to, std::string_view address,
+                                              incarnation to_incarnation, body content, traffic kind) {
   const message out{.from = header_to(to_incarnation), .body = std::move(content), .news = {}};
   post(to, to ? std::string{} : std::string{address}, kind, encode(out));
 }
@@ -301,7 +302,7 @@ membership::status participant::protocol::status() const {
           .remembered = departed_.size(),
           .pending_news = news_.size(),
           .awareness = awareness_.score(),
-          .size_to_remember = lease_ ? lease_->former_size() : 0,
+          .size_to_remember = majority_lease_ ? majority_lease_->size_to_remember() : 0,
           .counters = counters_};
 }
 

@@ -43,9 +43,11 @@ class participant::protocol {
   [[nodiscard]] bytes introduction_to(const member& target);
   [[nodiscard]] ready poll_ready(instant now);
   [[nodiscard]] instant next_deadline() const;
-  [[nodiscard]] instant serves_until(instant now) const { return lease_ ? lease_->serves_until(now) : instant_never; }
+  [[nodiscard]] instant serves_until(instant now) const {
+    return majority_lease_ ? majority_lease_->serves_until(now) : instant_never;
+  }
   [[nodiscard]] instant supported_until(std::size_t count) const {
-    return lease_ && count != 0 ? lease_->supported_until(count) : instant_never;
+    return majority_lease_ && count != 0 ? majority_lease_->supported_until(count) : instant_never;
   }
 
   [[nodiscard]] const member_ptr& self() const noexcept { return self_; }
@@ -130,8 +132,8 @@ class participant::protocol {
   void send(const member_ptr& to, body payload, traffic kind, const std::optional<claim>& first_claim = {},
             std::span<const claim> extra_claims = {});
   /// Sends a message that non-members also accept; it carries no news. If `to` is null, it goes to `address`.
-  void send_handshake(const member_ptr& to, std::string_view address, incarnation to_incarnation, body content,
-                      traffic kind);
+  void send_without_news(const member_ptr& to, std::string_view address, incarnation to_incarnation, body content,
+                         traffic kind);
   void queue_news(news_queue::item news);
   void gossip_now();
 
@@ -151,7 +153,8 @@ class participant::protocol {
   void merge_final(const claim& claim, claim_source source);
   void merge_about_member(slot index, const claim& claim, claim_source source);
   void merge_about_unknown(const claim& claim, claim_source source);
-  /// Removes the member that holds the successor's name or address.
+  /// Removes the member that holds the successor's name or address. If that is this participant, ends it instead and
+  /// returns true.
   [[nodiscard]] bool replace_holder(slot holder, const claim& successor);
   [[nodiscard]] member_ptr to_member(const claim& claim);
   void add_member(const claim& claim, claim_source source);
@@ -174,11 +177,10 @@ class participant::protocol {
 
   // --- probing.cpp ---
   void probe_next();
-  /// Each participant watches (regularly probes) the next reachable member on a ring, which is ordered by
-  /// `member::key`. The member at `index` replaces the watched one if it is reachable and comes sooner after this
-  /// participant.
-  void consider_watching(slot index);
-  [[nodiscard]] slot watched();
+  /// The *ring successor* is the next reachable member after this participant, in the cyclic order of `member::key`.
+  /// The member at `index` becomes the ring successor if it is reachable and closer than the current one.
+  void consider_as_ring_successor(slot index);
+  [[nodiscard]] slot ring_successor();
   /// An urgent probe starts the indirect probes at once, without waiting for the direct one to time out.
   void start_probe(slot index, bool is_urgent, bool is_challenge = false);
   void send_probe(std::uint64_t sequence);
@@ -223,9 +225,9 @@ class participant::protocol {
   [[nodiscard]] claim claim_of(const vote_ledger::statement& statement) const;
   [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);
-  /// Records which members the sender knows, and returns corrections of its outdated claims. The answer to the
-  /// ping implicitly confirms all claims that it does not correct.
-  [[nodiscard]] std::vector<claim> review_ping(const member& from, std::span<const claim> news);
+  /// Records which members the sender knows, and returns corrections of its outdated claims. The `ack` implicitly
+  /// confirms all claims that it does not correct.
+  [[nodiscard]] std::vector<claim> record_ping_and_list_corrections(const member& from, std::span<const claim> news);
   /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep serving. Returns the claim that
   /// the answer must carry to deny this vote, or nothing if this participant may give the vote.
   [[nodiscard]] std::optional<claim> refusal_of_support(const member& asker) const;
@@ -242,10 +244,9 @@ class participant::protocol {
   ready out_;
   phase phase_{phase::joining};
 
-  // `driver_now_` is the driver's time; `now_` is the same minus the pauses.
-  instant driver_now_;
+  instant now_with_pauses_;  // the driver's time; for `majority_lease_`, because votes expire during a pause too
   duration paused_total_{0};
-  instant now_;
+  instant now_;  // `now_with_pauses_` minus `paused_total_`
   std::priority_queue<timer, std::vector<timer>, std::greater<>> timers_;
   instant next_probe_{instant_never};
   instant next_gossip_{instant_never};
@@ -259,8 +260,8 @@ class participant::protocol {
   instant majority_deadline_{instant_never};
 
   std::uint64_t sequence_;
-  slot watched_{none};        // the next reachable member on the ring of identity keys; none: not looked up yet
-  bool is_watch_turn_{true};  // whether the next probe goes to `watched_`
+  slot ring_successor_{none};          // none: not looked up yet
+  bool is_ring_successor_turn_{true};  // whether the next probe goes to `ring_successor_`
   std::unordered_map<std::uint64_t, probe> probes_;
   std::unordered_map<const member*, std::uint64_t> probe_by_target_;
   std::unordered_map<std::uint64_t, relayed_probe> relayed_probes_;
@@ -276,10 +277,13 @@ class participant::protocol {
 
   std::vector<member_ptr> leave_unconfirmed_;  // members that have not yet confirmed our leave
   std::uint64_t first_leave_sequence_{0};      // the sequence number of the first leave ping
-  bool is_accepted_{false};                    // another member has treated this incarnation as a member
-  std::optional<majority_lease> lease_;        // with keep_majority
-  bool is_called_unreachable_{false};          // the current message calls this participant unreachable
-  bool is_accused_{false};                     // the current message calls this participant suspect or unreachable
+  bool was_treated_as_member_{false};          // another member has treated this incarnation as a member
+
+  std::optional<majority_lease> majority_lease_;  // with keep_majority
+
+  // About the message that `receive` is handling.
+  bool message_calls_us_unreachable_{false};
+  bool message_accuses_us_{false};  // it calls us suspect or unreachable
 
   std::uint64_t version_{1};
   std::uint64_t reported_version_{1};  // the version at the last `ready::members_changed`

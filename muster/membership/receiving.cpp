@@ -16,9 +16,9 @@ void participant::protocol::receive(const message& message) {
   const header& from = message.from;
   const incarnation addressee = from.to;  // 0 means any
   if (from.name == self_->name && from.incarnation == self_->incarnation) {
-    // Our own message came back. This happens if the intended receiver, on another host, has an address that this host
-    // has too (such as 172.17.0.1). So the message must not count as an answer. If the message was sent to a seed, that
-    // seed is an alias of this process.
+    // We sent this message to an address that leads back to this process. For example, a member on another host may
+    // advertise an address that this host has too, such as 172.17.0.1. Drop the message, because it says nothing about
+    // the intended receiver. If it is a `hello` to a seed, note that the seed is this process.
     if (const auto* hello_body = std::get_if<hello>(&message.body)) {
       if (const auto pending = pending_hellos_.find(hello_body->sequence); pending != pending_hellos_.end()) {
         for (seed& seed : seeds_) {
@@ -44,8 +44,8 @@ void participant::protocol::receive(const message& message) {
   } else {
     receive_from_non_member(message);
   }
-  is_accused_ = false;
-  is_called_unreachable_ = false;
+  message_accuses_us_ = false;
+  message_calls_us_unreachable_ = false;
 }
 
 void participant::protocol::receive_from_removed(departed::record& from, const message& message) {
@@ -64,7 +64,7 @@ void participant::protocol::receive_from_removed(departed::record& from, const m
     }
     address = hello_body->sender.address;
   }
-  send_removed_notice(from, address, false);
+  send_removed_notice(from, address, /*is_answer=*/false);
 }
 
 void participant::protocol::receive_from_non_member(const message& message) {
@@ -89,7 +89,7 @@ void participant::protocol::receive_from_member(slot from, const message& messag
   const member_ptr sender = table_.at(from).member;
   if (message.from.to.value() != 0) {  // addressed to our incarnation
     table_.set_knows_us(from, true);
-    is_accepted_ = is_accepted_ || !is_allowed_from_non_member(message.body);
+    was_treated_as_member_ = was_treated_as_member_ || !is_allowed_from_non_member(message.body);
   }
   table_.prefetch(message.news);
   for (const claim& claim : message.news) {
@@ -119,15 +119,15 @@ void participant::protocol::receive_from_member(slot from, const message& messag
   // If the message claims that this member is not alive, the sender may have missed our refutation, and gossip may have
   // stopped repeating it. So send the refutation again. If the message is a ping, this is unnecessary, because the
   // `ack` carries the refutation.
-  if (is_accused_ && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
+  if (message_accuses_us_ && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
     send(sender, gossip{}, traffic::gossip, refutation());
   }
 }
 
 void participant::protocol::handle(const member_ptr& from, const ping& ping, std::span<const claim> news) {
-  const auto corrections = lease_ ? review_ping(*from, news) : std::vector<claim>{};
-  send(from, ack{.sequence = ping.sequence}, traffic::probe, is_accused_ ? std::optional{refutation()} : std::nullopt,
-       corrections);
+  const auto corrections = majority_lease_ ? record_ping_and_list_corrections(*from, news) : std::vector<claim>{};
+  send(from, ack{.sequence = ping.sequence}, traffic::probe,
+       message_accuses_us_ ? std::optional{refutation()} : std::nullopt, corrections);
 }
 
 claim participant::protocol::refutation() const {
@@ -140,8 +140,8 @@ claim participant::protocol::refutation() const {
 }
 
 void participant::protocol::handle(const member_ptr& from, const ack& answer) {
-  if (const slot index = table_.find(*from); lease_ && index != none) {
-    lease_->handle_answer(index, answer.sequence, is_called_unreachable_, driver_now_);
+  if (const slot index = table_.find(*from); majority_lease_ && index != none) {
+    majority_lease_->handle_answer(index, answer.sequence, message_calls_us_unreachable_, now_with_pauses_);
   }
   if (const auto found_relayed = relayed_probes_.find(answer.sequence); found_relayed != relayed_probes_.end()) {
     if (*found_relayed->second.target == *from) {
@@ -161,11 +161,11 @@ void participant::protocol::handle(const member_ptr& from, const ack& answer) {
     const bool was_hello = found->second.is_hello;
     end_probe(answer.sequence);
     awareness_.lower_score();
-    // This probe was a `hello`, which cannot tell the target that it is suspected. So send a ping that carries the
-    // suspicion, for the target to refute.
+    // A `hello` cannot tell the target that it is suspect or unreachable. So follow it with a ping, which carries that
+    // claim for the target to refute.
     if (const slot index = table_.find(*target);
         was_hello && index != none && table_.at(index).state != claim_state::alive) {
-      start_probe(index, false);
+      start_probe(index, /*is_urgent=*/false);
     }
   }
 }
@@ -186,9 +186,9 @@ void participant::protocol::handle(const member_ptr& from, const ping_request& r
   if (table_.at(index).knows_us) {
     send(target, ping{.sequence = sequence}, traffic::probe);
   } else {
-    send_handshake(target, {}, target->incarnation,
-                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
-                   traffic::probe);
+    send_without_news(target, {}, target->incarnation,
+                      hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
+                      traffic::probe);
   }
   // Answer before the requester's probe_timeout expires (Lifeguard, section IV-A).
   set_timer(now_ + options_.probe_timeout * 4 / 5, timer_kind::relay_ends, sequence);

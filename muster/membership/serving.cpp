@@ -28,14 +28,14 @@ claim participant::protocol::final_claim(const member& member, claim_state state
 
 void participant::protocol::ask_for_vote(slot index) {
   const auto& voter = table_.at(index);
-  majority_lease::vote_request request{.sequence = ++sequence_, .sent_at = driver_now_, .is_ping = voter.knows_us};
+  majority_lease::vote_request request{.sequence = ++sequence_, .sent_at = now_with_pauses_, .is_ping = voter.knows_us};
   if (!request.is_ping) {
     // The voter may not know us yet and would drop a ping.
-    send_handshake(
+    send_without_news(
         voter.member, {}, voter.member->incarnation,
         hello{.purpose = hello_purpose::introduce, .sequence = request.sequence, .sender = own_introduction()},
         traffic::probe);
-    return lease_->record_request(index, std::move(request));
+    return majority_lease_->record_request(index, std::move(request));
   }
   // A member raises its counter to refute a claim that it is suspect or unreachable. Sending our current counter shows
   // the voter which of these claims are out of date.
@@ -46,7 +46,7 @@ void participant::protocol::ask_for_vote(slot index) {
   const auto accusation = accusation_of(index);
   std::size_t bytes_left = news_bytes_max() - encoded_bytes(own_claim) - (accusation ? encoded_bytes(*accusation) : 0);
   std::vector<claim> claims;
-  for (auto& statement : lease_->votes().statements_for(*voter.member, driver_now_)) {
+  for (auto& statement : majority_lease_->votes().statements_for(*voter.member, now_with_pauses_)) {
     const claim statement_claim = claim_of(statement);
     if (encoded_bytes(statement_claim) > bytes_left) {
       request.is_partial = true;
@@ -57,10 +57,11 @@ void participant::protocol::ask_for_vote(slot index) {
     request.statements.push_back(std::move(statement));
   }
   send(voter.member, ping{.sequence = request.sequence}, traffic::probe, own_claim, claims);
-  lease_->record_request(index, std::move(request));
+  majority_lease_->record_request(index, std::move(request));
 }
 
-std::vector<claim> participant::protocol::review_ping(const member& from, std::span<const claim> news) {
+std::vector<claim> participant::protocol::record_ping_and_list_corrections(const member& from,
+                                                                           std::span<const claim> news) {
   std::vector<claim> corrections;
   std::vector<std::uint64_t> mentioned;
   for (const claim& claim : news) {
@@ -78,12 +79,12 @@ std::vector<claim> participant::protocol::review_ping(const member& from, std::s
       corrections.push_back(final_claim(*record->member, record->state));
     }
   }
-  if (table_.find(from) != none) lease_->votes().handle_ping(from, mentioned);
+  if (table_.find(from) != none) majority_lease_->votes().handle_ping(from, mentioned);
   return corrections;
 }
 
 std::optional<claim> participant::protocol::refusal_of_support(const member& asker) const {
-  if (phase_ != phase::leaving && table_.find(asker) != none && lease_->may_support(asker, driver_now_)) {
+  if (phase_ != phase::leaving && table_.find(asker) != none && majority_lease_->may_support(asker, now_with_pauses_)) {
     return std::nullopt;
   }
   // Refuse the vote by calling the asker unreachable. The asker refutes such a claim by raising its own counter above
@@ -93,12 +94,12 @@ std::optional<claim> participant::protocol::refusal_of_support(const member& ask
 }
 
 void participant::protocol::update_lease() {
-  if (!lease_ || phase_ == phase::ended) return;
+  if (!majority_lease_ || phase_ == phase::ended) return;
   const bool is_staying = phase_ != phase::leaving;
   if (is_staying) {
-    for (const slot index : lease_->due(driver_now_)) ask_for_vote(index);
+    for (const slot index : majority_lease_->due(now_with_pauses_)) ask_for_vote(index);
   }
-  const auto changes = lease_->update(driver_now_);
+  const auto changes = majority_lease_->update(now_with_pauses_);
   if (changes.serves) out_.serves = changes.serves;
   for (const slot index : changes.silenced) out_.silenced.push_back(table_.at(index).member);
   if (changes.must_rejoin && is_staying) {

@@ -33,9 +33,10 @@ void participant::protocol::send_hello(const member_ptr& to, const std::string& 
                                                   .address = to ? to->address : address,
                                                   .asked_at = now_,
                                                   .was_alone = table_.size() == 1});
-  send_handshake(to, address, incarnation{},
-                 hello{.purpose = purpose, .sequence = sequence, .sender = own_introduction(), .root = table_.root()},
-                 traffic::bulk);
+  send_without_news(
+      to, address, incarnation{},
+      hello{.purpose = purpose, .sequence = sequence, .sender = own_introduction(), .root = table_.root()},
+      traffic::bulk);
 }
 
 void participant::protocol::join_seeds() {
@@ -134,8 +135,9 @@ participant::protocol::slot participant::protocol::admit(const header& from, con
 
 void participant::protocol::handle_hello(const message& message, const hello& hello) {
   const auto refuse = [&](refusal reason) {
-    send_handshake(nullptr, hello.sender.address, message.from.incarnation,
-                   refused{.sequence = hello.sequence, .reason = reason, .sender = own_introduction()}, traffic::bulk);
+    send_without_news(nullptr, hello.sender.address, message.from.incarnation,
+                      refused{.sequence = hello.sequence, .reason = reason, .sender = own_introduction()},
+                      traffic::bulk);
   };
   if (hello.sender.cluster != options_.cluster) {
     ++counters_.other_cluster;
@@ -153,7 +155,8 @@ void participant::protocol::handle_hello(const message& message, const hello& he
   if (index == none) {
     if (phase_ == phase::ended) return;
     if (auto* removed = departed_.find(message.from.name, message.from.incarnation)) {
-      send_removed_notice(*removed, hello.sender.address, false);  // a later member has its name or address
+      // A later member has its name or address.
+      send_removed_notice(*removed, hello.sender.address, /*is_answer=*/false);
     } else {
       refuse(refusal::full);
     }
@@ -162,11 +165,13 @@ void participant::protocol::handle_hello(const message& message, const hello& he
   const member_ptr sender = table_.at(index).member;
   switch (hello.purpose) {
     case hello_purpose::introduce: send(sender, ack{.sequence = hello.sequence}, traffic::probe); break;
-    case hello_purpose::join: send_table(sender, hello.sequence, 1, 1, 0, false); break;  // one bucket: all members
+    case hello_purpose::join:  // a single bucket holds all members
+      send_table(sender, hello.sequence, /*bucket_count=*/1, /*low=*/1, /*high=*/0, /*wants_reply=*/false);
+      break;
     case hello_purpose::compare: {
       digest answer{.sequence = hello.sequence, .sender = own_introduction(), .buckets = {}};
       if (hello.root != table_.root()) answer.buckets = table_.buckets(table_.bucket_count());
-      send_handshake(sender, {}, sender->incarnation, std::move(answer), traffic::bulk);
+      send_without_news(sender, {}, sender->incarnation, std::move(answer), traffic::bulk);
       break;
     }
   }
@@ -212,7 +217,7 @@ void participant::protocol::handle_digest(const message& message, const digest& 
   if (low != 0 || high != 0) {
     // While tables differ, compare more often, each time with a random member.
     next_sync_ = std::min(next_sync_, now_ + jittered(short_sync_interval()));
-    send_table(member_ptr{table_.at(index).member}, digest.sequence, count, low, high, true);
+    send_table(member_ptr{table_.at(index).member}, digest.sequence, count, low, high, /*wants_reply=*/true);
   }
 }
 
@@ -227,7 +232,7 @@ void participant::protocol::handle_records(const message& message, const records
   const bool was_alone = is_join && pending->second.was_alone;
   const slot index = admit(message.from, part.sender);
   if (index == none) return;
-  is_accepted_ = true;
+  was_treated_as_member_ = true;
   const member_ptr sender = table_.at(index).member;
   table_.prefetch(part.table);
   for (const claim& claim : part.table) {
@@ -239,7 +244,7 @@ void participant::protocol::handle_records(const message& message, const records
     next_sync_ = std::min(next_sync_, now_ + jittered(short_sync_interval()));
   }
   if (part.bucket_count != 0) {
-    send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, false);
+    send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, /*wants_reply=*/false);
   } else if (is_join && !was_alone && part.is_last) {
     send_hello(sender, {}, hello_purpose::compare);  // two clusters merge: the other one needs our table too
   }
@@ -252,7 +257,7 @@ void participant::protocol::send_table(const member_ptr& to, std::uint64_t seque
   std::size_t bytes_used = 0;
   const auto flush = [&] {
     ++counters_.tables_sent;
-    send_handshake(to, {}, to->incarnation, part, traffic::bulk);
+    send_without_news(to, {}, to->incarnation, part, traffic::bulk);
     part.table.clear();
     bytes_used = 0;
   };

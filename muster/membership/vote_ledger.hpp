@@ -106,6 +106,7 @@ class vote_ledger {
   /// A lease, the time for which a vote is valid, plus a margin for clock drift between members.
   [[nodiscard]] duration long_lease() const noexcept { return lease_ * 21 / 20; }
   void end_unreachable_period(entry& entry, instant now) const;
+  /// Whether we win our count against the rival. `agrees(voter, time)` says whether that vote is in our favour.
   template <typename Agrees>
   [[nodiscard]] bool outvotes(const entry& rival, instant now, const Agrees& agrees) const;
   [[nodiscard]] bool is_supported_against(const entry& rival, instant now) const;

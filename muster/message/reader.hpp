@@ -42,6 +42,7 @@ class reader {
   [[nodiscard]] std::uint64_t u64() noexcept;
   [[nodiscard]] float f32() noexcept;
   [[nodiscard]] double f64() noexcept;
+  /// Reads a length or count that `writer::size` wrote.
   [[nodiscard]] std::size_t size() noexcept;
   /// Reads a count of items. Fails if the remaining input is too short for that many items of `item_bytes_min` bytes
   /// each. `item_bytes_min` must be above 0.

@@ -148,7 +148,7 @@ void administration::begin_change(const application_request& request) {
 void administration::await_rollout(const std::string& application, replication::serial serial, done answer) {
   const auto state = ports_.service.current();
   if (const auto* stored = state->view.state.find_application(application)) {
-    for (const auto& warning : stored->granted->warnings) {
+    for (const auto& warning : stored->owned->warnings) {
       ports_.log.write(
           event{severity::warning, "application_warning"}.with("application", application).with("message", warning));
     }
@@ -201,7 +201,7 @@ admin_result<void> administration::patch_application(const std::string& name) co
   const auto application = find_application(*state, name);
   if (!application) return refuse_application(name, application.error());
   const bool has_files = has_distribution((*application)->info->descriptor);
-  for (const auto& entry : (*application)->granted->servers) {
+  for (const auto& entry : (*application)->owned->servers) {
     if (auto checked = check_no_distribution(name, has_files, *entry.server); !checked) return checked;
   }
   return {};

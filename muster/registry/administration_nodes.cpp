@@ -34,7 +34,7 @@ tl::unexpected<admin_error> not_installed(const std::string& id, const std::stri
 bool is_known_node(const published_state& state, const std::string& name) {
   if (state.nodes.nodes.find(name) != nullptr || state.nodes.is_awaited(name)) return true;
   for (const auto& application : state.view.state.applications()) {
-    const auto& nodes = application.granted->nodes;
+    const auto& nodes = application.owned->nodes;
     if (std::ranges::find(nodes, name) != nodes.end()) return true;
   }
   return false;
@@ -141,7 +141,7 @@ std::vector<std::string> administration::node_names() const {
   std::set<std::string> names;
   for (const auto& node : state->nodes.nodes) names.emplace(node.id());
   for (const auto& application : state->view.state.applications()) {
-    names.insert(application.granted->nodes.begin(), application.granted->nodes.end());
+    names.insert(application.owned->nodes.begin(), application.owned->nodes.end());
   }
   return {names.begin(), names.end()};
 }

@@ -30,7 +30,7 @@ availability availability_of(const descriptor::server_entry& server, const locat
 session::offer offer_of(const locator::view& view) {
   std::map<std::string_view, std::vector<session::offered_object>> by_server;
   for (const auto& application : view.state.applications()) {
-    for (const auto& adapter : application.granted->adapters) {
+    for (const auto& adapter : application.owned->adapters) {
       for (const auto& object : adapter.allocatables) by_server[adapter.server].push_back({object.id, object.type});
     }
   }
@@ -65,7 +65,7 @@ const descriptor::server_entry* find_session_server(const catalog::state& state,
 session::filter_entries filter_entries_of(const catalog::state& state, const std::string& server) {
   session::filter_entries entries;
   const auto& application = *state.find_application(state.find_server(server)->application->text());
-  for (const auto& adapter : application.granted->adapters) {
+  for (const auto& adapter : application.owned->adapters) {
     if (adapter.server != server) continue;
     entries.insert({session::filter_kind::adapter, adapter.id});
     for (const auto* objects : {&adapter.objects, &adapter.allocatables}) {

@@ -8,8 +8,8 @@ void application_problems::log_new(const catalog::state& current, event_log& log
   if (last_applications_.is_same_as(current.applications())) return;
   for (const auto& application : current.applications()) {
     const auto* before = last_applications_.find(application.id());
-    for (const auto& problem : application.granted->problems) {
-      if (before != nullptr && std::ranges::count(before->granted->problems, problem) != 0) continue;
+    for (const auto& problem : application.owned->problems) {
+      if (before != nullptr && std::ranges::count(before->owned->problems, problem) != 0) continue;
       log.write(event{severity::warning, "application_invalid"}
                     .with("application", application.id())
                     .with("message", problem));

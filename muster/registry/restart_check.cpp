@@ -26,8 +26,8 @@ result<void> check_no_restart(const published_state& state, std::string_view app
   std::vector<catalog::row> rows;
   if (auto applied = catalog::apply(after, change, state.serial.value() + 1, rows); !applied) return applied;
 
-  const auto& old_contents = *before.find_application(application)->granted;
-  const auto difference = descriptor::difference_of(old_contents, *after.find_application(application)->granted);
+  const auto& old_contents = *before.find_application(application)->owned;
+  const auto difference = descriptor::difference_of(old_contents, *after.find_application(application)->owned);
   std::vector<std::string> servers_to_stop;
   for (const auto& server : old_contents.servers) {
     if (std::ranges::binary_search(difference.restarted, server.id)) {

@@ -46,8 +46,8 @@ class change_log {
     std::size_t bytes_hard_max{0};
     serial keep_after;         ///< changes after this one are kept unless the log exceeds `bytes_hard_max`
     serial always_keep_after;  ///< changes after this one are always kept
-    /// One trim removes at most as many changes as were added, plus this number, unless the log exceeds
-    /// `bytes_hard_max`. A long log that is no longer needed shrinks step by step, so that no single commit has to
+    /// An append and its trim together shorten the log by at most this many changes, unless the log exceeds
+    /// `bytes_hard_max`. So a long log that is no longer needed shrinks step by step, and no single commit has to
     /// erase all of it.
     std::size_t trim_entries_max{1000};
   };

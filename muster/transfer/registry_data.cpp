@@ -19,7 +19,7 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
     return true;
   });
   const auto is_invalid = [&](const IceGrid::ApplicationInfo& info) {
-    const auto& problems = out.state.find_application(info.descriptor.name)->granted->problems;
+    const auto& problems = out.state.find_application(info.descriptor.name)->owned->problems;
     if (problems.empty()) return false;
     out.skipped.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));
     return true;

@@ -49,12 +49,12 @@ std::shared_ptr<const IceGrid::ApplicationDescriptor> small_application(std::siz
 }  // namespace
 
 std::string workload::unique_text() {
-  is_unique_ = true;
+  has_unique_text_ = true;
   return fmt::format("u{}", ++text_counter_);
 }
 
 generated_change workload::next() {
-  is_unique_ = false;
+  has_unique_text_ = false;
   generated_change out;
   if (random_.chance(invalid_percent_, 100)) {
     out.encoded = next_invalid();
@@ -65,7 +65,7 @@ generated_change workload::next() {
     out.description = decoded ? catalog::describe(*decoded) : decoded.error().message;
     if (out.description.size() > 60) out.description.resize(60);
   }
-  out.unique = is_unique_;
+  out.unique = has_unique_text_;
   return out;
 }
 
@@ -122,7 +122,7 @@ bytes workload::next_invalid() {
     }
     default: {
       bytes truncated = next_valid();
-      is_unique_ = false;
+      has_unique_text_ = false;
       truncated.resize(random_.below(truncated.size()));
       return truncated;
     }

@@ -36,7 +36,7 @@ class workload {
   std::size_t names_;
   std::uint32_t invalid_percent_;
   std::uint64_t text_counter_{0};
-  bool is_unique_{false};
+  bool has_unique_text_{false};  // the change being generated contains a `unique_text()`
 };
 
 }  // namespace muster::sim::replicas

@@ -20,12 +20,12 @@ Ice::StringSeq to_chunk_lines(std::string_view text) {
 }
 
 /// Clients ask for as many bytes as their Ice.MessageSizeMax allows, so the registry returns a little less, to leave
-/// room for the headers of the reply.
+/// room for the headers of the reply. That limit is at least 1 KB, so a smaller size does not stem from it and is kept.
 std::uint32_t chunk_bytes_for(int size) {
-  constexpr std::uint32_t message_bytes_min = 1024;
+  constexpr std::uint32_t smallest_message_limit = 1024;
   constexpr std::uint32_t header_bytes = 64;
   const auto requested_bytes = std::min(static_cast<std::uint32_t>(size), node_protocol::chunk_bytes_max);
-  return requested_bytes < message_bytes_min ? requested_bytes : requested_bytes - header_bytes;
+  return requested_bytes < smallest_message_limit ? requested_bytes : requested_bytes - header_bytes;
 }
 
 }  // namespace

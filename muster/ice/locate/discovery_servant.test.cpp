@@ -1,4 +1,5 @@
-// Tests the answers to the plug-in IceLocatorDiscovery, over datagrams on loopback.
+// Tests the answers to the plug-in IceLocatorDiscovery, over datagrams on loopback. "T" is the instance name of
+// every `running_replica` here.
 
 #include <gtest/gtest.h>
 
@@ -120,7 +121,7 @@ TEST_F(discovery, is_found_by_the_stock_plug_in) {
   EXPECT_NO_THROW(finder->stringToProxy("T/Query")->ice_ping());
 }
 
-TEST(discovery_without_its_port, logs_a_warning_and_the_replica_still_serves) {
+TEST(discovery_that_cannot_bind_its_address, logs_a_warning_and_the_replica_still_serves) {
   tests::running_replica replica{
       config::property_map{{"IceGrid.Registry.Discovery.Enabled", "1"},
                            {"IceGrid.Registry.Discovery.Endpoints", "udp -h 192.0.2.1 -p 4061"}}};
