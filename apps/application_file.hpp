@@ -19,9 +19,10 @@ namespace muster::apps {
 /// Reads the file of `IceGrid.Registry.DefaultTemplates`. The result has only its templates and property sets.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> read_default_templates(const std::string& path);
 
-/// Adds the application of a file to the registry, or replaces the application that has the same name. A variable is
-/// written `name=value`. Logs in to the master as `ice::admin_client` does, and blocks. Returns the warnings about the
-/// file. `unavailable` means that the master was not reached, so a later try may succeed.
+/// Adds the application of a file to the registry, or replaces the application that has the same name. In
+/// `targets_and_variables`, a variable has the form `name=value`. Logs in to the master as `ice::admin_client` does,
+/// and blocks. Returns the warnings about the file. The error `unavailable` means that the master was not reached, so a
+/// later try may succeed.
 ///
 /// `record_file` stores the descriptor that was deployed last. If `path` still yields that descriptor, an existing
 /// application is not replaced. Replacing it would remove the servers that were added in the meantime, and their data.

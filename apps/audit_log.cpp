@@ -14,7 +14,8 @@ namespace {
 // Texts are cut to this size, so that one client cannot push all other records out of the log with a few long names.
 constexpr std::size_t audit_text_bytes_max = 1024;
 
-// These two functions run for every change. For speed they append text directly, and build no JSON document.
+// Both overloads append `,"name":value`, unless the value is empty or zero. They run for every change, so for speed
+// they build no JSON document.
 void append_member(std::string& line, std::string_view name, std::string_view text) {
   if (text.empty()) return;
   text = text.substr(0, audit_text_bytes_max);
@@ -44,10 +45,10 @@ std::string to_event_time(std::int64_t time_ms) {
 
 void audit_log::append(std::span<const registry::audit_record> records) {
   const auto wall_time = std::chrono::system_clock::now().time_since_epoch();
-  const auto now = os::now();
+  const auto monotonic_now = os::now();
   std::string lines;
   for (const auto& record : records) {
-    const auto time_ms = (wall_time - (now - record.time)) / std::chrono::milliseconds{1};
+    const auto time_ms = (wall_time - (monotonic_now - record.time)) / std::chrono::milliseconds{1};
     lines.append(R"({"time":")").append(to_event_time(time_ms)).append("\"");
     append_member(lines, "event", record.action);
     append_member(lines, "subject", record.subject);

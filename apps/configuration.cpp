@@ -24,7 +24,7 @@ struct copied_pipes {
 
   /// Replaces each pipe in `list`, the value of Ice.Config, with the path of its copy.
   result<void> replace_in(std::string& list) {
-    std::size_t previous_end = 0;  // an earlier name in the list may contain this one
+    std::size_t previous_end = 0;  // search from here, because an earlier file name may contain a later one
     for (const std::string& file : ice::configuration_files({{"Ice.Config", list}})) {
       const auto offset = list.find(file, previous_end);
       if (offset == std::string::npos) continue;
@@ -69,9 +69,9 @@ result<configuration> load_configuration(property_arguments arguments) {
 }
 
 /// Whether a master without IceGrid.InstanceName takes its instance name from the identity category of
-/// Ice.Default.Locator. IceGrid's own master never does. Muster's does if clients may already rely on that name: if
-/// the database is copied from another replica, was last served under a name other than the default (a promoted slave),
-/// or has data but no recorded name (written by an earlier version of Muster).
+/// Ice.Default.Locator. IceGrid's own master never does. Muster's master does if clients may already rely on that
+/// name. That is the case if the database is about to be copied from another replica, was last served under a name
+/// other than the default (a promoted slave), or has data but no recorded name (an earlier version of Muster wrote it).
 result<bool> takes_name_of_locator(const config::property_map& properties, const config::start_options& start) {
   if (start.initialise_from_replica) return true;
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");

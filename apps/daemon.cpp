@@ -20,7 +20,7 @@ int serve(const daemon_description& description, event_log& log, os::daemon_link
   const configuration& loaded = description.loaded_configuration;
   const bool ignores_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
   const auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP}, [&](int signal) {
-    if (signal != SIGHUP || !ignores_hangup) process_lifetime.end({});
+    if (signal != SIGHUP || !ignores_hangup) process_lifetime.end(/*reason=*/{});
   });
   if (!listener) return fail_start(description.program, listener.error());
 
@@ -44,8 +44,8 @@ int serve(const daemon_description& description, event_log& log, os::daemon_link
   const auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
   os::notify_stopping();
   if (!reason.empty()) {
-    // The reason must appear exactly once on standard error, even if the log goes there too. In that case a failed
-    // start prints a plain error message, and a later failure prints a log line.
+    // The reason must appear exactly once on standard error. If the log goes there too, a failed start prints only a
+    // plain error message, and a later failure writes only a log line.
     const bool logs_to_standard_error = description.log.target == config::log_target::standard_error;
     const bool writes_to_log = opened || !logs_to_standard_error;
     if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", reason));
@@ -100,7 +100,7 @@ int run_daemon(const daemon_description& description) {
   if (const auto& background = description.background; background.is_enabled) {
     auto forked = os::daemonise({.program = std::string{description.program},
                                  .pid_file = background.pid_file,
-                                 .keeps_descriptors = background.keeps_descriptors,
+                                 .keeps_file_descriptors = background.keeps_file_descriptors,
                                  .keeps_directory = background.keeps_directory,
                                  .redirects_output = !description.log.output_file.empty(),
                                  .redirects_error = !description.log.error_file.empty()});

@@ -45,7 +45,7 @@ void inspector::perform(const grid_node::inspection_job& job, bool allows_root,
   const auto process = ice::to_proxy(communicator_, job.process.content());
   if (!process) return done(fail(process.error()));
   auto call = std::get<node_protocol::facet_call>(job.content);
-  // A server may register its `Ice::Process` object under any facet name, or without a facet.
+  // A server may register its `Ice::Process` object under any facet name or none, so use the registered proxy's facet.
   if (call.facet == "Process") call.facet = (*process)->ice_getFacet();
   ice::call_facet(*process, call, done);
 }

@@ -53,7 +53,7 @@ class node_driver {
 
   prng random_;
   std::optional<grid_node::node> core_;
-  /// Inputs that arrive before the core exists, for example when a server of the previous node process ends.
+  /// Inputs that arrive before the core exists, such as the exit of a server that the previous node process started.
   std::vector<task> early_inputs_;
   std::optional<ice::replica_connector> links_;
   std::optional<ice::replica_search> search_;

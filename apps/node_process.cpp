@@ -44,7 +44,7 @@ result<void> node_process::open(std::function<void()> on_ready) {
   auto communicator = ice::make_communicator(settings_, properties_, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = *std::move(communicator);
-  inspector_.open(communicator_, [this] { lifetime_.end({}); });
+  inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
   if (auto loaded = read_accounts(); !loaded) return loaded;
   if (auto opened = driver_.open(); !opened) return opened;
   if (!settings_.registry) return ice::open_process_administration(communicator_, [this] { lifetime_.end({}); });
@@ -77,12 +77,12 @@ void node_process::start() {
     log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
   }
   driver_.start(communicator_, collocated_locator, std::move(users_));
-  // On a timeout, report ready unless the daemon is already ending, and keep waiting.
+  // If the wait times out (and was not cut short by the end of the daemon), report ready anyway. Then wait again.
   if (!lifetime_.wait(driver_.servers_installed(), servers_timeout) && !lifetime_.ends_within({})) notify_ready();
   if (!lifetime_.wait(driver_.servers_installed())) return;
   if (const auto deployed = deploy(); !deployed) return lifetime_.end("--deploy: " + deployed.error().message);
 
-  // Scripts wait for these lines. A failure to write them is no reason to stop servers.
+  // Scripts wait for these lines. Write errors are ignored, because ending the node would stop its servers.
   if (communicator_->getProperties()->getPropertyAsInt("Ice.PrintAdapterReady") > 0) std::puts("IceGrid.Node ready");
   if (!settings_.servers_ready_token.empty()) std::puts((settings_.servers_ready_token + " ready").c_str());
   std::fflush(stdout);
@@ -113,15 +113,15 @@ result<void> node_process::deploy() {
   const auto attempt = [&] {
     return deploy_application_file(communicator_, deploy_->file, targets_and_variables, record_file);
   };
-  auto warnings = attempt();
-  for (bool is_first = true; !warnings && warnings.error().code == errc::unavailable; is_first = false) {
-    if (is_first) log_.write(event{severity::warning, "deploy_waits"}.with("message", warnings.error().message));
+  auto outcome = attempt();
+  for (bool is_first = true; !outcome && outcome.error().code == errc::unavailable; is_first = false) {
+    if (is_first) log_.write(event{severity::warning, "deploy_waits"}.with("message", outcome.error().message));
     notify_ready();
     if (lifetime_.ends_within(deploy_retry_delay)) break;
-    warnings = attempt();
+    outcome = attempt();
   }
-  if (!warnings) return fail(warnings.error());
-  for (const auto& warning : *warnings) {
+  if (!outcome) return fail(outcome.error());
+  for (const auto& warning : *outcome) {
     log_.write(event{severity::warning, "descriptor_warning"}.with("message", warning));
   }
   return {};

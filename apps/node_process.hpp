@@ -27,6 +27,7 @@ class node_process final : public daemon_process {
 
  private:
   [[nodiscard]] result<void> read_accounts();
+  /// Returns the collocated registry's locator, and makes it the default locator if none is configured.
   [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> use_collocated_locator();
   /// Deploys the file of `--deploy`. Retries until a master is reachable.
   [[nodiscard]] result<void> deploy();

@@ -13,7 +13,7 @@ void print_diagnostic(std::string_view program, std::string_view severity, std::
   std::string line{message};
   // Quoted parts of the message may contain line feeds.
   std::ranges::replace(line, '\n', ' ');
-  // If standard error is closed, only the exit status reports the failure.
+  // A write error is ignored: if standard error is closed, only the exit status shows that the command failed.
   (void)std::fputs(fmt::format("{}: {}: {}\n", program, severity, line).c_str(), stderr);
 }
 

@@ -57,7 +57,7 @@ ice::password_check make_password_check(os::crypt_password_worker& worker) {
 }  // namespace
 
 // Saves diverged tails (changes that this replica drops because its master lacks them) in the database's directory.
-class registry_process::tail_directory final : public registry::tail_files {
+class registry_process::tail_directory final : public registry::diverged_tail_files {
  public:
   explicit tail_directory(std::filesystem::path path) : path_{std::move(path)} {}
 
@@ -134,23 +134,23 @@ result<void> registry_process::open_passwords(ice::verifier_sources& passwords) 
                    admin_passwords_, passwords.admin_passwords);
 }
 
-result<void> registry_process::apply_settings(ice::registry_host_options& host, ice::verifier_sources& passwords) {
-  host.settings = settings_;
-  host.host_name = host_name();
-  host.seed = os::entropy_seed();
+result<void> registry_process::apply_settings(ice::registry_host_options& options, ice::verifier_sources& passwords) {
+  options.settings = settings_;
+  options.host_name = host_name();
+  options.seed = os::entropy_seed();
   if (auto opened = open_passwords(passwords); !opened) return opened;
   if (!settings_.user_accounts.empty()) {
     auto accounts = os::load_user_accounts(settings_.user_accounts);
     if (!accounts) return fail(accounts.error().code, "IceGrid.Registry.UserAccounts: {}", accounts.error().message);
-    host.user_accounts = *std::move(accounts);
+    options.user_accounts = *std::move(accounts);
   }
   if (auto resolved = os::check_hosts(settings_); !resolved) return resolved;
   if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
-  // This reads certificates and keys.
+  // Creating the communicator also reads the TLS certificates and keys.
   auto communicator = ice::make_communicator(settings_, properties_, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = std::move(*communicator);
-  inspector_.open(communicator_, [this] { lifetime_.end({}); });
+  inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
   certificate_ = ice::own_certificate{properties_};
   const auto tls_warning = config::check_tls_endpoints(properties_);
   if (!tls_warning) return fail(tls_warning.error());
@@ -181,7 +181,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
 
   auto host =
       ice::registry_host::make(communicator_, options, {.background = *background_, .log = log_, .metrics = metrics_},
-                               {.add_servants = {[passwords](const ice::open_adapters& adapters) {
+                               {.add_servants = {[passwords](const ice::servant_context& adapters) {
                                   return ice::add_administration(adapters, passwords, read_default_templates);
                                 }},
                                 .on_ready = std::move(on_ready),
@@ -218,7 +218,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   service_->inspections().attach(std::bind_front(&inspector::inspect_own, &inspector_));
   nodes_.emplace(host_->internal_adapter(), settings_, service_->nodes(), log_);
   if (auto opened = start_http(); !opened) return opened;
-  return ice::open_process_administration(communicator_, [this] { lifetime_.end({}); });
+  return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
 }
 
 void registry_process::start() {
@@ -282,7 +282,7 @@ registry_process::~registry_process() {
       log_.write(event{severity::warning, "stop_overdue"}.with("seconds", stop_timeout.count()));
     }
   }
-  // Ice's callbacks use the service and the strands until the communicator is destroyed.
+  // Ice's callbacks use the service and the strands, so these must exist until the communicator is destroyed.
   if (peers_) peers_->close();
   if (background_) background_->stop();
   inspector_.close();  // destroys the communicator

@@ -45,10 +45,10 @@ class registry_process final : public daemon_process {
   [[nodiscard]] std::string locator() const;
 
  private:
-  class tail_directory;
+  class tail_directory;  // saves diverged tails
 
-  /// Checks the files and hosts that the settings name, creates the communicator, and fills in both arguments.
-  [[nodiscard]] result<void> apply_settings(ice::registry_host_options& host, ice::verifier_sources& passwords);
+  /// Checks the files and hosts named in the settings, creates the communicator, and fills in both arguments.
+  [[nodiscard]] result<void> apply_settings(ice::registry_host_options& options, ice::verifier_sources& passwords);
   [[nodiscard]] result<void> open_database();
   [[nodiscard]] registry::audit_sink make_audit_sink();
   [[nodiscard]] result<void> open_passwords(ice::verifier_sources& passwords);

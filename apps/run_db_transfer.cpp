@@ -25,15 +25,15 @@ constexpr std::string_view import_program = "muster db import";
 /// Creates a communicator that converts proxies to and from text. It gets none of the user's properties, because
 /// defaults such as Ice.Default.Host would change proxies.
 result<Ice::CommunicatorHolder> communicator_for_proxies() {
-  auto communicator = ice::make_client_communicator({{"Ice.Plugin.IceSSL", "1"}}, "");
+  auto communicator = ice::make_client_communicator({{"Ice.Plugin.IceSSL", "1"}}, /*locator=*/"");
   if (!communicator) return fail(communicator.error());
   return Ice::CommunicatorHolder{*std::move(communicator)};
 }
 
 std::string state_counts_text(const catalog::state& state) {
-  std::size_t objects = 0;
-  for (const auto& object : state.objects()) objects += object.is_deployed() ? 0U : 1U;
-  return fmt::format("applications: {}, objects: {}, adapters: {}", state.applications().size(), objects,
+  std::size_t dynamic_objects = 0;
+  for (const auto& object : state.objects()) dynamic_objects += object.is_deployed() ? 0U : 1U;
+  return fmt::format("applications: {}, objects: {}, adapters: {}", state.applications().size(), dynamic_objects,
                      state.adapters().size());
 }
 
@@ -121,7 +121,7 @@ replication::commit make_replacement_commit(replication::durable_meta meta, cons
   return commit;
 }
 
-/// Returns false if the database already has the same data, so that nothing is written.
+/// Returns true after writing the import, and false if the database already has the same data.
 result<bool> store_import(const config::import_database& command, const os::data_directory& directory,
                           const transfer::validated_data& imported, const Ice::CommunicatorPtr& communicator) {
   os::lmdb_store::options options;

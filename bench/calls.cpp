@@ -30,7 +30,8 @@ class locate_request {
  public:
   explicit locate_request(located_kind kind) {
     const auto name = numbered_name(kind, 0);
-    // Four bytes for the size, two for the encoding, one for the length of the name.
+    // Four bytes for the size, two for the encoding, one for the length of the name, and the name. An object's
+    // identity has one more byte, for its empty category.
     const auto size = 4 + 2 + 1 + name.size() + (kind == located_kind::object ? 1U : 0U);
     bytes_ = {static_cast<Ice::Byte>(size), 0, 0, 0, 1, 1, static_cast<Ice::Byte>(name.size())};
     for (const char character : name) bytes_.push_back(static_cast<Ice::Byte>(character));
@@ -73,7 +74,7 @@ start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& pro
   auto requests = std::make_shared<std::vector<locate_request>>(lanes_max, locate_request{kind});
   return
       [proxies, count, operation, requests](std::size_t lane, std::uint64_t number, auto on_success, auto on_failure) {
-        constexpr std::uint64_t stride = 7919;  // a prime, so that every name is visited
+        constexpr std::uint64_t stride = 7919;  // scatters the calls; as a prime, it still visits every name
         const auto& params = (*requests)[lane].encode(number * stride % count);
         using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
         proxies[lane % proxies.size()]->ice_invokeAsync(

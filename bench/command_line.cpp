@@ -43,7 +43,7 @@ void make_quick(command_line& args, bool has_pairs_option) {
   run.length = std::chrono::milliseconds{300};
   run.many_objects = 10'000;
   run.very_many_objects = 50'000;
-  run.stall_max = std::chrono::seconds{10};
+  run.stalled_call_timeout = std::chrono::seconds{10};  // for a change that a dead or paused slave delays
 }
 
 }  // namespace
@@ -78,7 +78,9 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
       ->capture_default_str();
   app.add_option("--stock", out.run.programs.stock, "The program icegridregistry")->capture_default_str();
   app.add_option("--stock-node", out.run.programs.stock_node, "The program icegridnode")->capture_default_str();
-  auto* constant_option = app.add_option("--constant-servant", constant_port)->group("");  // hidden from --help
+  // The benchmark starts a copy of itself with this option, to run a servant that gives every locate request the same
+  // answer (constant_servant.hpp). The empty group hides the option from --help.
+  auto* constant_option = app.add_option("--constant-servant", constant_port)->group("");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

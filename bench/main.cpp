@@ -51,6 +51,7 @@ int measure_selected(const command_line& args, const std::string& command) {
 int run(int argc, char** argv) {
   command_line args;
   if (const auto code = read_command_line(argc, argv, args)) return *code;
+  // The locate measurements start this program again, as a baseline that answers every request with the same proxy.
   if (args.constant_servant_port) return serve_constant(*args.constant_servant_port);
   if (args.list_only) {
     for (const auto& entry : all_measurements()) {

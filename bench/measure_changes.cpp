@@ -15,7 +15,8 @@ struct grid_with_admins {
   std::uint64_t next_number = 0;
 };
 
-// `targets` maps a number of calls in flight to the goals for Muster's rate, as multiples of the stock registry's rate.
+// Measures once for each key of `targets`, which is the number of calls in flight. The key's value holds the goals for
+// Muster's rate, as multiples of the stock registry's rate.
 void measure_add(context& env, int slaves, std::string_view slaves_label,
                  const std::map<std::size_t, std::vector<target>>& targets) {
   const Ice::CommunicatorHolder client{make_client()};
@@ -49,11 +50,11 @@ void measure_add(context& env, int slaves, std::string_view slaves_label,
 }  // namespace
 
 void measure_add_alone(context& env) {
-  measure_add(env, 0, "no slave", {{1, {at_least(0.9)}}, {16, {at_least(5)}}, {128, {at_least(10)}}});
+  measure_add(env, /*slaves=*/0, "no slave", {{1, {at_least(0.9)}}, {16, {at_least(5)}}, {128, {at_least(10)}}});
 }
 
 void measure_add_with_slaves(context& env) {
-  measure_add(env, 3, "3 slaves", {{1, {at_least(1.5)}}, {16, {at_least(10)}}, {128, {}}});
+  measure_add(env, /*slaves=*/3, "3 slaves", {{1, {at_least(1.5)}}, {16, {at_least(10)}}, {128, {}}});
 }
 
 void measure_registering_again(context& env) {
@@ -66,7 +67,7 @@ void measure_registering_again(context& env) {
   const Ice::CommunicatorHolder client{make_client()};
   std::vector<grid_with_registries> subjects;
   for (const auto contender : env.settings.products) {
-    grid_with_registries subject{.replicas = start_grid(env.settings.programs, contender, env.folder, 0)};
+    grid_with_registries subject{.replicas = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0)};
     fill_adapters(*subject.replicas.master, adapters);
     subject.registries = locator_registries(client.communicator(), *subject.replicas.master, client_connections);
     subjects.push_back(std::move(subject));

@@ -162,9 +162,9 @@ void measure_stall(context& env, grid& deployment, stall_rows& rows, std::uint64
                    const std::function<void()>& inject_fault) {
   constexpr std::size_t change_count = 12;  // enough to stall all threads of the stock registry
   const auto contender = deployment.master->contender();
-  const auto timeout = env.settings.stall_max;
+  const auto timeout = env.settings.stalled_call_timeout;
   const Ice::CommunicatorHolder client{make_client()};
-  const auto admin = admins(client.communicator(), *deployment.master, 1).front();
+  const auto admin = admins(client.communicator(), *deployment.master, /*connections=*/1).front();
   resolver master_resolver{connect_locator(client.communicator(), deployment.master->locator_text()), 500us};
   resolver slave_resolver{connect_locator(client.communicator(), deployment.slaves.back()->locator_text()), 500us};
 
@@ -180,7 +180,7 @@ void measure_stall(context& env, grid& deployment, stall_rows& rows, std::uint64
   column(rows.locate_master, contender).push_back(to_milliseconds(master_resolver.longest_gap()));
   column(rows.locate_slave, contender).push_back(to_milliseconds(slave_resolver.longest_gap()));
 
-  // Kill the replicas, so that the pending calls fail.
+  // Kill the replicas, so that calls that still wait fail, and the threads of the resolvers can be joined.
   for (const auto& slave : deployment.slaves) slave->child().kill();
   deployment.master->child().kill();
 }
@@ -198,10 +198,10 @@ void measure_failover(context& env) {
           .targets = {at_most(20, target::kind::absolute)}};
   interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t index) {
     const auto contender = env.settings.products[index];
-    auto grid = start_grid(env.settings.programs, contender, env.folder, 1);
+    auto grid = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/1);
     fill_objects(*grid.master, 100);
     grid.slaves.front()->wait_for_object(object_name(99));
-    // Keep the default retries, which move a client to the next endpoint.
+    // Ice's default retries move this client to the slave's endpoint when the master is gone.
     const Ice::CommunicatorHolder client{Ice::initialize()};
     const auto proxy_text = fmt::format("{}:{}", grid.master->locator_text(), grid.slaves.front()->client_endpoint());
     constexpr std::size_t threads = 4;
@@ -210,10 +210,10 @@ void measure_failover(context& env) {
     for (std::size_t n = 0; n < threads; ++n) {
       resolvers.push_back(std::make_unique<resolver>(connect_locator(client.communicator(), proxy_text), 0us));
     }
-    std::this_thread::sleep_for(200ms);  // tidy: allow, because the client resolves meanwhile
+    std::this_thread::sleep_for(200ms);  // tidy: allow, because the resolvers need time to run
     for (const auto& worker : resolvers) worker->reset();
     grid.master->child().kill();
-    std::this_thread::sleep_for(1s);  // tidy: allow, because the client resolves meanwhile
+    std::this_thread::sleep_for(1s);  // tidy: allow, because the resolvers need time to run
     double failure_count = 0;
     clock::duration longest{};
     for (const auto& worker : resolvers) {
@@ -236,7 +236,7 @@ void measure_stalled_slave(context& env) {
     for (int n = 0; n < runs; ++n) {
       for (auto* rows : {&killed, &paused}) {
         print_progress(fmt::format("  {}: a slave is {}", to_text(contender), rows->fault));
-        auto grid = start_grid(env.settings.programs, contender, env.folder, 2);
+        auto grid = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/2);
         fill_objects(*grid.master, 10);
         std::uint64_t next_object = 10;
         grid.slaves.back()->wait_for_object(object_name(9));

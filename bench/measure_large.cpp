@@ -24,7 +24,7 @@ void measure_million_objects(context& env) {
   auto rate_ratio = make_row("that rate divided by the rate with 1,000 objects", "ratio");
   rate_ratio.targets = {at_least(0.85, target::kind::absolute)};
 
-  const auto large_master = start_grid(env.settings.programs, product::muster, env.folder, 0).master;
+  const auto large_master = start_grid(env.settings.programs, product::muster, env.folder, /*slaves=*/0).master;
   auto start_time = clock::now();
   fill_objects(*large_master, count);
   const auto elapsed_seconds = [&] { return std::chrono::duration<double>{clock::now() - start_time}.count(); };
@@ -49,7 +49,7 @@ void measure_million_objects(context& env) {
     slave.stop();
   }
 
-  const auto small_master = start_grid(env.settings.programs, product::muster, env.folder, 0).master;
+  const auto small_master = start_grid(env.settings.programs, product::muster, env.folder, /*slaves=*/0).master;
   fill_objects(*small_master, 1000);
   const Ice::CommunicatorHolder client{make_client()};
   struct locate_load {

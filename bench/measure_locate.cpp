@@ -36,7 +36,7 @@ void fill(const registry& master, located_kind kind) {
     case located_kind::adapter: fill_adapters(master, name_count); break;
     case located_kind::group: {
       const Ice::CommunicatorHolder client{make_client()};
-      run_all(name_count * 3, 128,
+      run_all(name_count * 3, /*in_flight=*/128,
               register_member_calls(locator_registries(client.communicator(), master, client_connections)));
       break;
     }
@@ -69,7 +69,7 @@ std::vector<locate_service> start_locate_services(context& env, const Ice::Commu
                                                   bool with_constant) {
   std::vector<locate_service> services;
   for (const auto contender : env.settings.products) {
-    auto grid = start_grid(env.settings.programs, contender, env.folder, 0);
+    auto grid = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0);
     fill(*grid.master, kind);
     locate_service service;
     service.replica = std::move(grid.master);
@@ -116,7 +116,7 @@ void compare_rates(context& env, std::vector<locate_service>& services, located_
 
 void measure_rate(context& env, located_kind kind, std::string_view label, std::vector<target> targets) {
   const Ice::CommunicatorHolder client{make_client()};
-  auto services = start_locate_services(env, client.communicator(), kind, true);
+  auto services = start_locate_services(env, client.communicator(), kind, /*with_constant=*/true);
   compare_rates(env, services, kind, name_count, label, std::move(targets));
 }
 
@@ -163,14 +163,14 @@ void measure_locate_balanced(context& env) {
                                    {.nodes = 3, .servers = 3, .adapters = 3 * groups, .policy = policy});
     compare_rates(env, services, located_kind::group, groups, label, {at_least(2.5)});
   };
-  // Each reply names one member of the group. The adaptive policy uses the load average of one minute.
+  // The first "1" limits a reply to one member of the group. The second "1" selects the load average of one minute.
   measure("a round-robin group of 3", std::make_shared<IceGrid::RoundRobinLoadBalancingPolicy>("1"));
   measure("an adaptive group of 3", std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("1", "1"));
 }
 
 void measure_latency(context& env) {
   const Ice::CommunicatorHolder client{make_client()};
-  auto services = start_locate_services(env, client.communicator(), located_kind::object, true);
+  auto services = start_locate_services(env, client.communicator(), located_kind::object, /*with_constant=*/true);
   struct latency_rows {
     std::size_t in_flight;
     row p50, p99, p999;

@@ -37,7 +37,7 @@ IceGrid::ApplicationUpdateDescriptor make_update(const program_paths& programs, 
   return update;
 }
 
-// The results for one idle program, for both Muster and the stock IceGrid.
+// The rows for an idle registry or for an idle node. Each row has the figures of both Muster and the stock IceGrid.
 class idle_rows {
  public:
   idle_rows(std::string_view program, std::chrono::seconds length)
@@ -48,7 +48,7 @@ class idle_rows {
     memory_.targets = threads_.targets = {at_most(1.1)};
   }
 
-  // The sample starts as minus the processor time so far; `end` adds the final time.
+  // Stores the negated processor time. `end` adds the later reading, which leaves the time used in between.
   void begin(product contender, const process& child) { column(time_, contender).push_back(-processor_ms(child)); }
 
   void end(product contender, const process& child) {
@@ -82,9 +82,11 @@ void measure_stalled_node(context& env) {
     const Ice::CommunicatorHolder client{make_client()};
     const auto deployment =
         start_servers(env.settings.programs, contender, env.folder, {.nodes = 2, .servers = 2, .adapters = 2});
-    const auto admin = admins(client.communicator(), *deployment.master, 1).front()->ice_invocationTimeout(timeout_ms);
-    const auto locator =
-        locators(client.communicator(), *deployment.master, 1).front()->ice_invocationTimeout(timeout_ms);
+    const auto admin =
+        admins(client.communicator(), *deployment.master, /*connections=*/1).front()->ice_invocationTimeout(timeout_ms);
+    const auto locator = locators(client.communicator(), *deployment.master, /*connections=*/1)
+                             .front()
+                             ->ice_invocationTimeout(timeout_ms);
     const auto measure = [&](row& line, const std::function<void()>& call) {
       try {
         column(line, contender).push_back(duration_ms(call));
@@ -110,9 +112,9 @@ void measure_activation(context& env) {
   interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
-    const auto deployment = start_nodes(env.settings.programs, contender, env.folder, 1);
-    const auto admin = admins(client.communicator(), *deployment.master, 1).front();
-    const auto proxies = locators(client.communicator(), *deployment.master, 4);
+    const auto deployment = start_nodes(env.settings.programs, contender, env.folder, /*count=*/1);
+    const auto admin = admins(client.communicator(), *deployment.master, /*connections=*/1).front();
+    const auto proxies = locators(client.communicator(), *deployment.master, /*connections=*/4);
     admin->addApplication(make_application(env.settings.programs, {.servers = count, .adapters = count}));
     std::vector<double> times_ms(count / 10);
     for (std::size_t server = 0; server < times_ms.size(); ++server) {
@@ -121,7 +123,7 @@ void measure_activation(context& env) {
     }
     column(one_server, contender).push_back(median(times_ms));
     const auto calls = locate_calls(proxies, located_kind::adapter, count);
-    column(all_servers, contender).push_back(duration_ms([&] { run_all(count, count, calls); }));
+    column(all_servers, contender).push_back(duration_ms([&] { run_all(count, /*in_flight=*/count, calls); }));
     deployment.nodes.front()->stop();  // so that no exiting server disturbs the next measurement
   });
   env.rows.insert(env.rows.end(), {one_server, all_servers});
@@ -138,8 +140,8 @@ void measure_deployment(context& env) {
   interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
-    const auto deployment = start_nodes(env.settings.programs, contender, env.folder, 1);
-    const auto admin = admins(client.communicator(), *deployment.master, 1).front();
+    const auto deployment = start_nodes(env.settings.programs, contender, env.folder, /*count=*/1);
+    const auto admin = admins(client.communicator(), *deployment.master, /*connections=*/1).front();
     column(deploy_time, contender).push_back(duration_ms([&] { admin->addApplication(application); }));
     column(update_time, contender).push_back(duration_ms([&] { admin->updateApplication(update); }));
     deployment.master->stop();

@@ -21,9 +21,9 @@ struct filled_registry {
 // Adds the objects that a stopped slave will have to catch up on.
 void add_objects(filled_registry& subject, std::uint64_t count) {
   const Ice::CommunicatorHolder client{make_client()};
-  const auto calls = add_object_calls(admins(client.communicator(), *subject.master, 1));
+  const auto calls = add_object_calls(admins(client.communicator(), *subject.master, /*connections=*/1));
   const auto first = subject.next_object;
-  run_all(count, 1, [&](std::size_t lane, std::uint64_t number, auto on_success, auto on_failure) {
+  run_all(count, /*in_flight=*/1, [&](std::size_t lane, std::uint64_t number, auto on_success, auto on_failure) {
     calls(lane, first + number, std::move(on_success), std::move(on_failure));
   });
   subject.next_object += count;
@@ -78,7 +78,7 @@ void measure_100k_objects(context& env) {
   auto catch_up_time = make_row("time until a restarted slave has the 100 changes it missed", "ms", {at_most(0.25)});
 
   for (const auto contender : env.settings.products) {
-    filled_registry subject{start_grid(env.settings.programs, contender, env.folder, 0).master, count};
+    filled_registry subject{start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0).master, count};
     fill_objects(*subject.master, count);
     column(memory_after_fill, contender)
         .push_back(static_cast<double>(subject.master->child().memory().anonymous_bytes) / mebibyte);
@@ -118,7 +118,7 @@ void measure_bytes(context& env) {
   auto adapter_disk = make_row("database per adapter");
   for (const auto contender : env.settings.products) {
     const auto measure = [&](row& memory, row& disk, void (*fill)(const registry&, std::uint64_t)) {
-      const auto master = start_grid(env.settings.programs, contender, env.folder, 0).master;
+      const auto master = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0).master;
       const auto restart_and_measure = [&] {
         master->stop();
         master->start_and_wait();

@@ -24,12 +24,12 @@ struct run_settings {
   int rounds = 5;      // how often each measurement is repeated (--pairs)
   bool quick = false;  // shorter runs and less data, only to check that everything works
   std::chrono::milliseconds warm_up{250};
-  std::chrono::milliseconds length{1000};
+  std::chrono::milliseconds length{1000};  // of a timed load, after its warm-up
   /// The object counts of the large measurements.
   std::uint64_t many_objects = 100'000;
   std::uint64_t very_many_objects = 1'000'000;
-  /// How long to wait for a call that is delayed because the benchmark has paused another process of the grid.
-  std::chrono::seconds stall_max{65};
+  /// How long to wait for a change to be answered after the benchmark has killed or paused a slave.
+  std::chrono::seconds stalled_call_timeout{65};
 };
 
 /// The inputs and outputs of a measurement.

@@ -78,9 +78,9 @@ IceGrid::ApplicationDescriptor make_application(const program_paths& programs, c
 }
 
 node_grid start_nodes(const program_paths& programs, product contender, work_directory& folder, std::uint64_t count) {
-  node_grid deployment{start_grid(programs, contender, folder, 0).master, {}};
+  node_grid deployment{start_grid(programs, contender, folder, /*slaves=*/0).master, {}};
   const Ice::CommunicatorHolder client{make_client()};
-  const auto admin = admins(client.communicator(), *deployment.master, 1).front();
+  const auto admin = admins(client.communicator(), *deployment.master, /*connections=*/1).front();
   for (std::uint64_t n = 0; n < count; ++n) {
     const auto name = node_name(n);
     deployment.nodes.push_back(start_node(programs, *deployment.master, name, folder.make(name)));
@@ -93,7 +93,7 @@ node_grid start_servers(const program_paths& programs, product contender, work_d
                         const application_shape& shape) {
   auto deployment = start_nodes(programs, contender, folder, shape.nodes);
   const Ice::CommunicatorHolder client{make_client()};
-  const auto admin = admins(client.communicator(), *deployment.master, 1).front();
+  const auto admin = admins(client.communicator(), *deployment.master, /*connections=*/1).front();
   admin->addApplication(make_application(programs, shape));
   for (std::uint64_t n = 0; n < shape.servers; ++n) admin->startServer(server_name(n));
   return deployment;

@@ -106,7 +106,7 @@ void process::reap(bool should_wait) {
 }
 
 bool process::is_running() {
-  if (!has_ended_) reap(false);
+  if (!has_ended_) reap(/*should_wait=*/false);
   return !has_ended_;
 }
 
@@ -120,7 +120,7 @@ std::string process::log_tail() const {
 void process::kill() {
   if (has_ended_) return;
   ::kill(pid_, SIGKILL);
-  reap(true);
+  reap(/*should_wait=*/true);
 }
 
 void process::stop() {

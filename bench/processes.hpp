@@ -38,7 +38,7 @@ struct memory_use {
   std::uint64_t mapped_bytes = 0;
 };
 
-/// The child's standard input and output. The caller still owns the descriptors.
+/// The child's standard input and output. The caller still owns the file descriptors.
 struct standard_streams {
   int in = -1;   ///< -1: /dev/null
   int out = -1;  ///< -1: the child's log file
@@ -47,7 +47,8 @@ struct standard_streams {
 /// A child process. It never outlives its owner: the destructor kills it, and the kernel kills it if this program dies.
 class process {
  public:
-  /// Standard output and error are appended to `log`. A missing program does not throw: the child logs that and exits.
+  /// Standard output and error are appended to `log`. If the program is missing, the constructor does not throw:
+  /// the child logs the error and exits.
   process(const std::vector<std::string>& command, std::filesystem::path log, standard_streams streams = {});
   ~process();
   process(const process&) = delete;

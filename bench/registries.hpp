@@ -25,7 +25,7 @@ struct program_paths {
   std::string stock_node = "icegridnode";
   std::string muster;
   std::string server;       // bench-server, which the nodes start
-  std::string own_program;  // this program, which is started again to run `serve_constant` (constant_servant.hpp)
+  std::string own_program;  // this program, started again as the baseline servant (constant_servant.hpp)
 };
 
 /// A typical client communicator. Its heartbeats keep a session alive as long as the connection lasts.

@@ -14,11 +14,11 @@ namespace muster::bench {
 /// The column names of the two baselines.
 struct side_names {
   std::string stock = "stock";        ///< the product that Muster is compared with
-  std::string constant = "constant";  ///< the best possible figure, such as that of `serve_constant`
+  std::string constant = "constant";  ///< a reference, such as a servant that always gives the same answer
 };
 
 /// The goal for Muster's figure in a row: a ratio to one of the two baselines (`side_names`), or an absolute value.
-/// `at_least(0.9)` means at least 0.9 times the figure of stock.
+/// `at_least(0.9)` means at least 0.9 times the figure in the column `stock`.
 struct target {
   enum class kind : std::uint8_t { of_stock, of_constant, absolute };
   kind basis = kind::of_stock;
@@ -34,8 +34,8 @@ struct target {
   return {basis, target::bound::at_most, value};
 }
 
-/// One row of the table. The n-th samples of the columns were measured together. A column is empty if that product was
-/// not measured.
+/// One row of the table. The n-th samples of the columns come from the same round. A column is empty if its product
+/// was not measured.
 struct row {
   std::string measurement;
   std::string label;

@@ -14,8 +14,8 @@
 
 namespace {
 
-// Exits when the parent node ends, because the benchmark kills its nodes. PR_SET_PDEATHSIG is not suitable: it fires
-// when the node's thread that forked this process ends, even if the node still runs.
+// Exits when the parent node ends. The benchmark kills its nodes, so they cannot stop their servers. PR_SET_PDEATHSIG
+// is not suitable: it fires when the node's thread that forked this process ends, even if the node still runs.
 void exit_with_parent() {
   pollfd parent{.fd = static_cast<int>(::syscall(SYS_pidfd_open, ::getppid(), 0)), .events = POLLIN, .revents = 0};
   while (::poll(&parent, 1, -1) < 0 && errno == EINTR) {

@@ -19,7 +19,7 @@ struct task {
 
 /// The measurements of one run.
 struct suite {
-  std::string program;        ///< its name in messages
+  std::string program;        ///< the benchmark's name in error messages
   std::string command;        ///< the full command line
   std::string file_prefix{};  ///< the results go to build/bench/<file_prefix>TIME.json unless `json` is set
   std::filesystem::path json{};

@@ -33,8 +33,8 @@ class database {
 
   // Returns the first column of each row.
   std::vector<std::string> query(const char* sql, std::initializer_list<std::string> values) {
-    // Run one statement at a time. If another thread were reading on this connection, SQLite would fail a write instead
-    // of waiting for the file lock that another node holds.
+    // Run one statement at a time. A write must wait when another node holds the file lock, but SQLite fails the write
+    // instead if another thread is reading on this connection.
     const std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> lock{sqlite3_db_mutex(connection_.get()),
                                                                         sqlite3_mutex_leave};
     sqlite3_mutex_enter(lock.get());

@@ -17,7 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Hands out numbers that are higher than any number that its clients have reported. A coordinator's state is lost with
-// its node, so the successor must recover it from the clients or from a store.
+// its node, so the successor must recover the state from the clients or from a store.
 class coordinator : public muster::actor<ticket_request> {
  public:
   explicit coordinator(std::string name) : name_{std::move(name)} { print_line("{} coordinates", name_); }

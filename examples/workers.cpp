@@ -29,7 +29,7 @@ void work(muster::actor_system& system, const receptionist::handle& services, co
 }
 
 // Subscribes and waits for a listing with enough workers. A registration on another node takes a moment to reach this
-// node, and only a listing shows that it has arrived.
+// node, and only a listing shows that the registration has arrived.
 void wait_for_workers(muster::actor_system& system, const receptionist::handle& services, std::size_t workers_min) {
   std::promise<void> workers_ready;
   const auto subscriber = system.spawn<muster::listing<job>>(
@@ -60,7 +60,7 @@ class boss : public muster::actor<assignment> {
   }
   void receive(context& self, assignment task) override {
     // The router follows the listing, so it never picks a worker whose node is known to be unreachable.
-    const auto worker = workers_.pick(job{});  // round robin ignores the message
+    const auto worker = workers_.pick(job{});  // an empty job will do: round robin ignores the message
     if (!worker) {
       self.after(100ms, task);  // no worker is available; try again later
       return;

@@ -1,5 +1,5 @@
-// Fuzzes the encoded update of an application with templates. The update is applied in two ways: as a master applies an
-// administrator's request, and as a slave applies a log entry that an earlier Muster version has written.
+// Fuzzes encoded updates to an application that has templates. Each update is applied in two ways: the way a master
+// applies an administrator's request, and the way a slave applies a log entry that an earlier Muster version wrote.
 
 #include <cstddef>
 #include <cstdint>
@@ -58,10 +58,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::vector<catalog::row> rows;
 
   auto slave = before;
-  if (catalog::replay(slave, update, 3, rows)) check_restart_and_plans(slave);
+  if (catalog::replay(slave, update, /*serial=*/3, rows)) check_restart_and_plans(slave);
 
   auto master = before;
-  if (!catalog::apply(master, update, 3, rows)) {
+  if (!catalog::apply(master, update, /*serial=*/3, rows)) {
     MUSTER_INVARIANT(master == before, "a refusal changes nothing");
     return 0;
   }
@@ -69,6 +69,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // The current version logs an update as a change that carries the whole descriptor.
   slave = before;
   const auto logged = catalog::as_sync(before, update, catalog::change_origin::proposal).value();
-  MUSTER_INVARIANT(catalog::replay(slave, logged, 3, rows) && slave == master, "a slave reaches the master's state");
+  MUSTER_INVARIANT(catalog::replay(slave, logged, /*serial=*/3, rows) && slave == master,
+                   "a slave reaches the master's state");
   return 0;
 }

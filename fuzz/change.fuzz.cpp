@@ -21,7 +21,7 @@ namespace catalog = muster::catalog;
 void apply_and_load(const catalog::change& decoded) {
   catalog::state current;
   std::vector<catalog::row> rows;
-  if (!catalog::replay(current, decoded, 1, rows)) return;
+  if (!catalog::replay(current, decoded, /*serial=*/1, rows)) return;
   catalog::loader loader;
   for (const auto& row : rows) {
     if (row.value) MUSTER_INVARIANT(loader.add(row.table, row.key, *row.value).has_value(), "written rows can be read");
@@ -44,7 +44,7 @@ void read_change(byte_view content) {
 
 void read_row(std::uint8_t table, byte_view content) {
   catalog::loader loader;
-  const bool is_added = loader.add(table, 1, content).has_value();
+  const bool is_added = loader.add(table, /*key=*/1, content).has_value();
   const auto loaded = loader.finish();
   if (!is_added || !loaded) return;
   catalog::row_cursor cursor{*loaded};

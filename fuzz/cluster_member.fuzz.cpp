@@ -48,7 +48,7 @@ class node_under_test {
     options.name = "A";
     options.cluster = "fuzz";
     options.gossip.registrations_per_origin_max = 64;
-    auto core = cluster::node_core::make(options, "at-A", 1'000'000, random_, now_);
+    auto core = cluster::node_core::make(options, "at-A", /*wall_clock_ms=*/1'000'000, random_, now_);
     MUSTER_INVARIANT(core.has_value(), "the options are valid");
     core_ = *std::move(core);
     MUSTER_INVARIANT(core_->add("own", own_entry_).has_value(), "the first registration is within the bounds");
@@ -62,7 +62,7 @@ class node_under_test {
     core_->handle_frame(frame_of_sender(layer, payload), "B", now_);
     if (core_->next_deadline() <= now_) core_->handle_tick(now_);
     // Refuse every delivery, as if the actor had stopped.
-    for (int turn = 0; turn < 3; ++turn) {
+    for (int poll_count = 0; poll_count < 3; ++poll_count) {
       const auto effects = core_->poll_ready(now_);
       for (const auto& delivery : effects.deliveries) {
         core_->handle_undelivered(delivery, cluster::delivery_failure::stopped);

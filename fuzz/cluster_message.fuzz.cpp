@@ -70,7 +70,7 @@ void read_frame(byte_view content) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const byte_view content{data + 1, size - 1};
-  read_roles(content);  // a member's roles can be decoded from any bytes
+  read_roles(content);  // for every input, because this decoder accepts any bytes
   switch (data[0] % 4) {
     case 0: read_frame(content); break;
     case 1: read_membership(content); break;

@@ -48,7 +48,7 @@ void read_all(byte_view params) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const byte_view input{data, size};
   read_all(input);
-  // Repeat with a valid header, so that the fuzzer does not have to find one.
+  // Repeat with a valid encapsulation header, so that the fuzzer does not have to find one.
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
     bytes params;
     const std::size_t header_offset = muster::locator::begin_encapsulation(params, version);

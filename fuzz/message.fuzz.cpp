@@ -28,7 +28,7 @@ struct nested_message {
   std::vector<sample> samples;
 };
 
-/// Without a communicator, a non-null proxy is parsed and then rejected.
+/// This fuzzer has no Ice communicator, so the decoder parses a non-null proxy and then rejects it.
 struct proxy_list {
   static constexpr std::string_view message_name = "fuzz.cards";
   std::vector<std::shared_ptr<Ice::ObjectPrx>> proxies;

@@ -9,7 +9,7 @@
 namespace {
 
 template <typename Decode>
-void read_and_write(muster::byte_view input, Decode decode) {
+void check_round_trip(muster::byte_view input, Decode decode) {
   const auto message = decode(input);
   if (!message) return;
   const auto encoded = muster::node_protocol::encode(*message);
@@ -22,7 +22,7 @@ void read_and_write(muster::byte_view input, Decode decode) {
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  read_and_write({data, size}, muster::node_protocol::decode_to_replica);
-  read_and_write({data, size}, muster::node_protocol::decode_to_node);
+  check_round_trip({data, size}, muster::node_protocol::decode_to_replica);
+  check_round_trip({data, size}, muster::node_protocol::decode_to_node);
   return 0;
 }

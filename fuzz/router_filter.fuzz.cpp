@@ -43,7 +43,7 @@ void perform(const filter_call& call, filter_entries& router) {
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  const auto permanent = read_entries("0Query/Grid 2admin");
+  const auto permanent = read_entries("0Query/Grid 2admin");  // an identity and a category
   router_filter filter{permanent, call_bytes_max};
   filter_entries router;
   std::istringstream lines{std::string(data, data + size)};

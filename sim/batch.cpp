@@ -56,7 +56,7 @@ std::uint64_t cpu_us() {
   return static_cast<std::uint64_t>(now.tv_sec) * 1'000'000 + static_cast<std::uint64_t>(now.tv_nsec) / 1000;
 }
 
-void report(shared_results& shared, std::uint64_t seed, std::string_view text) {
+void add_failure(shared_results& shared, std::uint64_t seed, std::string_view text) {
   const std::uint64_t slot = shared.failure_count.fetch_add(1);
   if (slot >= stored_failures_max) return;
   auto& failure = shared.failures[slot];
@@ -88,7 +88,7 @@ void work(shared_results& shared, shared_results::worker& worker, const batch_op
     worker.virtual_ms.fetch_add(
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(out.virtual_time).count()));
     worker.seeds_run.fetch_add(1);
-    if (!out.violation.empty()) report(shared, seed, out.violation);
+    if (!out.violation.empty()) add_failure(shared, seed, out.violation);
   }
 }
 
@@ -149,10 +149,10 @@ batch_outcome run_batch(const batch_options& options) {
     worker_indexes.erase(found);
     if (WIFSIGNALED(status) || WEXITSTATUS(status) != 0) {
       shared_results::worker& worker = shared.workers[index];
-      report(shared, worker.seed.load(),
-             WIFSIGNALED(status)
-                 ? fmt::format("the process was ended by signal {} ({})", WTERMSIG(status), strsignal(WTERMSIG(status)))
-                 : fmt::format("the process ended with exit code {}", WEXITSTATUS(status)));
+      add_failure(shared, worker.seed.load(),
+                  WIFSIGNALED(status) ? fmt::format("the process was ended by signal {} ({})", WTERMSIG(status),
+                                                    strsignal(WTERMSIG(status)))
+                                      : fmt::format("the process ended with exit code {}", WEXITSTATUS(status)));
       worker.seeds_run.fetch_add(1);
       worker_indexes.emplace(start_worker(shared, index, options), index);
     }

@@ -12,10 +12,10 @@ namespace muster::sim {
 
 struct batch_options {
   std::uint64_t first{1};
-  std::uint64_t seeds{10'000};
+  std::uint64_t seeds{10'000};  ///< how many seeds to run
   unsigned jobs{1};
   std::size_t failures_max{1};  ///< stop after this many failures
-  bool shows_progress{false};   ///< on standard error
+  bool shows_progress{false};   ///< prints progress to stderr
   std::function<run_outcome(std::uint64_t seed)> run;
 };
 

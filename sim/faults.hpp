@@ -20,7 +20,8 @@ namespace muster::sim {
   return duration{static_cast<duration::rep>(mean_ticks / 4 + random.below(mean_ticks * 3 / 2))};
 }
 
-/// Calls a random action with `injector`. `choices` are (weight, action) pairs whose weights add up to `total`.
+/// Picks an action by weight and calls `action(injector)`. `choices` are (weight, action) pairs whose weights add up to
+/// `total`.
 template <typename Choices, typename Injector>
 void run_random_action(const Choices& choices, std::uint64_t total, prng& random, Injector& injector) {
   auto roll = random.below(total);

@@ -11,7 +11,7 @@
 
 namespace muster::sim {
 
-/// A simulated machine, which outlives its processes.
+/// Identifies a simulated machine. It stays the same when the machine's processes restart.
 using node_index = std::size_t;
 
 /// The delay, loss and duplication of a link.

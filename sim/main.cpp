@@ -74,8 +74,8 @@ bool run_many(const world& simulated, std::size_t defect, const arguments& args)
   return out.failures.empty();
 }
 
-/// The index of the defect that `--sabotage` names, among those that this simulated system can inject. Nothing if it
-/// has no defect of that name.
+/// The index of the defect that `--sabotage` names, in `simulated.sabotages`. Nothing if this world has no defect of
+/// that name.
 std::optional<std::size_t> find_defect(const world& simulated, const arguments& args) {
   const auto found = std::ranges::find(simulated.sabotages, std::string_view{args.sabotage_name});
   if (found == simulated.sabotages.end()) return std::nullopt;

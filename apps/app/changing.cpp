@@ -76,8 +76,8 @@ result<void> check_nothing_stops(const planned_change& change, const ice::admin_
 
 catalog::change to_catalog_change(const planned_change& change) {
   if (!change.after) return catalog::remove_application{change.name};
-  if (!change.before) return catalog::add_application{{}, {}, change.after->application};
-  return catalog::sync_application{{}, change.after->application};
+  if (!change.before) return catalog::add_application{/*uuid=*/{}, /*edit=*/{}, change.after->application};
+  return catalog::sync_application{/*edit=*/{}, change.after->application};
 }
 
 void report_refusal(const planned_change& change, const error& cause, report& out) {
@@ -86,6 +86,7 @@ void report_refusal(const planned_change& change, const error& cause, report& ou
 
 void check_on_copy(const config::app_command_line& line, const std::vector<planned_change>& changes,
                    catalog::state copy, const ice::admin_client& client, report& out) {
+  // The copy's rows have the keys 1 to n. `apply` needs a higher number for each change, as the key of a new row.
   std::uint64_t last_row_key = copy.applications().size();
   for (const planned_change& change : changes) {
     std::vector<catalog::row> unused_rows;

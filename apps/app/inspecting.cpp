@@ -83,6 +83,7 @@ std::vector<valid_file> check_files(const config::app_command_line& line, report
   registry_access access{line, ice::admin_client::purpose::for_reading};
   auto files = read_valid_files(line.files, access.reader_options(), out);
   for (const valid_file& file : files) {
+    // With an empty catalog, this finds a replica group that the file uses but does not define.
     if (const auto checked = catalog::check_groups_exist({}, file.expanded, file.application->name); !checked) {
       out.warn(fmt::format("{}: {}; another application must define it", file.path, checked.error().message));
     }

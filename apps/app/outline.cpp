@@ -79,7 +79,7 @@ std::string change_line(const json::value& change) {
 
 std::string outline(const json::object& tree) {
   std::string out;
-  append_outline(out, tree, 1);
+  append_outline(out, tree, /*depth=*/1);
   return out;
 }
 

@@ -136,7 +136,7 @@ void console::handle(console_line line) {
 
 void console::handle(const end_console&) { begin_shutdown({}); }
 
-void console::handle(const output_failed& report) { begin_shutdown({true, report.reason}); }
+void console::handle(const output_failed& report) { begin_shutdown({/*is_failure=*/true, report.reason}); }
 
 void console::handle(const node_left&) {
   show_left({});
@@ -211,7 +211,7 @@ void console::handle(const listing_received& report) {
   show_listing(report.message, {{"answers", "subscribe"}, {"subscriber", to_json(report.receiver.address())}});
 }
 
-void console::handle(const any_subscribe_rejected& answer) { show_rejection(answer, nullptr); }
+void console::handle(const any_subscribe_rejected& answer) { show_rejection(answer, /*subscriber=*/nullptr); }
 
 void console::handle(const rejection_received& report) { show_rejection(report.message, &report.receiver); }
 
@@ -271,7 +271,9 @@ void console::handle(const cluster::member_news& news) {
   if (snapshot.phase == cluster::phase::ended) {
     show_left(snapshot.why_ended);
     // A node that was forced to leave its cluster exits with a failure, so that its supervisor notices.
-    if (!is_leaving_) begin_shutdown({true, fmt::format("this node had to leave its cluster: {}", snapshot.why_ended)});
+    if (!is_leaving_) {
+      begin_shutdown({/*is_failure=*/true, fmt::format("this node had to leave its cluster: {}", snapshot.why_ended)});
+    }
   }
 }
 
@@ -286,11 +288,11 @@ void console::handle(const dead_letter& undelivered) {
 // --- commands ---
 
 console::echo_state* console::echo_of(const any_ref& ref) {
-  constexpr std::string_view folder = "/user/";
+  constexpr std::string_view user_prefix = "/user/";
   const std::string_view path{ref.path()};
-  if (!path.starts_with(folder)) return nullptr;
-  const auto found = echoes_.find(path.substr(folder.size()));
-  // The same name may also belong to a remote actor or to an earlier incarnation.
+  if (!path.starts_with(user_prefix)) return nullptr;
+  const auto found = echoes_.find(path.substr(user_prefix.size()));
+  // Compare the refs, because the same name may also belong to a remote actor or to an earlier incarnation.
   return found != echoes_.end() && found->second.ref == ref ? &found->second : nullptr;
 }
 

@@ -36,7 +36,7 @@ struct end_console {};
 struct output_failed {
   std::string reason;
 };
-/// The node has left the cluster.
+/// The node has left the cluster, or the console has given up waiting for that.
 struct node_left {};
 /// A timer message: try again to report how many events were lost.
 struct lost_events_timer {};
@@ -52,7 +52,7 @@ struct keys_snapshot {
     gossip::shared_text id;
     std::size_t registrations{0};
   };
-  std::size_t line{0};
+  std::size_t line{0};  ///< the line number of the `keys` command
   std::vector<key> keys;
 };
 
@@ -168,8 +168,8 @@ class console final : public actor<console_message> {
   bool has_member_news_{false};  ///< the first `member_news` has arrived
   bool is_leaving_{false};       ///< the console chose to leave; the node was not forced to
   bool has_left_{false};         ///< the `left` event was shown
-  bool is_ending_{false};
-  bool has_ended_{false};
+  bool is_ending_{false};        ///< `begin_shutdown` was called
+  bool has_ended_{false};        ///< `on_end` was called
   console_result result_;
   std::uint64_t lost_count_{0};  ///< events dropped because the output was full
 };

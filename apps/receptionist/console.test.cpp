@@ -162,7 +162,9 @@ class at_a_console : public ::testing::Test {
 
   void type(const std::string& line) { type_at_once({line}); }
   void type_at_once(const std::vector<std::string>& lines) {
-    for (const auto& line : lines) console_.tell(console_message{console_line{++line_count_, line, false, nullptr}});
+    for (const auto& line : lines) {
+      console_.tell(console_message{console_line{++line_count_, line, /*is_too_long=*/false, nullptr}});
+    }
     cluster_.run(milliseconds{20});
   }
   /// Starts and registers an actor with a different message type, as a user's program would.
@@ -426,7 +428,7 @@ TEST_F(at_a_console, mistakes_are_errors_that_name_the_line_and_change_nothing) 
   EXPECT_THAT(text_of(last_event("error"), "sentence"), HasSubstr("no actor 'one' was created here"));
   type("register k \"not a name\"");
   EXPECT_EQ(last_event("error").at("line").as_int64(), 4);
-  console_.tell(console_message{console_line{9, "", true, nullptr}});
+  console_.tell(console_message{console_line{/*number=*/9, "", /*is_too_long=*/true, nullptr}});
   cluster_.run(milliseconds{20});
   EXPECT_THAT(text_of(last_event("error"), "sentence"), HasSubstr("too long"));
   EXPECT_EQ(events_named("error").size(), 5U);

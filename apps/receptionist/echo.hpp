@@ -67,7 +67,8 @@ class echo_actor final : public actor<std::variant<echo_message, any_listing, an
     console_.tell(echo_received{self.self(), std::move(message)});
   }
   void handle(context& self, any_listing& message) {
-    // If the actors under a key change faster than the console can print, only the newest listing is shown.
+    // Each key has its own `conflated_ref` to the console. So if listings arrive faster than the console can print
+    // them, only the newest listing of each key is shown.
     const auto entry = listing_refs_.try_emplace(message.key, console_).first;
     entry->second.tell({self.self(), std::move(message)});
   }

@@ -59,7 +59,7 @@ struct counting_cluster {
   void compare(receptionist_context& env, row line, const Destination& destination, const actor_ref<work>& direct) {
     line.targets = {at_most(1.2, target::kind::of_constant)};
     line.remark = "limit: a message sent directly to an actor's ref";
-    time_messages(direct, 1);  // to warm up
+    time_messages(direct, /*bursts=*/1);  // to warm up
     interleaved(env.rounds, 2, [&](std::size_t candidate) {
       if (candidate == 0) return line.muster.push_back(time_messages(destination, env.scaled(20)));
       line.constant.push_back(time_messages(direct, env.scaled(20)));
@@ -67,7 +67,7 @@ struct counting_cluster {
     env.rows.push_back(std::move(line));
   }
 
-  /// Returns the number of frames with actor messages, summed over all sending nodes.
+  /// Returns how many frames with actor messages all nodes together have sent.
   [[nodiscard]] std::uint64_t message_frames() const {
     std::uint64_t sum = 0;
     for (const muster_node& member : nodes) {

@@ -1,5 +1,5 @@
 // ./dev bench receptionist: compares Muster's receptionist with Erlang's pg, in one run on one machine. This program
-// starts all nodes. With --peer it is a muster node itself; pg_peer.erl is the Erlang node.
+// starts all nodes. A Muster node is this same program, run with --peer; an Erlang node runs pg_peer.erl.
 #include <signal.h>
 
 #include <algorithm>

@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::size_t sampled_keys = 100;
 
-// Kills one node, and returns the milliseconds until a surviving node lists none of its registrations as reachable. The
-// survivor measures this by subscribing to a sample of the keys. Afterwards it checks all keys.
+// Kills one node, and returns the milliseconds until a survivor lists none of the victim's registrations as reachable.
+// The survivor measures this by subscribing to a sample of the keys. Afterwards it checks all keys.
 double time_node_loss(receptionist_context& env, side contender, std::size_t count) {
   peer_group nodes{env, contender};
   auto& victim = nodes[2];

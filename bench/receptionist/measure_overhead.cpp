@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Returns two rates in bytes sent per second: that of all frames, and that of gossip alone. The gossip interval is one
+// Returns the bytes that the node sends per second, in all frames and in gossip alone. The gossip interval is one
 // second, so these are also the bytes per gossip round.
 std::vector<double> traffic_of(peer_process& node, std::chrono::seconds window) {
   const auto before = node.ask("traffic");
@@ -62,7 +62,7 @@ void measure_idle_traffic(receptionist_context& env) {
     peer_group nodes{env, side::muster};
     const auto count = n == 0 ? large_count : small_count;
     nodes[0].ask(fmt::format("fill idle- {}", count));
-    // `sample` waits until the registrations have arrived.
+    // The command `sample` waits until the registrations have arrived.
     for (std::size_t i = 1; i < nodes.size(); ++i) nodes[i].ask(fmt::format("sample idle- {} 1", count));
     const auto rates = traffic_of(nodes[1], window);
     for (std::size_t i = 0; i < rows.size(); ++i) (n == 0 ? rows[i].muster : rows[i].constant).push_back(rates.at(i));

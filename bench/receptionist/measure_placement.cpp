@@ -26,8 +26,8 @@ struct keyed_sender {
   void tell(work item) const { carts.tell("4711", item); }
 };
 
-/// Makes every node except the first a host of entities. Returns the first node's handle once that node knows all
-/// hosts.
+/// Makes every node except the first a host of entities. Returns the first node's `entities` once that node knows
+/// all hosts.
 entities<work> start_carts(counting_cluster& group) {
   for (std::size_t i = 1; i < group.nodes.size(); ++i) {
     entities<work>{group.nodes[i].system(), group.nodes[i].node(), "cart"}.host<counting_entity>(&group.received);
@@ -63,12 +63,13 @@ double bytes_per_entity(std::size_t count) {
 }
 
 double failover_ms(receptionist_context& env, bool keep_majority) {
-  peer_group nodes{env, side::muster, 3,
+  peer_group nodes{env, side::muster, /*count=*/3,
                    keep_majority ? std::vector<std::string>{"--keep-majority"} : std::vector<std::string>{}};
   for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].ask("host");
-  // tidy: allow, because a node that has just joined is not presumed dead, and no event reports when that ends
+  // If a member that has just joined refuses connections, the others do not conclude that it has stopped.
+  // tidy: allow, because no event reports when a member is no longer new
   if (keep_majority) std::this_thread::sleep_for(muster_node_options::majority_delay);
-  nodes[2].ask("singleton a");
+  nodes[2].ask("singleton a");  // waits until the singleton answers from node a, which is `nodes[0]`
   const auto start_ns = now_ns();
   nodes[0].child().kill();
   return static_cast<double>(nodes[2].ask("singleton b").at(0) - start_ns) / 1e6;

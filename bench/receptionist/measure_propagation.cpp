@@ -21,11 +21,11 @@ std::vector<double> p50_and_p99(const std::vector<double>& samples) {
   return {quantile(samples, 0.5), quantile(samples, 0.99)};
 }
 
-// The time from registering on node a until the subscriber on node b has the listing. Each registration is withdrawn
+// The time from registering on the first node until the subscriber has the listing. Each registration is withdrawn
 // before the next one.
 std::vector<double> one_change_at_a_time(receptionist_context& env, side contender, std::size_t subscriber_node,
                                          const std::vector<std::string>& muster_options = {}) {
-  peer_group nodes{env, contender, 3, muster_options};
+  peer_group nodes{env, contender, /*count=*/3, muster_options};
   auto& a = nodes[0];
   auto& b = nodes[subscriber_node];
   b.ask("follow one-change-key-0");
@@ -82,18 +82,19 @@ void measure_one_change(receptionist_context& env) {
   // The bare transport is the baseline. Its runs alternate with those of Erlang's pg and of Muster.
   interleaved(env.rounds, env.sides.size() + 1, [&](std::size_t n) {
     const bool is_raw = n == env.sides.size();
-    const auto samples = is_raw ? raw_one_way(env) : one_change_at_a_time(env, env.sides[n], 1);
+    const auto samples = is_raw ? raw_one_way(env) : one_change_at_a_time(env, env.sides[n], /*subscriber_node=*/1);
     for (std::size_t i = 0; i < rows.size(); ++i) {
       (is_raw ? rows[i].constant : column_of(rows[i], env.sides[n])).push_back(samples[i]);
     }
   });
   for (auto& line : rows) env.rows.push_back(std::move(line));
 
-  // Muster and pg both send to the second node before the third, so also measure with the subscriber on the third.
+  // The subscriber above is on the second node, to which both Muster and pg send first. The third node is served later.
   measure_interleaved(env, variant_rows("the subscriber on the third node"),
-                      [&](side contender) { return one_change_at_a_time(env, contender, 2); });
-  measure_interleaved(env, variant_rows("Muster's `spin` at 1 ms"),
-                      [&](side contender) { return one_change_at_a_time(env, contender, 1, {"--spin"}); });
+                      [&](side contender) { return one_change_at_a_time(env, contender, /*subscriber_node=*/2); });
+  measure_interleaved(env, variant_rows("Muster's `spin` at 1 ms"), [&](side contender) {
+    return one_change_at_a_time(env, contender, /*subscriber_node=*/1, {"--spin"});
+  });
 }
 
 void measure_first_message(receptionist_context& env) {

@@ -1,5 +1,5 @@
 // Measures the longest turn (one uninterrupted piece of an actor's work) while a node with many registrations joins or
-// leaves. It calls `listing_table` and `gossip::replicator` directly, in the same way as their actors do.
+// leaves. It calls `listing_table` and `gossip::replicator` directly, as the receptionist and the cluster node do.
 #include <algorithm>
 #include <chrono>
 #include <iterator>
@@ -46,7 +46,7 @@ class turn_timer {
 
 std::string key_of(std::size_t number) { return fmt::format("lost-{:011}", number); }
 
-gossip::entry actor_entry() { return {gossip::shared_text{"/user/a"}, 7, gossip::shared_text{"t"}}; }
+gossip::entry actor_entry() { return {gossip::shared_text{"/user/a"}, /*incarnation=*/7, gossip::shared_text{"t"}}; }
 
 double longest_turn_ms(muster::receptionist::listing_table& table, directory_update update) {
   constexpr std::size_t turn_changes_max = 1024;  // the same as in receptionist_actor.cpp
@@ -70,7 +70,7 @@ std::vector<double> time_receptionist_turns(std::size_t count) {
   }
   std::vector<gossip::change> changes;
   for (std::size_t i = 0; i < count; ++i) {
-    changes.push_back({gossip::shared_text{key_of(i)}, leaver_origin, actor_entry(), false});
+    changes.push_back({gossip::shared_text{key_of(i)}, leaver_origin, actor_entry(), /*vanished=*/false});
   }
   std::vector<double> out{longest_turn_ms(table, {.changes = changes})};
   out.push_back(longest_turn_ms(table, {.reachability_changes = {{leaver_origin, reachability::state::unreachable}}}));

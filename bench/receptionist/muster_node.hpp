@@ -23,7 +23,7 @@ struct muster_node_options {
   std::string listen;              ///< if empty, the node runs without a cluster
   std::vector<std::string> seeds;  ///< endpoints of other nodes
   bool keep_majority{false};
-  bool should_spin{false};  ///< sets `actor_pool::options::spin` to the constant `spin` below
+  bool should_spin{false};  ///< whether an idle thread of the pool spins for the time `spin` before it sleeps
   static constexpr std::chrono::seconds majority_delay{2};
   static constexpr std::chrono::milliseconds spin{1};
 };

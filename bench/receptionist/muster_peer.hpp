@@ -13,8 +13,8 @@
 
 namespace muster::bench {
 
-/// A muster node that the measurements control. It accepts these commands, as does pg_peer.erl. PREFIX N stands for N
-/// numbered keys that begin with PREFIX:
+/// A Muster node that the measurements control with the commands below. pg_peer.erl accepts the same commands, except
+/// those marked "muster only". PREFIX N stands for N numbered keys of 16 characters that begin with PREFIX.
 ///
 ///     members N          waits for N members
 ///     spawn N            starts N actors for the commands below
@@ -22,7 +22,7 @@ namespace muster::bench {
 ///     await KEY N        waits for a listing with N actors; returns its arrival time
 ///     register KEY       registers the first actor and waits for the acknowledgement; returns the start time
 ///     deregister KEY     like register, but deregisters the actor
-///     fill PREFIX N      registers the actors in turn under N keys of 16 characters; returns start and end times
+///     fill PREFIX N      registers one actor (round robin) under each key; returns start and end times
 ///     crowd KEY          registers all actors under one key
 ///     count PREFIX N     returns how many of these keys have an actor
 ///     sample PREFIX N M  follows M evenly spread keys and the last one, and waits until each has an actor

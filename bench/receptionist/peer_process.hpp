@@ -11,8 +11,8 @@
 
 namespace muster::bench {
 
-/// A child process that answers each command line with one line: "ok" and numbers, or "error" and a reason. An "error"
-/// answer is thrown as an exception.
+/// A child process that reads one command per line and answers each with one line: "ok" and numbers, or "error" and a
+/// reason. An "error" answer is thrown as an exception.
 class peer_process {
  public:
   peer_process(std::string name, const std::vector<std::string>& command, const std::filesystem::path& log);

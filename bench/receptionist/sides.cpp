@@ -80,7 +80,7 @@ peer_group::peer_group(receptionist_context& env, side contender, std::size_t co
       others.push_back(address);
       first_address_ = others.front();
     }
-    // An Erlang node connects at its start, so wait for each node before starting the next.
+    // An Erlang node connects to the earlier nodes when it starts, so wait for each node before starting the next.
     nodes_.back().ask(fmt::format("members {}", i + 1));
   }
   for (auto& node : nodes_) node.ask(fmt::format("members {}", count));

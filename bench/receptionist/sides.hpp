@@ -24,7 +24,7 @@ enum class side : std::uint8_t { pg, muster };
   return contender == side::pg ? line.stock : line.muster;
 }
 
-/// Gives the Erlang nodes the compiled pg_peer.erl, and a private port mapper (epmd) that ends with the benchmark.
+/// What the Erlang nodes need: the compiled pg_peer.erl, and a private port mapper (epmd) that ends with the benchmark.
 class pg_environment {
  public:
   pg_environment(work_directory& folder, const std::filesystem::path& source);
@@ -68,7 +68,7 @@ class peer_group {
   std::string first_address_;
 };
 
-/// Calls `sample` for pg and Muster alternately. It returns one value per row. Adds the filled rows to `env.rows`.
+/// Calls `sample`, which returns one value per row, for pg and Muster alternately. Adds the filled rows to `env.rows`.
 void measure_interleaved(receptionist_context& env, std::vector<row> rows,
                          const std::function<std::vector<double>(side)>& sample);
 

@@ -47,8 +47,8 @@ class actor {
   virtual void on_terminated(context& self, const terminated& notice);
   /// Called only on request: see `actor_context::call_when_drained`.
   virtual void on_drained(context&) {}
-  /// Called once, after the last message and after all children have stopped. A restart does not call it, so release
-  /// resources in the destructor.
+  /// Called once, after the last message and after all children have stopped. A restart destroys this object
+  /// without calling `on_stop`, so release resources in the destructor.
   virtual void on_stop(context&) {}
 };
 

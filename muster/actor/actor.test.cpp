@@ -201,7 +201,7 @@ TEST(actor, has_children_below_its_path_that_stop_before_it) {
     std::vector<std::string>& stopped_;
     const int depth_;
   };
-  const auto top = env.system.spawn<stop_recorder>("top", std::ref(stopped), 2);
+  const auto top = env.system.spawn<stop_recorder>("top", std::ref(stopped), /*depth=*/2);
   env.run();
   EXPECT_TRUE(env.system.find("/user/top/child/child"));
   env.system.stop(top);
@@ -434,7 +434,7 @@ TEST(conflated_ref, counts_messages_to_a_stopped_actor_as_dead_letters) {
   latest.tell(2);
   latest.tell(3);
   EXPECT_EQ(env.system.dead_letters().count(dead_letter_reason::stopped), 3U);
-  conflated_ref<int>{}.tell(1);
+  conflated_ref<int>{}.tell(1);  // a null ref ignores the message
 }
 
 TEST(actor_ref, that_is_null_has_no_address_and_accepts_nothing) {

@@ -29,7 +29,7 @@ struct actor_node {
 };
 
 /// Identifies an actor for all time. A later actor at the same path has a different incarnation; a node never reuses an
-/// incarnation. Addresses have a stable order: by node, then by path.
+/// actor incarnation. Addresses have a stable order: by node, then by path.
 struct actor_address {
   actor_node node;
   std::string path;  ///< "/user/api", "/system/cluster/receptionist"
@@ -54,7 +54,7 @@ namespace actor_kernel {
 template <>
 struct std::hash<muster::actor_address> {
   std::size_t operator()(const muster::actor_address& address) const noexcept {
-    // The two incarnations are almost unique in a cluster, so the path need not be hashed.
+    // Actors of a cluster rarely share both incarnations (the actor's and the node's), so the path is not hashed.
     return std::hash<std::uint64_t>{}(address.incarnation.value() * 0x9e3779b97f4a7c15U ^
                                       address.node.incarnation.value());
   }

@@ -105,11 +105,11 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   // --- for the cluster layer ---
 
   [[nodiscard]] actor_node node() const;
-  /// Changes the identity of this process. Existing local refs stay valid and show the new node.
+  /// Changes the identity of this process. Existing local refs stay valid; their addresses name the new node.
   void set_node(actor_node node);
   /// Sets the route to other nodes, or null for none. The system releases it at shutdown.
   void set_route(std::shared_ptr<remote_route> route);
-  /// Returns the ref for an address on this node. If no such actor is alive, the ref is that of a stopped actor. Fails
+  /// Returns the ref for an address on this node. If no such actor is alive, returns a ref to a stopped actor. Fails
   /// with `invalid_argument` for another node's address, and with `incompatible` if the actor does not accept M.
   template <typename M>
   [[nodiscard]] result<actor_ref<M>> resolve(const actor_address& address) const;
@@ -129,9 +129,10 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// 3. Stop the actors below /system, one at a time.
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept;
-  /// Starts the shutdown and waits up to `timeout`. For most of that time, actors may handle their queued messages;
-  /// after that they only finish their current message. Fails with `timed_out` and the names of the actors that are
-  /// still busy. They get no more messages, but their threads cannot be interrupted. Must not run on an actor's turn.
+  /// Starts the shutdown and waits up to `timeout`. For the first 90% of that time, actors may handle their queued
+  /// messages; then they only finish their current message. If actors are still busy at the timeout, fails with
+  /// `timed_out` and their names. Those actors get no more messages, but their threads cannot be interrupted. Must not
+  /// run on an actor's turn.
   [[nodiscard]] result<void> shutdown(duration timeout);
 
   /// Internal: tells `spawn` to create actors below /user.
@@ -140,7 +141,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
  private:
   [[nodiscard]] result<actor_kernel::endpoint_ptr> find_on_this_node(const actor_address& address) const;
 
-  // The executor comes first because `kernel_` uses it.
+  // Declared before `kernel_`, which uses the executor.
   const std::shared_ptr<actor_executor> executor_;
   const duration shutdown_timeout_;
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;

@@ -21,7 +21,7 @@ void pending_ask::begin() {
   if (!kernel_->add_ask(this)) return handle_system_stopped();
   kernel_->timers().add(timer_, this);
   if (target_) target_->add_watcher(this);
-  // Another thread may have ended the ask before the timer and the watch were added.
+  // Another thread may have ended the ask before the timer and the watch were added, and so failed to remove them.
   if (is_stopped()) unregister();
 }
 
@@ -51,7 +51,7 @@ void pending_ask::fail_with(error cause) {
 void pending_ask::handle_terminated(const endpoint_ptr&) {
   // The ask fails once the target has stopped and no actor that could answer holds its `reply_to`. This function writes
   // `target_stopped_` and then reads `holders_`. `release_holder` writes `holders_` and then reads `target_stopped_`.
-  // So at least one of the two functions sees both writes.
+  // These operations are sequentially consistent, so at least one of the two functions sees both writes.
   target_stopped_.store(true);
   if (holders_.load() <= 0) end_without_answer();
 }

@@ -16,7 +16,7 @@
 namespace muster::actor_kernel {
 
 /// A pending `ask`. Any thread may use it. It ends once, at the first of these events:
-/// - An answer arrives, or the timeout expires.
+/// - An answer arrives, the timeout expires, or the actor system stops.
 /// - The request is refused, or the target's node is unreachable.
 /// - The target has stopped and no copy is left of `reply_to`, the ref that the request carries for the answer.
 ///
@@ -55,13 +55,13 @@ class pending_ask : public endpoint {
   tell_outcome refuse(const message_type& type, on_refusal refusal_mode);
 
  private:
-  /// Called by the thread that ended the ask.
+  /// Passes the error to the asker. Runs on the thread that ended the ask.
   virtual void complete(error cause) = 0;
   void unregister();
   void end_without_answer();
 
   const std::shared_ptr<kernel_state> kernel_;
-  const endpoint_ptr target_;  ///< null for a null ref
+  const endpoint_ptr target_;  ///< null if a null ref was asked
   const duration timeout_;
   const timer_key timer_;
   std::atomic<bool> has_ended_{false};
@@ -80,7 +80,7 @@ class typed_ask final : public pending_ask {
   template <typename A>
   static tell_outcome accept(endpoint& to, A&& answer, on_refusal refusal_mode) {
     auto& self = static_cast<typed_ask&>(to);
-    // `end` may drop the system's references to the ask. The sender's ref keeps it alive.
+    // `end` may drop the system's references to the ask. The ref that the answer is sent through keeps it alive.
     if (!self.end()) return self.refuse(type_of<A>, refusal_mode);
     self.complete_(result<Reply>{Reply(std::forward<A>(answer))});
     return tell_outcome::accepted;
@@ -130,7 +130,7 @@ class reply_endpoint final : public endpoint {
   const boost::intrusive_ptr<Ask> ask_;
 };
 
-/// Calls `kernel.next_number()`, because `kernel_state` is incomplete in this header.
+/// Wraps `kernel.next_number()`, which this header cannot call because `kernel_state` is incomplete here.
 [[nodiscard]] std::uint64_t next_number(kernel_state& kernel);
 
 /// Asks `target`, and calls `complete(result<Reply>)` exactly once. That call can come from any thread, and before

@@ -67,7 +67,7 @@ struct cell::activities {
     std::shared_ptr<envelope> message;
   };
 
-  std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;
+  std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;  // with the `notification` of `watch`, or null
   std::map<std::uint64_t, timer> timers;
 };
 
@@ -207,16 +207,17 @@ void cell::run() noexcept {
         continue;
       }
     }
-    // To keep the mailbox's order, leave this message and all later ones to the executor.
+    // If the next message may not be handled inside `tell`, yield. Skipping it would break the mailbox's order.
     if (runs_inline && !may_run_on_sender()) return executor_.execute(*this);
     if (budget == 0) return executor_.execute(*this);
     --budget;
-    if (is_brief()) executor_.hand_over();  // a turn waiting to run next on this thread moves to another
+    // This turn has more work, so a turn that waits to run next on this thread should move to another thread.
+    if (is_brief()) executor_.hand_over();
     handle(std::unique_ptr<envelope>{std::exchange(inbox_, inbox_->next)});
     if (drain_budget_ > 1) {
       --drain_budget_;
     } else {
-      (void)notify_drained();
+      (void)notify_drained();  // does nothing unless the actor has requested `on_drained`
     }
   }
 }
@@ -350,7 +351,7 @@ void cell::watch(const any_ref& target, std::unique_ptr<envelope> notification) 
   if (target) {
     refs::target(target)->add_watcher(this);
   } else {
-    handle_terminated(nullptr);
+    handle_terminated(nullptr);  // a null ref counts as stopped
   }
 }
 

@@ -148,7 +148,7 @@ class cell : public endpoint, public runnable {
   static constexpr std::size_t drain_messages_max = 1000;
 
   enum class phase : std::uint8_t {
-    starting,  ///< needs an instance; after a failure, waits for the old children and the backoff
+    starting,  ///< needs an instance; a restart first waits for the backoff and for all children to stop
     running,   ///< an instance handles messages
     stopping,  ///< waits for its children
   };

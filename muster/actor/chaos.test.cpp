@@ -126,7 +126,7 @@ class worker : public actor<message> {
     self.ask<int>(
         command.target,
         [this](actor_ref<int> reply_to) {
-          return question{std::move(reply_to), random_.chance(1, 2)};
+          return question{std::move(reply_to), /*should_answer=*/random_.chance(1, 2)};
         },
         20ms, [this](const result<int>&) { ++outcomes_; });
   }
@@ -139,7 +139,7 @@ class worker : public actor<message> {
 
   action_record& record_;
   prng& random_;
-  const int depth_;
+  const int depth_;  // how many levels of children may be spawned below this actor
   std::unordered_set<any_ref> watched_;
   std::vector<timer_id> timers_;
   int asks_{0};
@@ -152,7 +152,8 @@ void do_random_action(action_record& record, test_system& env, prng& random,
   const auto target = random_actor();
   switch (random.below(12)) {
     case 0:
-      record.actors.push_back(env.system.spawn<worker>(random_options(random), std::ref(record), std::ref(random), 2));
+      record.actors.push_back(
+          env.system.spawn<worker>(random_options(random), std::ref(record), std::ref(random), /*depth=*/2));
       break;
     case 1: record.tell(target, fail_now{}); break;
     case 2: record.tell(target, stop_now{}); break;
@@ -183,11 +184,11 @@ RC_GTEST_PROP(chaos, completes_every_watch_and_ask_and_leaks_no_actor, (std::uin
   std::vector<std::future<result<int>>> futures;
   {
     test_system env{"chaos", seed};
-    record.actors.push_back(env.system.spawn<worker>("first", std::ref(record), std::ref(random), 2));
+    record.actors.push_back(env.system.spawn<worker>("first", std::ref(record), std::ref(random), /*depth=*/2));
     for (int i = 0; i < 300; ++i) {
       do_random_action(record, env, random, futures);
     }
-    // Advance past every backoff and timeout. Periodic ticks continue, so the actors are idle only between them.
+    // Advance past every backoff and timeout. Periodic timers never end, so the actors are idle only between two ticks.
     env.advance(100ms);
     env.run();
     for (const auto* instance : record.instances) {
@@ -208,13 +209,13 @@ RC_GTEST_PROP(chaos, every_message_is_handled_or_becomes_a_dead_letter, (std::ui
   prng random{seed};
   action_record record;
   test_system env{"chaos", seed};
-  record.actors.push_back(env.system.spawn<worker>("first", std::ref(record), std::ref(random), 2));
+  record.actors.push_back(env.system.spawn<worker>("first", std::ref(record), std::ref(random), /*depth=*/2));
   for (int i = 0; i < 300; ++i) {
     const auto target = record.actors[random.below(record.actors.size())];
     switch (random.below(8)) {
       case 0:
         record.actors.push_back(
-            env.system.spawn<worker>(random_options(random), std::ref(record), std::ref(random), 2));
+            env.system.spawn<worker>(random_options(random), std::ref(record), std::ref(random), /*depth=*/2));
         break;
       case 1: record.tell(target, fail_now{}); break;
       case 2: record.tell(target, spawn_child{}); break;

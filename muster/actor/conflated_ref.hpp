@@ -34,9 +34,9 @@ class slot {
   std::atomic<M*> message_{nullptr};
 };
 
-/// A token that makes an actor take the message from a slot. Every local actor that accepts M also accepts this token.
-/// Exactly one token exists while the slot is full. An unused token empties the slot when it is destroyed, so that the
-/// next message gets a new token.
+/// A token that makes an actor take the message from a slot. A local actor accepts the token if M is its message type
+/// or one alternative of that type. Exactly one token exists while the slot is full. An unused token empties the slot
+/// when it is destroyed, so that the next message gets a new token.
 template <typename M>
 class slot_token {
  public:
@@ -58,17 +58,19 @@ class slot_token {
 template <typename M>
 concept subscription_update = M::is_subscription_update;
 
-/// A dead letter names the message, not its token.
+/// A token takes the names of its message type, so that a dead letter names the message.
 template <typename M>
-inline constexpr message_type type_of<slot_token<M>>{
-    type_of<M>.log_name, type_of<M>.name, dies_with_actor<M>() || subscription_update<M>, teller_may_handle<M>()};
+inline constexpr message_type type_of<slot_token<M>>{type_of<M>.log_name, type_of<M>.name,
+                                                     /*dies_with_actor=*/dies_with_actor<M>() || subscription_update<M>,
+                                                     teller_may_handle<M>()};
 
 }  // namespace actor_kernel
 
 /// A ref that delivers only the newest message. A message sent through this object or its copies replaces the previous
 /// message if that is still queued, and takes that message's place in the queue. So at most one such message waits for
 /// a slow receiver. Use it for state updates such as the receptionist's listings, with one ref for each subscriber and
-/// service key. A remote actor gets every message.
+/// service key. A remote actor gets every message. So does an actor whose message type is a wider variant than the
+/// variant M.
 template <typename M>
 class conflated_ref {
  public:

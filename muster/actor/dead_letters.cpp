@@ -50,7 +50,7 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
     if (locked.closed) return;
     subscribers = locked.subscribers;
     if (options_.log == nullptr) return;
-    // Read the clock only before `close`, because the executor may be destroyed after shutdown.
+    // This must follow the check of `closed`: the clock is the executor's, which may be destroyed after shutdown.
     const instant now = options_.now();
     if (now >= locked.window_end) {
       locked.window_end = now + options_.log_window;

@@ -74,6 +74,7 @@ TEST_F(dead_letter_reporting, does_not_loop_when_a_subscriber_has_stopped_or_its
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U);
 }
 
+// The default limit is 10 lines in 10 seconds.
 TEST_F(dead_letter_reporting, limits_the_log_rate_and_reports_how_many_lines_it_left_out) {
   for (int i = 0; i < 1000; ++i) {
     stopped_.ref().tell({i});

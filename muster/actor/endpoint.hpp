@@ -45,8 +45,8 @@ template <typename M>
 using acceptor = tell_outcome (*)(endpoint&, M&&, on_refusal);
 using erased_acceptor = void (*)();
 
-/// The target of a ref: a local actor (`cell`), an ask that waits for its reply (`pending_ask`), or a remote actor. All
-/// functions are thread-safe.
+/// The target of a ref, such as a local actor (`cell`), an ask that waits for its reply (`pending_ask`), or a remote
+/// actor. It is not a network endpoint. All functions are thread-safe.
 class endpoint {
  public:
   endpoint(const endpoint&) = delete;
@@ -85,7 +85,7 @@ class endpoint {
 
   /// A ref to this endpoint is being sent to another node.
   virtual void handle_ref_sent() {}
-  /// Another node has dropped this ask's `reply_to` without answering.
+  /// Called on a `pending_ask` when another node has dropped the ask's `reply_to` without answering.
   virtual void handle_unanswered() {}
   /// Fails a pending ask with this error. A responder calls it when the ask's reply type cannot express the error.
   /// Returns false if this endpoint is not the `reply_to` of an ask.

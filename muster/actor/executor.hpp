@@ -29,6 +29,7 @@ class runnable {
 
   virtual void run() noexcept = 0;
 
+  /// The kind of this runnable's turns.
   [[nodiscard]] turn_kind turns() const noexcept { return kind_; }
   /// True if its turns are short and never block. If such a turn schedules other turns, the first of them may run next
   /// on the same thread.
@@ -59,7 +60,7 @@ class actor_executor {
     static_cast<void>(work);
     return {};
   }
-  /// Ends the thread of an admitted runnable that needs no more turns. Its last turn may call this.
+  /// Ends the thread of an admitted runnable that needs no more turns. The runnable's last turn may call this.
   virtual void dismiss(runnable& work) { static_cast<void>(work); }
 
   /// Schedules one turn, in a fair order. The caller keeps `work` alive until it has run, and does not schedule it
@@ -67,8 +68,8 @@ class actor_executor {
   virtual void execute(runnable& work) = 0;
   /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. `work.suits_tellers()` must be
   /// true. If that turn schedules other turns, the first of them may run inside this call too, if its `suits_tellers()`
-  /// is true. While `is_at_teller` is true, a turn handles only a few messages, calls no user code, and passes the rest
-  /// to `execute`.
+  /// is true. While `is_at_teller` is true, a turn handles only a few messages, calls no user code, and schedules its
+  /// remaining work with `execute`.
   virtual void execute_here(runnable& work) { execute(work); }
   /// True if the current turn runs inside `execute_here`.
   [[nodiscard]] virtual bool is_at_teller() const noexcept { return false; }
@@ -82,8 +83,8 @@ class actor_executor {
   /// `instant_never` cancels it.
   virtual void wake_at(instant wake_time, std::shared_ptr<runnable> work) = 0;
 
-  /// Blocks until `flag` is set (true) or `deadline` passes (false). It checks the flag after each `notify`. Must not
-  /// be called during a turn.
+  /// Blocks until `flag` is set or `deadline` passes, and returns true if the flag is set. It checks the flag after
+  /// each `notify`. Must not be called during a turn.
   [[nodiscard]] virtual bool wait(const std::atomic<bool>& flag, instant deadline) = 0;
   virtual void notify() = 0;
 };

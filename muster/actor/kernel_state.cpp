@@ -166,13 +166,13 @@ kernel_state::shutdown_step kernel_state::advance(directory& locked) {
   }
   if (locked.current_phase != phase::stopping_system) return {};
   if (locked.system_actors.empty()) {
-    if (!locked.user_actors.empty()) return {};  // some user actors are still busy
+    if (!locked.user_actors.empty()) return {};  // only possible after `skip_busy_user_actors`
     locked.current_phase = phase::stopped;
     return {.targets = {}, .is_finished = true};
   }
   // Stop the newest system actor first, because it may depend on older ones.
   const auto& [number, newest] = *locked.system_actors.rbegin();
-  if (std::exchange(locked.awaited_actor, number) == number) return {};
+  if (std::exchange(locked.awaited_actor, number) == number) return {};  // already asked to stop
   return {.targets = {endpoint_ptr{newest}}, .stop_mode = locked.stop_mode};
 }
 
@@ -191,12 +191,12 @@ void kernel_state::begin_shutdown() {
   });
   if (!is_first) return;
   if (const auto cluster_route = route()) {
-    return cluster_route->begin_leave([self = shared_from_this()] { self->stop_users(); });
+    return cluster_route->begin_leave([self = shared_from_this()] { self->stop_user_actors(); });
   }
-  stop_users();
+  stop_user_actors();
 }
 
-void kernel_state::stop_users() {
+void kernel_state::stop_user_actors() {
   run_step(directory_.with([](directory& locked) {
     if (locked.current_phase != phase::leaving) return shutdown_step{};
     locked.current_phase = phase::stopping_user;
@@ -215,12 +215,12 @@ result<void> kernel_state::shutdown(duration timeout) {
   if (executor_.wait(stopped_, deadline_after(start_time, timeout / 10 * 9))) return {};
   stop_draining();
   if (executor_.wait(stopped_, deadline_after(start_time, timeout / 20 * 19))) return {};
-  skip_busy_users();
+  skip_busy_user_actors();
   if (executor_.wait(stopped_, deadline_after(start_time, timeout))) return {};
   return give_up(timeout);
 }
 
-void kernel_state::skip_busy_users() {
+void kernel_state::skip_busy_user_actors() {
   run_step(directory_.with([](directory& locked) {
     if (locked.current_phase == phase::stopping_user) locked.current_phase = phase::stopping_system;
     return advance(locked);
@@ -266,7 +266,7 @@ result<void> kernel_state::give_up(duration timeout) {
     target->give_up();
   }
   finish();
-  // Give the log a moment to flush. If it blocks, the system's destructor waits for it.
+  // Give the log a moment to flush. If the log blocks for longer, the actor system's destructor waits for it.
   (void)executor_.wait(stopped_, deadline_after(executor_.now(), std::chrono::seconds{1}));
   return fail(std::move(timeout_error));
 }

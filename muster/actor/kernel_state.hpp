@@ -74,7 +74,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void handle_unreachable(const actor_node& unreachable_node);
   /// Lets `handler` resolve all addresses that have `any_incarnation` and a path that begins with `prefix`.
   void add_mount(std::string prefix, std::weak_ptr<mount> handler);
-  /// The live actor or ask with this path and incarnation (or `any_incarnation`), or null.
+  /// The live actor or ask with this path and incarnation (or `any_incarnation`), or null. If a mount covers the
+  /// address (see `add_mount`), returns the mount's result instead.
   [[nodiscard]] endpoint_ptr find(std::string_view path, actor_incarnation incarnation) const;
   /// The actor that is currently at that path, or null.
   [[nodiscard]] endpoint_ptr find(std::string_view path) const;
@@ -120,17 +121,17 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
   void add_observer(observer_key key, std::function<void()> on_change);
   void remove_observer(observer_key key);
-  /// Returns copies, to be called after the lock is released.
+  /// Returns copies of the path's callbacks, to be called after the lock is released.
   [[nodiscard]] static std::vector<std::function<void()>> observers_of(const directory& locked, std::string_view path);
 
   /// Returns the next step of the shutdown. The step is empty while the shutdown waits for an actor to stop.
   [[nodiscard]] static shutdown_step advance(directory& locked);
   void run_step(const shutdown_step& next);
-  void stop_users();
+  void stop_user_actors();
   /// Makes actors stop after their current message, so that their queued messages become dead letters.
   void stop_draining();
   /// Begins to stop the system actors without waiting for busy user actors.
-  void skip_busy_users();
+  void skip_busy_user_actors();
   [[nodiscard]] result<void> give_up(duration timeout);
   void finish();
 

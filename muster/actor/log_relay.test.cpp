@@ -63,7 +63,7 @@ TEST(a_log, that_is_slow_loses_events_and_is_told_how_many) {
   actor_system system{"shop", {.runs_on = executor, .log = &log}};
   for (int i = 0; i < 5000; ++i) system.write(event{severity::info, "one"});
   executor->run();
-  EXPECT_EQ(log.events.size(), 4097U);
+  EXPECT_EQ(log.events.size(), 4097U);  // the 4096 that fit into the queue, and `log_events_lost`
   EXPECT_EQ(log.values("log_events_lost", "count"), std::vector<std::string>{"904"});
 }
 

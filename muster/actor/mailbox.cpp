@@ -14,8 +14,8 @@ envelope* mailbox::oldest_first(envelope* newest) noexcept {
 }
 
 envelope* mailbox::take() noexcept {
-  // A plain exchange could overwrite the closed mark, which `cell::give_up` may set while the actor is handling its
-  // messages.
+  // A plain exchange could overwrite the closed mark. When a shutdown times out, `cell::give_up` closes the mailbox
+  // even while the actor is handling its messages.
   envelope* top = top_.load(std::memory_order_acquire);
   do {
     if (top == nullptr || top == closed_mark()) return nullptr;

@@ -31,9 +31,8 @@ consteval std::string_view declared_name() {
 ///
 ///     template <> inline constexpr std::string_view muster::message_name<api_message> = "::Shop::ApiMessage";
 ///
-/// A type without a declared name has an empty one, and cannot leave the process. The name is never derived from the
-/// C++ name or the members, so adding a field in a rolling upgrade does not turn the type into a different one for the
-/// other nodes.
+/// If a type declares no name, its name is empty and its messages cannot leave the process. The name is never derived
+/// from the C++ name or the members, so other nodes still recognise the type after a rolling upgrade adds a field.
 template <typename T>
 inline constexpr std::string_view message_name = actor_kernel::declared_name<T>();
 

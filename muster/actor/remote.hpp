@@ -55,7 +55,7 @@ class remote_route {
   virtual ~remote_route() = default;
 
   /// Sends at most once. Messages from one thread to one actor stay in order. Sends nothing and fails with
-  /// `limit_exceeded` if the node's send queue is full, `invalid_argument` if the message is too large, or
+  /// `limit_exceeded` if the send queue to the node is full, `invalid_argument` if the message is too large, or
   /// `unavailable` if the node cannot be reached.
   [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
 
@@ -92,9 +92,9 @@ class remote_target : public endpoint {
   void handle_ref_sent() override { owes_answer_.store(false, std::memory_order_relaxed); }
   ~remote_target() override;
 
-  /// Called for a ref that arrived in a message. If it is the `reply_to` of an `ask` and this process drops it
-  /// unused, the asker is notified, so that an ask whose target has stopped need not wait for its timeout. If the ref
-  /// is forwarded to another node, that node sends the notice instead.
+  /// Called for a ref that arrived in a message. If the ref is the `reply_to` of an `ask`, this process now owes an
+  /// answer. If it drops the ref unused, for example because the asked actor has stopped, the destructor notifies the
+  /// asker, which then need not wait for its timeout. Forwarding the ref to another node passes this duty on.
   void handle_ref_received();
 
  protected:

@@ -153,7 +153,7 @@ TEST_F(remote, actor_without_a_route_counts_as_terminated) {
   env_.system.set_route(nullptr);
   std::vector<int> received;
   const auto watcher = env_.system.spawn<int>("w", [&](actor_context<int>& self, int message) {
-    if (message == 0) self.watch(remote_peer(), 1);
+    if (message == 0) self.watch(remote_peer(), /*notification=*/1);
     received.push_back(message);
   });
   watcher.tell(0);

@@ -8,15 +8,15 @@
 namespace muster::actor_kernel {
 namespace {
 
-result<void> check_names(std::string_view names, cell::level tree_level) {
+result<void> check_parts(std::string_view name, cell::level tree_level) {
   // Only the name of a system actor may have several parts, separated by slashes.
   while (tree_level == cell::level::system) {
-    const auto slash = names.find('/');
+    const auto slash = name.find('/');
     if (slash == std::string_view::npos) break;
-    if (auto checked = check_name("the name of an actor", names.substr(0, slash)); !checked) return checked;
-    names.remove_prefix(slash + 1);
+    if (auto checked = check_name("the name of an actor", name.substr(0, slash)); !checked) return checked;
+    name.remove_prefix(slash + 1);
   }
-  return check_name("the name of an actor", names);
+  return check_name("the name of an actor", name);
 }
 
 std::string_view prefix_of(const spawn_location& location) {
@@ -33,7 +33,7 @@ std::string_view prefix_of(const spawn_location& location) {
 result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
                                       std::string_view actor_type, bool can_restart) {
   if (!options.name.empty()) {
-    if (const auto checked = check_names(options.name, location.tree_level); !checked) return fail(checked.error());
+    if (const auto checked = check_parts(options.name, location.tree_level); !checked) return fail(checked.error());
   }
   if (options.on_failure.on_failure == supervision::action::restart && !can_restart) {
     return fail(errc::invalid_argument,

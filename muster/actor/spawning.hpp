@@ -77,6 +77,7 @@ class spawning {
   spawning() = default;
   ~spawning() = default;
 
+  // Defined in typed_cell.hpp.
   template <typename T, typename... Args>
   [[nodiscard]] static auto start(const spawn_location& location, const spawn_options& options, Args&&... args);
 

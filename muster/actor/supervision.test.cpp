@@ -122,7 +122,7 @@ TEST(supervision, restarts_a_function_with_its_initial_state) {
 TEST(supervision, stops_an_actor_that_fails_too_often_within_the_window) {
   instance_history history;
   test_system env;
-  const auto ref = env.system.spawn<fragile>(restart_options(2), std::ref(history));
+  const auto ref = env.system.spawn<fragile>(restart_options(/*restarts_max=*/2), std::ref(history));
   for (int i = 0; i < 2; ++i) {
     ref.tell(-1);
   }
@@ -143,7 +143,7 @@ TEST(supervision, stops_an_actor_that_fails_too_often_within_the_window) {
 TEST(supervision, counts_failed_starts_towards_the_restart_limit) {
   test_system env;
   instance_history history{.failing_starts = 1000};
-  const auto ref = env.system.spawn<fragile>(restart_options(3), std::ref(history));
+  const auto ref = env.system.spawn<fragile>(restart_options(/*restarts_max=*/3), std::ref(history));
   ref.tell(1);
   env.run();
   EXPECT_EQ(history.created, 4);
@@ -155,7 +155,7 @@ TEST(supervision, counts_failed_starts_towards_the_restart_limit) {
 TEST(supervision, keeps_messages_and_their_order_during_the_backoff) {
   instance_history history;
   test_system env;
-  const auto ref = env.system.spawn<fragile>(restart_options(10, 5s), std::ref(history));
+  const auto ref = env.system.spawn<fragile>(restart_options(10, /*backoff=*/5s), std::ref(history));
   ref.tell(-1);
   ref.tell(1);
   env.run();
@@ -175,7 +175,7 @@ TEST(supervision, keeps_messages_and_their_order_during_the_backoff) {
 TEST(supervision, can_stop_an_actor_during_its_backoff) {
   instance_history history;
   test_system env;
-  const auto ref = env.system.spawn<fragile>(restart_options(10, 5s), std::ref(history));
+  const auto ref = env.system.spawn<fragile>(restart_options(10, /*backoff=*/5s), std::ref(history));
   ref.tell(-1);
   ref.tell(1);
   env.run();
@@ -194,7 +194,7 @@ TEST(supervision, restart_ends_timers_watches_asks_and_children) {
     explicit busy(std::vector<int>& received, actor_ref<int> slow) : received_{received}, slow_{std::move(slow)} {}
     void on_start(context& self) override {
       self.spawn<int>("child", [](int) {});
-      self.watch(slow_, 100);
+      self.watch(slow_, /*notification=*/100);
     }
     void receive(context& self, int message) override {
       received_.push_back(message);

@@ -91,7 +91,7 @@ class recording_log final : public event_log {
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
   void write(const event& entry) override { events.push_back(entry); }
 
-  /// The values of that key in the events of that name, in their order.
+  /// The values of the field `key` in all events called `name`, oldest first.
   [[nodiscard]] std::vector<std::string> values(std::string_view name, std::string_view key) const {
     std::vector<std::string> out;
     for (const auto& entry : events) {

@@ -24,7 +24,7 @@ void timer_queue::add(const timer_key& key, endpoint_ptr target) {
 }
 
 void timer_queue::cancel(const timer_key& key) {
-  // This may be the last reference to the timer's owner, so release it outside the lock.
+  // The entry may hold the last reference to the timer's owner, so destroy the entry outside the lock.
   std::map<timer_key, endpoint_ptr>::node_type cancelled;
   state_.with([&](state& locked) { cancelled = locked.timers.extract(key); });
 }

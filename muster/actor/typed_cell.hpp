@@ -294,7 +294,7 @@ void actor_context<M>::stop(const any_ref& target, stop_when stop_mode) const {
 
 template <typename M>
 void actor_context<M>::watch(const any_ref& target) {
-  cell_.watch(target, nullptr);
+  cell_.watch(target, /*notification=*/nullptr);
 }
 
 template <typename M>
@@ -309,14 +309,14 @@ void actor_context<M>::unwatch(const any_ref& target) {
 
 template <typename M>
 timer_id actor_context<M>::after(duration delay, M message) {
-  return cell_.set_timer(delay, duration{0},
+  return cell_.set_timer(delay, /*period=*/duration{0},
                          actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(message)));
 }
 
 template <typename M>
 timer_id actor_context<M>::every(duration period, M message) requires std::copy_constructible<M> {
   MUSTER_INVARIANT(period > duration{0}, "the period of a repeating timer must be above zero");
-  return cell_.set_timer(period, period,
+  return cell_.set_timer(/*delay=*/period, period,
                          actor_kernel::make_envelope<actor_kernel::repeated_envelope<M>>(std::move(message)));
 }
 

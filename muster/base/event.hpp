@@ -18,12 +18,12 @@ enum class severity : std::uint8_t { trace, debug, info, warning, error };
 /// The `event_log` decides how to display it.
 struct event {
   struct field {
-    std::string_view key;  ///< a literal: lower case with underscores
+    std::string_view key;  ///< a string literal: lower case with underscores
     std::string value;
   };
 
   severity level{severity::info};
-  std::string_view name;  ///< a literal: what happened, in the past tense, for example "slave_dropped"
+  std::string_view name;  ///< a string literal: what happened, in the past tense, for example "slave_dropped"
   std::vector<field> fields;
 
   event(severity event_level, std::string_view event_name) : level{event_level}, name{event_name} {}

@@ -6,7 +6,7 @@
 
 namespace muster {
 
-/// The length of the first character of `text`: 1 to 4 bytes. Returns 0 if the text is empty or the character is
+/// The length of only the first character of `text`: 1 to 4 bytes. Returns 0 if the text is empty or that character is
 /// invalid (RFC 3629: an overlong form, a surrogate, or above U+10FFFF).
 [[nodiscard]] std::size_t utf8_length(std::string_view text) noexcept;
 

@@ -30,8 +30,8 @@ uuid uuid::random(prng& source) noexcept {
       word >>= 8U;
     }
   }
-  value[6] = static_cast<std::uint8_t>((value[6] & 0x0fU) | 0x40U);
-  value[8] = static_cast<std::uint8_t>((value[8] & 0x3fU) | 0x80U);
+  value[6] = static_cast<std::uint8_t>((value[6] & 0x0fU) | 0x40U);  // version 4
+  value[8] = static_cast<std::uint8_t>((value[8] & 0x3fU) | 0x80U);  // the variant of RFC 4122
   return uuid{value};
 }
 

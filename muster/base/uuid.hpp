@@ -12,7 +12,7 @@
 
 namespace muster {
 
-/// A permanent identifier of 128 random bits. All zero means "none".
+/// A permanent, random identifier of 128 bits. All zero means "none".
 class uuid {
  public:
   constexpr uuid() noexcept = default;

@@ -24,7 +24,7 @@ class adapter final : public counted<adapter> {
   [[nodiscard]] byte_view proxy() const noexcept {
     return {reinterpret_cast<const std::uint8_t*>(text() + id_bytes_ + group_bytes_), proxy_bytes_};
   }
-  /// The key of its database row: the serial number of the change that added it.
+  /// The key of the adapter's database row: the serial number of the change that added the adapter.
   [[nodiscard]] std::uint64_t row_key() const noexcept { return row_key_; }
 
  private:
@@ -40,7 +40,7 @@ class adapter final : public counted<adapter> {
   std::uint64_t row_key_;
 };
 
-/// The `Index` parameter of a `persistent_map` for records with an `id()`.
+/// `persistent_map<by_id<Record>>` finds its records by their `id()`.
 template <typename Record>
 struct by_id {
   using record = Record;

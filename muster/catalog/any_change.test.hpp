@@ -15,6 +15,7 @@ namespace descriptors = descriptor::sample;
 
 /// A direct proxy with one tcp endpoint, 127.0.0.1 at `port`, in Ice's encoding.
 [[nodiscard]] inline encoded_proxy direct(identity_view id, std::uint16_t port) {
+  // Type (2 bytes), size of the encapsulation (4), encoding 1.1, host, port (4), timeout of 60 s (4), no compression.
   const bytes endpoint{1,
                        0,
                        25,
@@ -45,7 +46,7 @@ namespace descriptors = descriptor::sample;
   const auto indirect_proxy = encoded_proxy::indirect(id, "");
   const auto header = indirect_proxy.view().header;
   bytes content{header.begin(), header.end()};
-  content.push_back(1);
+  content.push_back(1);  // the number of endpoints
   content.insert(content.end(), endpoint.begin(), endpoint.end());
   return encoded_proxy::read(content).value();
 }
@@ -63,7 +64,7 @@ namespace descriptors = descriptor::sample;
   return direct({name, ""}, port);
 }
 
-/// One of two applications. Its groups, servers, adapters and objects get their names from `any_name`.
+/// An application named "app1" or "app2". Its groups, servers, adapters and objects get their names from `any_name`.
 [[nodiscard]] inline IceGrid::ApplicationDescriptor any_application() {
   IceGrid::ApplicationDescriptor application;
   application.name = *rc::gen::element<std::string>("app1", "app2");

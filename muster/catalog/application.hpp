@@ -11,8 +11,8 @@
 
 namespace muster::catalog {
 
-/// A stored application: its whole descriptor, the user and time of its changes, and the entries that it adds to the
-/// catalog's maps.
+/// A stored application: its whole descriptor, who created and last changed it and when, and the entries (servers,
+/// adapters, replica groups and objects) that it adds to the catalog's maps.
 struct application final : counted<application> {
   application(ref<interned> in_name, std::shared_ptr<const IceGrid::ApplicationInfo> in_info,
               std::shared_ptr<const descriptor::contents> in_expanded, std::uint64_t in_row_key)
@@ -34,7 +34,7 @@ struct application final : counted<application> {
   std::shared_ptr<const IceGrid::ApplicationInfo> info;
   std::shared_ptr<const descriptor::contents> expanded;  ///< the expansion of the descriptor
   /// The entries of `expanded` whose names this application owns. A name may be taken already, for example by another
-  /// application or a dynamic registration (ownership.hpp). `problems` also lists the entries that were left out.
+  /// application or a dynamic registration (ownership.hpp). `owned->problems` reports the entries left out.
   std::shared_ptr<const descriptor::contents> owned;
   std::uint64_t row_key;
 };

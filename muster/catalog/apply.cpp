@@ -233,8 +233,8 @@ result<void> replay(state& current, const change& logged, std::uint64_t serial, 
     return applied;
   }
   // A master of an earlier version does not expand templates. It may therefore have logged a registration whose name a
-  // template of an application also uses. So take the applications out of the state, apply the change, and put them
-  // back.
+  // template of an application also uses, and which was just refused for that reason. Retry without the applications.
+  // When they are put back, the registration keeps the name.
   state_editor editor{current};
   auto applications = editor.take_applications();
   applied = apply_from(change_origin::log, current, logged, serial, rows);

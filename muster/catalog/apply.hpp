@@ -27,8 +27,8 @@ namespace muster::catalog {
 [[nodiscard]] result<void> apply(state& current, const change& proposed, std::uint64_t serial, std::vector<row>& rows);
 
 /// Applies a change that a master of this or an earlier version has logged, and produces the same rows as that master.
-/// An application that is invalid, or whose names are taken, is stored together with a list of its problems. Fails only
-/// if the change contradicts the content of `current`.
+/// Unlike `apply`, it accepts an application that is invalid or whose names are taken, and stores it with a list of its
+/// problems. Fails only if the change contradicts the content of `current`.
 [[nodiscard]] result<void> replay(state& current, const change& logged, std::uint64_t serial, std::vector<row>& rows);
 
 /// Whether `proposed` would have no effect, for example because a server registers the same adapter again. Such a

@@ -37,7 +37,7 @@ class apply_fixture : public ::testing::Test {
 using objects = apply_fixture;
 
 TEST_F(objects, are_found_by_identity_and_by_type) {
-  const auto proxy = direct({"o", "c"}, 1);
+  const auto proxy = direct({"o", "c"}, /*port=*/1);
   ASSERT_TRUE(apply(add_object{"::T", proxy}));
   const auto* found = state_.find_object({"o", "c"});
   ASSERT_NE(found, nullptr);
@@ -87,7 +87,7 @@ TEST_F(objects, are_removed_with_their_row_and_from_the_index_of_types) {
   ASSERT_TRUE(apply(remove_object{{"o", ""}}));
   EXPECT_EQ(state_.find_object({"o", ""}), nullptr);
   EXPECT_EQ(state_.find_objects_of_type("::T"), nullptr);
-  EXPECT_EQ(rows_, (std::vector<row>{{1, 101, std::nullopt}}));
+  EXPECT_EQ(rows_, (std::vector<row>{{/*table=*/1, /*key=*/101, std::nullopt}}));
   expect_refused(remove_object{{"o", ""}}, errc::not_found);
 }
 
@@ -135,7 +135,7 @@ TEST_F(adapters, can_be_unregistered_even_if_they_are_not_registered) {
   ASSERT_TRUE(apply(set_adapter{"A", "", direct({"dummy", ""}, 1)}));
   ASSERT_TRUE(apply(unset_adapter{"A"}));
   EXPECT_EQ(state_.find_adapter("A"), nullptr);
-  EXPECT_EQ(rows_, (std::vector<row>{{2, 101, std::nullopt}}));
+  EXPECT_EQ(rows_, (std::vector<row>{{/*table=*/2, /*key=*/101, std::nullopt}}));
   ASSERT_TRUE(apply(unset_adapter{"A"}));
   EXPECT_TRUE(rows_.empty());
 }

@@ -15,8 +15,8 @@ enum class change_origin {
   log,       ///< a change that a master has already accepted, perhaps by the rules of an earlier version of Muster
 };
 
-/// These functions return the application that results from a change. The application's templates and variables are
-/// expanded, but it is not validated.
+/// These functions return the application that results from a change. Its templates and variables are expanded.
+/// Problems in its descriptor are recorded, but cause no failure here.
 [[nodiscard]] result<ref<application>> build_added_application(const state& current, const add_application& proposed,
                                                                std::uint64_t serial);
 [[nodiscard]] result<ref<application>> build_synced_application(const state& current, const sync_application& proposed);

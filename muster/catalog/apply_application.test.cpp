@@ -170,7 +170,7 @@ TEST_F(applications, need_the_groups_that_their_adapters_name) {
 
 TEST_F(applications, are_removed_with_all_their_entries) {
   ASSERT_TRUE(apply(remove_application{"app"}));
-  EXPECT_EQ(rows_, (std::vector<row>{{3, 1, std::nullopt}}));
+  EXPECT_EQ(rows_, (std::vector<row>{{/*table=*/3, /*key=*/1, std::nullopt}}));
   EXPECT_TRUE(state_ == state{});
 }
 

@@ -69,9 +69,9 @@ struct sync_application {
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
 };
 
-/// Applies differences to the descriptor that the application has when the change is applied
-/// (`Admin::updateApplication`). The master writes the result to the replication log as a `sync_application`. A log
-/// contains an `update_application` only if an earlier version of Muster wrote that log.
+/// Applies differences to the application's current descriptor (`Admin::updateApplication`). The master writes the
+/// resulting descriptor to the replication log as a `sync_application`. A log contains an `update_application` only if
+/// an earlier version of Muster wrote that log.
 struct update_application {
   edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;

@@ -13,7 +13,7 @@ namespace {
 using descriptor::quote_value;
 
 /// The application that uses an id: an empty string for a dynamic registration, nothing if the id is free. Adapters and
-/// groups share one namespace, because the same operation looks up both.
+/// groups share one namespace, because `Locator::findAdapterById` looks up both.
 [[nodiscard]] std::optional<std::string_view> owner_of_id(const state& current, std::string_view id) {
   if (current.find_adapter(id) != nullptr) return "";
   if (const auto* adapter = current.find_deployed_adapter(id)) return adapter->application->text();

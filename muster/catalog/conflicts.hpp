@@ -21,8 +21,8 @@ namespace muster::catalog {
                                std::string_view owner);
 [[nodiscard]] error group_missing(std::string_view location, std::string_view group);
 
-/// Checks that the names in `added` are free. `already_exists` reports a name that another application or a dynamic
-/// registration uses. Names of the application `application_name` count as free, because `added` replaces it.
+/// Checks that the names in `added` are free. Fails with `already_exists` if another application or a dynamic
+/// registration uses one. The current names of `application_name` count as free, because `added` replaces its contents.
 [[nodiscard]] result<void> check_names(const state& current, const descriptor::contents& added,
                                        std::string_view application_name);
 

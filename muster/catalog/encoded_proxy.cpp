@@ -18,8 +18,8 @@ namespace {
 constexpr std::size_t type_bytes = 2;
 constexpr std::size_t encapsulation_header_bytes = 6;
 
-/// Reads Ice's encoding, which is little-endian; a size is one byte, or 255 and four bytes. After the first error the
-/// reader stays failed and returns empty values.
+/// Reads Ice's encoding, which is little-endian; a size is one byte, or the byte 255 followed by four bytes. After the
+/// first error the reader stays failed and returns empty values.
 class ice_reader {
  public:
   explicit ice_reader(byte_view input) noexcept : input_{input} {}
@@ -64,7 +64,7 @@ class ice_reader {
     take(type_bytes);
     const std::size_t encapsulation_bytes = int32();
     if (encapsulation_bytes < encapsulation_header_bytes) failed_ = true;
-    take(failed_ ? 0 : encapsulation_bytes - 4);
+    take(failed_ ? 0 : encapsulation_bytes - 4);  // the four bytes of the size are already read
     return failed_ ? byte_view{} : input_.subspan(start, position_ - start);
   }
 

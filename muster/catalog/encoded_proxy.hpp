@@ -31,7 +31,7 @@ struct proxy_view {
   descriptor::version encoding;
   std::size_t endpoint_count{0};
   byte_view endpoints;          ///< the bytes of all endpoints
-  std::string_view adapter_id;  ///< only without endpoints; empty for the proxy of a well-known object
+  std::string_view adapter_id;  ///< empty if the proxy has endpoints or names a well-known object
   byte_view header;             ///< everything before the endpoint count
   byte_view encoded;            ///< the whole proxy
 

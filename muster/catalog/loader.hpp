@@ -15,8 +15,8 @@ namespace muster::catalog {
 /// a slave uses it to load a snapshot from the master.
 class loader {
  public:
-  /// Fails with `corrupt` for an invalid row; the message names its table and key. The loader is unusable after an
-  /// error.
+  /// Fails with `corrupt` for an invalid row, and with `incompatible` for an unknown table or version. The message
+  /// names the row's table and key. The loader is unusable after an error.
   [[nodiscard]] result<void> add(std::uint8_t table, std::uint64_t key, byte_view value);
 
   /// Returns the state of all added rows and leaves the loader empty. `corrupt` if two applications have the same name.

@@ -18,7 +18,7 @@ class object final : public counted<object> {
   /// An object that was registered directly, not by an application. `row_key` is the serial number of the change that
   /// added it.
   [[nodiscard]] static ref<object> make(ref<interned> type, byte_view proxy, std::uint64_t row_key);
-  /// An object of an application. It is stored as part of the application.
+  /// An object that an application defines. It has no database row of its own.
   [[nodiscard]] static ref<object> make_deployed(ref<interned> type, byte_view proxy, ref<interned> application);
   static void destroy(const object* record) noexcept;
 

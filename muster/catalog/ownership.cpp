@@ -18,7 +18,7 @@ namespace {
 struct claimant {
   ref<application> record;
   descriptor::contents owned{};
-  std::map<std::string_view, std::size_t> server_positions{};  // in `owned`
+  std::map<std::string_view, std::size_t> server_positions{};  // from id to index in `owned.servers`
   bool has_lost{false};
 };
 
@@ -39,7 +39,7 @@ class name_grants {
     }
   }
 
-  /// Claims either the servers and adapters that come from templates, or the others.
+  /// Claims the servers and adapters whose `is_from_template` equals `from_templates`.
   void claim_servers(claimant& app, bool from_templates) {
     for (const auto& server : app.record->expanded->servers) {
       if (server.is_from_template == from_templates) claim_server(app, server);
@@ -96,7 +96,7 @@ class name_grants {
     return is_new;
   }
 
-  /// Removes the objects that have an owner already. An object may be in both lists.
+  /// Removes the objects that already have an owner, and claims the rest. An object in both lists is no clash.
   void claim_objects(const claim_context& context, std::vector<descriptor::object_entry>& objects,
                      std::vector<descriptor::object_entry>& allocatables) {
     const auto is_lost = [&](const descriptor::object_entry& entry) {

@@ -7,7 +7,7 @@
 namespace muster::catalog {
 
 struct ownership {
-  std::vector<ref<application>> applications;  ///< `owned` of each has only the entries that it may deploy
+  std::vector<ref<application>> applications;  ///< `application::owned` omits the entries that lost their id
   disputed_names disputed;
 };
 
@@ -15,10 +15,10 @@ struct ownership {
 /// of Muster, which did not expand templates. So stored applications may clash with each other, within themselves, or
 /// with the dynamic registrations in `dynamic`. `dynamic` must have no applications.
 ///
-/// The order of precedence is: dynamic registrations, entries that do not come from a template, entries from templates.
-/// At equal precedence the older application wins. An earlier version served no entries from templates, so each entry
-/// that it served keeps its id. An entry that loses its id is left out, and a problem is recorded for its application
-/// and its server. The result depends only on the stored rows, not on their history.
+/// Dynamic registrations rank first, then entries that do not come from a template. Entries from templates rank last:
+/// the earlier version ignored them, and they must not displace an entry that it served. At equal rank the older
+/// application wins. An entry that loses its id is left out, and a problem is recorded for its application and its
+/// server. The result depends only on the stored rows, not on their history.
 [[nodiscard]] ownership decide_ownership(const state& dynamic, std::vector<ref<application>> applications);
 
 }  // namespace muster::catalog

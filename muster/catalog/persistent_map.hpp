@@ -54,12 +54,14 @@ class persistent_map {
   [[nodiscard]] const trie_node<record>* root() const noexcept { return root_; }
 
   /// The record, or null. It lives as long as any map that contains it.
-  [[nodiscard]] const record* find(const key& search_key) const noexcept { return lookup<false>(root_, search_key); }
+  [[nodiscard]] const record* find(const key& search_key) const noexcept {
+    return lookup</*OnlyUnshared=*/false>(root_, search_key);
+  }
 
   /// The record, to be changed in place except for its key. Null if the record or a node above it is shared; then `set`
   /// a changed copy instead.
   [[nodiscard]] record* find_unshared(const key& search_key) noexcept {
-    return const_cast<record*>(lookup<true>(root_, search_key));
+    return const_cast<record*>(lookup</*OnlyUnshared=*/true>(root_, search_key));
   }
 
   /// Inserts a record. If one with the same key exists, replaces it and returns the old one.
@@ -67,28 +69,28 @@ class persistent_map {
     const auto hash = Index::hash(Index::key_of(*added));
     const record* leaf = added.detach();
     if (root_ == nullptr) {
-      root_ = node::make(bit_at(hash, 0), 1, 1);
+      root_ = node::make(bit_at(hash, 0), /*slots=*/1, /*records=*/1);
       root_->at(0) = slot{leaf};
       return {};
     }
-    root_ = insert(root_, 0, hash, leaf);
-    return ref<record>{leaf, false};  // now the replaced record, or null
+    root_ = insert(root_, /*shift=*/0, hash, leaf);
+    return ref<record>{leaf, /*add_ref=*/false};  // `insert` has set `leaf` to the replaced record, or to null
   }
 
   /// Removes the record and returns it; null if there is none.
   ref<record> erase(const key& search_key) noexcept {
     if (find(search_key) == nullptr) return {};  // a miss must not copy the path
     const record* removed = nullptr;
-    const slot rest = remove(root_, 0, Index::hash(search_key), search_key, removed);
+    const slot rest = remove(root_, /*shift=*/0, Index::hash(search_key), search_key, removed);
     if (rest.is_node()) {
       root_ = rest.child();
     } else if (rest.leaf() == nullptr) {
       root_ = nullptr;
     } else {
-      root_ = node::make(bit_at(Index::hash(Index::key_of(*rest.leaf())), 0), 1, 1);
+      root_ = node::make(bit_at(Index::hash(Index::key_of(*rest.leaf())), 0), /*slots=*/1, /*records=*/1);
       root_->at(0) = rest;
     }
-    return ref<record>{removed, false};
+    return ref<record>{removed, /*add_ref=*/false};
   }
 
   /// The k-th record of the iteration, k < size(), in O(32 log32 n). With a random k this is a uniform choice.
@@ -193,14 +195,14 @@ class persistent_map {
       current->at(position) = slot{std::exchange(leaf, replaced)};
       return current;
     }
-    return current->insert_at(position, 0, slot{std::exchange(leaf, nullptr)});
+    return current->insert_at(position, /*bit=*/0, slot{std::exchange(leaf, nullptr)});
   }
 
   /// Creates a node for two records whose hashes are equal in the bits below `shift`.
   [[nodiscard]] static node* make_pair_node(unsigned shift, const record* left, std::uint64_t left_hash,
                                             const record* right, std::uint64_t right_hash) noexcept {
     if (shift >= hash_bits) {
-      node* pair_node = node::make(0, 2, 2);
+      node* pair_node = node::make(/*bitmap=*/0, /*slots=*/2, /*records=*/2);
       if (Index::key_of(*right) < Index::key_of(*left)) std::swap(left, right);
       pair_node->at(0) = slot{left};
       pair_node->at(1) = slot{right};
@@ -209,11 +211,11 @@ class persistent_map {
     const auto left_bit = bit_at(left_hash, shift);
     const auto right_bit = bit_at(right_hash, shift);
     if (left_bit == right_bit) {
-      node* inner = node::make(left_bit, 1, 2);
+      node* inner = node::make(left_bit, /*slots=*/1, /*records=*/2);
       inner->at(0) = slot{make_pair_node(shift + bits_per_level, left, left_hash, right, right_hash)};
       return inner;
     }
-    node* pair_node = node::make(left_bit | right_bit, 2, 2);
+    node* pair_node = node::make(left_bit | right_bit, /*slots=*/2, /*records=*/2);
     pair_node->at(left_bit < right_bit ? 0 : 1) = slot{left};
     pair_node->at(left_bit < right_bit ? 1 : 0) = slot{right};
     return pair_node;

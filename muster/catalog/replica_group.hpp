@@ -34,7 +34,7 @@ struct deployed_server final : counted<deployed_server> {
   ref<interned> application;
 };
 
-/// The description of a replica group by an application.
+/// A replica group as an application describes it.
 struct group_deployment {
   descriptor::replica_group_entry entry;
   ref<interned> application;

@@ -13,8 +13,8 @@ enum class table : std::uint8_t { objects = 1, adapters = 2, applications = 3 };
 /// A write to the store: a record with its key, or the erasure of the record if there is no value.
 ///
 /// The key is the serial number of the change that created the record; each change creates at most one record. Later
-/// changes of the record keep the key. The store therefore needs no index of names, which can be long, and new rows are
-/// always appended at the end of a table.
+/// changes of the record keep the key. So the store needs no names as keys (names can be long), and new rows are always
+/// appended at the end of a table.
 struct row {
   std::uint8_t table{0};
   std::uint64_t key{0};

@@ -27,8 +27,8 @@ namespace muster::catalog {
 /// The row that erases a record.
 [[nodiscard]] row erasure_row(table target_table, std::uint64_t key);
 
-/// The content of a row's value; the members point into it. The functions below fail with `corrupt` for malformed
-/// bytes, and with `incompatible` for another version.
+/// The decoded value of a row; the members point into the value's bytes. The functions below fail with `corrupt` for
+/// malformed bytes, and with `incompatible` for another version.
 struct object_row {
   std::string_view type;
   byte_view proxy;  ///< known to be well formed

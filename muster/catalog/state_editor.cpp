@@ -26,6 +26,7 @@ template <typename Index>
   return object::make_deployed(std::move(type), proxy.content(), application_name);
 }
 
+/// Like `editable`, but creates the group if it is missing.
 [[nodiscard]] replica_group& editable_group(group_map& groups, std::string_view id) {
   if (auto* unshared = groups.find_unshared(id)) return *unshared;
   if (groups.find(id) == nullptr) groups.set(ref<replica_group>{new replica_group{id}});

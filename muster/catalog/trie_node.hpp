@@ -56,7 +56,7 @@ class trie_slot {
 ///
 /// A node with a bitmap has one slot for each set bit, in the order of the bits. A node without a bitmap holds records
 /// with equal hashes, in the order of their keys. Functions that change a node take over the caller's reference and
-/// return a new one. It refers to a changed copy if the node was shared or had to grow, otherwise to the node itself.
+/// return a reference to the changed node. That node is a copy if the original was shared or had to grow.
 template <typename Record>
 class trie_node {
  public:
@@ -111,7 +111,7 @@ class trie_node {
     return result;
   }
 
-  /// Removes the record at `position`. Its reference passes to the caller.
+  /// Removes the record at `position`, and hands its reference to the caller in `removed`.
   [[nodiscard]] trie_node* remove_at(std::size_t position, std::uint32_t bit, const Record*& removed) noexcept {
     trie_node* result = unshare();
     const std::size_t slots_before = result->slots();
@@ -129,7 +129,7 @@ class trie_node {
     records_ = static_cast<std::uint32_t>(records_ - records_before + replacement.records());
   }
 
-  /// Frees only the node; its slots' references have been moved.
+  /// Frees only the node. The references in its slots must have been moved or released.
   void deallocate() noexcept {
     this->~trie_node();
     ::operator delete(static_cast<void*>(this));

@@ -57,7 +57,7 @@ struct watching {
   std::uint64_t round{0};
   friend bool operator==(const watching&, const watching&) = default;
 };
-/// The node that asked already watches as many actors of the answering node as it may (`watches_per_node_max`).
+/// Refuses a `watch`, because the asking node has reached `watches_per_node_max` on the answering node.
 struct watch_refused {
   actor_key target;
   std::uint64_t round{0};
@@ -95,8 +95,8 @@ struct stop_request {
 using actor_message = std::variant<tell, undelivered, watch, watching, watch_refused, unwatch, unwatched, ended,
                                    ended_heard, stop_request>;
 
-/// The payload of a frame about actors. `to` is the incarnation of the receiving node. `sequence` starts at 1 for each
-/// pair of incarnations of the sending and the receiving node.
+/// The payload of a frame about actors. `to` is the incarnation of the receiving node. `sequence` numbers the envelopes
+/// from one node to another, and starts at 1 for each pair of their incarnations.
 struct actor_envelope {
   std::uint64_t to{0};
   std::uint64_t sequence{0};

@@ -20,7 +20,7 @@ class chaos {
  public:
   explicit chaos(std::uint64_t seed) : cluster_{seed} {
     cluster_.settings.membership.removal_timeout = seconds{5};
-    // No watch may end just because its node is not known yet.
+    // No watch may end just because the watcher's node does not know the target's node yet.
     cluster_.settings.unknown_node_timeout = minutes{5};
     for (std::size_t i = 0; i < node_count; ++i) start(test_cluster::name_of(i));
   }

@@ -12,7 +12,7 @@ namespace muster::cluster {
 
 /// The first byte of every frame.
 inline constexpr std::uint8_t frame_version = 1;
-/// An upper bound on the size of a frame's header.
+/// An upper bound on the size of a frame's header: version, layer, cluster key, length of the name, name, incarnation.
 inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10;
 
 /// The hash of the cluster's name that frames carry.
@@ -23,8 +23,8 @@ inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10
 struct frame_header {
   channel layer{};
   std::uint64_t cluster{0};
-  std::string_view name;  ///< of the sender, like `incarnation`
-  std::uint64_t incarnation{0};
+  std::string_view name;         ///< of the sending node
+  std::uint64_t incarnation{0};  ///< of the sending node
 };
 
 struct frame_view {
@@ -35,7 +35,7 @@ struct frame_view {
 /// A frame consists of the version, `layer`, the cluster key (8 bytes), the sender's name and the sender's incarnation
 /// (LEB128). The remaining bytes are the payload.
 [[nodiscard]] bytes encode_frame(const frame_header& header, byte_view payload);
-/// Fails with `incompatible` for another version, and with `corrupt` for malformed input.
+/// Fails with `incompatible` for an unknown version or layer, and with `corrupt` for malformed input.
 [[nodiscard]] result<frame_view> decode_frame(byte_view frame);
 
 }  // namespace muster::cluster

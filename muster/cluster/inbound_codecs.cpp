@@ -7,7 +7,7 @@ namespace muster::cluster {
 
 std::optional<delivery_failure> inbound_codecs::deliver(const actor_system& system, const actor_address& to,
                                                         std::string_view name, byte_view content) const {
-  if (name == actor_kernel::unanswered_name) {  // the sender has dropped the `reply_to` of an ask
+  if (name == actor_kernel::unanswered_name) {  // the sender has dropped an ask's `reply_to` without answering
     if (const auto asker = system.kernel()->find(to.path, to.incarnation)) asker->handle_unanswered();
     return std::nullopt;
   }

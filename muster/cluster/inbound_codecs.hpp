@@ -16,7 +16,7 @@
 namespace muster::cluster {
 
 /// A decoder for messages of type A. `Codec::read(system, reader)` returns the message, or nothing for invalid bytes.
-/// The codec needs `system` to convert addresses to refs (`read_ref`).
+/// The codec needs `system` to convert addresses to refs.
 template <typename Codec, typename A>
 concept message_reader = requires(const actor_system& system, byte_reader& reader) {
   { Codec::read(system, reader) } -> std::convertible_to<std::optional<A>>;

@@ -58,7 +58,7 @@ TEST(node, does_not_drop_incoming_frames_silently) {
   cluster.settings.arrived_bytes_max = cluster.settings.frame_bytes_max;
   cluster.start_all(2);
   for (int burst = 0; burst < 3; ++burst) {
-    // The first frame fills the queue.
+    // The first frame fills the queue, so the other two are dropped.
     for (int i = 0; i < 3; ++i) cluster.network.inject("at-A", bytes(cluster.settings.arrived_bytes_max), "B");
     cluster.run(seconds{1});
   }
@@ -94,7 +94,8 @@ TEST(node, does_not_drop_a_large_membership_frame_while_the_urgent_queue_is_empt
   cluster.settings.arrived_bytes_max = frame_bytes_least;
   cluster.start_all(1);
   cluster.run(seconds{1});
-  // The frame is larger than the urgent queue's share. It is malformed, so the node counts it when it arrives.
+  // Membership frames wait in the urgent queue, which gets an eighth of `arrived_bytes_max`. This frame is larger. It
+  // is also malformed, so the counter `malformed` shows that it was not dropped.
   bytes frame(cluster.settings.membership.message_bytes_max);
   frame.at(1) = static_cast<std::uint8_t>(channel::membership);
   cluster.network.inject("at-A", frame, "B");

@@ -49,7 +49,7 @@ std::vector<actor_key> local_paths::take_ended(const std::string& path) {
                                                     : first_occupant != no_actor && occupant(path) == first_occupant;
     if (!is_current) outdated.push_back(target);
   }
-  for (const actor_key& target : outdated) set_watched(target, false);
+  for (const actor_key& target : outdated) set_watched(target, /*is_watched=*/false);
   return outdated;
 }
 

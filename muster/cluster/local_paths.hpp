@@ -16,7 +16,7 @@ namespace muster::cluster {
 
 /// Looks up the actor at a local path. Also keeps two kinds of watches by other nodes: a watch of whichever actor is at
 /// a path (`any_incarnation`), and a watch that ends when a `path_answer` is outdated (path_messages.hpp). Both count
-/// towards `options::watches_per_node_max`, so this object's size is bounded. Only the node's own actor may use it.
+/// towards `options::watches_per_node_max`, so this object's size is bounded. Only the cluster node's actor may use it.
 /// Internal to this folder.
 class local_paths {
  public:
@@ -30,7 +30,7 @@ class local_paths {
   /// This node is leaving the cluster. From now on, `answer` returns `no_actor` for every path.
   void handle_leaving();
 
-  /// True for both kinds of watches.
+  /// Whether a watch of `target` is of one of the two kinds that this class keeps.
   [[nodiscard]] static bool is_path_watch(const actor_key& target);
   void set_watched(const actor_key& target, bool is_watched);
   /// Removes and returns the watched targets of this path that have ended.
@@ -39,7 +39,7 @@ class local_paths {
  private:
   struct watched_path {
     std::optional<actor_kernel::path_observation> observation;
-    std::map<actor_key, actor_incarnation> targets;  ///< each with the path's actor at the start of the watch
+    std::map<actor_key, actor_incarnation> targets;  ///< from target to the path's occupant when the watch began
   };
 
   [[nodiscard]] actor_incarnation occupant(const std::string& path) const;

@@ -36,8 +36,8 @@ struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
   std::string why_ended;  ///< in `ended`: the reason; empty after a graceful leave
-  /// False only if the option `keep_majority` is set and this node has had no recent contact with a majority. The
-  /// receptionist's listings on this node then have no `refs`.
+  /// Normally true. With the option `keep_majority`, it is false while this node has had no recent contact with a
+  /// majority. The receptionist's listings on this node then have no `refs`.
   bool serves{true};
   std::vector<member> members;
 

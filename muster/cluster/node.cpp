@@ -36,11 +36,11 @@ std::shared_ptr<const member_snapshot> node::members() const {
 }
 
 void node::subscribe(actor_ref<member_news> subscriber) const {
-  (void)state()->tell(node_input::subscription{std::move(subscriber), true});
+  (void)state()->tell(node_input::subscription{std::move(subscriber), /*is_wanted=*/true});
 }
 
 void node::unsubscribe(const actor_ref<member_news>& subscriber) const {
-  (void)state()->tell(node_input::subscription{subscriber, false});
+  (void)state()->tell(node_input::subscription{subscriber, /*is_wanted=*/false});
 }
 
 void node::add_tenant(actor_ref<tenant_news> tenant) const {

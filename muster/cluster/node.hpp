@@ -42,7 +42,7 @@ class node {
   void subscribe(actor_ref<member_news> subscriber) const;
   void unsubscribe(const actor_ref<member_news>& subscriber) const;
 
-  /// For singletons and entities: see tenant.hpp. The actor must live until the system stops.
+  /// Adds a *tenant*, an actor that runs singletons or entities (see tenant.hpp). It must live until the system stops.
   void add_tenant(actor_ref<tenant_news> tenant) const;
 
   /// Leaves gracefully. The node hands over its singletons and entities, withdraws its registrations and keeps handling
@@ -52,7 +52,7 @@ class node {
   void leave(std::function<void()> when_left = {}) const;
 
   /// Runs a function inside the node's actor, where it may read, change and observe registrations. The function must
-  /// not block. The future holds any exception that it throws (which is also logged), or `refused` if the node has
+  /// not block. The future holds any exception from the function (which is also logged), or `refused` if the node has
   /// ended. You may ignore the future; never wait for it inside an actor.
   std::future<void> post(std::function<void(registrations&)> callback) const;
   /// Like `post`, with read access to the node's whole state.

@@ -211,7 +211,8 @@ TEST(node, cut_off_for_longer_than_removals_are_remembered_is_a_member_again) {
 TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     test_cluster cluster{seed};
-    // Membership forgets the removals and accepts both nodes again, while gossip still refuses them.
+    // Membership remembers only the latest removal. So once C and D are removed too, A and B accept each other as
+    // members again, while each still refuses the other's gossip.
     cluster.settings.membership.removed_max = 1;
     cluster.start_all(4);
     cluster.add("A", "of A");
@@ -521,7 +522,7 @@ TEST(node, logs_a_sender_of_bad_frames_once_and_keeps_running) {
   test_cluster cluster;
   cluster.start_all(2);
   for (int i = 0; i < 10; ++i) {
-    cluster.network.inject("at-A", bytes{1, 2, 3}, "B");
+    cluster.network.inject("at-A", bytes{1, 2, 3}, /*authenticated_name=*/"B");
     cluster.network.inject("at-A", bytes(std::size_t{8} * 1024 * 1024), "B");
     cluster.network.inject("at-A", bytes{}, "B");
     cluster.run(milliseconds{1});

@@ -80,7 +80,7 @@ void node_actor::on_start(context& self) { poll_core(self); }
 void node_actor::handle(context& self, node_input::adopt_listeners&) {
   poll_core(self);
   for (auto& subscriber : std::exchange(inherited_.subscribers, {})) subscribe(self, subscriber);
-  for (auto& observer : std::exchange(inherited_.observers, {})) add_observer(self, observer, true);
+  for (auto& observer : std::exchange(inherited_.observers, {})) add_observer(self, observer, /*is_inherited=*/true);
   for (auto& tenant : std::exchange(inherited_.tenants, {})) tenant_group_.add(std::move(tenant));
 }
 
@@ -89,7 +89,7 @@ void node_actor::receive(context& self, node_message message) {
   // inputs come with a `wake_up` message, which this actor handles on a thread of the pool.
   if (!self.is_at_teller()) handle_urgent(self);
   std::visit([&](auto& item) { handle(self, item); }, message);
-  // After a `wake_up`, `handle_urgent` has polled the core if necessary.
+  // Have `on_drained` poll the core. A `wake_up` does not need that, because `handle_urgent` has polled if necessary.
   if (!std::holds_alternative<node_input::wake_up>(message)) self.call_when_drained();
 }
 
@@ -107,7 +107,7 @@ void node_actor::on_stop(context& self) {
   state_->actor.with([](auto& ref) { ref = {}; });
   state_->routes.with([](auto& routes) { routes.clear(); });
   std::ranges::move(new_observers_, std::back_inserter(observers_));
-  // The next node gets this node's listeners, and any still unadopted in `inherited_`.
+  // Keep all listeners for the next join, including those in `inherited_` that this node has not adopted yet.
   std::ranges::move(observers_, std::back_inserter(inherited_.observers));
   std::ranges::move(subscribers_, std::back_inserter(inherited_.subscribers));
   std::ranges::copy(tenant_group_.tenants(), std::back_inserter(inherited_.tenants));
@@ -158,7 +158,7 @@ void node_actor::handle(context&, node_input::frame_lost& input) {
 
 void node_actor::handle(context&, node_input::remote_tell& input) {
   if (const member* const to = members_ ? members_->find(input.to.node) : nullptr) {
-    // Check before the message gets its sequence number, so that a refusal leaves no gap.
+    // Check for room before the message gets its sequence number, so that a refusal leaves no gap.
     std::size_t& unsent = unsent_bytes_[to->address];
     const std::size_t size =
         input.content.size() + tell_overhead_bytes_max(input.to.path, input.type_name) + frame_overhead_bytes_max;
@@ -225,7 +225,7 @@ void node_actor::subscribe(context& self, const actor_ref<member_news>& subscrib
   if (std::ranges::find(subscribers_, subscriber) != subscribers_.end()) return;
   subscribers_.push_back(subscriber);
   subscriber.tell(member_news{members_, {}});
-  self.watch(subscriber, node_input::subscription{subscriber, false});
+  self.watch(subscriber, node_input::subscription{subscriber, /*is_wanted=*/false});
 }
 
 void node_actor::handle(context& self, node_input::gossip_interval& input) {
@@ -424,7 +424,7 @@ void node_actor::stop_transport(context& self) {
 }
 
 void node_actor::add_new_observers(context& self) {
-  for (auto& observer : std::exchange(new_observers_, {})) add_observer(self, observer, false);
+  for (auto& observer : std::exchange(new_observers_, {})) add_observer(self, observer, /*is_inherited=*/false);
 }
 
 void node_actor::add_observer(context& self, const std::shared_ptr<registration_observer>& observer,

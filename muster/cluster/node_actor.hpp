@@ -39,7 +39,7 @@ class node_actor final : public actor<node_message>, private registrations {
 
   void on_start(context& self) override;
   void receive(context& self, node_message message) override;
-  void on_drained(context& self) override { poll_core(self); }  // the mailbox, not the drain period
+  void on_drained(context& self) override { poll_core(self); }  // the mailbox is drained; unrelated to `finish_drain`
   void on_stop(context& self) override;
 
  private:

@@ -103,7 +103,7 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
     log_offence("frame_of_other_cluster", header.name,
                 fmt::format("it does not belong to the cluster '{}'; give it other seeds, or the same cluster name",
                             options_.cluster));
-    // Let membership answer with a refusal; its handshake works across clusters.
+    // Drop the frame unless it is for membership, whose handshake works across clusters and answers with a refusal.
     if (header.layer != channel::membership) return;
   }
   switch (header.layer) {
@@ -187,6 +187,7 @@ void node_core::log_offence(std::string_view offence, std::string_view offender,
 
 void node_core::handle_drain(instant now) {
   if (phase_ == phase::ended || drain_) {
+    // No new drain starts. If there is nothing left to wait for, report that to this caller too.
     out_.is_quiet = out_.is_quiet || phase_ == phase::ended || is_quiet_reported_;
     return;
   }
@@ -196,7 +197,7 @@ void node_core::handle_drain(instant now) {
   const bool can_be_found = has_registrations || actors_.is_prefix_watched(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);
   set_phase(phase::leaving);
-  close(fmt::format("this node is leaving the cluster '{}'", options_.cluster), false);
+  close(fmt::format("this node is leaving the cluster '{}'", options_.cluster), /*is_failure=*/false);
 }
 
 void node_core::handle_leave(instant now) {
@@ -279,7 +280,7 @@ std::shared_ptr<const member_snapshot> node_core::members() const {
     out->members.push_back(
         {peer.node, peer.address(), std::move(meta), peers_.is_reachable(peer.node.name), std::move(roles)});
   });
-  out->members.push_back({self_, address_, options_.meta, true, options_.roles});
+  out->members.push_back({self_, address_, options_.meta, /*is_reachable=*/true, options_.roles});
   std::ranges::sort(out->members, {}, [](const member& member) -> const std::string& { return member.node.name; });
   return out;
 }

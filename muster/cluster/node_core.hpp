@@ -186,8 +186,8 @@ class node_core {
   void handle_member_up(const membership::member_ptr& member, instant now);
   void set_reachable(const known_node& peer, bool is_reachable, instant now);
   void set_serves(bool serves);
-  /// Hides the registrations of an unreachable member. With `keep_majority`, membership asks for this only once the
-  /// member has certainly stopped serving.
+  /// Tells the observers that this member's registrations are unreachable. With `keep_majority`, membership asks for
+  /// this only once the member has certainly stopped serving.
   void silence(const actor_node& node);
   /// Notifies the observers if the reachability of this member's registrations has changed.
   void report_reachability(const actor_node& node);
@@ -226,7 +226,7 @@ class node_core {
   std::set<actor_node> silenced_;
   std::set<actor_node> reported_unreachable_;
   early_frames early_frames_;
-  std::set<std::pair<const known_node*, channel>> introduced_;  ///< the peers and channels used in this `poll_ready`
+  std::set<std::pair<const known_node*, channel>> introduced_;  ///< checked for an introduction in this `poll_ready`
   std::uint64_t highest_refused_{0};                            // the next incarnation must exceed this
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;

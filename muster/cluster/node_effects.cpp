@@ -35,8 +35,8 @@ void node_core::ask_to_confirm(instant now) {
   // It follows the withdrawals on the same connection, so an answer shows that the withdrawals have arrived.
   std::set<actor_node> asked_peers;
   peers_.for_each([&](const known_node& peer) {
-    const bool may_have_found_actors = is_small_cluster() || actors_.has_conversation(peer.node);
-    if (!may_have_found_actors || !peers_.is_reachable(peer.node.name)) return;
+    const bool is_worth_asking = is_small_cluster() || actors_.has_conversation(peer.node);
+    if (!is_worth_asking || !peers_.is_reachable(peer.node.name)) return;
     gossip_->greet(peer.origin);
     asked_peers.insert(peer.node);
   });
@@ -332,7 +332,7 @@ void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std:
     return;
   }
   ++counters_.rejoins;
-  set_serves(true);  // the new `participant_` may set it to false before `poll_ready` returns
+  set_serves(true);  // a new `participant_` starts as serving, but may report otherwise within this `poll_ready`
   actors_.flush_inboxes(now);
   poll_actors(now);  // pending messages were numbered for the old incarnation, so send them before it changes
   self_.incarnation = node_incarnation{next.value()};

@@ -137,8 +137,8 @@ struct handed_over {
 struct gossip_interval {
   duration interval{};
 };
-/// Starts the drain period, in which a node that is about to leave waits for its last messages. `on_done` is called
-/// when it ends.
+/// Lets the tenants hand over their work, and then starts the drain period, in which a node that is about to leave
+/// waits for its last messages. `on_done` is called when that period ends.
 struct drain {
   std::function<void()> on_done;
 };

@@ -63,7 +63,7 @@ struct node_state {
   actor_kernel::guarded<std::shared_ptr<const member_snapshot>> members;
   actor_kernel::guarded<std::unordered_map<std::string, peer_route>> routes;
   actor_kernel::guarded<node_listeners> listeners;  ///< stored here when the node stops
-  std::weak_ptr<node> handle;                       ///< written before other threads can see it
+  std::weak_ptr<node> handle;                       ///< for reuse in the next join; only `try_join` accesses it
   const std::shared_ptr<std::atomic<std::size_t>> arrived_bytes{std::make_shared<std::atomic<std::size_t>>(0)};
   /// Set if this node was forced to leave: the size of the cluster. If the actor system joins again, its new node gets
   /// this value as `membership::options::former_size`.

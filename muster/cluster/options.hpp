@@ -41,7 +41,7 @@ struct options {
 
   // Actors of other nodes.
   std::size_t frame_bytes_max{std::size_t{1024} * 1024};  ///< the limit for one encoded actor message
-  /// Limits the queued messages to one node. Above the limit, `try_tell` fails with `limit_exceeded`.
+  /// Limits the messages that are queued for each other node. Above the limit, `try_tell` fails with `limit_exceeded`.
   std::size_t waiting_bytes_max{std::size_t{8} * 1024 * 1024};
   /// Limits the queued incoming frames. Above the limit, frames are dropped, and the event `frames_dropped` gives
   /// their number. A part of the limit is reserved for membership frames.

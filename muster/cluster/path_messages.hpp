@@ -13,7 +13,7 @@ namespace muster::cluster {
 /// The path of the node's own actor.
 inline constexpr std::string_view node_path = "/system/cluster/node";
 
-/// Sent to a path with `any_incarnation`. The node answers it, not the actor.
+/// Asks which actor lives at the path to which it is sent (with `any_incarnation`). The node answers, not the actor.
 struct path_question {
   static constexpr std::string_view message_name = "muster.path.question";
   actor_address address;  ///< the address of the asking actor

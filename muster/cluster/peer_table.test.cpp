@@ -55,7 +55,7 @@ TEST(known_node_pool, shares_one_object_per_member) {
   auto first = pool.share(member);
   EXPECT_EQ(pool.share(member), first);
   first.reset();
-  member = member_of("b", 2);  // may reuse the memory address of member a
+  member = member_of("b", 2);  // could get the memory address of member a, if the pool did not keep a alive
   EXPECT_EQ(pool.share(member)->node.name, "b");
 }
 

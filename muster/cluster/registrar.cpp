@@ -12,13 +12,13 @@ result<void> registrar::add(const gossip::shared_text& key, const gossip::entry&
     return valid;
   }
   count_->fetch_add(1, std::memory_order_relaxed);
-  pending_.push_back({{key, entry}, false});
+  pending_.push_back({{key, entry}, /*is_removal=*/false});
   return {};
 }
 
 void registrar::remove(const gossip::shared_text& key, const gossip::entry& entry) {
   count_->fetch_sub(1, std::memory_order_relaxed);
-  pending_.push_back({{key, entry}, true});
+  pending_.push_back({{key, entry}, /*is_removal=*/true});
 }
 
 void registrar::commit() {

@@ -38,7 +38,7 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
     }
   }
   terminate_awaited_before(node);
-  // Earlier incarnations can no longer return.
+  // Erase the conversations with earlier incarnations of `node`, which can no longer return.
   conversations_.erase(conversations_.lower_bound({node.name, node_incarnation{0}}), conversations_.lower_bound(node));
   if (had_conversation) retry(peer, now);
 }
@@ -325,7 +325,7 @@ void remote_actors::handle(conversations::iterator from, cluster::watch& message
   }
   peer_state.watched_by.emplace(message.target, watched_state::alive);
   auto& watchers = watching_nodes_[message.target];
-  if (watchers.empty()) out_.watches.push_back({message.target, true});
+  if (watchers.empty()) out_.watches.push_back({message.target, /*is_wanted=*/true});
   watchers.insert(from->first);
   send(from, watching{message.target, message.round});
 }
@@ -475,7 +475,7 @@ void remote_actors::remove_watching_node(const actor_node& watcher, const actor_
   found->second.erase(watcher);
   if (found->second.empty()) {
     watching_nodes_.erase(found);
-    out_.watches.push_back({key, false});
+    out_.watches.push_back({key, /*is_wanted=*/false});
   }
 }
 

@@ -65,8 +65,8 @@ class remote_actors {
   void handle_node_up(const actor_node& node, instant now);
   void handle_node_unreachable(const actor_node& node);
   void handle_node_removed(const actor_node& node, instant now);
-  /// This node has rejoined the cluster and has not found `node` again. `node` may still return, so the sequence
-  /// numbers of the messages to and from it are kept.
+  /// This node has rejoined the cluster and has not found `node` again. Ends the watches between the two. `node` may
+  /// still return, so the sequence numbers of the messages to and from it are kept.
   void handle_node_dropped(const actor_node& node);
   /// This node has left the cluster. Ends the watches that wait for unknown nodes.
   void handle_cluster_left();
@@ -106,7 +106,7 @@ class remote_actors {
 
  private:
   struct outgoing_watch {
-    bool is_wanted{true};
+    bool is_wanted{true};    ///< false: the latest request is an `unwatch`
     std::uint64_t round{0};  ///< numbers the latest request; answers to earlier requests are ignored
     std::vector<death_watch> watchers;
   };

@@ -134,7 +134,7 @@ TEST(remote_tell, arrives_though_the_previous_message_was_lost_and_the_sender_is
   remote.tell({"last"});
   cluster.run(milliseconds{100});
   ASSERT_TRUE(receiver.messages().empty()) << "the message waits for the previous one";
-  cluster.kill("A", true);
+  cluster.kill("A", /*quietly=*/true);
   cluster.start("A", {"B"});
   ASSERT_TRUE(cluster.run_until([&] { return !receiver.messages().empty(); }, seconds{5}));
   EXPECT_EQ(receiver.messages().front().text, "last");
@@ -366,7 +366,7 @@ TEST(remote_watch, ends_as_soon_as_a_new_incarnation_of_the_node_joins) {
   const watcher observer{cluster.system("A")};
   observer.watch(cluster.remote_ref_to("A", target.ref()));
   cluster.run(seconds{1});
-  cluster.kill("B", true);
+  cluster.kill("B", /*quietly=*/true);
   cluster.start("B", {"A"});
   EXPECT_TRUE(cluster.run_until([&] { return observer.terminations().size() == 1; }, seconds{1}));
 }
@@ -477,7 +477,7 @@ TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other
   // A rejoins while isolated, so it does not find B again. A then reports B as removed, although the cluster has never
   // removed B.
   cluster.split({"A"});
-  cluster.refuse("A", "B");
+  cluster.refuse(/*target=*/"A", /*sender=*/"B");
   ASSERT_TRUE(
       cluster.run_until([&] { return cluster.at("A").count(kind::removed, "B") == 1; },
                         cluster.settings.reunion_timeout + cluster.settings.membership.removal_timeout + seconds{1}));
@@ -489,7 +489,7 @@ TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other
   EXPECT_EQ(after.terminations().size(), 1U) << "a watch on a dropped node must time out";
 }
 
-/// Drops the n-th actor frame from A by cutting the link to B, which `run_briefly_and_heal` restores.
+/// Drops the `number`-th actor frame that A sends from now on, by cutting the link to B until `run_briefly_and_heal`.
 void drop_frame(test_cluster& cluster, std::size_t number) {
   cluster.network.on_send = [&cluster, remaining = number](const auto& from, const auto&, channel channel,
                                                            const bytes&) mutable {

@@ -8,7 +8,7 @@
 #include "muster/base/result.hpp"
 
 /// Each member of a cluster has a *meta*: opaque bytes that the membership protocol sends to all other members. The
-/// member's roles are appended to its meta, because nodes of every version pass these bytes on unchanged.
+/// member's roles travel at the end of its meta, because nodes of every version pass the meta on unchanged.
 namespace muster::cluster {
 
 struct meta_and_roles {

@@ -90,8 +90,8 @@ bool node_state::tell_urgent(node_input::urgent&& input, std::size_t size_bytes)
 }
 
 std::vector<node_input::urgent> node_state::take_urgent() {
-  // Clear the flag first, so that a later input sets it again. A plain store could be reordered after reading the
-  // queue.
+  // Clear the flag first, so that a later input sets it again. Use `exchange`, because a plain store could take
+  // effect after the queue has been read.
   (void)has_urgent.exchange(false, std::memory_order_acq_rel);
   return urgent.with([](urgent_inputs& queue) { return std::exchange(queue, {}).inputs; });
 }
@@ -109,9 +109,9 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
     is_accepted = true;
     counted_bytes queued_bytes{state_->arrived_bytes, size};
     std::string name{authenticated_name};
-    // Pending urgent inputs must be handled before this frame, because one of them may introduce its sender. A
-    // `gossip_received` could overtake them, because this thread may handle it directly. So while any are pending, send
-    // `frame_received`, which a thread of the pool handles.
+    // Pending urgent inputs must be handled before this frame, because the node may learn of the frame's sender from
+    // one of them. A `gossip_received` could overtake them, because this thread may handle it directly. So while any
+    // are pending, send `frame_received`, which a thread of the pool handles.
     if (size > 1 && size <= small_gossip_bytes && frame[1] == static_cast<std::uint8_t>(channel::gossip) &&
         !state_->has_urgent.load(std::memory_order_acquire)) {
       (void)state_->tell(node_input::gossip_received{std::move(frame), std::move(name), std::move(queued_bytes)});
@@ -122,9 +122,13 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
   if (!is_accepted) state_->dropped_frames.fetch_add(1, std::memory_order_relaxed);
 }
 
-void frame_receiver::handle_connection_lost(std::string_view address) { handle_connection_failed(address, false); }
+void frame_receiver::handle_connection_lost(std::string_view address) {
+  handle_connection_failed(address, /*was_refused=*/false);
+}
 
-void frame_receiver::handle_connection_refused(std::string_view address) { handle_connection_failed(address, true); }
+void frame_receiver::handle_connection_refused(std::string_view address) {
+  handle_connection_failed(address, /*was_refused=*/true);
+}
 
 void frame_receiver::handle_frame_lost(std::string_view address, const shared_frame& frame) {
   // Report only actor frames. Membership and gossip recover from lost frames on their own.
@@ -134,7 +138,7 @@ void frame_receiver::handle_frame_lost(std::string_view address, const shared_fr
 }
 
 void frame_receiver::handle_connection_failed(std::string_view address, bool was_refused) {
-  // If there is no room, the regular probes detect the failure.
+  // If the urgent queue is full, the regular probes detect the failure.
   (void)state_->tell_urgent(node_input::connection_failed{std::string{address}, was_refused},
                             address.size() + urgent_overhead_bytes);
 }

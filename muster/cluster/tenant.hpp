@@ -20,8 +20,7 @@ struct tenant_news {
   /// The node's time-limited permission to run the tenants' work; null while it has none. After any interruption the
   /// lease is a new object, because another node may have run the work meanwhile.
   std::shared_ptr<const actor_kernel::lease> lease;
-  /// Set while the node wants to leave. The leave continues when all tenants have released their copies of this
-  /// pointer.
+  /// Set while the node wants to leave. It leaves only after all tenants have released their copies of this pointer.
   std::shared_ptr<void> leave_guard;
   /// With `keep_majority`, the number of seed nodes; otherwise 0. The node gets a lease only if more than
   /// `seed_count / 2` members, itself included, vote that it may *serve*, that is, run the tenants' work.

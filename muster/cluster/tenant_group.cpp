@@ -22,7 +22,7 @@ void tenant_group::handle_effects(const ready& effects) {
 }
 
 bool tenant_group::handle_lost(const lost_message& message) const {
-  // A tenant has the same path on all nodes, so the recipient's path also identifies the sender.
+  // A tenant's counterparts on other nodes have its path, so the local tenant at the recipient's path is the sender.
   const auto sender = std::ranges::find(tenants_, message.to.path, &any_ref::path);
   if (sender == tenants_.end()) return false;
   if (const auto tenant = sender->as<tenant_absent>(); tenant && message.reason == dead_letter_reason::stopped) {
@@ -33,6 +33,7 @@ bool tenant_group::handle_lost(const lost_message& message) const {
 
 void tenant_group::hand_over(std::function<void()> on_done) {
   if (std::exchange(is_handing_over_, true)) return;
+  // The guard owns nothing. Releasing its last copy calls `on_done`.
   const std::shared_ptr<void> guard{this, [done = std::move(on_done)](void*) { done(); }};
   leave_guard_ = guard;
   notify_tenants();
@@ -66,8 +67,8 @@ bool tenant_group::update_lease() {
 
 void tenant_group::notify_tenants() const {
   // A node that has stopped serving, for example without a majority, reports all members as unreachable
-  // (`reported_unreachable`). They may still run their work, so do not list them as `silenced`: tenants would take that
-  // work over.
+  // (`reported_unreachable`). Those members may still run their work, so do not list them as `silenced`: this node's
+  // tenants would take that work over.
   const tenant_news update{.members = core_.members(),
                            .silenced = core_.serves() ? core_.reported_unreachable() : std::set<actor_node>{},
                            .lease = lease_,

@@ -20,9 +20,10 @@ class tenant_group {
   void add(actor_ref<tenant_news> tenant);
   [[nodiscard]] const std::vector<actor_ref<tenant_news>>& tenants() const noexcept { return tenants_; }
 
-  /// Call it after each input to the membership protocol.
+  /// Begins, extends or ends the lease. Call it after each input to the membership protocol.
   void renew_lease();
-  /// Call it before the frames in `effects` are sent: they may let other nodes take over the tenants' work.
+  /// Updates the lease and the tenants if the members have changed. Call it before the frames in `effects` are sent,
+  /// because those frames may let other nodes take over the tenants' work.
   void handle_effects(const ready& effects);
   /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another.
   [[nodiscard]] bool handle_lost(const lost_message& message) const;
@@ -45,9 +46,8 @@ class tenant_group {
   std::vector<actor_ref<tenant_news>> tenants_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_incarnation_;
-  // The lease needs a quorum: enough members must vote for this node by answering its pings. This is the highest value
-  // of `node_core::quorum_expiry` so far. It never decreases, so if one of those members leaves, the lease does not
-  // end at once and the tenants can stop cleanly.
+  // The highest `node_core::quorum_expiry` so far; the lease cannot last longer. Keeping the highest value means that
+  // the lease does not end at once if a member of the quorum leaves, so the tenants can stop cleanly.
   instant quorum_until_{instant::min()};
   std::weak_ptr<void> leave_guard_;
   bool is_handing_over_{false};

@@ -59,7 +59,7 @@ struct test_message_codec {
 /// Keeps a copy of the registrations that a node reports, and checks that each reported change fits that copy.
 class mirror final : public registration_observer {
  public:
-  using row = std::tuple<std::string, actor_node, std::string, std::uint64_t>;  // key, origin, path, actor
+  using row = std::tuple<std::string, actor_node, std::string, std::uint64_t>;  // key, origin, path, incarnation
 
   void handle_news(const registration_news& update) override {
     ++update_count;
@@ -158,7 +158,7 @@ class test_cluster {
     return process;
   }
 
-  /// Joins a process again after its node has left or was forced to leave.
+  /// Makes a process join again after its node has left or was forced to leave.
   void join_again(const std::string& name, const std::vector<std::string>& seeds) {
     EXPECT_EQ(join_as(at(name), seeds), at(name).handle);
   }
@@ -180,7 +180,7 @@ class test_cluster {
     return out;
   }
 
-  /// Simulates `kill -9` of the process.
+  /// Simulates `kill -9` of the process. With `quietly`, its peers do not see their connections break.
   void kill(const std::string& name, bool quietly = false) {
     network.kill(address_of(name), quietly);
     const auto found = nodes_.find(name);
@@ -203,7 +203,7 @@ class test_cluster {
     }
   }
 
-  /// Registers a made-up actor under `key` on the node `name`.
+  /// Registers a made-up actor under `key` on the node `name`. `actor` is the actor's incarnation.
   void add(const std::string& name, const std::string& key, std::uint64_t actor = 1) {
     at(name).handle->post([entry = entry_for(key, actor), key](registrations& registrations) {
       EXPECT_TRUE(registrations.add(key, entry));
@@ -259,7 +259,7 @@ class test_cluster {
         nodes_, [&](const auto& entry) { return entry.second->view->reachable_keys().count(key) == count; });
   }
 
-  /// Makes node `sender` tell node `target` that it refuses the current incarnation of `target` (`gossip::forgotten`).
+  /// Delivers a `gossip::forgotten` to node `target`, in which node `sender` refuses the target's current incarnation.
   void refuse(const std::string& target, const std::string& sender) {
     const actor_node sender_node = at(sender).handle->self();
     network.inject(address_of(target),

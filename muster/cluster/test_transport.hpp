@@ -37,7 +37,7 @@ class memory_network {
   std::function<void(const std::string& from, const std::string& to, channel channel, const bytes& frame)> on_send;
   /// Called by `transport::disconnect`, which has no other effect in this network.
   std::function<void(const std::string& from, const std::string& to)> on_disconnect;
-  std::uint64_t frames{0};
+  std::uint64_t frames{0};  ///< the number sent, including lost ones
   std::uint64_t sent_bytes{0};
 
   memory_network(std::shared_ptr<actor_executor> executor, std::uint64_t seed)
@@ -77,6 +77,7 @@ class memory_network {
   }
   /// Breaks the connection between two live nodes and drops its frames in flight.
   void break_connection(const std::string& left, const std::string& right) {
+    // The predicate also releases each flight that it selects.
     std::erase_if(flights_, [&](const auto& entry) {
       return !entry.second.deliver_to.empty() && entry.second.is_between(left, right) && (release(entry.second), true);
     });
@@ -141,7 +142,7 @@ class memory_network {
 
   struct flight {
     std::string from{};
-    std::string deliver_to{};  // empty for a connection event about `from`
+    std::string deliver_to{};  // empty if this is no frame, but a lost or refused connection to `from`
     std::string authenticated_name{};
     channel channel_id{};
     shared_frame frame{};
@@ -209,6 +210,7 @@ class memory_network {
     }
   }
 
+  /// Stops counting the frame against its sender's `in_flight_bytes_max`.
   static void release(const flight& flight) {
     if (flight.in_flight_bytes) {
       (*flight.in_flight_bytes)[{flight.deliver_to, flight.channel_id}] -= flight.frame->size();

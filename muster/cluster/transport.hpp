@@ -14,7 +14,7 @@ namespace muster::cluster {
 /// Each channel has its own connection, so that a large table of members does not delay a probe, the ping that checks
 /// whether a member is alive.
 enum class channel : std::uint8_t {
-  membership,  ///< probes and news of members: small, urgent
+  membership,  ///< probes and membership updates: small, urgent
   gossip,      ///< registrations, tables of members: bulk
   actors,      ///< messages between actors
 };
@@ -30,8 +30,8 @@ enum class send_outcome : std::uint8_t {
 };
 
 /// Receives a transport's input. Calls may come from several threads concurrently, and never block. A call may run the
-/// node's actor on the calling thread, and that actor may call `transport::send`. So the caller must hold no lock that
-/// `send` takes. The frames of one connection must be passed in order.
+/// node's actor on the calling thread, and that actor may call `transport::send`. So the transport must hold no lock
+/// that `send` takes. The frames of one connection must be passed in order.
 class transport_receiver {
  public:
   transport_receiver() = default;
@@ -83,7 +83,7 @@ class transport {
   virtual void disconnect(const std::string& address) { (void)address; }
 
   /// Sets the node expected at this address; an empty name clears it. An authenticating transport then sends only to
-  /// that node. While a name is set, a transport also refuses to send if the address leads back to its own process.
+  /// that node. While a name is set, any transport refuses to send if the address leads back to its own process.
   /// Thread-safe.
   virtual void expect(const std::string& address, std::string_view name) {
     (void)address;

@@ -60,7 +60,7 @@ RC_GTEST_PROP(frame, survives_a_round_trip, ()) {
 
 RC_GTEST_PROP(frame, of_arbitrary_bytes_is_decoded_or_rejected, ()) {
   auto noise = *rc::gen::arbitrary<bytes>();
-  if (!noise.empty()) noise[0] = 1;
+  if (!noise.empty()) noise[0] = 1;  // a valid version
   (void)decode_frame(noise);
   (void)decode_actor_envelope(noise);
 }
@@ -112,7 +112,7 @@ TEST(actor_message, rejects_fields_that_are_out_of_bounds) {
   EXPECT_TRUE(is_rejected(tell{some_actor, std::string(message_name_bytes_max + 1, 'n'), {}}));
   EXPECT_TRUE(is_rejected(undelivered{some_actor, "m", static_cast<delivery_failure>(4)}));
   EXPECT_TRUE(is_rejected(stop_request{some_actor, static_cast<stop_when>(2)}));
-  EXPECT_TRUE(is_rejected(watch{some_actor, 1}, 0)) << "the first number is 1";
+  EXPECT_TRUE(is_rejected(watch{some_actor, 1}, /*sequence=*/0)) << "the first number is 1";
   EXPECT_FALSE(is_rejected(watch{some_actor, 1}));
 }
 
@@ -120,6 +120,7 @@ TEST(actor_message, rejects_fields_that_are_out_of_bounds) {
 
 class ordered : public ::testing::Test {
  protected:
+  /// Stores `sequence` as the incarnation of the message's target too, where `delivered` finds it.
   void push(std::uint64_t sequence, std::size_t size = 10) {
     inbox_.push(sequence, watch{{"/user/x", sequence}, 1}, size, now_, out_);
   }
@@ -198,8 +199,8 @@ TEST_F(ordered, a_gap_is_skipped_when_waiting_messages_exceed_a_limit) {
   for (std::uint64_t number = 2; number <= 5; ++number) push(number);
   EXPECT_EQ(delivered(), (numbers{2, 3, 4, 5}));
   options_.gap_bytes_max = 1000;
-  push(7, 600);
-  push(9, 600);
+  push(7, /*size=*/600);
+  push(9, /*size=*/600);
   EXPECT_EQ(delivered(), (numbers{2, 3, 4, 5, 7}));
 }
 

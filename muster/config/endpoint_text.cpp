@@ -150,11 +150,11 @@ result<endpoint_text> make_endpoint(std::span<const word> words, std::span<const
   return out;
 }
 
-/// Refuses an IPv6 address without quotes. Its first colon was read as the end of the endpoint, and `rest` begins with
-/// that colon.
+/// Refuses an IPv6 address without quotes. The first colon of such an address was read as the end of the endpoint.
+/// `words` are the endpoint's words before that colon, and `rest` begins with the colon.
 result<void> check_ipv6_is_quoted(std::span<const word> words, std::string_view rest) {
   if (words.size() < 2 || words.back().is_quoted) return {};
-  const bool has_first_group = !words.back().text.starts_with('-');
+  const bool has_first_group = !words.back().text.starts_with('-');  // as in fe80::1, but not in ::1
   const std::string& option = words[words.size() - (has_first_group ? 2 : 1)].text;
   if (option != "-h" && option != "--sourceAddress" && option != "--interface") return {};
   std::string address = has_first_group ? words.back().text : "";
@@ -178,7 +178,7 @@ result<std::vector<endpoint_text>> read_endpoints(word_reader& in, std::span<con
     if (!endpoint) return fail(endpoint.error());
     out.push_back(std::move(*endpoint));
     if (in.at_end()) return out;
-    (void)in.take();
+    (void)in.take();  // the ':'
   }
 }
 

@@ -38,10 +38,10 @@ class hocon_reader {
     if (cursor_.peek() == '[') {
       return refuse(cursor_.position(), "the configuration is a list; it must be an object, with or without braces");
     }
-    if (cursor_.peek() != '{') return read_members({}, 0, std::nullopt);
+    if (cursor_.peek() != '{') return read_members(/*prefix=*/{}, /*depth=*/0, /*open_brace=*/std::nullopt);
     const text_position open_brace = cursor_.position();
     cursor_.skip();
-    if (!read_members({}, 0, open_brace)) return false;
+    if (!read_members(/*prefix=*/{}, /*depth=*/0, open_brace)) return false;
     skip_blank_lines();
     return cursor_.at_end() || refuse(cursor_.position(), "there is text after the last '}'; remove it");
   }
@@ -77,7 +77,7 @@ class hocon_reader {
     return has_line_feed;
   }
 
-  /// Reads the separator after a member or element: a comma, the end of the line, or the closing bracket.
+  /// Reads the separator after a member or element: a comma or a line end. None is needed before `closing`.
   bool read_separator(char closing) {
     if (skip_blank_lines() || cursor_.at_end() || cursor_.peek() == closing) {
       if (cursor_.peek() == ',') cursor_.skip();
@@ -193,7 +193,7 @@ class hocon_reader {
       }
       case ',':
       case '}':
-      case '\0':  // the end of the text, or a NUL byte, which `read_word` refuses
+      case '\0':  // the end of the text; a real NUL byte goes on to `read_word`, which refuses it
         if (cursor_.peek() != '\0' || cursor_.at_end()) {
           return refuse(cursor_.position(),
                         fmt::format("the value of '{}' is missing; \"\" or null means no value", name));
@@ -275,6 +275,7 @@ class hocon_reader {
   /// A value replaces an earlier object with the same name, and an object replaces an earlier value. If both are
   /// objects, they are merged.
   void erase_conflicts(const std::string& name, bool is_object) {
+    // The name `a.b.c` makes `a` and `a.b` objects.
     for (std::size_t dot = name.find('.'); dot != std::string::npos; dot = name.find('.', dot + 1)) {
       values_.erase(name.substr(0, dot));
     }

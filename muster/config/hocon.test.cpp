@@ -222,9 +222,10 @@ RC_GTEST_PROP(hocon, reads_the_same_values_in_whatever_way_they_are_written, ())
            rc::gen::nonEmpty(rc::gen::container<std::vector<std::string>>(part)))) {
     std::string full_name;
     for (const auto& segment : name) full_name += (full_name.empty() ? "" : ".") + segment;
-    // No name is a prefix of another one, so no value replaces another.
+    // With ".end", no name is a prefix of another name, so no value conflicts with an object.
     values.insert_or_assign(full_name + ".end", *value);
   }
+  // Stay below `depth_max`.
   std::erase_if(values, [](const auto& entry) { return std::count(entry.first.begin(), entry.first.end(), '.') > 20; });
   const std::string text = random_writer{}.write(values);
   const auto parsed = read_hocon(text, "x");

@@ -32,7 +32,7 @@ std::optional<std::uint32_t> read_code_unit(text_cursor& cursor) {
 bool is_high_surrogate(std::uint32_t unit) { return unit >= 0xd800 && unit <= 0xdbff; }
 bool is_low_surrogate(std::uint32_t unit) { return unit >= 0xdc00 && unit <= 0xdfff; }
 
-/// Reads the character after `\u`. A character beyond U+FFFF needs two such escapes.
+/// Decodes the digits after `\u`. A character beyond U+FFFF needs two such escapes.
 std::optional<char32_t> read_character(text_cursor& cursor) {
   const auto first = read_code_unit(cursor);
   if (!first || *first == 0 || is_low_surrogate(*first)) return std::nullopt;

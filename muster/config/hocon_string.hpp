@@ -8,14 +8,13 @@
 
 namespace muster::config {
 
-/// The position and description of an error.
 struct syntax_error {
   text_position position;
   std::string message;
 };
 
 /// Reads a text in double quotes, with the escapes of JSON, and appends it to `out`. The cursor must be at the opening
-/// quote. On success it ends up after the closing quote.
+/// quote. On success the cursor is after the closing quote.
 [[nodiscard]] tl::expected<void, syntax_error> read_hocon_string(text_cursor& cursor, std::string& out);
 
 }  // namespace muster::config

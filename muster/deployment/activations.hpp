@@ -20,8 +20,8 @@ class activations {
   void activate(const std::string& adapter);
   void locate(ticket caller, const std::string& id, locator::activation_candidates candidates);
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
-  /// Answers each search that has found an active adapter or has no adapter left to try, in both cases with success.
-  /// Starts activations for the other searches.
+  /// Ends each search that has found an active adapter or has no adapter left to try. In both cases its callers get an
+  /// answer without an error. Starts activations for the other searches.
   void advance_searches();
   void fail_all(const request_failure& failure);
 
@@ -44,7 +44,7 @@ class activations {
 
   /// Returns whether the search continues.
   [[nodiscard]] bool advance(search& pending_search);
-  /// Activates the adapter unless the search has tried it. Returns whether it may still become active.
+  /// Activates the adapter unless the search has tried it. Returns whether the adapter may still become active.
   [[nodiscard]] bool try_adapter(search& pending_search, const std::string& adapter);
   void begin_activation(const descriptor::adapter_entry& adapter);
   void answer(const search& pending_search, const request_outcome& outcome);

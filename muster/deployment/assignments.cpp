@@ -122,7 +122,7 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
 void assignments::handle_owner_changed(const std::string& server) {
   const auto* deployed = shared_.replica.catalog.find_server(server);
   if (deployed == nullptr || !descriptor::has_session_activation(deployed->entry)) return;
-  (void)handle_changes(deployed->entry.node, {{nullptr, &deployed->entry}});
+  (void)handle_changes(deployed->entry.node, {{/*before=*/nullptr, &deployed->entry}});
 }
 
 void assignments::send_withheld() {
@@ -136,8 +136,8 @@ void assignments::send_withheld() {
 void assignments::add_server(draft& update, const descriptor::server_entry& server,
                              const descriptor::server_entry* old_entry) {
   const auto& grid = grid_.current();
-  // Withhold a moving server only if its new node has sent a report without it. Any other node may already have the
-  // server, and would drop it if the assignment lacked it.
+  // Withhold a moving server only if its new node has sent a report without it. Otherwise the new node may already
+  // have the server, and would drop it if the assignment lacked it.
   const bool node_lacks_server =
       old_entry == nullptr && grid.nodes.find(server.node) != nullptr && grid.servers.find(server.id) == nullptr;
   if (node_lacks_server && grid.leaving_servers.find(server.id) != nullptr) {

@@ -41,11 +41,11 @@ class assignments {
   void record_removals(const by_name<std::vector<server_change>>& changes);
   /// Sends the removals that are held for the change with this serial. Returns the nodes that were sent any.
   name_set release_removals(std::uint64_t serial);
-  /// Forgets the removals that are held for the change with this serial, and lists their servers as `dropped` again, so
-  /// that the nodes warn about the kept data. Returns whether there were any.
+  /// Forgets the removals that are held for the change with this serial, and returns whether there were any. Sends
+  /// their servers as `dropped` a second time, which makes the nodes warn that they keep the data.
   bool cancel_removals(std::uint64_t serial);
   void forget_removals() noexcept { removals_.clear(); }
-  /// Returns false if the node is known to have nothing to do for these changes.
+  /// Assigns the changes to the node, if it is subscribed. Returns false if it is known to have nothing to do for them.
   [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes);
   /// Call it when a session allocates or releases the server. Sends the server again if it has `activation="session"`.
   void handle_owner_changed(const std::string& server);
@@ -74,7 +74,7 @@ class assignments {
 
   struct pending_removal {
     node_protocol::removal content;
-    std::uint64_t serial{0};  ///< of its change
+    std::uint64_t serial{0};  ///< of the change that removed the server or service
     bool is_held{true};
     std::uint64_t assignment_number{0};  ///< 0 until it is sent
   };
@@ -93,8 +93,8 @@ class assignments {
   by_name<std::deque<unconfirmed_assignment>> subscribers_;
   by_name<name_set> withheld_;                      ///< by node; no set is empty
   by_name<std::vector<pending_removal>> removals_;  ///< by node
-  /// By node: the servers that were added while the node was not subscribed. Any data that the node has under these ids
-  /// comes from another registry, and must not be deleted.
+  /// By node: the servers that were added while the node was not subscribed. The node never got them from this
+  /// registry, so any data that it has under these ids comes from another registry, and must not be deleted.
   by_name<name_set> never_sent_;
   std::uint64_t last_number_{0};
 };

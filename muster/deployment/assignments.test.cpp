@@ -54,7 +54,7 @@ class assignment : public tracker_fixture {
     send_from(link, wire::applied{last_numbers[link], std::move(failures)});
   }
 
-  /// The registry calls this once the slaves have stored the change.
+  /// Asks for the outcome of the change, as the registry does once the slaves have stored it.
   ticket await(std::uint64_t serial) {
     const auto caller = next_ticket();
     tracker->handle_await_applied(caller, serial, now);
@@ -74,7 +74,7 @@ TEST_F(assignment, lists_only_the_new_and_changed_servers_of_the_node) {
   changed.nodes["n"].servers[1]->description = "not part of the plan";
   deploy(changed);
   EXPECT_EQ(received(node), "+a");
-  send_from(node, wire::subscription{false});
+  send_from(node, wire::subscription{/*is_wanted=*/false});
   deploy(application_with({}));
   EXPECT_EQ(received(node), "");
 }

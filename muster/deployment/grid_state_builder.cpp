@@ -113,7 +113,7 @@ void grid_state_builder::handle_applications_changed() {
   }
 }
 
-void grid_state_builder::handle_owner(const std::string& server, const descriptor::server_owner& owner) {
+void grid_state_builder::handle_owner_changed(const std::string& server, const descriptor::server_owner& owner) {
   has_changed_ = true;
   if (owner.allocation == 0) {
     current_.owned_servers.erase(server);
@@ -173,7 +173,7 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
   }
   for (const auto& adapter : status.adapters) {
     if (adapter.proxy.is_null() || !belongs_to(adapter, status.id)) continue;
-    current_.activity.adapters.set(catalog::adapter::make(adapter.id, "", adapter.proxy.content(), 0));
+    current_.activity.adapters.set(catalog::adapter::make(adapter.id, "", adapter.proxy.content(), /*row_key=*/0));
   }
 }
 

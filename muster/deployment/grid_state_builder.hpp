@@ -27,7 +27,7 @@ class grid_state_builder {
   void handle_silence(const std::string& node, bool is_silent);
   void handle_ended(const std::string& node);
   void handle_applications_changed();
-  void handle_owner(const std::string& server, const descriptor::server_owner& owner);
+  void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
   /// For the duration of `failure_pause`, replica groups start this server only as a last resort.
   void handle_failed_activation(const std::string& server);
   void tick();

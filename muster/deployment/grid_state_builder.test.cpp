@@ -48,11 +48,11 @@ TEST_F(reported_state, divides_the_load_by_the_processors_unless_the_application
   deploy(application);
   send_from(connect("n", {active("a")}), wire::pong{{8, std::numeric_limits<float>::quiet_NaN(), 0}});
   const auto adapter = replica.catalog.find_deployed_adapter("a")->entry;
-  EXPECT_EQ(last_grid_state.activity.load_of(adapter, 0), 2.0F);
-  EXPECT_EQ(last_grid_state.activity.load_of(adapter, 1), locator::assumed_load);
+  EXPECT_EQ(last_grid_state.activity.load_of(adapter, /*sample=*/0), 2.0F);
+  EXPECT_EQ(last_grid_state.activity.load_of(adapter, /*sample=*/1), locator::assumed_load);
   application.nodes["n"].loadFactor = "0.5";
   deploy(application);
-  EXPECT_EQ(last_grid_state.activity.load_of(adapter, 0), 4.0F);
+  EXPECT_EQ(last_grid_state.activity.load_of(adapter, /*sample=*/0), 4.0F);
 }
 
 }  // namespace

@@ -107,7 +107,7 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
   return false;
 }
 
-// A command that starts or stops a server gets both the server's activation timeout and its deactivation timeout,
+// A command that starts or stops a server gets the sum of the server's activation and deactivation timeouts,
 // because a start may have to wait for a stop, and a stop for a start.
 duration node_requests::timeout_for(const node_protocol::command& command) const {
   const auto base_timeout = shared_.settings.request_timeout;

@@ -28,7 +28,7 @@ class node_requests {
 
   void start(requester owner, const std::string& node, node_protocol::command command);
   void handle_reply(const std::string& node, const node_protocol::reply& reply);
-  /// Sends or fails the node's requests, after its `locator::node_presence` has changed.
+  /// Call it when the node's `locator::node_presence` has changed. Sends or fails the node's requests.
   void handle_presence_changed(const std::string& node);
   void tick();
   void fail_all(const request_failure& failure);

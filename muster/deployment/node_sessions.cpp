@@ -119,7 +119,7 @@ std::optional<std::string> node_sessions::handle_traffic(node_protocol::link_id 
   peer->missed_pings = 0;
   if (std::exchange(peer->is_silent, false)) {
     shared_.log(event{severity::info, "node_responsive"}.with("node", found->second));
-    observer_.on_silence_changed(found->second, false);
+    observer_.on_silence_changed(found->second, /*is_silent=*/false);
   }
   return found->second;
 }
@@ -158,7 +158,7 @@ void node_sessions::ping_all() {
     }
     if (peer.missed_pings >= shared_.settings.missed_pings_max && !std::exchange(peer.is_silent, true)) {
       shared_.log(event{severity::warning, "node_silent"}.with("node", name).with("address", peer.node.address));
-      observer_.on_silence_changed(name, true);
+      observer_.on_silence_changed(name, /*is_silent=*/true);
     }
     ++peer.missed_pings;
     send(name, node_protocol::ping{shared_.replica.status.log_position});

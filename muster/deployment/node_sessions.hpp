@@ -18,7 +18,7 @@ struct connecting_node {
   node_protocol::hello hello;
 
   [[nodiscard]] const std::string& name() const noexcept { return hello.facts.name; }
-  /// The version of the protocol that its session uses.
+  /// The version of the protocol that the node's session uses.
   [[nodiscard]] std::uint32_t version() const noexcept {
     return std::min(hello.newest_version, node_protocol::version_newest);
   }

@@ -65,7 +65,7 @@ TEST_F(node_session, is_replaced_immediately_when_the_same_node_process_connects
 
 TEST_F(node_session, of_a_live_node_stays_and_a_rival_with_the_same_name_is_refused_with_that_nodes_address) {
   connect("n");
-  const auto rival = send_hello("n", 2);
+  const auto rival = send_hello("n", /*incarnation=*/2);
   const auto reason = take<wire::refusal>(rival).at(0).reason;
   EXPECT_EQ(reason.code, errc::already_exists);
   EXPECT_THAT(reason.message, HasSubstr("address 1"));
@@ -75,9 +75,9 @@ TEST_F(node_session, of_a_live_node_stays_and_a_rival_with_the_same_name_is_refu
 TEST_F(node_session, goes_to_the_rival_when_the_old_link_closes) {
   const auto old_link = connect("n");
   paused.insert(old_link);
-  const auto rival = send_hello("n", 2);
+  const auto rival = send_hello("n", /*incarnation=*/2);
   EXPECT_TRUE(inboxes[rival].empty());
-  EXPECT_EQ(take<wire::refusal>(send_hello("n", 3)).at(0).reason.code, errc::unavailable);
+  EXPECT_EQ(take<wire::refusal>(send_hello("n", /*incarnation=*/3)).at(0).reason.code, errc::unavailable);
   disconnect(old_link);
   EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
 }
@@ -86,7 +86,7 @@ TEST_F(node_session, goes_to_the_rival_after_two_seconds_despite_a_pong_to_an_ea
   const auto old_link = connect("n");
   paused.insert(old_link);
   pass(1s);
-  const auto rival = send_hello("n", 2);
+  const auto rival = send_hello("n", /*incarnation=*/2);
   send_from(old_link, wire::pong{});
   pass(1999ms);
   EXPECT_TRUE(inboxes[rival].empty());
@@ -97,7 +97,7 @@ TEST_F(node_session, goes_to_the_rival_after_two_seconds_despite_a_pong_to_an_ea
 
 TEST_F(node_session, stays_when_the_rival_leaves) {
   paused.insert(connect("n"));
-  disconnect(send_hello("n", 2));
+  disconnect(send_hello("n", /*incarnation=*/2));
   pass(5s);
   EXPECT_TRUE(closed.empty());
 }

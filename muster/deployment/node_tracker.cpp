@@ -6,7 +6,7 @@
 namespace muster::deployment {
 namespace {
 
-// All time limits last seconds, so it is precise enough to check them all together at this interval.
+// All time limits are seconds long, so it is precise enough to check them together at this interval.
 constexpr duration sweep_interval = std::chrono::milliseconds{250};
 
 bool is_same_term(const node_protocol::position& left, const node_protocol::position& right) {
@@ -45,7 +45,7 @@ void log_changes(const std::vector<server_change>& changes, shared_state& shared
 
 // --- The replica ---
 
-void node_tracker::handle_replica(replica_state current, instant now) {
+void node_tracker::handle_replica_state(replica_state current, instant now) {
   if (is_stopped_) return;
   shared_.now = now;
   const auto previous = std::exchange(shared_.replica, std::move(current));
@@ -173,9 +173,9 @@ void node_tracker::handle_activate(const std::string& adapter, instant now) {
   activations_.activate(adapter);
 }
 
-void node_tracker::handle_owner(const std::string& server, const descriptor::server_owner& owner, instant now) {
+void node_tracker::handle_owner_changed(const std::string& server, const descriptor::server_owner& owner, instant now) {
   shared_.now = now;
-  grid_.handle_owner(server, owner);
+  grid_.handle_owner_changed(server, owner);
   assignments_.handle_owner_changed(server);
 }
 

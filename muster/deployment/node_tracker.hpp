@@ -21,12 +21,12 @@ class node_tracker final : private node_sessions::observer {
   node_tracker(const node_tracker&) = delete;
   node_tracker& operator=(const node_tracker&) = delete;
 
-  /// Takes the replica's current state. This is cheap unless applications have changed.
+  /// Takes this replica's current state. This is cheap unless applications have changed.
   ///
-  /// If the previous and the current state have the same term, and in both the replica is a master that accepts
-  /// changes, it has committed the change itself. Only then does the tracker await the outcome on the nodes and let
-  /// them delete the data of removed servers.
-  void handle_replica(replica_state current, instant now);
+  /// The tracker awaits the outcome of a change on the nodes, and lets them delete the data of removed servers, only if
+  /// this replica has committed the change itself. That is the case if, in both the previous and the current state, it
+  /// is a master that accepts changes, with the same term.
+  void handle_replica_state(replica_state current, instant now);
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);
 
@@ -37,8 +37,8 @@ class node_tracker final : private node_sessions::observer {
   /// Activates the adapter on demand, without an answer.
   void handle_activate(const std::string& adapter, instant now);
   /// A client session has allocated or released the server.
-  void handle_owner(const std::string& server, const descriptor::server_owner& owner, instant now);
-  /// Answered in `ready::rollouts`. The change with this serial must already have been passed to `handle_replica`.
+  void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner, instant now);
+  /// Answered in `ready::rollouts`. `handle_replica_state` must already have seen the change with this serial.
   void handle_await_applied(ticket caller, std::uint64_t serial, instant now);
 
   /// Ends all sessions, and fails pending and later calls. The last `grid_state` stays valid for requests in progress.

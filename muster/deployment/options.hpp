@@ -40,10 +40,10 @@ struct options {
   duration failure_pause{std::chrono::seconds{5}};
 
   std::size_t nodes_max{10'000};
-  /// The most servers that one node may report. Also the most removed servers and services whose data one node has yet
-  /// to delete.
+  /// Limits two numbers for each node: the servers that it reports, and the removed servers and services whose data it
+  /// has yet to delete.
   std::size_t servers_max{100'000};
-  std::size_t requests_max{20'000};  ///< for each node
+  std::size_t requests_max{20'000};  ///< unanswered requests, for each node
   std::size_t waiting_locates_max{100'000};
 };
 

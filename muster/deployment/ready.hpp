@@ -24,8 +24,8 @@ struct finished_activation {
   duration elapsed{};
 };
 
-/// The effects of the `node_tracker`. The code that calls `poll_ready` performs them in the order of the members. So it
-/// publishes the new `grid_state`, this replica's knowledge of nodes and servers, before it delivers any answer.
+/// The effects of the `node_tracker`. The code that calls `poll_ready` performs them in the order of these fields.
+/// So it publishes the new `grid_state` (this replica's knowledge of nodes and servers) before it delivers any answer.
 struct ready {
   std::optional<deployment::grid_state> grid_state;
   std::vector<outgoing> messages;

@@ -13,8 +13,8 @@ namespace muster::deployment {
 /// install servers. If the change succeeds, they then delete the data of removed servers and services.
 ///
 /// A change succeeds if the slaves store it and no installation fails. The caller that made the change calls `await`
-/// only after the slaves have stored it, so that call tells this class that the first condition holds. The latest
-/// outcomes are kept, because the nodes may finish before that call.
+/// only after the slaves have stored it; from that call this class learns that they have. The latest outcomes are
+/// kept, because the nodes may finish before `await` is called.
 class rollouts {
  public:
   rollouts(shared_state& shared, const grid_state_builder& grid, assignments& in_assignments)
@@ -34,11 +34,11 @@ class rollouts {
   struct rollout {
     std::uint64_t first_serial{0};
     std::uint64_t last_serial{0};
-    instant phase_start{};
+    instant phase_start{};  ///< when the nodes began to install, or later to delete
     name_set pending_nodes{};
     rollout_outcome outcome{};
     std::vector<ticket> callers{};
-    duration longest_deactivation{};  ///< of the servers on its nodes
+    duration longest_deactivation{};  ///< the longest deactivation timeout of the servers on its nodes
     bool is_decided{false};           ///< `decide_removals` is done; any `pending_nodes` are deleting data
   };
 

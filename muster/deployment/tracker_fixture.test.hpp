@@ -21,7 +21,7 @@ using link_number = std::uint64_t;
 
 /// Each server has one adapter, and the same id as that adapter.
 inline IceGrid::ApplicationDescriptor application_with(const std::vector<locator::testing::server>& servers) {
-  auto application = locator::testing::application("app", "", nullptr, servers);
+  auto application = locator::testing::application("app", /*group=*/"", /*policy=*/nullptr, servers);
   for (auto& [name, node] : application.nodes) {
     for (auto& server : node.servers) server->id = server->adapters.front().id;
   }
@@ -52,7 +52,7 @@ class tracker_fixture : public ::testing::Test {
   }
 
   void publish() {
-    tracker->handle_replica(replica, now);
+    tracker->handle_replica_state(replica, now);
     poll();
   }
 
@@ -61,7 +61,8 @@ class tracker_fixture : public ::testing::Test {
     const auto shared_application = std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(application));
     std::vector<catalog::row> rows;
     replica.catalog = {};
-    EXPECT_TRUE(catalog::replay(replica.catalog, catalog::add_application{"id", {}, shared_application}, 1, rows));
+    EXPECT_TRUE(catalog::replay(replica.catalog, catalog::add_application{"id", {}, shared_application},
+                                /*serial=*/1, rows));
     ++replica.status.log_position.serial;
     publish();
     return replica.status.log_position.serial;
@@ -134,7 +135,7 @@ class tracker_fixture : public ::testing::Test {
   grid_state last_grid_state;
   std::map<link_number, std::vector<wire::to_node>> inboxes;
   std::set<link_number> closed;
-  std::set<link_number> paused;  ///< their nodes answer no pings
+  std::set<link_number> paused;  ///< the links whose nodes answer no pings
   std::map<ticket, request_outcome> answers;
   std::map<ticket, rollout_outcome> rollout_outcomes;
   std::string log;

@@ -27,10 +27,10 @@ class contents_builder {
     check_templates(scope);
     // Any server may use the property sets and templates, so a problem in them counts as a problem of every server.
     const auto shared_problem = state_.first_problem;
-    // These two are expanded only for their problems and warnings.
+    // The description and the distribution are expanded only to find their problems and warnings.
     static_cast<void>(scope.description(application.description));
     expand_distribution(scope, application.distrib);
-    blame_new_problems_on({});
+    blame_new_problems_on({});  // the application itself
     for (std::size_t index = 0; const auto& group : application.replicaGroups) {
       add_group(scope, expand_group(scope, group));
       blame_new_problems_on({application_part::kind::replica_group, nullptr, index++});
@@ -56,7 +56,7 @@ class contents_builder {
     if (!adapter_owners_.emplace(group.id, "a replica group").second) {
       application.refuse(fmt::format("duplicate replica group {}", quote_value(group.id)));
     }
-    if (!application.spend(group.objects.size() * group.id.size())) return;  // each object's proxy holds the id
+    if (!application.spend(group.objects.size() * group.id.size())) return;  // each object's proxy holds the group id
     claim_objects({application, "replica group", group.id}, group.objects, {});
     out_.replica_groups.push_back(std::move(group));
   }

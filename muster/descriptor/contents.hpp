@@ -24,7 +24,7 @@ struct replica_group_entry {
   std::string id;
   load_balancing policy{load_balancing::random};
   int n_replicas{1};        ///< the number of members in the answer to a locate request; 0 = all
-  std::string load_sample;  ///< "1", "5" or "15", for the adaptive policy
+  std::string load_sample;  ///< for the adaptive policy: the load average over "1", "5" or "15" minutes
   std::string proxy_options;
   std::string filter;
   std::string description;
@@ -34,8 +34,8 @@ struct replica_group_entry {
 struct server_entry {
   std::string id;
   std::string node;
-  /// The descriptor with templates, property sets and variables expanded. `${node.*}` variables and the escape `$$` are
-  /// still in it; plan.hpp replaces them. Never null, and must not be changed.
+  /// The descriptor with templates, property sets and variables expanded. `${node.*}`, `${session.id}` and the escape
+  /// `$$` are still in it; plan.hpp replaces them. Never null, and must not be changed.
   std::shared_ptr<IceGrid::ServerDescriptor> server;
   std::string application{};
   std::string load_factor{};               ///< its node's load factor: a number, or empty for the default
@@ -72,8 +72,8 @@ struct contents {
   std::vector<std::string> problems;
 };
 
-/// Expands and validates an application, in bounded time and memory. An entry without a valid id is left out;
-/// duplicates are kept. Only the first 20 problems and the first 20 warnings are listed.
+/// Expands and validates an application, in bounded time and memory. An entry is left out if its id is empty or
+/// cannot be expanded; duplicates are kept. Only the first 20 problems and the first 20 warnings are listed.
 [[nodiscard]] contents expand_application(const IceGrid::ApplicationDescriptor& application);
 
 }  // namespace muster::descriptor

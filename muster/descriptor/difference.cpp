@@ -27,7 +27,7 @@ namespace {
                             .data_directory = "<node.data>"};
   const server_owner any_owner{.session = "<session.id>", .allocation = 1};
   const auto old_plan = make_plan(before, any_node, any_owner);
-  if (!old_plan) return lists.changed;  // a server without a valid plan cannot be running
+  if (!old_plan) return lists.changed;  // without a valid plan the server is not running, so it needs no restart
   const auto new_plan = make_plan(after, any_node, any_owner);
   return !new_plan || needs_restart(*old_plan, *new_plan) ? lists.restarted : lists.changed;
 }

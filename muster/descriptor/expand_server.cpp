@@ -49,7 +49,7 @@ void check_endpoints(const descriptor_scope& communicator, const IceGrid::Commun
 }
 
 /// Expands one server. If it comes from a template, the template's parameters must already be set in the scope.
-/// Otherwise `instance` is empty.
+/// For a server without a template, pass an empty `instance` to `run`.
 class server_expansion {
  public:
   server_expansion(descriptor_scope& scope, const IceGrid::ServerDescriptor& source) : scope_{scope}, source_{source} {}
@@ -149,7 +149,7 @@ class server_expansion {
     const auto* body = instance.descriptor ? instance.descriptor.get() : bind_template(scope, instance);
     if (body == nullptr) return nullptr;
     auto out = std::make_shared<IceGrid::ServiceDescriptor>();
-    // Without a template, report an invalid name at the server.
+    // `scope` is still named after the template. If there is none, report an invalid name in the server's scope.
     out->name = expand_directory_name(instance.descriptor ? scope_ : scope, body->name, "service name");
     scope.set_place_name("service", out->name);
     scope.visible_variables().define("service", out->name);

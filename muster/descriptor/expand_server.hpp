@@ -11,7 +11,7 @@ namespace muster::descriptor {
 /// A server after the first pass of expansion (see variables.hpp). Templates, references to property sets and the
 /// application's variables are resolved.
 struct expanded_server {
-  std::shared_ptr<IceGrid::ServerDescriptor> server{};  ///< null if it has no valid id
+  std::shared_ptr<IceGrid::ServerDescriptor> server{};  ///< null if its id is empty or cannot be expanded
   bool is_from_template{false};
   std::set<const IceGrid::ServiceDescriptor*> services_from_templates{};
 };
@@ -21,7 +21,7 @@ struct expanded_server {
 [[nodiscard]] expanded_server expand_server(const descriptor_scope& node,
                                             const IceGrid::ServerInstanceDescriptor& instance);
 
-/// Expands only the server's id, and resolves the `$$` escapes in it. Returns an empty string if the id is invalid.
+/// Expands only the server's id, and resolves the `$$` escapes in it. Returns an empty string if the expansion fails.
 [[nodiscard]] std::string server_id(const descriptor_scope& node,
                                     const std::shared_ptr<IceGrid::ServerDescriptor>& server);
 [[nodiscard]] std::string server_id(const descriptor_scope& node, const IceGrid::ServerInstanceDescriptor& instance);

@@ -33,8 +33,8 @@ struct tagged_class {
   static constexpr std::uint8_t tag = Tag;
 };
 
-/// The classes that a descriptor may contain, each with its tag byte. Derived classes come before their bases. The tags
-/// are part of the format and must never be reused.
+/// The classes that a descriptor may contain, each with its tag byte. Derived classes come before their bases, because
+/// the writer takes the first class that matches. The tags are part of the format and must never be reused.
 using classes =
     std::tuple<tagged_class<IceGrid::IceBoxDescriptor, 3>, tagged_class<IceGrid::ServerDescriptor, 2>,
                tagged_class<IceGrid::ServiceDescriptor, 4>, tagged_class<IceGrid::CommunicatorDescriptor, 1>,

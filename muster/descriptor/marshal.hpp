@@ -9,9 +9,9 @@
 namespace muster::descriptor {
 
 /// Encodes descriptors in Muster's own format, because Ice's streams cannot read a class without a communicator. The
-/// format is a version byte, followed by the members in the order of their Slice definition. A class instance is a byte
-/// for its class (0 for null), followed by its members. Equal descriptors give equal bytes. An instance of a user's
-/// class that derives from an IceGrid class is written as that IceGrid class.
+/// format is a version byte, followed by the members in the order of their Slice definition. A class instance is
+/// written as a tag byte for its class (0 for null), followed by its members. Equal descriptors give equal bytes. An
+/// instance of a user's class that derives from an IceGrid class is written as that IceGrid class.
 [[nodiscard]] bytes encode(const IceGrid::ApplicationDescriptor& application);
 [[nodiscard]] bytes encode(const IceGrid::ApplicationInfo& application);
 [[nodiscard]] bytes encode(const IceGrid::ApplicationUpdateDescriptor& update);

@@ -96,7 +96,7 @@ TEST(marshal, refuses_a_class_of_the_wrong_type) {
   const std::string id = "app-group";
   const auto class_tag =
       std::search(encoded.begin(), encoded.end(), id.begin(), id.end()) + static_cast<std::ptrdiff_t>(id.size());
-  ASSERT_EQ(*class_tag, 8);
+  ASSERT_EQ(*class_tag, 8);  // RoundRobinLoadBalancingPolicy
   *class_tag = 10;
   EXPECT_FALSE(decode_application(encoded)) << "a boxed string is not a load balancing policy";
   *class_tag = 200;
@@ -110,7 +110,8 @@ TEST(marshal, refuses_an_unknown_format_version) {
 }
 
 RC_GTEST_PROP(marshal, random_bytes_do_not_crash_the_decoder, (const bytes& content)) {
-  RC_ASSERT((!decode_application_update(content).has_value() || content.size() > 6));  // no update is shorter
+  // Every encoded update has more than 6 bytes.
+  RC_ASSERT((!decode_application_update(content).has_value() || content.size() > 6));
 }
 
 }  // namespace

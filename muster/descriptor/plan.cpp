@@ -70,7 +70,7 @@ class second_pass {
   for (const char byte : path) {
     if (byte == '\\' || byte == '#') out += '\\';
     out += byte;
-    if (byte == '\'') out += "\"'\"'";
+    if (byte == '\'') out += "\"'\"'";  // `byte` has closed the quotes: add a literal ' and reopen them
   }
   return out + "'";
 }

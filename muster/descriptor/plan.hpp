@@ -10,7 +10,7 @@
 namespace muster::descriptor {
 
 /// Returns the server's descriptor with the `${node.*}` variables filled in and escapes removed. `Admin::getServerInfo`
-/// returns this descriptor while the node runs, and `entry.server` otherwise. Fails with `invalid_argument` if
+/// returns this descriptor while the server's node runs, and `entry.server` otherwise. Fails with `invalid_argument` if
 /// `entry.problem` is set, or if the node's values make the descriptor too large.
 [[nodiscard]] result<std::shared_ptr<IceGrid::ServerDescriptor>> resolved_descriptor(const server_entry& entry,
                                                                                      const node_facts& facts,

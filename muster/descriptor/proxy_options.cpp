@@ -57,7 +57,7 @@ class word_reader {
   return parsed;
 }
 
-/// Applies an option without a value; false for any other option.
+/// Applies `word` if it is an option that takes no value. Otherwise returns false.
 [[nodiscard]] bool set_flag(proxy_options& options, std::string_view word) {
   if (word == "-t") {
     options.mode = proxy_mode::twoway;
@@ -77,7 +77,7 @@ class word_reader {
   return true;
 }
 
-/// Applies an option with a value; false for any other option and for an invalid value.
+/// Applies `word` if it is an option that takes a value, and `value` is valid. Otherwise returns false.
 [[nodiscard]] bool set_value(proxy_options& options, std::string_view word, const std::string& value) {
   if (word == "-f") {
     options.facet = value;

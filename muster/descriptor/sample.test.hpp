@@ -63,7 +63,7 @@ template <typename Server = IceGrid::ServerDescriptor>
   auto out = application(name);
   out.variables = {{"port", "4711"}};
   out.serverTemplates["Template"] = {
-      server(name + "-${index}", {adapter("${server}.Hello")}), {"index"}, {{"index", "0"}}};
+      server(name + "-${index}", {adapter("${server}.Hello")}), {"index"}, {{"index", "0"}}};  // "0" is the default
   auto service = std::make_shared<IceGrid::ServiceDescriptor>();
   service->name = "Service";
   service->entry = "library:create";

@@ -46,12 +46,14 @@ class descriptor_scope {
   void refuse_value(std::string_view attribute, std::string_view reason) const;
   void warn(std::string_view reason) const;
   /// Deducts the cost of handling `size` bytes from `expansion_state::budget`. Returns false if the budget is used up;
-  /// the expansion must then stop.
+  /// the expansion must then stop. `spend(0)` serves as a check: it costs only one step.
   [[nodiscard]] bool spend(std::size_t size) const;
 
   // These functions return the value of an attribute after the first pass of expansion (see variables.hpp).
+  // `attribute` is its name in messages.
   [[nodiscard]] std::string text(std::string_view value, std::string_view attribute,
                                  variables::use usage = variables::use::text) const;
+  /// Like `text`, but an empty result is a problem.
   [[nodiscard]] std::string required(std::string_view value, std::string_view attribute,
                                      variables::use usage = variables::use::text) const;
   /// Returns the integer in its shortest form. Returns an empty string if the value is empty or invalid.

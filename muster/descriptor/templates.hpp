@@ -4,8 +4,8 @@
 
 namespace muster::descriptor {
 
-/// Checks every template, used or not: its id, its parameters, and that a server template holds a server and a service
-/// template a service. The content of this body is checked later, for each instance.
+/// Checks every template, used or not: its id, its parameters, and that its body is of the right kind (a server or a
+/// service). The content of the body is checked later, for each instance.
 void check_templates(const descriptor_scope& application);
 
 /// These functions find an instance's template and set its parameters in `scope`, which must be the scope of that

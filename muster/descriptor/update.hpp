@@ -14,9 +14,9 @@ namespace muster::descriptor {
 /// - A server or an instance of a template is identified by its id, with the variables expanded. The ids in `before`
 ///   are expanded with the old variables, and the ids in `update` with the new ones.
 ///
-/// The result is not validated, and shares class instances with both arguments. `invalid_argument` if entries are to be
-/// removed from a node that the application does not have, if a node is updated twice, or if a server that
-/// remains on an updated node would get another id.
+/// The result is not validated, and shares the objects behind `shared_ptr`s with both arguments. Fails with
+/// `invalid_argument` if entries are to be removed from a node that the application does not have, if a node is updated
+/// twice, or if a server that remains on an updated node would get another id.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDescriptor& before,
                                                                   const IceGrid::ApplicationUpdateDescriptor& update);
 
@@ -26,8 +26,8 @@ namespace muster::descriptor {
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationDescriptor& before,
                                                                    const IceGrid::ApplicationUpdateDescriptor& update);
 
-/// The update that `Admin::instantiateServer` makes; it adds the node if necessary. `invalid_argument` if the node has
-/// a server with the instance's id already.
+/// The update that `Admin::instantiateServer` makes; it adds the node if necessary. Fails with `invalid_argument` if
+/// the node already has a server with the instance's id.
 [[nodiscard]] result<IceGrid::ApplicationUpdateDescriptor> make_instance_update(
     const IceGrid::ApplicationDescriptor& application, const std::string& node,
     const IceGrid::ServerInstanceDescriptor& instance);

@@ -23,7 +23,7 @@ class logged_variables {
   [[nodiscard]] std::optional<std::string> substitute(std::string_view text) const {
     std::string out;
     std::size_t budget = (1U << 20U) + text.size();
-    if (!append(out, text, 0, budget)) return std::nullopt;
+    if (!append(out, text, /*depth=*/0, budget)) return std::nullopt;
     return out;
   }
 
@@ -57,6 +57,7 @@ class logged_variables {
   IceGrid::StringStringDict values_;
 };
 
+/// The scope of an application or a node. It defines `values`, and `${application}` or `${node}` (`kind`) as `name`.
 [[nodiscard]] logged_variables logged_scope(const logged_variables* outer, const std::string& kind,
                                             const std::string& name, const IceGrid::StringStringDict& values) {
   logged_variables scope{outer};
@@ -65,6 +66,7 @@ class logged_variables {
   return scope;
 }
 
+/// The id of the instance's server, by the rules for logged updates.
 [[nodiscard]] std::optional<std::string> logged_id(const IceGrid::ApplicationDescriptor& application,
                                                    const logged_variables& node,
                                                    const IceGrid::ServerInstanceDescriptor& instance) {

@@ -50,6 +50,7 @@ TEST(validate, refuses_empty_required_attributes) {
   EXPECT_EQ(error_after([](auto& app) { app.name = ""; }), "invalid application: empty name");
   EXPECT_EQ(error_after([](auto& app) { app.replicaGroups[0].id = ""; }),
             application_prefix + "invalid value for attribute `replica group id': empty string");
+  // `app.nodes[""]` adds a node.
   EXPECT_EQ(error_after([](auto& app) { app.nodes[""]; }), application_prefix + "invalid node: empty name");
   EXPECT_EQ(error_after([](auto& app) { first_server(app).id = ""; }),
             node_prefix + "invalid value for attribute `server id': empty string");

@@ -40,7 +40,7 @@ struct text_piece {
   if (last_dollar == std::string_view::npos) return {.literal = std::exchange(text, {})};
   const auto brace = last_dollar + 1;
   text_piece piece{.dollars = trailing_dollars(text.substr(0, brace))};
-  piece.literal = text.substr(0, brace - piece.dollars + piece.dollars / 2);
+  piece.literal = text.substr(0, brace - piece.dollars + piece.dollars / 2);  // each `$$` becomes one `$`
   text.remove_prefix(brace);
   if (piece.dollars % 2 == 0) return piece;
   const auto closing_brace = text.find('}');
@@ -83,7 +83,7 @@ class variables::substitution {
       if (piece.is_unclosed) {
         return fail(errc::invalid_argument, "`${{' has no closing `}}'; for a literal `${{', write `$${{'");
       }
-      // Replicas of earlier versions expand three or more `$` differently, and all replicas must agree on ids.
+      // Earlier Muster versions expand three or more `$` before `{` differently, and all replicas must agree on ids.
       if (usage_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
       // A literal `$` before a literal `{` must not begin a reference in the second pass.
       if (piece.literal.starts_with('{')) escape_trailing_dollars();
@@ -101,13 +101,13 @@ class variables::substitution {
     if (is_machine_variable(name)) return defer(name);
     if (sees_parameters) {
       const auto parameter = scope_.parameters_->find(name);
-      if (parameter != scope_.parameters_->end()) return append(parameter->second, false);
+      if (parameter != scope_.parameters_->end()) return append(parameter->second, /*sees_parameters=*/false);
     }
     const auto* value = scope_.find(name);
     if (value == nullptr) return fail(errc::invalid_argument, "undefined variable {}", quote_value(name));
     if (name == "session.id") return defer(name);
     if (auto entered = enter_variable(path_, name); !entered) return entered;
-    auto appended = append(*value, false);
+    auto appended = append(*value, /*sees_parameters=*/false);
     path_.pop_back();
     return appended;
   }
@@ -175,7 +175,7 @@ void variables::set_parameters(values parameters) {
 
 result<std::string> variables::substitute(std::string_view text, work_budget& budget, use usage) const {
   substitution pass{*this, budget, usage};
-  if (auto appended = pass.append(text, true); !appended) return fail(std::move(appended).error());
+  if (auto appended = pass.append(text, /*sees_parameters=*/true); !appended) return fail(std::move(appended).error());
   return std::move(pass).take();
 }
 

@@ -93,6 +93,7 @@ TEST(variables, nest_thirty_deep_whatever_the_order_of_their_names) {
 TEST(variables, that_grow_exponentially_are_refused_even_if_they_are_empty) {
   variables scope;
   scope.define("0", "");
+  // Each variable is the previous one twice: `1` is "${0}${0}".
   for (int i = 1; i != 30; ++i) scope.define(std::to_string(i), fmt::format("${{{0}}}${{{0}}}", i - 1));
   EXPECT_EQ(both_passes(scope, "${29}"), "it expands to more than 4 MiB");
 }

@@ -12,7 +12,7 @@ namespace muster::gossip {
 
 bool replicator::state::admits(const origin_id& from, const origin_id& origin, version peer_version) {
   if (is_self(origin.node)) {
-    check_own_identity(from, origin, peer_version, false);
+    check_own_identity(from, origin, peer_version, /*is_forgotten=*/false);
     return false;
   }
   if (members_.contains(origin)) return true;
@@ -53,7 +53,7 @@ void replicator::state::stop_reminding(const origin_id& origin) {
 }
 
 void replicator::state::remind_refused_members(instant now) {
-  for (const auto& [node, refused_incarnation] : std::map{refused_members_}) {
+  for (const auto& [node, refused_incarnation] : std::map{refused_members_}) {  // a copy, because the loop erases
     const origin_id origin{node, refused_incarnation};
     if (members_.is_forgotten(origin)) {
       send(origin, forgotten{members_.highest_forgotten(node)});
@@ -79,8 +79,8 @@ version replicator::state::version_of(const origin_id& origin) const {
 
 void replicator::state::report(event_kind kind, const origin_id& origin, std::string text, instant now) {
   constexpr duration quiet_period{std::chrono::minutes{1}};
-  constexpr std::size_t remembered_max = 1024;
-  if (reported_at_.size() >= remembered_max) {
+  constexpr std::size_t prune_threshold = 1024;
+  if (reported_at_.size() >= prune_threshold) {
     std::erase_if(reported_at_, [&](const auto& entry) { return entry.second + quiet_period <= now; });
   }
   const auto [last, is_first] = reported_at_.try_emplace(std::pair{kind, origin.node}, now);

@@ -20,7 +20,7 @@ class bounds : public ::testing::Test {
     net_.start(name);
     net_.settings = before;
   }
-  /// Counts the messages of each kind sent in an idle period.
+  /// Runs the network for `period`, and counts the sent messages by kind (the index in the variant `message`).
   [[nodiscard]] std::map<std::size_t, std::size_t> kinds_sent_in(duration period) {
     std::map<std::size_t, std::size_t> out;
     net_.on_send = [&](const origin_id&, const origin_id&, const message& content) { ++out[content.index()]; };
@@ -100,7 +100,7 @@ TEST_F(bounds, excess_registrations_of_a_peer_are_reported_left_out_and_not_requ
   ASSERT_EQ(net_.event_count("B", event_kind::over_bound), 1U);
   EXPECT_EQ(net_.at("B").events.back().origin, net_.at("A").id);
   expect_idle();
-  // A node never passes on an incomplete copy.
+  // A node never passes on an incomplete copy: D, which reaches only B, gets none of A's registrations.
   start("D");
   net_.introduce("D", "B");
   net_.introduce("B", "D");
@@ -176,10 +176,10 @@ TEST_F(bounds, a_copy_of_an_origin_with_a_wrong_checksum_is_reported_and_fetched
   net_.inject("B", net_.at("A").id,
               update{0,
                      {{net_.at("A").id,
-                       false,
-                       version{1},
-                       {{{shared_text{"wrong"}, some_entry("/x")}, false}},
-                       {version{2}, 9, 9},
+                       /*is_snapshot=*/false,
+                       /*base=*/version{1},
+                       {{{shared_text{"wrong"}, some_entry("/x")}, /*removes=*/false}},
+                       /*after=*/{version{2}, 9, 9},
                        0}}});
   EXPECT_EQ(net_.event_count("B", event_kind::diverged), 1U);
   net_.add("A", "second");
@@ -191,7 +191,7 @@ TEST_F(bounds, a_copy_of_an_origin_with_a_wrong_checksum_is_reported_and_fetched
 
 TEST_F(bounds, an_origin_whose_checksums_never_match_is_requested_again_only_rarely) {
   start("B");
-  // The test plays A, and keeps sending the same inconsistent update.
+  // The test plays A, and keeps sending a snapshot that holds one registration but claims to hold three.
   const origin_id faulty = make_origin("A", 1);
   net_.gossip("B").handle_member_up(faulty, net_.now());
   std::size_t request_count = 0;
@@ -211,7 +211,7 @@ TEST_F(bounds, an_origin_whose_checksums_never_match_is_requested_again_only_rar
 TEST_F(bounds, events_of_one_kind_about_one_member_are_rate_limited) {
   net_.start_all(2);
   for (int i = 0; i < 1000; ++i) {
-    net_.inject("B", net_.at("A").id, digest{place{5}, place{4}, {}});
+    net_.inject("B", net_.at("A").id, digest{place{5}, place{4}, {}});  // malformed: first > last
   }
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
   net_.run(minutes{2});
@@ -242,7 +242,7 @@ TEST_F(bounds, a_request_for_many_origins_with_long_names_does_not_exceed_the_me
   for (int i = 0; i < 100; ++i) {
     const origin_id origin = make_origin(fmt::format("{:0>128}", i), 1);
     net_.gossip("B").handle_member_up(origin, net_.now());
-    offered.lines.push_back({origin, version{1}, false});
+    offered.lines.push_back({origin, version{1}, /*is_forgotten=*/false});
   }
   std::size_t requested_origins = 0;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {

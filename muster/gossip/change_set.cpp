@@ -11,8 +11,8 @@ bool change_set::position_equal::operator()(const probe& left, std::uint32_t rig
 }
 
 void change_set::record(change change, std::uint64_t hash) {
-  // An addition and a removal of the same registration cancel each other. So an addition needs a lookup only if the set
-  // holds a removal.
+  // An addition and a removal of the same registration cancel each other. A removal must always look for the addition.
+  // An addition must look for the removal only if the set holds any removal.
   const bool may_cancel = !pending_.empty() && (change.vanished || removal_count_ > 0);
   if (may_cancel && !is_indexed_) {
     index_.reserve(pending_.size());

@@ -71,8 +71,8 @@ class random_faults {
   }
 
  private:
-  /// Starts a node. Depending on `trust_mode_`, all nodes of a run use `news_source::any_member`, all use
-  /// `origin_only`, or each picks one at random.
+  /// Starts a node. With `trust_mode_` 0, all nodes of a run use `news_source::any_member`. With 1, all use
+  /// `origin_only`. With 2, each node picks at random.
   void start(const std::string& name) {
     const bool is_origin_only = trust_mode_ == 2 ? random_.chance(1, 2) : trust_mode_ == 1;
     net_.settings.taken_from = is_origin_only ? news_source::origin_only : news_source::any_member;
@@ -115,7 +115,7 @@ class random_faults {
     }
   }
 
-  /// Adds enough registrations in one turn to fill several messages and chunks.
+  /// Adds enough registrations at once to fill several messages and chunks.
   void add_many(const std::string& name) {
     const std::uint64_t actor_incarnation = 100 + random_.below(1000);
     for (int i = 0; i < 300; ++i) {
@@ -139,7 +139,7 @@ class random_faults {
     }
   }
 
-  /// Some nodes remove this node although it is alive.
+  /// Makes some nodes forget the node `name`, although it still runs.
   void forget_on_some_nodes(const std::string& name) {
     const origin_id origin = net_.at(name).id;
     for (const std::string& other : names_) {
@@ -160,7 +160,7 @@ class random_faults {
       node.forgotten_self.reset();
       const bool is_reincarnated = node.gossip->reincarnate(incarnation{last_incarnation_}).has_value();
       RC_ASSERT(is_reincarnated);
-      forgotten_by_.erase(name);  // with a new incarnation, a node accepts the nodes that it had removed
+      forgotten_by_.erase(name);  // with a new incarnation, a node again accepts the nodes that it had forgotten
       ever_registered_[make_origin(name, last_incarnation_)] = expected_[name];
       node.id = make_origin(name, last_incarnation_);
       for (const std::string& other : names_) {

@@ -17,6 +17,7 @@ using std::chrono::seconds;
 
 class incarnations : public ::testing::Test {
  protected:
+  /// An update whose only operation, the first of `origin`, adds a registration under `key`.
   [[nodiscard]] update update_adding(const origin_id& origin, std::string_view key) {
     const registration registration{shared_text{key}, some_entry("/user/x")};
     return {
@@ -237,7 +238,7 @@ TEST_F(incarnations, a_later_incarnation_replaces_the_earlier_one_immediately) {
   EXPECT_EQ(net_.event_count("A", event_kind::origin_superseded), 1U);
   net_.add("C", "of-the-second");
   net_.introduce("C", "A");
-  // B still knows only the first incarnation. Neither A nor B corrupts the other's view.
+  // B still knows only C's first incarnation. Neither A nor B corrupts the other's view.
   net_.run(seconds{5});
   EXPECT_FALSE(net_.has_key("A", "of-the-first"));
   EXPECT_TRUE(net_.has_key("A", "of-the-second"));

@@ -50,7 +50,7 @@ struct origin_id {
   return {node_id{node}, incarnation{incarnation_number}};
 }
 
-/// The registered actor. Opaque here; entries are equal if all three fields are.
+/// A registered actor. Gossip does not interpret the fields.
 struct entry {
   shared_text path;              ///< the actor's path within its node
   std::uint64_t incarnation{0};  ///< of the actor; an actor respawned at the same path has another one

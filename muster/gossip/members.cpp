@@ -42,7 +42,7 @@ std::vector<origin_id> members::pick(std::size_t count, prng& random, const orig
     out.resize(std::min(count, out.size()));
     return out;
   }
-  // Many candidates: most random draws succeed.
+  // Many candidates: draw at random, because few draws hit an excluded or already picked member.
   while (out.size() < count) {
     const origin_id& peer = up[random.below(up.size())];
     if (is_allowed(peer) && std::ranges::find(out, peer) == out.end()) out.push_back(peer);
@@ -127,7 +127,7 @@ void members::clear_forgotten() {
 
 void members::drop_oldest_forgotten() {
   const auto found = forgotten_.find(by_age_.front().origin.node);
-  // A node that was forgotten again has a newer entry in `by_age_`.
+  // If the node was forgotten again, its refusal stays until its newer entry in `by_age_` is dropped.
   if (found != forgotten_.end() && found->second.until <= by_age_.front().until) {
     forgotten_.erase(found);
   }

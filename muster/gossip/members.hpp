@@ -20,8 +20,8 @@ namespace muster::gossip {
 
 /// The cluster's members and their reachability, as reported to the `replicator`. An `origin_id` names one incarnation
 /// of a node, and at most one incarnation of a node is a member. The class also lists the *forgotten* incarnations:
-/// those that were removed from the cluster and are refused for a time. Takes 16 bytes per member, plus five in an
-/// index.
+/// those that were removed from the cluster and are refused for a time. A member takes 16 bytes of memory, plus five
+/// bytes in an index.
 class members {
  public:
   members() = default;
@@ -45,7 +45,8 @@ class members {
   void set_unreachable(const origin_id& origin);
   void remove(const node_id& node);
 
-  /// Refuses this and earlier incarnations until `until`. Beyond `nodes_max` nodes, drops the oldest entries.
+  /// Refuses this and earlier incarnations of the node until `until`. If more than `nodes_max` nodes are refused, drops
+  /// the oldest refusals.
   void forget(const origin_id& origin, instant now, instant until, std::size_t nodes_max);
   [[nodiscard]] bool is_forgotten(const origin_id& origin) const;
   /// The highest refused incarnation of the node. The node needs a higher one to return.
@@ -88,7 +89,7 @@ class members {
 
   [[nodiscard]] position position_of(const node_id& node) const;
   void swap_positions(position left, position right);
-  /// Returns the member's new position.
+  /// Moves the member behind those that are up, if it is one of them. Returns its new position.
   position remove_from_up(position index);
   void drop_oldest_forgotten();
 

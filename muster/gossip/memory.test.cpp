@@ -1,7 +1,8 @@
 // Bounds the memory used per registration.
 //
 // The test program counts allocations by replacing the global operators. Unlike malloc's statistics, this also works
-// under AddressSanitizer. Clang's ThreadSanitizer does not allow replacing the operators.
+// under AddressSanitizer. Clang's ThreadSanitizer does not allow replacing the operators, so that build has no tests
+// from this file.
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -95,12 +96,16 @@ class memory : public ::testing::Test {
   network net_;
 };
 
-TEST_F(memory, of_a_registration_is_small_when_each_has_its_own_path) { expect_below(200, true); }
+TEST_F(memory, of_a_registration_is_small_when_each_has_its_own_path) {
+  expect_below(200, /*has_distinct_paths=*/true);
+}
 
-TEST_F(memory, of_a_registration_is_smaller_when_actors_have_many_keys) { expect_below(150, false); }
+TEST_F(memory, of_a_registration_is_smaller_when_actors_have_many_keys) {
+  expect_below(150, /*has_distinct_paths=*/false);
+}
 
 TEST_F(memory, is_freed_when_the_node_that_made_the_registrations_is_forgotten) {
-  register_all(true);
+  register_all(/*has_distinct_paths=*/true);
   const std::vector<bytes> sent = encoded_output();
   const std::size_t before = allocated_bytes;
   deliver(sent);

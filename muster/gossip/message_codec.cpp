@@ -13,6 +13,8 @@ namespace {
 
 // --- parts ---
 
+// `out.size(n)` writes, and `in.size()` reads, any unsigned integer as LEB128.
+
 /// A flag byte precedes each operation: whether it removes, and which fields repeat the previous operation's.
 constexpr std::uint8_t flag_removes = 1U << 0U;
 constexpr std::uint8_t flag_same_path = 1U << 1U;
@@ -57,7 +59,7 @@ mark get_mark(byte_reader& in) {
   return out;
 }
 
-/// Writes a sequence of registrations, omitting fields that repeat the previous one.
+/// Writes a sequence of registrations, omitting each field that equals that of the previous registration.
 class registration_writer {
  public:
   explicit registration_writer(byte_writer& out) noexcept : out_{out} {}
@@ -237,7 +239,7 @@ void put(byte_writer& out, const chunk& chunk) {
   out.size(chunk.content.size());
   registration_writer writer{out};
   for (const registration& registration : chunk.content) {
-    writer.put(registration, false);
+    writer.put(registration, /*removes=*/false);
   }
 }
 

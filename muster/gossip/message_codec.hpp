@@ -23,15 +23,15 @@ inline constexpr std::uint32_t wire_chunks_max = 1U << 20U;
 [[nodiscard]] bytes encode(const message& content);
 
 /// Decodes a message. Fails with `incompatible` for an unknown version or kind, and with `corrupt` for malformed input.
-/// Allocates at most a small multiple of the input. Consecutive operations share equal paths and types.
+/// Allocates at most a small multiple of the input. Consecutive operations share the memory of equal paths and types.
 [[nodiscard]] result<message> decode(byte_view input);
 
 /// An upper bound on the encoded size.
 [[nodiscard]] std::size_t encoded_bytes_max(const registration& registration) noexcept;
 [[nodiscard]] std::size_t encoded_bytes_max(const origin_id& origin) noexcept;
 
-/// An upper bound on the fixed overhead of a message. It excludes the operations or other list items, and the name of
-/// the node that they are about. A message with several `origin_update`s needs this much for each.
+/// An upper bound on the size of a message without its list items (such as operations) and without the `origin_id` that
+/// they are about. A message with several `origin_update`s needs this much for each.
 inline constexpr std::size_t message_overhead_bytes = 64;
 
 }  // namespace muster::gossip

@@ -38,7 +38,7 @@ struct origin_update {
   version base;
   std::vector<operation> operations;
   mark after;
-  std::uint64_t remaining{0};  ///< later operations that did not fit into the answer; the receiver requests them
+  std::uint64_t remaining{0};  ///< how many later operations the sender left out for size; the receiver requests them
 
   friend bool operator==(const origin_update&, const origin_update&) = default;
 };
@@ -119,7 +119,8 @@ struct want_chunks {
   friend bool operator==(const want_chunks&, const want_chunks&) = default;
 };
 
-/// Tells an origin that the sender refuses its incarnation. That node must continue under a higher incarnation.
+/// Tells a node that the sender refuses `origin` and all earlier incarnations of that node. The node must continue
+/// under a higher incarnation.
 struct forgotten {
   origin_id origin;
   friend bool operator==(const forgotten&, const forgotten&) = default;

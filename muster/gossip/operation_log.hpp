@@ -26,11 +26,12 @@ class operation_log {
   operation_log(std::size_t operations_max, std::size_t bytes_max) noexcept
       : operations_max_{operations_max}, bytes_max_{bytes_max} {}
 
-  /// Returns the new operation's position. `previous` is that of the origin's previous operation, or 0.
+  /// Returns the new operation's position. `previous` is the position of the origin's previous operation, or 0.
   position append(operation operation, const mark& after, position previous);
 
   /// Returns an origin's operations after version `base`, oldest first. `last` is the position of its latest operation.
-  /// Returns nothing if the log does not reach back that far. The pointers are valid until the next `append`.
+  /// Returns `nullopt` if there are none, or if the log does not reach back to `base`. The pointers are valid until the
+  /// next `append`.
   [[nodiscard]] std::optional<std::vector<const record*>> since(position last, version base) const;
 
   [[nodiscard]] std::size_t size() const noexcept { return records_.size(); }
@@ -42,7 +43,7 @@ class operation_log {
   std::size_t operations_max_;
   std::size_t bytes_max_;
   std::deque<record> records_;
-  position first_{1};  ///< of `records_.front()`
+  position first_{1};  ///< the position of `records_.front()`
   std::size_t bytes_{0};
 };
 

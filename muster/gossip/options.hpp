@@ -11,7 +11,7 @@ namespace muster::gossip {
 
 /// From whom this node accepts another node's registrations. The node that made a registration is its *origin*.
 enum class news_source : std::uint8_t {
-  any_member,   ///< members relay each other's registrations, so any peer can repair a loss
+  any_member,   ///< members relay each other's registrations, so any peer can make up for a lost message
   origin_only,  ///< only from the origin; an update from another member only triggers a request to the origin
 };
 
@@ -24,11 +24,11 @@ struct options {
   /// lifetime of stale messages and state, which includes process pauses and partitions.
   duration forgotten_horizon{std::chrono::hours{24}};
   duration want_timeout{std::chrono::milliseconds{500}};  ///< time until an unanswered request is repeated
-  duration transfer_timeout{std::chrono::seconds{1}};     ///< time until a stalled transfer retries (3 times)
+  duration transfer_timeout{std::chrono::seconds{1}};     ///< time between the 3 retries of a stalled transfer
   duration frozen_timeout{std::chrono::seconds{10}};      ///< time until a sender drops an idle transfer's snapshot
 
-  /// May differ between nodes. With TLS, `cluster::join` defaults to `origin_only`, so that no node can forge
-  /// another's registrations.
+  /// From whom registrations are accepted. This setting may differ between nodes. With TLS, `cluster::join` defaults to
+  /// `origin_only`, so that no node can forge another's registrations.
   news_source taken_from{news_source::any_member};
 
   // Dissemination.
@@ -43,14 +43,14 @@ struct options {
   std::size_t key_bytes_max{1024};
   std::size_t path_bytes_max{1024};
   std::size_t type_bytes_max{1024};
-  std::size_t node_bytes_max{255};
+  std::size_t node_bytes_max{255};                            ///< the length of a node's name
   std::size_t message_bytes_max{std::size_t{64} * 1024};      ///< 8 KiB at least
   std::size_t reply_bytes_max{std::size_t{4} * 1024 * 1024};  ///< in total, for all answers to one message
   std::size_t log_operations_max{16'384};                     ///< recent changes, kept for peers that missed them
   std::size_t log_bytes_max{std::size_t{4} * 1024 * 1024};
   std::size_t transfer_window_chunks{4};  ///< chunks in flight per transfer
   std::size_t transfers_max{8};           ///< concurrent chunked transfers, in each direction
-  std::size_t forgotten_max{100'000};     ///< removed incarnations to refuse; beyond this the oldest is dropped
+  std::size_t forgotten_max{100'000};     ///< removed nodes to refuse; beyond this, the oldest refusal ends
 
   /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.
   [[nodiscard]] result<void> check() const;

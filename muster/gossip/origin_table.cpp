@@ -61,7 +61,7 @@ void origin_table::drop(const node_id& node) {
 }
 
 void origin_table::toggle_hash(const origin_record& origin) {
-  // XOR is its own inverse, so the same call adds and removes the origin's hash.
+  // Adds the origin's hash to the root and bucket hashes, or removes it if it is in them: XOR is its own inverse.
   const std::uint64_t hash = origin_hash(origin.place, origin.id.incarnation, origin.current.version);
   root_ ^= hash;
   buckets_[bucket_of(origin.place)] ^= hash;
@@ -117,14 +117,14 @@ bool origin_table::try_add(origin_record& origin, const registration& registrati
   const registration_table::slot& slot =
       registrations_.at(registrations_.add(origin.number, origin.stored, registration, hash));
   origin.checksum += hash;
-  // Use the table's texts, so that consumers of the change share them.
-  changes_.record({slot.key, origin.id, slot.entry, false}, hash);
+  // Use the slot's texts, not those of `registration`, so that consumers of the change share memory with the table.
+  changes_.record({slot.key, origin.id, slot.entry, /*vanished=*/false}, hash);
   return true;
 }
 
 void origin_table::remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash) {
   const registration_table::slot& slot = registrations_.at(index);
-  changes_.record({slot.key, origin.id, slot.entry, true}, hash);
+  changes_.record({slot.key, origin.id, slot.entry, /*vanished=*/true}, hash);
   origin.checksum -= hash;
   registrations_.remove(index, origin.stored);
 }

@@ -23,16 +23,16 @@ struct origin_record {
   origin_id id;
   gossip::place place;  ///< the hash of the node's name
   /// The version of this copy, with the count and checksum of the registrations that the origin had at that version.
-  /// The stored registrations match them if `complete`.
+  /// If `complete` is set, the stored registrations have this count and checksum.
   mark current;
   std::uint64_t checksum{0};  ///< of the stored registrations
   registration_table::chain stored;
-  operation_log::position last_logged{0};
+  operation_log::position last_logged{0};  ///< the origin's latest operation in the log; 0 if there is none to send
   registration_table::owner number{0};
   /// False if registrations were left out because of a bound, or if they do not match `current`. Such a copy is never
   /// sent to peers.
   bool complete{true};
-  /// Whether fetching the origin again may complete the copy. False if a registration was too long.
+  /// Whether fetching the registrations again may complete the copy. False if a registration was too long.
   bool is_repairable{false};
 };
 
@@ -68,7 +68,7 @@ class origin_table {
   /// Applies the operations that follow the origin's current version. `after` has the origin's version, count and
   /// checksum after the last one.
   [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const mark& after);
-  /// Applies a local operation that has passed the bounds check. Returns the updated `own.current`.
+  /// Applies a local operation. An addition must have no `rejection_reason`. Returns the updated `own.current`.
   const mark& apply_local(origin_record& own, operation operation);
   /// Replaces the origin's registrations with a snapshot.
   [[nodiscard]] outcome install(origin_record& origin, std::span<const registration> content,
@@ -99,7 +99,7 @@ class origin_table {
   };
 
   [[nodiscard]] std::vector<place_entry>::const_iterator position_of(place name_hash, const node_id& node) const;
-  /// True if it was added; false if it was left out.
+  /// Returns false if the registration exceeds a bound and was left out.
   bool try_add(origin_record& origin, const registration& registration, std::uint64_t hash);
   void remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
   void remove_all(origin_record& origin);

@@ -113,7 +113,7 @@ TEST_F(push, a_registration_made_while_joining_arrives_whichever_node_learns_of_
     net.start("B");
     net.add("B", "fresh");
     net.introduce(is_newcomer_first ? "B" : "A", is_newcomer_first ? "A" : "B");
-    net.settle();  // the other node drops messages from a non-member
+    net.settle();  // the node that does not yet know its peer drops the peer's messages
     net.add("B", "more");
     net.introduce(is_newcomer_first ? "A" : "B", is_newcomer_first ? "B" : "A");
     net.settle();
@@ -257,7 +257,7 @@ TEST_F(infection, reaches_all_nodes_through_periodic_state_comparisons_when_mess
 }
 
 TEST_F(infection, a_hop_count_from_a_peer_is_capped) {
-  update excessive{255,
+  update excessive{/*hops=*/255,
                    {{make_origin("A", 1), false, version{0}, {{{shared_text{"k"}, some_entry("/x")}, false}}, {}, 0}}};
   excessive.parts[0].after = {version{1}, 1, 0};
   std::uint8_t hops_max = 0;

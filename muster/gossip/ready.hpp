@@ -29,13 +29,14 @@ struct change {
 
 enum class forgotten_reason : std::uint8_t {
   forgotten,   ///< a member refuses this incarnation: it was removed while it was running
-  superseded,  ///< a member knows a later incarnation of this node's name
+  superseded,  ///< a member knows a later incarnation under this node's name
   impostor,    ///< a member knows operations of this incarnation that this node never made
 };
 
 [[nodiscard]] std::string_view to_string(forgotten_reason value) noexcept;
 
-/// This node's incarnation cannot be used any more. Choose one greater than `above` and call `replicator::reincarnate`.
+/// This node's incarnation cannot be used any more. Call `replicator::reincarnate` with any incarnation that is greater
+/// than `above`.
 struct forgotten_self {
   forgotten_reason reason{};
   origin_id reporter;
@@ -45,7 +46,7 @@ struct forgotten_self {
 /// The kinds of `event`. An *origin* is one incarnation of a node, and owns the registrations that it makes.
 enum class event_kind : std::uint8_t {
   forgotten_self,       ///< see `ready::forgotten_self`
-  origin_superseded,    ///< a later incarnation replaced this one, whose entries were dropped
+  origin_superseded,    ///< a later incarnation replaced the origin, whose entries were dropped
   origin_forgotten,     ///< a removed member's entries were dropped
   forgotten_came_back,  ///< a forgotten incarnation reappeared and was refused
   over_bound,           ///< an origin's registrations exceed a local bound; the excess is left out
@@ -64,8 +65,8 @@ struct event {
   std::string message;  ///< readable without the other fields
 };
 
-/// The effects that the caller of `poll_ready` must carry out. It may handle the fields in any order. Publish the
-/// changes first if local consumers should see them before peers do.
+/// The effects that the caller of `poll_ready` must carry out. The caller may handle the fields in any order. If local
+/// consumers should see the changes before peers do, handle `changes` before `messages`.
 struct ready {
   /// The net changes since the last `poll_ready`. Opposite changes cancel out.
   std::vector<change> changes;

@@ -6,8 +6,7 @@ namespace muster::gossip {
 
 namespace {
 
-/// The index holds the registrations of all nodes, so the hash includes the number of the node that owns the
-/// registration.
+/// Several origins may have equal registrations, and one index holds them all. So the hash includes the owner's number.
 std::uint32_t index_hash(std::uint64_t hash, registration_table::owner owner_number) noexcept {
   return static_cast<std::uint32_t>(mixed(hash + owner_number));
 }

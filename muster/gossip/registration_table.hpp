@@ -15,7 +15,7 @@
 
 namespace muster::gossip {
 
-/// The registrations of all origins (an origin is one incarnation of a node), indexed by value, by key and by origin.
+/// The registrations of all origins (an origin is one incarnation of a node), indexed by content, by key and by origin.
 /// Each registration takes a 56-byte `slot`, linked into one list for its key and one for its origin. Slots can share
 /// the memory of equal strings.
 class registration_table {
@@ -25,7 +25,7 @@ class registration_table {
   /// A number that identifies an origin. The caller assigns it.
   using owner = std::uint32_t;
 
-  /// The list of one origin's registrations, oldest first. The caller stores it.
+  /// The list of one origin's registrations, oldest first. The caller stores the `chain` and passes it in.
   struct chain {
     slot_number first{none};
     slot_number last{none};
@@ -47,7 +47,7 @@ class registration_table {
   registration_table(const registration_table&) = delete;
   registration_table& operator=(const registration_table&) = delete;
 
-  /// In all functions, `hash` is `hash_of` the registration.
+  /// In `find` and `add`, `hash` is the result of `hash_of` for the registration.
   [[nodiscard]] slot_number find(owner owner_number, std::string_view key, const entry& entry,
                                  std::uint64_t hash) const;
   /// The registration must not exist yet.

@@ -65,13 +65,13 @@ void replicator::state::send_digests(const origin_id& to, place first, place las
   std::vector<std::pair<place, digest_line>> lines;
   for (const origin_record* record : table_.between(first, last)) {
     if (record->current.version > version{0}) {
-      lines.push_back({record->place, {record->id, record->current.version, false}});
+      lines.push_back({record->place, {record->id, record->current.version, /*is_forgotten=*/false}});
     }
   }
   members_.for_each_forgotten(now - forgotten_listing_period, [&](const origin_id& origin) {
     const place name_hash = place_of(origin.node);
     if (first <= name_hash && name_hash <= last && !members_.incarnation_of(origin.node)) {
-      lines.push_back({name_hash, {origin, version{0}, true}});
+      lines.push_back({name_hash, {origin, version{0}, /*is_forgotten=*/true}});
     }
   });
   std::ranges::sort(lines, {}, [](const auto& line) { return std::tie(line.first, line.second.origin); });
@@ -139,7 +139,7 @@ void replicator::state::handle(const origin_id& from, const greeting& message, i
   }
   if (message.wants_reply) {
     const origin_record* const own = table_.find(self_.node);
-    send(from, greeting{own == nullptr ? mark{} : own->current, false});
+    send(from, greeting{own == nullptr ? mark{} : own->current, /*wants_reply=*/false});
   }
 }
 
@@ -154,7 +154,7 @@ void replicator::state::handle(const origin_id& from, const want& message, insta
 }
 
 void replicator::state::handle(const origin_id& from, const forgotten& message, instant) {
-  if (is_self(message.origin.node)) check_own_identity(from, message.origin, version{0}, true);
+  if (is_self(message.origin.node)) check_own_identity(from, message.origin, version{0}, /*is_forgotten=*/true);
 }
 
 void replicator::state::request_operations(const origin_id& source, const origin_id& origin, version local_version,
@@ -181,8 +181,9 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
     send_missing(to, origin, peer_version, budget_bytes, now);
     return;
   }
-  // A peer with `origin_only` would not accept the operations from this node, so send only the version. Such a peer
-  // then asks the origin; any other sees a gap and asks this node, which answers a `want` with the operations.
+  // This node has the setting `origin_only`. A peer that has it too would refuse relayed operations, so send only the
+  // version. That peer then asks the origin. A peer with `any_member` sees a gap, and gets the operations by sending
+  // this node a `want`.
   const std::size_t size = message_overhead_bytes + encoded_bytes_max(origin.id);
   if (size <= budget_bytes) {
     budget_bytes -= size;
@@ -194,7 +195,7 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
 void replicator::state::send_missing(const origin_id& to, const origin_record& origin, version peer_version,
                                      std::size_t& budget_bytes, instant now) {
   if (!origin.complete) {
-    return;  // the peer can get a complete copy elsewhere
+    return;  // this node's copy is incomplete; the peer can get a complete one elsewhere
   }
   const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
   const auto missing = peer_version == version{0} ? std::nullopt : table_.log().since(origin.last_logged, peer_version);
@@ -233,7 +234,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
   part.is_snapshot = true;
   part.after = origin.current;
   table_.registrations().for_each_of(origin.stored, [&](const registration_table::slot& slot) {
-    part.operations.push_back({{slot.key, slot.entry}, false});
+    part.operations.push_back({{slot.key, slot.entry}, /*removes=*/false});
   });
   send_answer(to, std::move(part), size);
 }
@@ -247,7 +248,7 @@ void replicator::state::send_answer(const origin_id& to, origin_update part, std
     open_answer_bytes_ += part_bytes;
     return;
   }
-  send(to, update{0, {std::move(part)}});
+  send(to, update{/*hops=*/0, {std::move(part)}});
   open_answer_bytes_ = part_bytes;
 }
 

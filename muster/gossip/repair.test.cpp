@@ -93,7 +93,7 @@ TEST_F(repair, operations_that_arrive_a_second_time_are_applied_once) {
   ASSERT_EQ(operations.size(), 4U);
   const std::size_t changes = net_.at("B").changes;
   update late_update{0, {{net_.at("A").id, false, version{0}, operations, {version{4}, 2, 0}, 0}}};
-  for (const operation& operation : {operations[2], operations[3]}) {
+  for (const operation& operation : {operations[2], operations[3]}) {  // only "b" and "c" stay registered
     late_update.parts[0].after.checksum += hash_of(operation.registration.key.view(), operation.registration.entry);
   }
   net_.inject("B", net_.at("A").id, late_update);
@@ -268,7 +268,8 @@ TEST_F(in_chunks, one_snapshot_serves_all_receivers) {
   EXPECT_EQ(versions.size(), 1U);
 }
 
-// Reusing the old snapshot would make the receiver drop it in every round.
+// A still stores the snapshot of its first transfer to B, but B has a later version by now. If A sent that snapshot
+// again, B would drop it each time and never catch up.
 TEST_F(in_chunks, a_receiver_ahead_of_the_old_snapshot_gets_a_new_one) {
   net_.settings.log_operations_max = 10'000;  // covers everything since the snapshot
   net_.start("A");
@@ -280,7 +281,7 @@ TEST_F(in_chunks, a_receiver_ahead_of_the_old_snapshot_gets_a_new_one) {
   net_.settle();
   ASSERT_TRUE(net_.has_key("B", "beyond"));
   net_.link_faults.lost_percent = 100;
-  for (int i = 0; i < 3100; ++i) {  // so many operations that A sends a snapshot instead
+  for (int i = 0; i < 3100; ++i) {  // so many operations that A sends a snapshot instead of its log
     net_.remove("A", "beyond");
     net_.add("A", "beyond");
   }
@@ -295,7 +296,11 @@ TEST_F(in_chunks, chunks_with_a_wrong_count_or_checksum_are_dropped_and_fetched_
   net_.start("B");
   net_.join_all();
   net_.inject("B", net_.at("A").id,
-              chunk{net_.at("A").id, {version{900}, 5, 77}, 0, 1, {{shared_text{"forged"}, some_entry("/x")}}});
+              chunk{net_.at("A").id,
+                    {version{900}, /*count=*/5, /*checksum=*/77},
+                    /*index=*/0,
+                    /*count=*/1,
+                    {{shared_text{"forged"}, some_entry("/x")}}});
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
   net_.run(seconds{3});
   EXPECT_FALSE(net_.has_key("B", "forged"));
@@ -408,12 +413,12 @@ TEST_F(repair, a_digest_is_answered_with_missing_updates_and_a_request_for_newer
     }
   };
   const place last{~std::uint64_t{0}};
-  net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("B").id, version{1}, false}}});
+  net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("B").id, version{1}, /*is_forgotten=*/false}}});
   EXPECT_EQ(answers, (std::vector{std::pair{true, net_.at("A").id}, std::pair{false, net_.at("B").id}}));
   answers.clear();
   // A does not send an origin's registrations if the digest lists that origin as forgotten, or if the hash of the
   // origin's name (its `place`) is outside the digest's range.
-  net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("A").id, version{}, true}}});
+  net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("A").id, version{}, /*is_forgotten=*/true}}});
   net_.inject("A", net_.at("B").id, digest{place{0}, place{0}, {}});
   EXPECT_TRUE(answers.empty());
 }

@@ -36,7 +36,7 @@ result<bool> replicator::state::add(const shared_text& key, const entry& entry) 
   if (std::string reason = table_.rejection_reason(own, key.view(), entry); !reason.empty()) {
     return fail(errc::limit_exceeded, "{}", reason);
   }
-  operation local_operation{{key, entry}, false};
+  operation local_operation{{key, entry}, /*removes=*/false};
   const mark& after = table_.apply_local(own, local_operation);
   to_push_.push_back({std::move(local_operation), after});
   return true;
@@ -45,7 +45,7 @@ result<bool> replicator::state::add(const shared_text& key, const entry& entry) 
 bool replicator::state::remove(const shared_text& key, const entry& entry) {
   origin_record& own = *table_.find(self_.node);
   if (!table_.contains(own, key.view(), entry)) return false;
-  operation local_operation{{key, entry}, true};
+  operation local_operation{{key, entry}, /*removes=*/true};
   const mark& after = table_.apply_local(own, local_operation);
   to_push_.push_back({std::move(local_operation), after});
   return true;
@@ -55,7 +55,7 @@ std::size_t replicator::state::remove_oldest(std::size_t count_max) {
   const origin_record& own = *table_.find(self_.node);
   for (; count_max > 0 && own.stored.count > 0; --count_max) {
     const registration_table::slot& oldest = table_.registrations().at(own.stored.first);
-    (void)remove(shared_text{oldest.key}, entry{oldest.entry});
+    (void)remove(shared_text{oldest.key}, entry{oldest.entry});  // copies, because the removal frees the slot
   }
   return own.stored.count;
 }
@@ -74,13 +74,13 @@ result<void> replicator::state::reincarnate(incarnation next) {
   self_.incarnation = next;
   to_push_.clear();
   forgotten_self_.reset();
-  // Stop refusing the incarnations that this node has removed. During a long split it may have removed all other nodes,
-  // and refusing them would force each of them to rejoin too.
+  // Stop refusing the incarnations that this node has removed. During a long partition it may have removed all other
+  // nodes, and refusing them would force each of them to rejoin too.
   members_.clear_forgotten();
   refused_members_.clear();
   origin_record& own = table_.open(self_);
   for (registration& registration : own_registrations) {
-    operation local_operation{std::move(registration), false};
+    operation local_operation{std::move(registration), /*removes=*/false};
     const mark& after = table_.apply_local(own, local_operation);
     to_push_.push_back({std::move(local_operation), after});
   }
@@ -91,7 +91,7 @@ result<void> replicator::state::reincarnate(incarnation next) {
 
 void replicator::state::handle_member_up(const origin_id& origin, instant now) {
   if (is_self(origin.node)) {
-    check_own_identity(origin, origin, version{0}, false);
+    check_own_identity(origin, origin, version{0}, /*is_forgotten=*/false);
     return;
   }
   if (members_.is_forgotten(origin)) {
@@ -121,7 +121,7 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
 }
 
 void replicator::state::greet(const origin_id& origin) {
-  send(origin, greeting{table_.find(self_.node)->current, true});
+  send(origin, greeting{table_.find(self_.node)->current, /*wants_reply=*/true});
 }
 
 void replicator::state::handle_member_unreachable(const origin_id& origin) {
@@ -132,7 +132,7 @@ void replicator::state::handle_member_unreachable(const origin_id& origin) {
 
 void replicator::state::forget(const origin_id& origin, instant now) {
   if (is_self(origin.node)) {
-    check_own_identity(origin, origin, version{0}, true);
+    check_own_identity(origin, origin, version{0}, /*is_forgotten=*/true);
     return;
   }
   members_.forget(origin, now, now + options_.forgotten_horizon, options_.forgotten_max);
@@ -164,8 +164,8 @@ void replicator::state::handle_message(const origin_id& from, const message& con
   ++counters_.messages_received;
   if (!members_.contains(from)) {
     // A `forgotten` message says that its sender has removed this node's incarnation. Accept it even from a non-member,
-    // because two nodes may have removed each other. Answering it with another `forgotten` would loop, and ignoring it
-    // would keep the nodes apart.
+    // because two nodes may have removed each other. If they answered it with another `forgotten`, they would do so
+    // forever; if they ignored it, neither would take a new incarnation.
     if (const auto* const refusal = std::get_if<forgotten>(&content)) {
       handle(from, *refusal, now);
       return;

@@ -55,12 +55,12 @@ struct origin_status {
 /// Invariants:
 /// - an origin's version never decreases, and its visible registrations are those of that version (except any over a
 ///   local bound; see `origin_status::complete`);
-/// - forgotten, superseded and unknown incarnations have no visible registrations;
+/// - forgotten (see `forget`), superseded and unknown incarnations have no visible registrations;
 /// - a local change is visible here immediately, and is sent with the next `poll_ready`.
 class replicator {
  public:
-  /// `self` is this node, with a higher incarnation than any earlier run. `random` must outlive the result. Fails with
-  /// `invalid_argument` for bad options, an empty or too long name, or incarnation 0.
+  /// `self` is this node, with a higher incarnation than any earlier run. `random` must outlive the replicator. Fails
+  /// with `invalid_argument` for bad options, an empty or too long name, or incarnation 0.
   [[nodiscard]] static result<std::unique_ptr<replicator>> make(const options& options, origin_id self, prng& random,
                                                                 instant now);
   ~replicator();
@@ -79,9 +79,9 @@ class replicator {
   /// Removes up to `count_max` of the oldest registrations. Returns how many are left.
   std::size_t remove_oldest(std::size_t count_max);
   /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Call it
-  /// when the cluster no longer accepts the current incarnation. This node may then have been wrong to remove others,
-  /// so it also stops refusing the members that were passed to `forget`. Fails with `invalid_argument` unless `next`
-  /// exceeds the current incarnation and `forgotten_self::above`.
+  /// when the cluster no longer accepts the current incarnation. It also stops refusing the members that were passed
+  /// to `forget`, because this node may have removed them only for being cut off from them. Fails with
+  /// `invalid_argument` unless `next` exceeds the current incarnation and `forgotten_self::above`.
   [[nodiscard]] result<void> reincarnate(incarnation next);
 
   // --- members, as reported by the driver ---

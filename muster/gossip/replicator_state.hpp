@@ -74,11 +74,11 @@ class replicator::state {
   void request_operations(const origin_id& source, const origin_id& origin, version local_version, instant now);
   /// `from` knows this version of the origin. If it is newer than ours, requests it from a trusted source.
   void request_if_newer(const origin_id& from, const origin_id& origin, version peer_version, instant now);
-  /// Sends `to` the operations that it lacks, within the budget. With `news_source::origin_only`, sends only the
-  /// version unless this node is the origin.
+  /// Sends `to` the operations that it lacks, within the budget. With `news_source::origin_only`, does so only for this
+  /// node's own registrations; for another origin it sends just the version.
   void offer(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
              instant now);
-  /// Sends the operations after `peer_version`, or else all registrations of the origin, within the budget.
+  /// Sends the logged operations after `peer_version`, or a snapshot of the origin's registrations, within the budget.
   void send_missing(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
                     instant now);
   void send_answer(const origin_id& to, origin_update part, std::size_t part_bytes);
@@ -94,7 +94,7 @@ class replicator::state {
   [[nodiscard]] bool is_trusted_source(const origin_id& from, const origin_id& origin) const {
     return options_.taken_from == news_source::any_member || from == origin;
   }
-  /// A peer mentioned this node's name. Reports `forgotten_self` if this incarnation can no longer be used.
+  /// `mentioned` has this node's name. Reports `forgotten_self` if the current incarnation can no longer be used.
   void check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version, bool is_forgotten);
   void supersede(const origin_id& older, const origin_id& newer, instant now);
   /// Sends `forgotten` again to `refused_members_`. Accepts a member once `options::forgotten_horizon` has passed.
@@ -121,7 +121,7 @@ class replicator::state {
   snapshot_sender snapshot_sender_;
   snapshot_receiver snapshot_receiver_;
   gossip::counters counters_;
-  incarnation highest_refused_{};  ///< this node's next incarnation must exceed it
+  incarnation highest_refused_{};  ///< the highest incarnation of this node that a peer has rejected
   instant next_comparison_;
   /// Members that are reported as up, although this node still refuses their incarnation after `forget`. They get
   /// another `forgotten` message at each gossip interval, because the first may be lost and two nodes that forgot each

@@ -42,9 +42,10 @@ class snapshot_receiver {
     origin_id source;
   };
 
-  /// Adds a chunk. The caller has checked that it wants this version of the origin's registrations. The chunk starts a
-  /// new transfer if none is running for this origin and fewer than `transfers_max` are running in all, or if the
-  /// sender of the running transfer sends a newer version. Chunks of any other transfer are ignored.
+  /// Adds a chunk. The caller has checked that it wants this version of the origin's registrations. If no transfer is
+  /// running for this origin, the chunk starts one, provided that fewer than `transfers_max` are running in all. A
+  /// newer version from the sender of the running transfer replaces that transfer. Chunks of any other transfer
+  /// of this origin are ignored.
   [[nodiscard]] add_result add(const origin_id& from, chunk chunk, instant now);
 
   [[nodiscard]] bool is_receiving(const node_id& node) const { return transfers_.contains(node); }

@@ -21,9 +21,9 @@ class snapshot_sender {
  public:
   explicit snapshot_sender(const options& options) noexcept : options_{options} {}
 
-  /// Returns the first chunk of a snapshot. An existing snapshot is reused if it has version `version_min` or later and
-  /// the table's log still has all operations since the snapshot. (The receiver would drop an older snapshot.) At
-  /// `transfers_max` snapshots, the least recently used one is evicted.
+  /// Returns the first chunk of a snapshot. `version_min` is the lowest version that the receiver can use. A stored
+  /// snapshot is reused if it has at least that version and the table's log still has all operations since the
+  /// snapshot. At `transfers_max` snapshots, the least recently used one is evicted.
   [[nodiscard]] chunk first_chunk(const origin_table& table, const origin_record& origin, version version_min,
                                   instant now);
   /// Empty if there is no snapshot of that version, or if it has no such chunk.
@@ -31,7 +31,7 @@ class snapshot_sender {
                                               instant now);
 
   void drop(const node_id& node);
-  /// Drops the snapshots that have been unused for `frozen_timeout`.
+  /// Drops the snapshots that have been unused for `options::frozen_timeout`.
   void expire(instant now);
   [[nodiscard]] std::size_t size() const noexcept { return snapshots_.size(); }
 

@@ -9,7 +9,7 @@ namespace {
 // Any odd number with about as many one bits as zero bits works. This is the fractional part of the golden ratio.
 constexpr std::uint64_t step = 0x9e3779b97f4a7c15U;
 
-/// Fewer than 8 characters as a little-endian number.
+/// Reads a text of fewer than 8 characters as a little-endian number.
 std::uint64_t word_of(std::string_view text) noexcept {
   std::uint64_t out = 0;
   unsigned shift = 0;

@@ -100,7 +100,7 @@ TEST(registration_table, keeps_the_registrations_of_a_node_in_the_order_of_their
   registration_table table;
   registration_table::chain chain;
   for (const char* const key : {"c", "a", "b"}) {
-    table.add(0, chain, make_registration(key), hash(make_registration(key)));
+    table.add(/*owner_number=*/0, chain, make_registration(key), hash(make_registration(key)));
   }
   table.remove(table.find(0, "a", make_registration("a").entry, hash(make_registration("a"))), chain);
   table.add(0, chain, make_registration("d"), hash(make_registration("d")));
@@ -130,7 +130,7 @@ RC_GTEST_PROP(change_set, reports_exactly_the_net_changes, ()) {
     for (int step = *rc::gen::inRange(0, 30); step > 0; --step) {
       const registration registration = make_registration(*rc::gen::element<std::string>("a", "b", "c", "d"));
       const bool was_registered = current.contains(registration);
-      changes.record(make_change(registration, was_registered), hash(registration));
+      changes.record(make_change(registration, /*vanished=*/was_registered), hash(registration));
       was_registered ? static_cast<void>(current.erase(registration)) : static_cast<void>(current.insert(registration));
     }
     std::set<registration> appeared;
@@ -149,11 +149,11 @@ RC_GTEST_PROP(change_set, reports_exactly_the_net_changes, ()) {
 }
 
 TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
-  operation_log log{100, 1'000'000};
+  operation_log log{/*operations_max=*/100, /*bytes_max=*/1'000'000};
   operation_log::position last_of_a = 0;
   operation_log::position last_of_b = 0;
   for (std::uint64_t i = 1; i <= 20; ++i) {
-    last_of_a = log.append({make_registration("a"), i % 2 == 0}, {version{i}, 0, 0}, last_of_a);
+    last_of_a = log.append({make_registration("a"), /*removes=*/i % 2 == 0}, {version{i}, 0, 0}, last_of_a);
     last_of_b = log.append({make_registration("b"), false}, {version{i + 50}, 0, 0}, last_of_b);
   }
   const auto missing = log.since(last_of_a, version{17});
@@ -249,7 +249,7 @@ RC_GTEST_PROP(members, tracks_which_members_are_up_after_any_changes, ()) {
 TEST(members, refuses_a_forgotten_incarnation_and_earlier_ones_until_the_given_time) {
   members table;
   const instant now{std::chrono::seconds{1}};
-  table.forget(make_origin("a", 5), now, now + std::chrono::hours{1}, 10);
+  table.forget(make_origin("a", 5), now, now + std::chrono::hours{1}, /*nodes_max=*/10);
   EXPECT_TRUE(table.is_forgotten(make_origin("a", 5)));
   EXPECT_TRUE(table.is_forgotten(make_origin("a", 4)));
   EXPECT_FALSE(table.is_forgotten(make_origin("a", 6)));
@@ -267,7 +267,7 @@ TEST(members, keeps_no_more_forgotten_nodes_than_the_limit) {
   members table;
   const instant now{std::chrono::seconds{1}};
   for (int i = 0; i < 100; ++i) {
-    table.forget(make_origin(fmt::format("n{}", i), 1), now, now + std::chrono::hours{1}, 10);
+    table.forget(make_origin(fmt::format("n{}", i), 1), now, now + std::chrono::hours{1}, /*nodes_max=*/10);
     table.forget(make_origin("often", static_cast<std::uint64_t>(i + 1)), now, now + std::chrono::hours{1}, 10);
   }
   EXPECT_LE(table.forgotten_count(), 10U);

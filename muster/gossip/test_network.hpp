@@ -190,7 +190,7 @@ class network {
     }
     return true;
   }
-  /// Runs until no message is in flight. Fires no timers, so nothing is repaired.
+  /// Runs until no message is in flight. Fires no timers, so no periodic comparison takes place.
   void settle() {
     while (!in_flight_.empty()) {
       now_ = std::max(now_, in_flight_.begin()->first.first);

@@ -31,8 +31,8 @@ class trust : public ::testing::Test {
       relayed_ += sent_chunk->origin != from ? 1U : 0U;
     }
   }
-  /// Registers locally and loses the messages that announce it. Peers learn it when they next compare their
-  /// registrations with this node's.
+  /// Adds registrations on the node `name`, and drops the messages that announce them. Peers learn them at the next
+  /// comparison.
   void add_silently(const std::string& name, int count) {
     for (int i = 0; i < count; ++i) {
       ASSERT_TRUE(net_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
@@ -60,7 +60,8 @@ TEST_F(trust, forged_registrations_are_not_shown) {
   const std::uint64_t forged_hash = hash_of("forged", forged.entry);
   const std::uint64_t genuine_hash = hash_of("genuine", genuine.entry);
 
-  // In A's name, C sends an addition, a removal, a snapshot, a chunk and a digest.
+  // In A's name, C sends an addition, a removal, a snapshot, a chunk and a digest. An update is
+  // {hops, {{origin, is_snapshot, base, {{registration, removes}}, {version, count, checksum}, remaining}}}.
   net_.inject("B", c,
               update{3, {{a, false, version{1}, {{forged, false}}, {version{2}, 2, genuine_hash + forged_hash}, 0}}});
   net_.inject("B", c, update{0, {{a, false, version{1}, {{genuine, true}}, {version{2}, 0, 0}, 0}}});

@@ -178,7 +178,7 @@ void replicator::state::relay(ready& out) {
   for (pending_relay& pending : std::exchange(to_relay_, {})) {
     std::vector<origin_id> to = members_.pick(options_.relay_fan_out, random_, pending.from, pending.part.origin);
     if (!to.empty()) {
-      pending.part.remaining = 0;  // Only this node requests the later operations.
+      pending.part.remaining = 0;  // Otherwise the receivers would ask this node for operations that it may still lack.
       out.messages.push_back({std::move(to), update_of(std::move(pending.part), pending.hops)});
     }
   }

@@ -127,7 +127,7 @@ RC_GTEST_PROP(gossip_codec, encoded_bytes_max_bounds_the_size_of_a_registration,
   update update{0, {{}}};
   const std::size_t empty_bytes = encode(update).size();
   const registration registration = some_registration();
-  update.parts[0].operations.push_back({registration, true});
+  update.parts[0].operations.push_back({registration, /*removes=*/true});
   RC_ASSERT(encode(update).size() - empty_bytes <= encoded_bytes_max(registration));
 }
 
@@ -142,7 +142,8 @@ TEST(gossip_codec, refuses_versions_and_kinds_that_it_does_not_know) {
 }
 
 TEST(gossip_codec, refuses_inconsistent_fields) {
-  EXPECT_FALSE(decode(encode(chunk{make_origin("A", 1), {}, 3, 3, {}}))) << "a chunk beyond the last";
+  EXPECT_FALSE(decode(encode(chunk{make_origin("A", 1), {}, /*index=*/3, /*count=*/3, {}})))
+      << "a chunk beyond the last";
   EXPECT_FALSE(decode(encode(want_chunks{make_origin("A", 1), {}, {wire_chunks_max}})));
   update update{0, {{make_origin("A", 1), true, version{}, {{{shared_text{"k"}, {}}, true}}, {}, 0}}};
   EXPECT_FALSE(decode(encode(update))) << "a removal in a part with is_snapshot set";

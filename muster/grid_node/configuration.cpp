@@ -72,7 +72,7 @@ std::string configuration_text(const descriptor::communicator_plan& communicator
   for (const descriptor::property& entry : communicator.properties) {
     const std::string name = on_one_line(entry.name);
     const std::string value = on_one_line(entry.value);
-    if (name.starts_with('#') && value.empty()) {
+    if (name.starts_with('#') && value.empty()) {  // a comment line
       out += name;
     } else {
       out += has_escapes ? escaped_name(name) : name;

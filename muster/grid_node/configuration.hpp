@@ -31,7 +31,8 @@ struct configuration {
 [[nodiscard]] std::string escaped_value(std::string_view value);
 
 /// The content of a communicator's configuration file. Ice before 3.3 does not support escapes, so its files have none.
-/// The format cannot express a line break within a property; each one becomes a space.
+/// An `ice_version` of 30300 means 3.3.0, and 0 means the node's version. The format cannot express a line break within
+/// a property; each line break becomes a space.
 [[nodiscard]] std::string configuration_text(const descriptor::communicator_plan& communicator,
                                              std::int32_t ice_version);
 

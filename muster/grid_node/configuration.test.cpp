@@ -15,7 +15,7 @@ std::string property_line(const descriptor::property& entry, std::int32_t ice_ve
   return property_lines({.properties = {entry}}, ice_version);
 }
 
-/// The communicators of an IceBox with these properties and one service.
+/// Returns the communicators of an IceBox server, which has `properties`, and of its one service.
 std::vector<descriptor::communicator_plan> configured_box(const std::vector<descriptor::property>& properties,
                                                           const configuration& node_settings) {
   return configure({.id = "box", .communicators = {{.properties = properties}, {.service = "s"}}}, node_settings)

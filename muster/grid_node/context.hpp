@@ -26,7 +26,7 @@ struct context {
   ready effects{};
   /// `node::poll_ready` sends these after its report of the servers whose state has changed.
   std::vector<outgoing> answers{};
-  std::uint64_t last_ticket{0};
+  std::uint64_t last_ticket{0};  ///< a *ticket* numbers an action or a call, and comes back with its result
 
   void answer(const caller& requester, const result<void>& outcome) {
     node_protocol::reply reply{requester.request};

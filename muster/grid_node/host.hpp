@@ -36,7 +36,7 @@ struct spawn_process {
   shared_plan plan;
 };
 
-/// Sends a signal to the server's process, if it has one. `invalid_argument` if there is no such signal.
+/// Sends a signal to the server's process, if it has one. Fails with `invalid_argument` for an unknown signal.
 struct signal_process {
   std::string signal;  ///< "SIGTERM", "TERM" or "15"
 };
@@ -69,7 +69,7 @@ struct found_server {
   /// The pid of a server process that an earlier node process started and that still runs, or 0. The host watches that
   /// process as it watches its own children.
   std::int32_t pid{0};
-  std::int32_t deactivation_timeout_s{0};  ///< the value that the server had when the process `pid` was started
+  std::int32_t deactivation_timeout_s{0};  ///< the server's setting at the time when the process `pid` was started
 };
 
 }  // namespace muster::grid_node

@@ -188,7 +188,7 @@ void node::advance(const std::string& id) {
   if (record.deadline != instant_never) deadlines_.emplace(record.deadline, id);
 }
 
-// --- The end of a turn ---
+// --- Effects and state ---
 
 ready node::poll_ready(instant now) {
   if (has_stopped_) return {};
@@ -209,7 +209,7 @@ ready node::poll_ready(instant now) {
   return std::exchange(shared_.effects, {});
 }
 
-/// Removes settled servers from each assignment, notes their failures, and answers the finished assignments.
+/// Answers each assignment once all its servers have carried it out (`server::is_settled`), and lists their failures.
 void node::settle_assignments() {
   for (auto& [link, answer, unsettled_servers] : assignments_) {
     for (const auto& id : dirty_servers_) {
@@ -240,7 +240,7 @@ void node::send_reports() {
     }
     if (status.state != node_protocol::server_state::destroyed) continue;
     record.last_reported.reset();
-    // The entry of a disabled server is kept, so that it is still disabled if it is assigned again.
+    // Forget a destroyed server, but keep a disabled one, so that it is still disabled if it is assigned again.
     if (status.is_enabled && record.life_cycle.is_settled()) servers_.erase(id);
   }
   // A replica treats the node as active from its first report on. So send no report until the node knows its servers.

@@ -46,7 +46,7 @@ class node {
   [[nodiscard]] bool has_applied_assignment() const noexcept { return has_applied_assignment_; }
   /// The process may end once the driver has performed the last effects.
   [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
-  /// The reason why the node stops. Empty if it was asked to stop.
+  /// The error that makes the node stop by itself. Otherwise empty.
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   /// All servers, as the last `poll_ready` has reported them.
   [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;
@@ -56,7 +56,7 @@ class node {
     entry(const found_server& directory, context& shared) : life_cycle{directory, shared} {}
 
     server life_cycle;
-    instant deadline{instant_never};  ///< as in `deadlines_`
+    instant deadline{instant_never};  ///< the time under which `deadlines_` lists this server
     std::optional<node_protocol::server_status> last_reported;
   };
 
@@ -95,7 +95,7 @@ class node {
   std::set<std::pair<instant, std::string>> deadlines_;
   std::set<std::string> dirty_servers_;  ///< the servers that may have changed since the last `poll_ready`
   std::vector<unfinished_assignment> assignments_;
-  std::set<std::string> found_on_disk_;       ///< servers found at the start; the first assignment clears it
+  std::set<std::string> found_on_disk_;       ///< servers found at the start, until the first assignment arrives
   std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`, until the next assignment
   std::set<std::string> undecided_removals_;  ///< dropped servers whose data a later assignment may still delete
   std::vector<link_id> reported_links_;       ///< the links on which the node has sent its first report

@@ -10,8 +10,8 @@
 namespace muster::grid_node {
 
 struct options {
-  descriptor::node_facts facts{};
-  uuid incarnation{};
+  descriptor::node_facts facts{};        ///< the values of `${node.*}` in descriptors
+  uuid incarnation{};                    ///< random, and new at each start of the node
   configuration server_configuration{};  ///< the node adds this to the configuration of each server
   /// The activation and deactivation timeout of servers that have none of their own.
   duration wait_time{std::chrono::seconds{60}};

@@ -7,7 +7,7 @@
 
 namespace muster::grid_node {
 
-/// Properties, grouped by the facet of the server's process object that receives them.
+/// Properties, grouped by the admin facet through which they are set in the server.
 using properties_by_facet = std::map<std::string, std::map<std::string, std::string>>;
 
 /// The properties to set in a running server, for a change that needs no restart. A removed property has an empty

@@ -17,7 +17,7 @@ namespace muster::grid_node {
 
 using node_protocol::link_id;
 
-/// Calls `Ice::Process::shutdown`.
+/// Calls `Ice::Process::shutdown` on the *process object*, the admin object that the server has registered.
 struct shut_down_process {
   catalog::encoded_proxy process;
   duration timeout{};

@@ -80,7 +80,8 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
     if (auto* peer = find_or_add(address.internal); peer != nullptr && !peer->link) {
       peer->retry_backoff.reset();
       peer->deadline = shared_.now;
-      // Also learn its client endpoints. If it restarts with other internal endpoints, the node asks for them there.
+      // A search also learns the replica's client endpoints. If the replica restarts with other internal endpoints, the
+      // node asks at the client endpoints for the new ones.
       search_soon();
     }
   }
@@ -95,7 +96,7 @@ bool replica_sessions::accept(link_id link, const node_protocol::assignment& mes
   peer.status.log_position = message.log_position;
   if (link != source_) return false;
   if (!may_be_source(peer)) {
-    shared_.effects.messages.push_back({link, node_protocol::subscription{false}});
+    shared_.effects.messages.push_back({link, node_protocol::subscription{/*is_wanted=*/false}});
     source_.reset();
     return false;
   }
@@ -190,7 +191,7 @@ bool replica_sessions::may_be_source(const replica& peer) const {
   const auto& position = peer.status.log_position;
   if (peer.status.is_master) {
     // Accept a master even if it is behind what this node has applied, because its database may be restored or new. But
-    // if another replica has a later term of the same database, a new master has replaced this one.
+    // if another replica has a later term of the same database, a new master has replaced this master.
     return std::ranges::none_of(replicas_, [&](const auto& entry) {
       const auto& other_position = entry.second.status.log_position;
       return other_position.database == position.database && other_position.term > position.term;
@@ -217,8 +218,8 @@ void replica_sessions::choose_source() {
   }
   const auto new_source = best != nullptr ? best->link : std::nullopt;
   if (new_source == source_) return;
-  if (source_) shared_.effects.messages.push_back({*source_, node_protocol::subscription{false}});
-  if (new_source) shared_.effects.messages.push_back({*new_source, node_protocol::subscription{true}});
+  if (source_) shared_.effects.messages.push_back({*source_, node_protocol::subscription{/*is_wanted=*/false}});
+  if (new_source) shared_.effects.messages.push_back({*new_source, node_protocol::subscription{/*is_wanted=*/true}});
   source_ = new_source;
   awaits_complete_assignment_ = true;
 }

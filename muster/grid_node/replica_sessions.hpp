@@ -31,9 +31,9 @@ class replica_sessions {
   void handle(link_id link, const node_protocol::ping& message);
   /// Returns whether the node must carry out this assignment. If so, it records the assignment's position.
   [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
-  /// Whether this source may make the node delete data. Only a master may, and not if the node has followed a later
-  /// term: a newer master might have undone the removals. Such a master may still assign servers, because it might have
-  /// been restored from a backup.
+  /// Whether this source may make the node delete data. Only a master may. Its term must be at least `latest_term_`,
+  /// because the master of a later term might have undone the removals. A master with an earlier term may still assign
+  /// servers, because it might have been restored from a backup.
   [[nodiscard]] bool may_remove(link_id link) const;
   /// The replica has sent `welcome`.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
@@ -83,10 +83,11 @@ class replica_sessions {
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
   std::optional<link_id> source_;
-  /// Partial assignments are ignored until a complete one arrives, because they belong to an earlier subscription.
+  /// Set by each new subscription, which the replica answers with a complete assignment. Partial assignments that
+  /// arrive before that answer belong to an earlier subscription, and are ignored.
   bool awaits_complete_assignment_{false};
   std::optional<node_protocol::position> applied_position_;
-  std::uint64_t latest_term_{0};  ///< the highest term accepted from the database of `applied_position_`
+  std::uint64_t latest_term_{0};  ///< the highest term of any assignment accepted from the current database
   std::optional<instant> master_wait_deadline_;
 };
 

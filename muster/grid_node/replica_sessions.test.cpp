@@ -10,7 +10,7 @@ using namespace node_protocol;
 
 TEST(sessions, a_listed_replica_is_tried_until_it_leaves_the_list) {
   test_node node;
-  node.connect(1, {.is_master = true, .replicas = {{"Master", proxy_at(1)}, {"slave", proxy_at(2)}}});
+  node.connect(/*port=*/1, {.is_master = true, .replicas = {{"Master", proxy_at(1)}, {"slave", proxy_at(2)}}});
   for (std::size_t attempts = 2; attempts != 10; ++attempts) {
     ASSERT_EQ(node.new_links.size(), attempts);
     EXPECT_EQ(node.new_links.back().replica, proxy_at(2));
@@ -24,7 +24,7 @@ TEST(sessions, a_listed_replica_is_tried_until_it_leaves_the_list) {
 
 TEST(sessions, a_silent_replica_gets_a_new_link) {
   test_node node;
-  const auto first = node.connect(1, {}, 30s);
+  const auto first = node.connect(1, /*status=*/{}, /*timeout=*/30s);
   node.advance_time(29s);
   node.receive(ping{});
   node.advance_time(29s);

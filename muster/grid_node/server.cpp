@@ -125,7 +125,7 @@ void server::stop_if_due() {
   const bool must_stop = is_outdated_ || shared_.is_stopping || !stop_waiters_.empty();
   if (must_stop && std::exchange(is_stopping_itself_, false)) ask_process_to_end();
   if (!must_stop || !is_running() || step_ == step::spawning) return;
-  // If callers wait for this process to start, start a new process for them after the stop.
+  // Callers that still wait for the activation get a new process after the stop.
   if (!start_waiters_.empty()) is_start_requested_ = true;
   // A server that is still starting gets time to register its process object, so that the node can shut it down through
   // that object.
@@ -299,8 +299,8 @@ void server::handle(const action_done& done) {
   }
   const auto finished_step = done.ticket == step_ticket_ ? std::exchange(step_, step::none) : step::none;
   if (finished_step == step::spawning) return finish_spawn(done);
-  // Erasing the directory also erases the stored "disabled" mark. `is_disabled_` is cleared here, and not when the
-  // erasure is requested, so that it changes in the same order as the mark on disk.
+  // Erasing the directory also erases the stored "disabled" mark. `is_disabled_` is cleared only now, because a
+  // `store_enabled` that was still pending when the erasure was requested may have set it meanwhile.
   if (finished_step == step::erasing_all && !done.failure) is_disabled_ = false;
   if (!done.failure) return;
   if (finished_step == step::installing) return fail_install(*done.failure);

@@ -133,17 +133,17 @@ class server {
 
   // The process.
   state state_{state::inactive};  ///< never `destroying` or `destroyed`
-  shared_plan running_plan_;      ///< the plan whose properties the process has; null for a left-over process
-  bool is_outdated_{false};       ///< the process must stop, because of `desired_plan_` or `data_to_erase_`
-  /// The process has deactivated an adapter with server lifetime, so it seems to be shutting itself down. It might keep
-  /// running, so the node still asks it to end if the server must stop.
+  shared_plan running_plan_;      ///< the plan whose properties the process has; null if an earlier node started it
+  bool is_outdated_{false};       ///< the process must stop: the plan has changed, or its data is to be erased
+  /// The process has deactivated an adapter that an active server must have (`has_server_lifetime`), so it seems to be
+  /// shutting itself down. It might keep running, so the node still asks it to end if the server must stop.
   bool is_stopping_itself_{false};
   std::int32_t pid_{0};
   catalog::encoded_proxy process_;  ///< the *process object* (`Ice::Process`); null until it registers
   std::map<std::string, catalog::encoded_proxy> adapters_;
   std::set<std::string> ever_registered_adapters_;  ///< all adapters that the last process has registered
   instant late_registrations_until_{};              ///< until then, late registrations of an ended process may arrive
-  /// Until then, deregistrations are ignored. They may come from a second process whose registration was refused.
+  /// Until then, deregistrations are ignored: they may come from a *rival*, a second process that the node has refused.
   instant rival_exit_deadline_{};
   std::set<std::uint64_t> delivery_tickets_;  ///< the tickets of unanswered `set_properties`
   std::uint64_t shutdown_ticket_{0};

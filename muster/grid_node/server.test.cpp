@@ -63,7 +63,7 @@ TEST(activation, a_failed_installation_is_reported_and_tried_again_with_each_sta
 TEST(activation, the_server_runs_under_the_mapped_account) {
   test_node node{{.maps_users = true}};
   node.assign(test_plan(activation_mode::always));
-  node.finish_call({}, "daemon");
+  node.finish_call(/*failure=*/{}, /*account=*/"daemon");
   EXPECT_EQ(node.take_steps(), "map install spawn:daemon");
 }
 
@@ -71,7 +71,7 @@ TEST(activation, an_always_server_that_crashes_restarts_with_growing_delays) {
   test_node node;
   node.run_server(test_plan(activation_mode::always));
   for (const duration delay : {500ms, 1000ms, 2000ms, 4000ms}) {
-    node.end_process(1);
+    node.end_process(/*code=*/1);
     node.advance_time(delay / 2);
     EXPECT_EQ(node.take_steps(), "");
     node.advance_time(delay / 2);
@@ -82,7 +82,7 @@ TEST(activation, an_always_server_that_crashes_restarts_with_growing_delays) {
 TEST(activation, a_failed_server_is_disabled_and_the_error_says_for_how_long) {
   test_node node{{.disable_on_failure = 30s}};
   node.run_server(test_plan());
-  node.end_process(3);
+  node.end_process(/*code=*/3);
   node.advance_time(10s);
   EXPECT_THAT(node.outcome(node.ask(activate_adapter{"s", "a"})), HasSubstr("enabled again in 20s"));
   EXPECT_FALSE(node.reported().is_enabled);
@@ -132,7 +132,7 @@ TEST(registration, of_a_process_started_by_hand_is_accepted_at_once_if_the_serve
 TEST(deactivation, a_stop_after_the_server_has_deactivated_an_adapter_does_not_begin_with_sigkill) {
   test_node node;
   node.run_server(test_plan());
-  node.ask(register_adapter{"s", "a", {}});
+  node.ask(register_adapter{"s", "a", {}});  // a null proxy deactivates the adapter
   node.ask(stop_server{"s"});
   node.ask(shut_down_node{});
   node.advance_time(20s);
@@ -299,7 +299,7 @@ TEST(data, erasure_enables_a_disabled_server_only_if_it_succeeds) {
     test_node node{{}, {{.id = "s", .is_enabled = false}}};
     node.assign(test_plan());
     node.failing_step = is_erased ? "" : "erase:";
-    // Without a turn in between, this request is still pending when the removal arrives.
+    // Unlike `ask`, this does not call `poll_ready`, so the request is still pending when the removal arrives.
     if (is_erased) node.core.handle_message(node.link, node_protocol::request{1, enable_server{"s", false}}, node.now);
     node.receive(assignment{.removed = {{"s"}}});
     node.assign(test_plan());

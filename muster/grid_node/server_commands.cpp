@@ -119,8 +119,8 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
 
   if (command.proxy.is_null()) {
     // If the node refuses a second process of this server, that process exits and deregisters all adapters. The node
-    // cannot tell which process sent a deregistration, so it ignores all of them for a while after such a refusal. If
-    // the real server sent one, its endpoints are removed when its process ends.
+    // cannot tell which process sent a deregistration, so for a while after such a refusal it ignores deregistrations.
+    // If the real server did deregister an adapter, the endpoints are removed when its process ends.
     if (shared_.now < rival_exit_deadline_) return {};
     // The server is shutting itself down, for example after Ice.ServerIdleTime.
     if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {
@@ -131,14 +131,15 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
     return {};
   }
   // While the server is inactive, a registration comes from a process that has ended, or from one that the node did not
-  // start and cannot watch. Refuse it if the server can start on demand, because stale endpoints would prevent that.
+  // start and cannot watch. Refuse it if the server can start on demand: the endpoints could go stale, and the
+  // node does not start a server for an adapter that has endpoints.
   if (state_ == state::inactive && starts_on_demand() && is_enabled()) {
     return fail(errc::not_found,
                 "the node did not start the process that registers adapter '{}'; to run server '{}' by hand, disable "
                 "it or make its activation manual",
                 adapter->id, id_);
   }
-  // The node expects late registrations only for adapters that the ended process had not registered yet.
+  // A registration may arrive after its process has ended, but only for an adapter that the process had not registered.
   if (state_ == state::inactive && shared_.now < late_registrations_until_ &&
       !ever_registered_adapters_.contains(adapter->id)) {
     return fail(errc::not_found,

@@ -36,7 +36,7 @@ class test_node {
   explicit test_node(options settings = {}, const std::vector<found_server>& directories = {})
       : core{std::move(settings), directories, random, now} {}
 
-  /// Opens a session with the replica at `port`, a slave if `status` is `{}`. Later calls use this session.
+  /// Opens a session with the replica at `port`: the master, or a slave if `status` is `{}`. Later calls use this link.
   link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
                   duration timeout = {}) {
     core.handle_replica_found(proxy_at(port), now);
@@ -85,6 +85,7 @@ class test_node {
     now = end_time;
   }
 
+  /// Records the node's effects and performs its actions, until it asks for no more actions.
   void turn() {
     auto effects = core.poll_ready(now);
     for (auto& message : effects.messages) messages_.push_back(std::move(message));
@@ -99,7 +100,7 @@ class test_node {
     if (!effects.actions.empty()) turn();
   }
 
-  /// The actions and calls since the last call of `take_steps`, for example "install spawn".
+  /// The node's actions and remote calls since the last `take_steps`, for example "install spawn".
   std::string take_steps() { return fmt::format("{}", fmt::join(std::exchange(steps_, {}), " ")); }
   /// "waits", "done", or the error message.
   [[nodiscard]] std::string outcome(std::uint64_t request) const {
@@ -130,7 +131,7 @@ class test_node {
   instant now{};
   node core;
   link_id link;
-  std::string failing_step;
+  std::string failing_step;  ///< the action that fails, named as in `take_steps`
   std::vector<remote_call> calls;
   std::vector<new_link> new_links;
   std::vector<link_id> closed_links;

@@ -63,8 +63,8 @@ struct activity {
 
   [[nodiscard]] startability startability_of(const descriptor::adapter_entry& adapter) const noexcept;
 
-  /// The load of the adapter's node, multiplied by the server's load factor. Infinite unless the node is responsive.
-  /// `sample` is an index of `node_activity::load`.
+  /// The load of the adapter's node, multiplied by the server's load factor. Infinite unless the node is responsive and
+  /// has reported the server; `assumed_load` if it cannot measure its load. `sample` indexes `node_activity::load`.
   [[nodiscard]] float load_of(const descriptor::adapter_entry& adapter, std::size_t sample) const noexcept;
 };
 

@@ -70,7 +70,7 @@ bool has_precedence(const candidate& left, const candidate& right) {
 }
 
 void order_by_policy(candidates& list, const descriptor::replica_group_entry& settings, const activity& activity,
-                     std::uint64_t turn, prng& random) {
+                     std::uint64_t rotation, prng& random) {
   if (list.size() < 2) return;
   switch (settings.policy) {
     case load_balancing::random:
@@ -91,7 +91,7 @@ void order_by_policy(candidates& list, const descriptor::replica_group_entry& se
       // The rotation is over the usable members only. If it were over all members, the one after a dead member would
       // get the requests of both.
       std::sort(list.begin(), list.end(), has_lower_id);
-      std::rotate(list.begin(), list.begin() + static_cast<std::ptrdiff_t>(turn % list.size()), list.end());
+      std::rotate(list.begin(), list.begin() + static_cast<std::ptrdiff_t>(rotation % list.size()), list.end());
       return;
     case load_balancing::ordered: std::sort(list.begin(), list.end(), has_precedence); return;
   }
@@ -108,11 +108,11 @@ selection select_members(const catalog::replica_group& group, const activity& ac
   selection selected;
   if (members.preferred.empty() && members.last_resort.empty()) return selected;
   const bool uses_counter = settings.policy == load_balancing::round_robin && counters != nullptr;
-  const std::uint64_t turn = uses_counter ? counters->next(group.id()) : random();
+  const std::uint64_t rotation = uses_counter ? counters->next(group.id()) : random();
 
   for (auto* list : {&members.preferred, &members.last_resort}) {
     if (!selected.proxies.empty()) break;
-    order_by_policy(*list, settings, activity, turn, random);
+    order_by_policy(*list, settings, activity, rotation, random);
     for (const auto& member : *list) {
       if (!member.proxy.is_null() && selected.proxies.size() < wanted_count) selected.proxies.push_back(member.proxy);
     }

@@ -17,7 +17,7 @@ enum class encoding : std::uint8_t { v1_0 = 0, v1_1 = 1 };
 /// Every encapsulation begins with its size, major version and minor version.
 inline constexpr std::size_t encapsulation_header_bytes = 6;
 
-/// The null proxy, in both versions: an identity without a name and a category.
+/// The null proxy, in both versions: an identity whose name and category are empty.
 inline constexpr std::uint8_t null_proxy[]{0, 0};
 
 /// Reads the basic types of the Ice encoding, which are the same in both versions. Like `byte_reader`, it stays failed

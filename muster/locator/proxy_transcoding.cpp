@@ -13,7 +13,7 @@ constexpr std::uint16_t type_wss = 5;
 // An endpoint without content: type, size and version.
 constexpr std::size_t endpoint_bytes_min = 2 + encapsulation_header_bytes;
 
-// In 1.0 a udp endpoint carries versions. The Ice run time writes these values and ignores them when it reads.
+// In 1.0 a udp endpoint carries protocol and encoding versions. Ice writes these values and ignores them on reading.
 constexpr std::uint8_t udp_versions_1_0[]{1, 0, 1, 0};
 
 struct endpoint {
@@ -93,7 +93,7 @@ void append_proxy(ice_reader& in, encoding from, encoding to, bytes& out) {
   append_string(out, name);
   append_string(out, category);
 
-  const std::size_t facet_count = in.count(1);
+  const std::size_t facet_count = in.count(/*item_bytes_min=*/1);
   if (facet_count > 1) in.set_failed();
   append_size(out, facet_count);
   if (facet_count == 1) append_string(out, in.string());

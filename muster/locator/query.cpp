@@ -141,7 +141,7 @@ std::vector<bytes> find_all_replicas(const view& current, const catalog::proxy_v
   for (const std::string_view id : ids) {
     bytes& replica = replicas.emplace_back();
     append(replica, replicated.header);
-    append_size(replica, 0);
+    append_size(replica, 0);  // no endpoints
     append_string(replica, id);
   }
   return replicas;

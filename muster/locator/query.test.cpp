@@ -15,9 +15,9 @@ namespace {
 
 using testing::application;
 using testing::direct;
-using testing::dummy;
+using testing::dummy;  // a proxy with one endpoint for each given port
 using testing::identity_of;
-using testing::policy;
+using testing::policy;  // its argument is the group's n-replicas
 using testing::view_builder;
 
 bytes copy(byte_view content) { return {content.begin(), content.end()}; }
@@ -100,7 +100,7 @@ TEST(query, on_the_least_loaded_node_prefers_objects_that_need_no_node_while_all
   EXPECT_NEAR(counts["a"], 500, 100);
 }
 
-/// The objects "a" and "b" of type "::T", on the nodes "n" and "m".
+/// The objects "a" and "b" of type "::T", on the nodes "n" and "m", with loads for 1, 5 and 15 minutes.
 view_builder objects_on_two_nodes() {
   view_builder registry;
   registry.application(application("app", "", nullptr,

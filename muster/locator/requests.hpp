@@ -55,7 +55,8 @@ struct adapter_registration {
 /// `Query::findAllReplicas`. If the proxy comes in encoding 1.0, it is converted to encoding 1.1.
 [[nodiscard]] result<request<catalog::encoded_proxy>> read_proxy(byte_view params);
 
-/// `LocatorRegistry::setAdapterDirectProxy`, which has no replica group.
+/// `LocatorRegistry::setAdapterDirectProxy`, which has no replica group. Also `setServerProcessProxy`: `adapter_id`
+/// then holds the server's id.
 [[nodiscard]] result<request<adapter_registration>> read_adapter_registration(byte_view params);
 
 /// `LocatorRegistry::setReplicatedAdapterDirectProxy`.

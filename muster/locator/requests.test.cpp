@@ -83,7 +83,7 @@ TEST(requests, read_a_registration_and_store_its_proxy_in_encoding_1_1) {
 
   const bytes unregistration = params(encoding::v1_1, [&](bytes& out) {
     append_string(out, "adapter");
-    out.insert(out.end(), 2, 0);
+    out.insert(out.end(), 2, 0);  // the null proxy
   });
   const auto parsed_null = read_adapter_registration(unregistration);
   ASSERT_TRUE(parsed_null);

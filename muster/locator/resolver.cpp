@@ -54,8 +54,8 @@ locate_result found_as_dummy(const proxy_view& proxy, bytes& out) {
   out.clear();
   append(out, byte_view{dummy_header}.first(dummy_identity_bytes));
   ice_reader in{proxy.encoded};
-  (void)in.string();
-  (void)in.string();
+  (void)in.string();  // name
+  (void)in.string();  // category
   append(out, in.rest());
   return found(out);
 }
@@ -139,7 +139,7 @@ locate_result resolver::find_adapter(const view& current, std::string_view id, e
 
 locate_result resolver::find_adapter_after_waiting(const view& current, std::string_view id, encoding requested,
                                                    prng& random, bytes& buffer) {
-  return find_adapter_or_group(current, id, requested, nullptr, random, buffer);
+  return find_adapter_or_group(current, id, requested, /*counters=*/nullptr, random, buffer);
 }
 
 }  // namespace muster::locator

@@ -34,8 +34,9 @@ struct locate_result {
 };
 
 /// Answers locate requests with the semantics of IceGrid 3.7. It reads the given view and never waits. Any number of
-/// threads may share a resolver, each with its own random generator and buffer. Locating an object or a single adapter
-/// allocates no memory. If the caller reuses its buffer, the same is true for a dynamic group of up to 8 members.
+/// threads may share a resolver, each with its own random generator and buffer. Locating an object or a dynamic adapter
+/// allocates no memory. With a reused buffer, neither does locating an active deployed adapter, or a dynamic group of
+/// up to 8 members.
 class resolver {
  public:
   /// `Locator::findObjectById`: the proxy exactly as registered. If it is indirect, the client resolves it further.
@@ -49,7 +50,7 @@ class resolver {
   ///   selects them in random order, round-robin, by ascending priority, or by load (balancing.hpp).
   ///
   /// A member is left out if its server does not support the encoding of the request (a 1.0 server and a 1.1 request).
-  /// `buffer` holds answers that combine endpoints; its content is overwritten.
+  /// The answer for a group or a deployed adapter is built in `buffer`, whose content is overwritten.
   [[nodiscard]] locate_result find_adapter(const view& current, std::string_view id, encoding requested, prng& random,
                                            bytes& buffer);
 

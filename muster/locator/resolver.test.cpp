@@ -18,9 +18,9 @@ namespace {
 using status = locate_result::status_code;
 using testing::application;
 using testing::direct;
-using testing::dummy;
+using testing::dummy;  // a proxy with one endpoint for each given port
 using testing::identity_of;
-using testing::policy;
+using testing::policy;  // its argument is the group's n-replicas
 using testing::ports_of;
 using testing::view_builder;
 
@@ -295,7 +295,7 @@ TEST(find_adapter, orders_by_load_times_load_factor_and_avoids_nodes_that_do_not
   registry.node("m", node_presence::responsive, {9, 2, 9}).reported("m2", startability::none).active("m2", dummy({2}));
   resolver_client client{registry};
   for (int i = 0; i < 10; ++i) EXPECT_EQ(client.ports("G"), (std::vector{2, 1}));
-  registry.reported("m1", startability::none, 0.25F);
+  registry.reported("m1", startability::none, /*load_factor=*/0.25F);
   for (int i = 0; i < 10; ++i) EXPECT_EQ(client.ports("G"), (std::vector{1, 2}));
   registry.node("n", node_presence::silent);
   EXPECT_EQ(client.ports("G"), std::vector{2});

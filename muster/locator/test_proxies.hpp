@@ -26,8 +26,8 @@ inline catalog::encoded_proxy direct(catalog::identity_view id, std::initializer
     const std::size_t start = begin_encapsulation(out, encoding::v1_1);
     append_string(out, "h");
     append_i32(out, port);
-    append_i32(out, 60'000);
-    out.push_back(0);
+    append_i32(out, 60'000);  // timeout
+    out.push_back(0);         // compress
     end_encapsulation(out, start);
   }
   if (ports.size() == 0) append_string(out, "");

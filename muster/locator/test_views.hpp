@@ -33,7 +33,7 @@ class view_builder {
 
   /// A node reports that the adapter of a deployed server is active.
   view_builder& active(const std::string& id, const catalog::encoded_proxy& proxy) {
-    view_.activity.adapters.set(catalog::adapter::make(id, "", proxy.content(), 0));
+    view_.activity.adapters.set(catalog::adapter::make(id, "", proxy.content(), /*row_key=*/0));
     return *this;
   }
 
@@ -44,12 +44,13 @@ class view_builder {
 
   /// A node reports that the server of this adapter is enabled.
   view_builder& reported(const std::string& adapter, startability start, float load_factor = 1) {
-    view_.activity.servers.set(new server_activity{"server of " + adapter, true, start, load_factor});
+    view_.activity.servers.set(new server_activity{"server of " + adapter, /*in_is_enabled=*/true, start, load_factor});
     return *this;
   }
 
   view_builder& disabled(const std::string& adapter) {
-    view_.activity.servers.set(new server_activity{"server of " + adapter, false, startability::none, 1});
+    view_.activity.servers.set(
+        new server_activity{"server of " + adapter, /*in_is_enabled=*/false, startability::none, /*in_load_factor=*/1});
     ++view_.activity.disabled_servers;
     return *this;
   }

@@ -56,20 +56,20 @@ class builtins_builder {
 
   void add_shared_objects() {
     if (replicas_.empty()) return;
-    add(combined_proxy("Locator", &active_replica::client, nullptr), locator_type);
-    add(combined_proxy("Query", &active_replica::client, nullptr), query_type);
-    add(combined_proxy("LocatorRegistry", &active_replica::server, nullptr), locator_registry_type);
+    add(combined_proxy("Locator", &active_replica::client, /*first=*/nullptr), locator_type);
+    add(combined_proxy("Query", &active_replica::client, /*first=*/nullptr), query_type);
+    add(combined_proxy("LocatorRegistry", &active_replica::server, /*first=*/nullptr), locator_registry_type);
   }
 
   void add_last_master(const active_replica& replica) {
     if (replicas_.empty() || !replicas_.front()->is_master) {
-      add(single_proxy("Registry", replica.client), registry_type, false);
+      add(single_proxy("Registry", replica.client), registry_type, /*is_listed=*/false);
     }
   }
 
   void add_objects_of(const active_replica& replica) {
     add(single_proxy(registry_name(replica), replica.client), registry_type);
-    add(single_proxy("Locator-" + replica.name, replica.client), locator_type, false);
+    add(single_proxy("Locator-" + replica.name, replica.client), locator_type, /*is_listed=*/false);
     add(single_proxy("InternalRegistry-" + replica.name, replica.internal), internal_registry_type);
     if (replica.is_master) {
       add(single_proxy("SessionManager", replica.session_manager), session_manager_type);

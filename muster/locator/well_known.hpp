@@ -29,8 +29,8 @@ struct builtin_object {
 ///
 ///     Locator, Query, LocatorRegistry         with the endpoints of all replicas: master first, then slaves by name
 ///     Registry                                of the master. If no master is active, it is not listed and has the last
-///                                             master's endpoints, because icegridadmin tries a slave only after the
-///                                             master has failed to answer
+///                                             master's endpoints, because icegridadmin tries a slave only if it finds
+///                                             this object and then cannot reach it
 ///     Registry-<replica>                      of a slave
 ///     Locator-<replica>                       of each replica (not listed)
 ///     InternalRegistry-<replica>              of each replica
@@ -60,9 +60,9 @@ class well_known {
   /// All objects in the order of their names.
   [[nodiscard]] std::span<const builtin_object> objects() const noexcept { return objects_; }
 
-  /// For `LocatorFinder::getLocator` and discovery: the endpoints of all replicas, this one's first.
+  /// For `LocatorFinder::getLocator` and discovery: the endpoints of all replicas, this replica's first.
   [[nodiscard]] const catalog::encoded_proxy& locator() const noexcept { return locator_; }
-  /// For `Locator::getRegistry`: the endpoints of all replicas, this one's first.
+  /// For `Locator::getRegistry`: the endpoints of all replicas, this replica's first.
   [[nodiscard]] const catalog::encoded_proxy& locator_registry() const noexcept { return locator_registry_; }
   /// For `Locator::getLocalRegistry` and `getLocalQuery`: only this replica's endpoints.
   [[nodiscard]] const catalog::encoded_proxy& local_registry() const noexcept { return local_registry_; }

@@ -11,7 +11,7 @@
 namespace muster::locator {
 namespace {
 
-using testing::dummy;
+using testing::dummy;  // a proxy with one endpoint for each given port
 using testing::identity_of;
 using testing::ports_of;
 

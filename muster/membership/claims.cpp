@@ -35,7 +35,8 @@ void participant::protocol::merge_about_self(const claim& claim, claim_source so
   const std::uint32_t counter = table_.at(member_table::self).counter;
   if (is_final(claim.state)) {
     if (phase_ != phase::leaving) {
-      request_rejoin(self_->incarnation, {}, "other members have removed this process although it was alive");
+      request_rejoin(self_->incarnation, /*invited_by=*/{},
+                     "other members have removed this process although it was alive");
     }
     return;
   }
@@ -60,7 +61,8 @@ void participant::protocol::merge_about_self(const claim& claim, claim_source so
 
 void participant::protocol::refute(std::uint32_t counter) {
   if (counter == std::numeric_limits<std::uint32_t>::max()) {
-    request_rejoin(self_->incarnation, {}, "the refutation counter of this process has reached its maximum");
+    request_rejoin(self_->incarnation, /*invited_by=*/{},
+                   "the refutation counter of this process has reached its maximum");
     return;
   }
   ++counters_.refutations;
@@ -99,7 +101,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
   const auto& entry = table_.at(index);
   if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
     if (majority_lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
-      announce(index);  // correct the sender before it takes over this member's work
+      announce(index);  // correct the sender before it takes over the accused member's work
     }
     return;
   }
@@ -140,7 +142,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
 
 void participant::protocol::merge_about_unknown(const claim& claim, claim_source source) {
   if (claim.address.empty()) {
-    return;  // useless without an address; the next table comparison adds the member
+    return;  // a member cannot be added without its address; the next table comparison adds it
   }
   const slot same_name = table_.find_name(claim.name);
   const slot same_address = table_.find_address(claim.address);
@@ -148,7 +150,7 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
     if (holder == none) continue;
     const member& current = *table_.at(holder).member;
     if (!is_later(claim.incarnation, claim.name, current)) {
-      // Stale news about the predecessor of a current member.
+      // A stale claim about the predecessor of a current member.
       departed_.add(to_member(claim), claim_state::removed, now_ + options_.removed_horizon);
       return;
     }
@@ -183,7 +185,7 @@ bool participant::protocol::replace_holder(slot holder, const claim& successor) 
   }
   // No other process can be alive at our address. The claim is about a predecessor, which got a higher incarnation
   // because its clock was ahead.
-  request_rejoin(successor.incarnation, {},
+  request_rejoin(successor.incarnation, /*invited_by=*/{},
                  "other members remember a later incarnation at the address of this process");
   return true;
 }
@@ -245,7 +247,7 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
 
 void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool should_announce) {
   // A higher counter means that the member was reachable elsewhere meanwhile, so the votes that declared it *silenced*
-  // (certain to have stopped serving) are invalid. Making it alive for a moment discards them.
+  // (certain to have stopped serving) are invalid. Setting the member alive for a moment discards these votes.
   if (majority_lease_ && counter != table_.at(index).counter &&
       majority_lease_->votes().has_silenced(*table_.at(index).member)) {
     set_alive(index, counter);
@@ -266,7 +268,7 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
   }
   if (should_announce) announce(index);
   if (was_reachable && majority_lease_ && !majority_lease_->is_stopped(index)) {
-    // If the member's host refuses the ping, the member counts as silenced sooner.
+    // Probe once more: if the member's host refuses the connection, the member is silenced without waiting for votes.
     start_probe(index, /*is_urgent=*/true);
   } else if (was_reachable && !majority_lease_) {
     out_.silenced.push_back(table_.at(index).member);
@@ -313,7 +315,7 @@ void participant::protocol::announce_departure(const member_ptr& member, claim_s
 }
 
 void participant::protocol::challenge(const member_ptr& member) {
-  constexpr std::size_t challenged_max = 4096;  // the next table comparison finds the remaining ones again
+  constexpr std::size_t challenged_max = 4096;  // the next table comparison finds any further members again
   if (challenged_.size() < challenged_max) {
     challenged_.push_back(member);
     next_challenge_ = std::min(next_challenge_, now_);

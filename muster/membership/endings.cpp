@@ -39,7 +39,7 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
     out.successor_name = successor.name;
     out.successor_address = successor.address;
   }
-  send_without_news(nullptr, address, target.member->incarnation, out, traffic::bulk);
+  send_without_news(/*to=*/nullptr, address, target.member->incarnation, out, traffic::bulk);
 }
 
 void participant::protocol::handle_removed_notice(const message& message, const removed_notice& notice,
@@ -79,8 +79,8 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     return;
   }
   if (sender_is_removed) {
-    // After a long split each side has removed the other. The smaller side rejoins, so the larger one keeps its state.
-    // Both sides decide from the same numbers.
+    // After a long split each side has removed the other. Only the smaller side rejoins, so that the larger one keeps
+    // its state. Both sides decide from the same numbers.
     const auto own_side = std::tuple{table_.reachable(), lowest_address(/*reachable_only=*/true)};
     const auto other_side = std::tuple{static_cast<std::size_t>(notice.side_size), notice.side_lowest};
     const bool keeps_incarnation =

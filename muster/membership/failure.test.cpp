@@ -34,7 +34,7 @@ class formed_cluster : public network {
 
 TEST(failure, a_killed_process_is_unreachable_everywhere_within_tens_of_milliseconds) {
   for (const std::size_t count : {2U, 3U, 5U, 20U}) {
-    formed_cluster net{count, count};
+    formed_cluster net{count, /*seed=*/count};
     net.crash("n01");
     EXPECT_LE(net.time_until_unreachable("n01", seconds{1}), milliseconds{50}) << count;
     EXPECT_EQ(net.count("n00", event_kind::unreachable, "n01"), 1U);
@@ -43,7 +43,7 @@ TEST(failure, a_killed_process_is_unreachable_everywhere_within_tens_of_millisec
 
 TEST(failure, a_killed_process_that_accepts_one_more_connection_is_detected_as_fast) {
   for (const std::size_t count : {2U, 3U, 5U, 20U}) {
-    formed_cluster net{count, count};
+    formed_cluster net{count, /*seed=*/count};
     net.crash_slowly("n01");
     EXPECT_LE(net.time_until_unreachable("n01", seconds{1}), milliseconds{50}) << count;
   }
@@ -227,7 +227,7 @@ TEST(failure, a_process_rejoins_only_once_at_the_address_of_a_dead_one_whose_clo
   net.start("n00", {"n00"});
   prng random{3};
   options ahead = network::defaults("n01", {"n00"});
-  ahead.incarnation = make_incarnation(2'000'000'000, random);
+  ahead.incarnation = make_incarnation(/*wall_clock_ms=*/2'000'000'000, random);
   net.start(ahead);
   net.start("n02", {"n00"});
   ASSERT_TRUE(net.run_until([&] { return net.agree(); }, seconds{5}));
@@ -282,7 +282,7 @@ TEST(restart, with_a_clock_that_was_set_back_permanently_replaces_a_running_proc
   options settings = network::defaults("n01", {"n00", "n02"});
   settings.address = "at-another-port";
   settings.incarnation = incarnation{5};
-  net.start(settings, incarnation{0}, "second n01");
+  net.start(settings, /*above=*/incarnation{0}, /*alias=*/"second n01");
   net.run(minutes{3});
   ASSERT_TRUE(net.at("n01").replaced);
   EXPECT_NE(net.at("n01").replaced->find("another process named 'n01'"), std::string::npos) << *net.at("n01").replaced;
@@ -302,7 +302,7 @@ TEST(restart, of_two_processes_with_one_name_at_the_same_time_leaves_exactly_one
       settings.address = "at-" + alias;
       settings.seeds = {"at-first", "at-second"};
       if (net.random().chance(1, 2)) settings.seeds.emplace_back("at-seed");
-      net.start(settings, incarnation{0}, alias);
+      net.start(settings, /*above=*/incarnation{0}, alias);
       net.run(milliseconds{net.random().below(50)});
     }
     net.run(minutes{1});
@@ -317,7 +317,7 @@ TEST(restart, of_two_processes_with_one_name_at_the_same_time_leaves_exactly_one
 
 TEST(failure, a_dead_member_whose_address_loops_back_is_detected_in_the_usual_time) {
   for (const std::size_t count : {2U, 3U, 10U}) {
-    formed_cluster net{count, count};
+    formed_cluster net{count, /*seed=*/count};
     net.crash("n01", /*quietly=*/true);
     net.loop_back(network::address_of("n01"));
     EXPECT_LE(net.time_until_unreachable("n01", seconds{10}), seconds{5}) << count;

@@ -81,7 +81,7 @@ TEST(joining, a_node_recognises_an_alias_of_its_own_address) {
   ASSERT_EQ(effects.messages.size(), 1U);
   EXPECT_EQ(effects.messages[0].destination(), "localhost");
   EXPECT_FALSE(effects.joined);
-  participant->handle_message(effects.messages[0].content, "a", now);
+  participant->handle_message(effects.messages[0].content, /*authenticated_name=*/"a", now);
   now += seconds{1};
   participant->handle_tick(now);
   effects = participant->poll_ready(now);
@@ -124,7 +124,7 @@ TEST(joining, retries_are_spread_and_become_rarer) {
 
 TEST(joining, two_clusters_become_one_when_a_member_of_one_joins_the_other) {
   // Node d asks both clusters while it knows no members, so it tells neither cluster about the other. Within 1.5 sync
-  // intervals it compares its member table with a member's, and the news then spreads in less than two seconds.
+  // intervals d compares tables with a member, which then learns of the other cluster and spreads that in two seconds.
   const duration bound = 3 * options{}.sync_interval / 2 + seconds{2};
   for (std::uint64_t random_seed = 1; random_seed <= 50; ++random_seed) {
     network net{random_seed};

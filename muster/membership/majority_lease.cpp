@@ -99,11 +99,12 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   const auto matches = [&](const absent_voter& absentee) {
     return absentee.name == member->name || absentee.address == member->address;
   };
-  // When a lone member meets another, either may be the newcomer.
+  // When a lone participant meets a member, either may be the newcomer, so the participant is no longer established.
   is_self_established_ = is_self_established_ && !voters_.empty();
   std::erase_if(absent_, matches);  // an absent member has ended if its name or address is reused
   votes_.add(member, now);
-  // `votes_` counts the new member's vote against a rival only once the rival knows that member, so ping all soon.
+  // In a count of `votes_` against another member, the new member's vote can be in our favour only once that other
+  // member knows the new one. Our pings name the new member, so ping all soon.
   for (auto& [other, peer] : voters_) peer.due_at = std::min(peer.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};

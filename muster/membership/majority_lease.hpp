@@ -35,12 +35,12 @@ class majority_lease {
 
   void add(slot index, const member_ptr& member, instant now);
   void remove(slot index, bool has_left, instant now);
-  /// Call it again when an unreachable member's `claim::counter` rises, which means that another member has reached it
-  /// meanwhile.
+  /// Call this when a member becomes unreachable, and again whenever its `claim::counter` rises, which means that
+  /// another member has reached it meanwhile.
   void set_unreachable(slot index, instant now);
   void set_reachable(slot index, instant now);
-  /// The member's host refuses connections. This is ignored for a new member, because the connection attempt may have
-  /// been made before the member started. If the member has really stopped, a later probe is refused too.
+  /// The member's host refuses connections. This is ignored for a lease after `add`, because the connection attempt
+  /// may have been made before the member started. If the member has really stopped, a later probe is refused too.
   void set_stopped(slot index, instant now);
   [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
 
@@ -65,7 +65,7 @@ class majority_lease {
   struct changes {
     std::optional<bool> serves;
     std::vector<slot> silenced;
-    bool must_rejoin{false};  ///< this side of the split has the majority, but this incarnation can never serve again
+    bool must_rejoin{false};  ///< this side has the majority, but this incarnation can never outvote a removed member
   };
   /// Returns the changes since the last call.
   [[nodiscard]] changes update(instant now);
@@ -109,6 +109,7 @@ class majority_lease {
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
   /// Whether this participant is established itself, or knows an established member.
   [[nodiscard]] bool knows_established() const;
+  /// Whether a majority has answered, with support, pings that were sent at or after `since`.
   [[nodiscard]] bool has_majority(instant since) const;
   /// While this participant is a newcomer, its member table may be incomplete, so it loses a tied vote.
   [[nodiscard]] tie_break own_tie_break() const noexcept {

@@ -10,7 +10,7 @@
 
 namespace muster::membership {
 
-// A simulation holds a hundred million entries, so they must stay small.
+// The tables of a large simulation hold a hundred million entries together, so an entry must stay small.
 static_assert(sizeof(member_table::entry) <= 24);
 
 member_table::slot member_table::add(member_ptr member, claim_state state, std::uint32_t counter, prng& random) {
@@ -121,7 +121,7 @@ std::uint64_t member_table::digest_of(const entry& entry) noexcept {
 
 void member_table::update_totals(const entry& entry, bool is_added) {
   digest_[entry.member->key % buckets_max] ^= digest_of(entry);
-  const auto adjust = [is_added](std::size_t& counter) { is_added ? ++counter : --counter; };
+  const auto adjust = [is_added](std::size_t& total) { is_added ? ++total : --total; };
   if (entry.state == claim_state::unreachable) adjust(unreachable_);
   if (entry.state == claim_state::suspect) adjust(suspected_);
 }

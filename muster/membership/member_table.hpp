@@ -27,8 +27,8 @@ class member_table {
   static constexpr slot self = 0;
 
   struct entry {
-    member_ptr member;  ///< null if the slot is free
-    std::uint32_t counter{0};
+    member_ptr member;         ///< null if the slot is free
+    std::uint32_t counter{0};  ///< see `claim::counter`
     claim_state state{claim_state::alive};
     bool knows_us{false};  ///< the member knows our incarnation, so it accepts a `ping` without a `hello`
   };
@@ -104,7 +104,7 @@ class member_table {
   std::size_t unreachable_{0};
   std::size_t suspected_{0};
   std::array<std::uint64_t, buckets_max> digest_{};
-  std::vector<slot> order_;  // may contain freed slots, and reused slots twice
+  std::vector<slot> order_;  // the probe order; a freed slot stays in it, so a reused slot may occur twice
   std::size_t order_position_{0};
 };
 

@@ -78,7 +78,7 @@ TEST(member_table, digest_differs_when_any_member_differs) {
     second.add(test_member(i), claim_state::alive, 0, random);
   }
   EXPECT_EQ(first.root(), second.root());
-  second.set(5, claim_state::alive, 1);
+  second.set(5, claim_state::alive, /*counter=*/1);
   EXPECT_NE(first.root(), second.root());
   second.set(5, claim_state::unreachable, 0);
   EXPECT_NE(first.root(), second.root());
@@ -87,6 +87,7 @@ TEST(member_table, digest_differs_when_any_member_differs) {
   second.remove(5);
   second.add(test_member(5, 2), claim_state::alive, 0, random);
   EXPECT_NE(first.root(), second.root()) << "another incarnation is another member";
+  // Only the buckets of the old and the new incarnation may differ.
   const auto left = first.buckets(16);
   const auto right = second.buckets(16);
   EXPECT_LE(std::ranges::count_if(
@@ -154,7 +155,7 @@ TEST(member_pool, shares_equal_members_and_forgets_unused_ones) {
   for (std::uint64_t i = 0; i < 5000; ++i) {
     (void)pool.share("b", incarnation{i + 1}, "x", {});
   }
-  EXPECT_LE(pool.size(), 1100U);
+  EXPECT_LE(pool.size(), 1100U);  // the pool purges unused members when it reaches 1024 entries
 }
 
 TEST(incarnation, made_later_is_higher_and_never_below_the_given_minimum) {
@@ -170,7 +171,7 @@ TEST(incarnation, made_later_is_higher_and_never_below_the_given_minimum) {
 // --- departed members ---
 
 TEST(departed, are_remembered_until_their_records_expire) {
-  departed records{10};
+  departed records{/*count_max=*/10};
   const instant now{};
   records.add(test_member(1, 7), claim_state::removed, now + seconds{10});
   records.expire(now + seconds{9});
@@ -183,7 +184,7 @@ TEST(departed, are_remembered_until_their_records_expire) {
 }
 
 TEST(departed, drop_the_record_closest_to_expiry_when_full) {
-  departed records{3};
+  departed records{/*count_max=*/3};
   for (const int expiry_s : {40, 10, 30, 20}) {
     records.add(test_member(static_cast<std::uint64_t>(expiry_s)), claim_state::removed, instant{seconds{expiry_s}});
   }
@@ -216,7 +217,7 @@ TEST(news, sent_least_goes_first_and_then_the_newest) {
   const auto third = test_member(3);
   const std::size_t space = encoded_bytes(to_claim(news_of(first)));
   queue.put(news_of(first));
-  EXPECT_EQ(take_names(queue, space, 10), std::vector<std::string>{"n1"});
+  EXPECT_EQ(take_names(queue, space, /*times_max=*/10), std::vector<std::string>{"n1"});
   queue.put(news_of(second));
   queue.put(news_of(third));
   EXPECT_EQ(take_names(queue, space, 10), std::vector<std::string>{"n3"});
@@ -227,7 +228,7 @@ TEST(news, is_dropped_after_enough_transmissions_and_a_change_restarts_the_count
   news_queue queue;
   const auto member = test_member(1);
   queue.put(news_of(member));
-  EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
+  EXPECT_EQ(take_names(queue, /*space=*/1000, /*times_max=*/2).size(), 1U);
   queue.put(news_of(member, claim_state::unreachable));
   EXPECT_EQ(queue.size(), 1U) << "one item for each incarnation";
   EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
@@ -276,7 +277,7 @@ RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
     }
     std::ranges::sort(model, {}, [](const model_item& entry) { return std::pair{entry.times, entry.age}; });
     std::size_t space = random.below(1500);
-    std::size_t skips_left = 8;
+    std::size_t skips_left = 8;  // as in `news_queue::take`
     const std::size_t initial_space = space;
     std::vector<std::string> expected;
     for (model_item& item : model) {
@@ -306,12 +307,12 @@ options suspicion_options() {
 }
 
 TEST(suspicion, without_confirmation_has_the_longest_timeout) {
-  const suspicion suspicion{suspicion_options(), 10, incarnation{1}, instant{}};
+  const suspicion suspicion{suspicion_options(), /*member_count=*/10, incarnation{1}, instant{}};
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{1000}});
 }
 
 TEST(suspicion, timeout_shrinks_with_each_confirmation_down_to_the_minimum) {
-  suspicion suspicion{suspicion_options(), 10, incarnation{1}, instant{}};
+  suspicion suspicion{suspicion_options(), /*member_count=*/10, incarnation{1}, instant{}};
   instant before = suspicion.deadline();
   for (std::uint64_t accuser = 2; accuser <= 4; ++accuser) {
     EXPECT_TRUE(suspicion.confirm(incarnation{accuser}));
@@ -323,19 +324,19 @@ TEST(suspicion, timeout_shrinks_with_each_confirmation_down_to_the_minimum) {
 }
 
 TEST(suspicion, repeated_by_the_same_accuser_is_not_a_confirmation) {
-  suspicion suspicion{suspicion_options(), 10, incarnation{1}, instant{}};
+  suspicion suspicion{suspicion_options(), /*member_count=*/10, incarnation{1}, instant{}};
   EXPECT_FALSE(suspicion.confirm(incarnation{1}));
   EXPECT_TRUE(suspicion.confirm(incarnation{2}));
   EXPECT_FALSE(suspicion.confirm(incarnation{2}));
 }
 
 TEST(suspicion, timeout_grows_with_the_logarithm_of_the_cluster_size) {
-  suspicion suspicion{suspicion_options(), 1000, incarnation{1}, instant{}};
+  suspicion suspicion{suspicion_options(), /*member_count=*/1000, incarnation{1}, instant{}};
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{3000}});
 }
 
 TEST(suspicion, in_a_cluster_of_two_has_the_shortest_timeout) {
-  const suspicion suspicion{suspicion_options(), 2, incarnation{1}, instant{}};
+  const suspicion suspicion{suspicion_options(), /*member_count=*/2, incarnation{1}, instant{}};
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{400}});
 }
 

@@ -43,7 +43,7 @@ std::size_t varint_bytes(std::uint64_t value) noexcept {
 
 std::size_t blob_bytes(std::size_t length) noexcept { return varint_bytes(length) + length; }
 
-// --- reading within bounds ---
+// --- reading within bounds (`in.size()` reads a varint, and `out.size(n)` writes one) ---
 
 std::string_view get_text(byte_reader& in, std::size_t bytes_max, bool may_be_empty = false) {
   const std::string_view text = in.string();

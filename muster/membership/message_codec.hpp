@@ -10,7 +10,7 @@
 
 namespace muster::membership {
 
-/// The versions of the members' messages that this build speaks.
+/// The protocol versions that this build speaks. They apply to all messages that do not have `handshake_version`.
 inline constexpr version_range supported_versions{.min = 1, .max = 1};
 
 /// The version byte of `hello`, `refused` and `removed_notice`. It is the same in every build, and new fields are only

@@ -110,7 +110,7 @@ class generator {
         break;
       }
     }
-    if (kind <= 4) out.news = claims();
+    if (kind <= 4) out.news = claims();  // the other kinds carry no news
     return out;
   }
 
@@ -223,7 +223,7 @@ TEST(message_codec, accepts_extra_bytes_from_a_newer_version_after_a_hello_but_n
 
 TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
   bytes content = encode({.from = a_to_b, .body = ping{7}, .news = {}});
-  content[0] = supported_versions.max + 1;
+  content[0] = supported_versions.max + 1;  // byte 0 is the version, byte 1 the kind
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   content[0] = 1;
   content[1] = 200;
@@ -253,7 +253,7 @@ TEST(message_codec, refuses_fields_beyond_their_bounds) {
 
 TEST(message_codec, rejects_a_count_that_the_message_cannot_hold) {
   bytes content = encode({.from = a_to_b, .body = gossip{}, .news = {}});
-  content.back() = 0xff;
+  content.back() = 0xff;  // the count of claims becomes the start of a huge varint
   content.insert(content.end(), {0xff, 0xff, 0xff, 0x0f});
   EXPECT_EQ(decode(content).error().code, errc::corrupt);
 }

@@ -29,7 +29,7 @@ struct claim {
   std::uint32_t counter{0};    ///< SWIM's incarnation number: the member raises it to refute a claim; 0 when final
   std::string_view address{};  ///< set only in `alive` claims and for current members in `records`
   byte_view meta{};            ///< set whenever `address` is
-  /// For `suspect`: the member whose ping got no answer. Receivers count how many members share the suspicion.
+  /// For `suspect`: the member whose ping got no answer, or zero. Receivers count how many share the suspicion.
   membership::incarnation accuser{};
   std::uint32_t ttl_s{0};  ///< for final claims: how long the sender will remember the claim
 
@@ -37,7 +37,7 @@ struct claim {
 };
 
 /// The sender and the intended receiver. `to` keeps a process from answering messages meant for its predecessor. It is
-/// zero if the sender knows only the receiver's address.
+/// zero in a `hello` (join or compare), which is meant for whichever process is at the address.
 struct header {
   std::string_view name;
   membership::incarnation incarnation;
@@ -58,7 +58,7 @@ struct introduction {
   version_range versions;
   std::string_view address;
   byte_view meta;
-  std::uint32_t counter{0};
+  std::uint32_t counter{0};  ///< see `claim::counter`
   friend bool operator==(const introduction& left, const introduction& right) noexcept;
 };
 
@@ -76,7 +76,7 @@ struct ack {
   friend bool operator==(const ack&, const ack&) = default;
 };
 
-/// Asks for an indirect probe. The answer is `ack` if the target responds, else `nack`.
+/// Asks the receiver to probe the named member. The answer is `ack` if that member responds, else `nack`.
 struct ping_request {
   std::uint64_t sequence{0};
   std::string_view name;
@@ -140,7 +140,8 @@ struct digest {
 
 inline constexpr std::size_t buckets_max = 128;
 
-/// A part of a table. Each part can be merged on its own. If one is lost, the next comparison repairs the difference.
+/// A part of a member table. Each part can be merged on its own. If one is lost, the next comparison repairs the
+/// difference.
 struct records {
   std::uint64_t sequence{0};  ///< the sequence number of the `hello` or `digest` that it answers
   introduction sender;
@@ -159,7 +160,7 @@ struct removed_notice {
   introduction sender;
   std::uint64_t side_size{0};         ///< how many members the sender reaches, itself included
   std::string_view side_lowest;       ///< the lowest address among them
-  bool is_answer{false};              ///< it answers the receiver's own notice
+  bool is_answer{false};              ///< this notice answers one that the receiver sent
   membership::incarnation successor;  ///< the new holder of the receiver's name or address, or zero
   std::string_view successor_name;
   std::string_view successor_address;

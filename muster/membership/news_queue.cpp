@@ -30,7 +30,7 @@ void news_queue::put(item news) {
     by_member_.insert(index, [&](slot other) { return key_of(items_[other].member.get()); });
   }
   items_[index] = {std::move(news), 0, --next_age_};
-  insert(0, std::span{&index, 1});
+  insert(/*times=*/0, std::span{&index, 1});
 }
 
 void news_queue::clear() {
@@ -100,7 +100,7 @@ void news_queue::mark_sent(std::size_t times_max) {
   for (std::size_t i = 0; i < taken_.size();) {
     const std::uint32_t times = items_[taken_[i]].times + 1;
     const std::size_t first = i;
-    // Advance `i` past the items that have been sent equally often.
+    // Advance `i` past the items that have been sent as often as `taken_[first]`.
     for (; i < taken_.size() && items_[taken_[i]].times + 1 == times; ++i) {
     }
     const std::span group{taken_.data() + first, i - first};

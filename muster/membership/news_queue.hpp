@@ -35,8 +35,8 @@ class news_queue {
   [[nodiscard]] bool empty() const noexcept { return size() == 0; }
   [[nodiscard]] std::size_t size() const noexcept { return items_.size() - free_.size() - taken_.size(); }
 
-  /// Appends claims to `out`, up to `space_bytes`. They point into the queue. After encoding them, call `mark_sent`:
-  /// it counts the transmission and drops items that were sent `times_max` times.
+  /// Appends claims to `out`, up to `space_bytes`. Their views point into the queued items. After encoding the claims,
+  /// call `mark_sent`: it counts the transmission and drops items that were sent `times_max` times.
   void take(std::vector<claim>& out, std::size_t space_bytes);
   void mark_sent(std::size_t times_max);
 
@@ -60,7 +60,7 @@ class news_queue {
   slot_index by_member_;
   std::vector<std::deque<slot>> by_transmissions_;  // indexed by the number of transmissions; newest item first
   std::vector<slot> taken_;                         // in the order taken
-  std::uint64_t next_age_{~std::uint64_t{0}};
+  std::uint64_t next_age_{~std::uint64_t{0}};       // counts down
 };
 
 /// The claim's views point into the item's member.

@@ -53,8 +53,8 @@ struct options {
   std::size_t indirect_probes{3};  ///< SWIM's k: how many members are asked to probe a silent member
   /// A suspect becomes unreachable after suspicion_time * max(1, log10(members)) if enough members confirm the
   /// suspicion. Without any confirmation it takes suspicion_max_factor times as long. The suspect can refute the
-  /// suspicion until then, so a shorter pause (garbage collection, a loaded host, VM migration) is harmless. A killed
-  /// process is still detected immediately, because its host refuses connections.
+  /// suspicion until then, so a pause that ends earlier (garbage collection, a loaded host, VM migration) is harmless.
+  /// A killed process is still detected immediately, because its host refuses connections.
   duration suspicion_time{std::chrono::seconds{2}};
   double suspicion_max_factor{1.5};
   std::size_t suspicion_confirmations{3};  ///< confirmations needed for the shortest timeout
@@ -65,10 +65,11 @@ struct options {
   duration pause_threshold{std::chrono::seconds{1}};
 
   // Dissemination.
-  duration gossip_interval{std::chrono::milliseconds{100}};  ///< while there is news
+  duration gossip_interval{std::chrono::milliseconds{100}};  ///< used while there is news to spread
   std::size_t gossip_fanout{3};
-  std::size_t retransmit_factor{4};  ///< lambda: each member sends news lambda * log10(members + 1) times
-  duration sync_interval{std::chrono::seconds{10}};  ///< the time between table comparisons with a random member
+  std::size_t retransmit_factor{4};  ///< SWIM's lambda: each member sends news lambda * log10(members + 1) times
+  /// How often a process compares its table of members with that of a random member.
+  duration sync_interval{std::chrono::seconds{10}};
   /// The time between attempts to contact unreachable members, removed members and seeds that are not members.
   duration heal_interval{std::chrono::seconds{5}};
   /// How long a removed incarnation is remembered. Older gossip that calls it alive could add it again, so this must be
@@ -85,7 +86,7 @@ struct options {
 
   // Size limits.
   std::size_t message_bytes_max{1400};                  ///< probes and gossip; 1024 to 65,536
-  std::size_t chunk_bytes_max{std::size_t{16} * 1024};  ///< a part of a table; 2048 to 65,536
+  std::size_t chunk_bytes_max{std::size_t{16} * 1024};  ///< a part of the table of members; 2048 to 65,536
   std::size_t members_max{20'000};
   std::size_t removed_max{16'384};         ///< removed incarnations that are remembered
   std::size_t former_addresses_max{1024};  ///< addresses of removed members, retried so that partitions heal

@@ -8,8 +8,8 @@ namespace {
 
 class seeded_cluster : public network {
  public:
-  explicit seeded_cluster(std::size_t count, std::uint64_t seed = 1, bool keep_majority = false)
-      : network{seed}, all_names{names(count)} {
+  explicit seeded_cluster(std::size_t count, std::uint64_t random_seed = 1, bool keep_majority = false)
+      : network{random_seed}, all_names{names(count)} {
     for (const auto& name : all_names) {
       options settings = defaults(name, {"n00"});
       settings.keep_majority = keep_majority;
@@ -126,7 +126,7 @@ TEST(removed, incarnations_do_not_come_back_through_the_outdated_table_of_a_paus
 }
 
 TEST(majority, the_smaller_side_of_a_split_must_leave_and_the_larger_stays) {
-  seeded_cluster net{5, 1, true};
+  seeded_cluster net{5, /*random_seed=*/1, /*keep_majority=*/true};
   net.auto_rejoin = false;
   net.split({"n00", "n01"});
   net.run(seconds{20});
@@ -142,7 +142,7 @@ TEST(majority, the_smaller_side_of_a_split_must_leave_and_the_larger_stays) {
 }
 
 TEST(majority, at_a_tie_the_side_with_the_lowest_address_stays) {
-  seeded_cluster net{4, 1, true};
+  seeded_cluster net{4, /*random_seed=*/1, /*keep_majority=*/true};
   net.auto_rejoin = false;
   net.split({"n00", "n03"});
   net.run(seconds{20});
@@ -153,7 +153,7 @@ TEST(majority, at_a_tie_the_side_with_the_lowest_address_stays) {
 }
 
 TEST(majority, counts_the_members_known_before_the_split) {
-  seeded_cluster net{5, 1, true};
+  seeded_cluster net{5, /*random_seed=*/1, /*keep_majority=*/true};
   net.crash("n04");
   net.run(seconds{70});  // n04 is removed
   EXPECT_EQ(net.at("n00").participant->members()->members.size(), 4U);
@@ -165,7 +165,7 @@ TEST(majority, counts_the_members_known_before_the_split) {
 }
 
 TEST(majority, a_member_that_had_to_leave_joins_again_when_the_split_is_over) {
-  seeded_cluster net{5, 1, true};
+  seeded_cluster net{5, /*random_seed=*/1, /*keep_majority=*/true};
   net.split({"n00", "n01"});
   net.run(minutes{3});
   net.heal();
@@ -175,7 +175,7 @@ TEST(majority, a_member_that_had_to_leave_joins_again_when_the_split_is_over) {
 
 TEST(leaving, is_announced_to_all_and_not_followed_by_unreachable_or_removed) {
   for (const std::size_t count : {2U, 5U, 30U}) {
-    seeded_cluster net{count, count};
+    seeded_cluster net{count, /*random_seed=*/count};
     net.leave("n01");
     ASSERT_TRUE(net.run_until([&] { return net.at("n01").left; }, seconds{1})) << count;
     net.run(milliseconds{500});

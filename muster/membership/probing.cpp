@@ -11,7 +11,7 @@ void participant::protocol::probe_next() {
     return;
   }
   next_probe_ = now_ + options_.probe_interval;
-  // Random probing can leave a member unprobed for seconds. So one probe in two goes to this node's successor on a
+  // Random probing can leave a member unprobed for seconds. So one probe in two goes to our successor on a
   // ring of all members. Each member is then probed regularly by its predecessor, which limits the time to detect a
   // failure.
   const slot successor = is_ring_successor_turn_ ? ring_successor() : none;
@@ -117,7 +117,7 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   };
   std::optional<claim> accusation = is_unreachable ? std::nullopt : accusation_of(target_index);
   if (accusation) {
-    accusation->accuser = {};  // so that the relay does not count it as another confirmation of the suspicion
+    accusation->accuser = {};  // so that the relay does not count this claim as a confirmation of the suspicion
   }
   const std::size_t relays_before = probe.relays.size();
   while (probe.relays.size() < relays_before + options_.indirect_probes) {
@@ -177,7 +177,7 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   };
   if (probe& pending = found->second; all_relays_gone(pending) && pending.relays.size() < relays_max) {
     const std::size_t before = pending.relays.size();
-    pending.asked_relays = false;
+    pending.asked_relays = false;  // lets `probe_indirectly` ask further relays
     probe_indirectly(sequence);
     if (pending.relays.size() > before) return;
   }
@@ -240,7 +240,7 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
     if (probe.target->address == address) sequences.push_back(sequence);
   }
   for (const std::uint64_t sequence : sequences) {
-    end_relayed_probe(sequence, true);
+    end_relayed_probe(sequence, /*is_refused=*/true);
   }
 
   if (const slot index = table_.find_address(address); index != none && index != member_table::self &&
@@ -255,6 +255,7 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
     }
   }
 
+  // The member at this address may also be a relay for our other probes.
   sequences.clear();
   for (auto& [sequence, probe] : probes_) {
     for (relay& relay : probe.relays) {

@@ -26,10 +26,10 @@ participant::protocol::protocol(options options, prng& random, instant now)
       awareness_{options_.awareness_max},
       now_with_pauses_{now},
       now_{now},
-      // Start at a random number, so that answers to a previous incarnation do not match.
+      // Start at a random number, so that an answer meant for a previous incarnation matches none of our requests.
       sequence_{random_.below(std::uint64_t{1} << 14U)},
       join_delay_{options_.join_retry_min} {
-  table_.add(self_, claim_state::alive, 0, random_);
+  table_.add(self_, claim_state::alive, /*counter=*/0, random_);
   for (auto& address : options_.seeds) {
     const bool is_duplicate = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
     if (!is_duplicate) seeds_.push_back({.address = address, .is_self = address == options_.address});
@@ -118,7 +118,7 @@ void participant::protocol::fire(const timer& expired) {
   switch (expired.kind) {
     case timer_kind::probe_indirectly: probe_indirectly(expired.id); break;
     case timer_kind::probe_ends: probe_failed(expired.id); break;
-    case timer_kind::relay_ends: end_relayed_probe(expired.id, false); break;
+    case timer_kind::relay_ends: end_relayed_probe(expired.id, /*is_refused=*/false); break;
     case timer_kind::suspicion_ends:
       if (const auto found = suspicions_.find(index); found != suspicions_.end() && found->second.deadline() <= now_) {
         set_unreachable(index, table_.at(index).counter);
@@ -209,7 +209,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   };
   append(first_claim);
   if (const slot index = table_.find(*to); index != none) {
-    append(accusation_of(index));  // lets the receiver refute it (Lifeguard, section IV-C: the buddy system)
+    append(accusation_of(index));  // for the receiver to refute (Lifeguard, section IV-C: the buddy system)
     if (majority_lease_) majority_lease_->votes().record_sent(*to, now_with_pauses_);
   }
   const bool is_vote = majority_lease_ && std::holds_alternative<ack>(out.body);
@@ -218,7 +218,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
     append(item);
   }
   // With keep_majority, an `ack` confirms each claim (news about a member) in the ping, unless the `ack` corrects
-  // that claim. So if a correction does not fit, the message is sent as plain gossip instead.
+  // that claim. An `ack` that lacks room for a correction would confirm a wrong claim, so plain gossip is sent instead.
   if (is_vote && !all_fit) out.body = gossip{};
   news_.take(out.news, bytes_left);
   bytes content = encode(out);

@@ -78,6 +78,8 @@ class participant::protocol {
     friend bool operator>(const timer& left, const timer& right) noexcept { return left.deadline > right.deadline; }
   };
 
+  /// A member that was asked to probe a target for us. Its answer is `refused` if the target's host refused the relay's
+  /// connection, and `relay_down` if the relay's host refused ours.
   struct relay {
     enum class answer : std::uint8_t { waiting, nacked, refused, relay_down };
 
@@ -128,7 +130,8 @@ class participant::protocol {
   [[nodiscard]] introduction own_introduction() const noexcept;
   [[nodiscard]] std::size_t news_bytes_max() const noexcept;
   void post(member_ptr to, std::string address, traffic kind, bytes content);
-  /// Sends to a member, with as much news as fits. It carries `first_claim`, `extra_claims`, then queued news.
+  /// Sends to a member, with as many claims as fit: `first_claim`, any claims against the receiver, `extra_claims`,
+  /// then queued news.
   void send(const member_ptr& to, body payload, traffic kind, const std::optional<claim>& first_claim = {},
             std::span<const claim> extra_claims = {});
   /// Sends a message that non-members also accept; it carries no news. If `to` is null, it goes to `address`.
@@ -189,6 +192,7 @@ class participant::protocol {
   void probe_indirectly(std::uint64_t sequence);
   void end_probe(std::uint64_t sequence);
   void probe_failed(std::uint64_t sequence);
+  /// Makes the target unreachable if its host has refused our connection and that of every relay that is not down.
   void conclude_if_refused(std::uint64_t sequence);
   void end_relayed_probe(std::uint64_t sequence, bool is_refused);
   void probe_challenged_members();
@@ -267,7 +271,7 @@ class participant::protocol {
   std::unordered_map<std::uint64_t, relayed_probe> relayed_probes_;
   std::unordered_map<slot, suspicion> suspicions_;
   std::unordered_map<slot, instant> removal_deadlines_;
-  std::vector<member_ptr> challenged_;  // members that another table lists as suspect or unreachable
+  std::vector<member_ptr> challenged_;  // members that a peer's table lists as suspect or unreachable
 
   std::vector<seed> seeds_;
   duration join_delay_;
@@ -285,7 +289,7 @@ class participant::protocol {
   bool message_calls_us_unreachable_{false};
   bool message_accuses_us_{false};  // it calls us suspect or unreachable
 
-  std::uint64_t version_{1};
+  std::uint64_t version_{1};           // of the member list
   std::uint64_t reported_version_{1};  // the version at the last `ready::members_changed`
   mutable std::shared_ptr<const member_list> cached_members_;
 };

@@ -47,7 +47,7 @@ struct rejoin {
   std::string reason;              ///< for the log
 };
 
-/// A process has refused our join request. The participant keeps trying it and the other seeds.
+/// A process has refused our join request. The participant keeps trying that process and the other seeds.
 struct join_refusal {
   std::string address;
   refusal reason{};

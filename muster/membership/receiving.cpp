@@ -116,7 +116,7 @@ void participant::protocol::receive_from_member(slot from, const message& messag
         }
       },
       message.body);
-  // If the message claims that this member is not alive, the sender may have missed our refutation, and gossip may have
+  // If the message calls us suspect or unreachable, the sender may have missed our refutation, and gossip may have
   // stopped repeating it. So send the refutation again. If the message is a ping, this is unnecessary, because the
   // `ack` carries the refutation.
   if (message_accuses_us_ && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
@@ -190,7 +190,7 @@ void participant::protocol::handle(const member_ptr& from, const ping_request& r
                       hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
                       traffic::probe);
   }
-  // Answer before the requester's probe_timeout expires (Lifeguard, section IV-A).
+  // If the target stays silent, send the `nack` before the asker's probe_timeout expires (Lifeguard, section IV-A).
   set_timer(now_ + options_.probe_timeout * 4 / 5, timer_kind::relay_ends, sequence);
 }
 

@@ -30,7 +30,7 @@ void participant::protocol::ask_for_vote(slot index) {
   const auto& voter = table_.at(index);
   majority_lease::vote_request request{.sequence = ++sequence_, .sent_at = now_with_pauses_, .is_ping = voter.knows_us};
   if (!request.is_ping) {
-    // The voter may not know us yet and would drop a ping.
+    // The voter may not know us yet and would then drop a ping, so ask with a `hello`.
     send_without_news(
         voter.member, {}, voter.member->incarnation,
         hello{.purpose = hello_purpose::introduce, .sequence = request.sequence, .sender = own_introduction()},

@@ -109,10 +109,10 @@ TEST(serving, is_resumed_by_more_than_half_of_the_members_after_all_had_to_leave
 
 TEST(serving, never_happens_on_both_sides_even_if_one_gains_members_that_the_other_never_saw) {
   majority_cluster net{4};
-  net.split({"x0", "x1"});
+  net.split({"x0", "x1"});  // before they start, so they form a cluster of their own
   for (const auto* name : {"x0", "x1"}) net.start(majority_options(name, {"x0", "n03"}));
   net.run(minutes{2});
-  // Restart n02, which makes it a newcomer. It will take the older x0 and x1 for established members.
+  // Restart n02, which makes it a newcomer. It will count the much older x0 and x1 as established members.
   net.start(majority_options("n02"));
   net.run(seconds{1});
   net.heal();
@@ -228,7 +228,7 @@ class random_faults {
       case 7:
         for (const auto& item : net_.all_names) net_.resume(item);
         break;
-      case 8: net_.crash(name, random.chance(1, 2)); break;
+      case 8: net_.crash(name, /*quietly=*/random.chance(1, 2)); break;
       case 9: net_.start(majority_options(name, {"n00", random_name(), random_name()})); break;
     }
   }

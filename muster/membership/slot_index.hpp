@@ -12,9 +12,9 @@
 
 namespace muster::membership {
 
-/// A hash index from 64-bit keys to the slots of a table. It stores no keys; the table computes them from slots. A cell
-/// takes only four bytes, because a simulation has indexes for 10,000 participants. Eight bits of a cell come from the
-/// key and filter out most mismatches.
+/// A hash index from 64-bit keys to the slots of a table. It stores no keys: the caller supplies a slot's key. Each
+/// entry (*cell*) takes only four bytes, because a simulation has indexes for 10,000 participants. A cell holds the
+/// slot and eight bits of the key (the *tag*), which filter out most mismatches.
 ///
 /// Uses linear probing. Erasing moves later cells back, so there are no tombstones (Knuth, The Art of Computer
 /// Programming, volume 3, section 6.4, algorithm R).

@@ -31,7 +31,7 @@ struct counters {
   std::uint64_t messages_received{0};
   std::uint64_t messages_sent{0};
   std::uint64_t bytes_sent{0};
-  std::uint64_t malformed{0};       ///< could not be decoded
+  std::uint64_t malformed{0};       ///< received messages that could not be decoded
   std::uint64_t from_strangers{0};  ///< sent by a non-member, but of a kind that only members may send
   std::uint64_t from_removed{0};    ///< sent by a removed incarnation, which is then told of its removal
   std::uint64_t misdirected{0};     ///< meant for another incarnation
@@ -52,8 +52,8 @@ struct status {
   std::size_t up{0};  ///< includes this member and the suspected members
   std::size_t suspected{0};
   std::size_t unreachable{0};
-  std::size_t remembered{0};  ///< removed incarnations that this participant still remembers
-  std::size_t pending_news{0};
+  std::size_t remembered{0};        ///< removed incarnations that this participant still remembers
+  std::size_t pending_news{0};      ///< claims about members that are queued for gossip
   std::size_t awareness{0};         ///< rises with each sign that this process is slow; 0 is healthy
   std::size_t size_to_remember{0};  ///< the cluster size to pass to the next incarnation as `options::former_size`
   membership::counters counters;

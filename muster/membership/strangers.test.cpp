@@ -35,7 +35,7 @@ TEST_F(strangers, may_not_ping_gossip_or_ask_for_probes) {
   net.inject("a", from_stranger(ping{1}, incarnation_of("a")));
   net.inject("a", from_stranger(ack{1}, incarnation_of("a")));
   net.inject("a", from_stranger(ping_request{1, "b", incarnation_of("b")}, incarnation_of("a")));
-  net.inject("a", from_stranger(nack{1, true}, incarnation_of("a")));
+  net.inject("a", from_stranger(nack{1, /*refused=*/true}, incarnation_of("a")));
   net.inject(
       "a",
       encode(
@@ -85,7 +85,7 @@ TEST_F(strangers, that_impersonate_a_member_are_counted_and_dropped) {
       {.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
        .body = gossip{},
        .news = {{.state = claim_state::removed, .name = "c", .incarnation = incarnation_of("c"), .ttl_s = 100}}});
-  net.inject("a", forged, "mallory");
+  net.inject("a", forged, /*authenticated_name=*/"mallory");
   EXPECT_EQ(counters_of_a().impersonated, 1U);
   EXPECT_TRUE(net.at("a").participant->find("c"));
 }
@@ -164,18 +164,18 @@ TEST(refutation, answers_every_suspicion_with_a_higher_counter) {
       }
     }
   };
-  accuse(net, ping{1}, 0);
+  accuse(net, ping{1}, /*counter=*/0);
   ASSERT_FALSE(counters_sent.empty());
   EXPECT_EQ(counters_sent.back(), 1U);
-  accuse(net, ping{1}, 1);
+  accuse(net, ping{1}, /*counter=*/1);
   EXPECT_EQ(counters_sent.back(), 2U);
-  accuse(net, ping{1}, 0);
+  accuse(net, ping{1}, /*counter=*/0);
   EXPECT_EQ(counters_sent.back(), 2U) << "an old suspicion is answered again, with the current counter";
   EXPECT_EQ(net.at("a").participant->status().counters.refutations, 2U);
   EXPECT_GT(net.at("a").participant->status().awareness, 0U);
 }
 
-// A member that missed the refutation would otherwise declare the suspect unreachable.
+// Unless the refutation is sent again, a member that missed it would declare the suspect unreachable.
 TEST(refutation, is_sent_to_a_member_that_passes_on_an_old_suspicion) {
   network net;
   net.start_all({"a", "b", "c"});
@@ -188,10 +188,10 @@ TEST(refutation, is_sent_to_a_member_that_passes_on_an_old_suspicion) {
       refutations_sent += claim.name == "a" && claim.state == claim_state::alive ? 1U : 0U;
     }
   };
-  accuse(net, gossip{}, 0);
+  accuse(net, gossip{}, /*counter=*/0);
   net.run(seconds{5});
   refutations_sent = 0;
-  accuse(net, gossip{}, 0);
+  accuse(net, gossip{}, /*counter=*/0);
   EXPECT_EQ(refutations_sent, 1U);
   EXPECT_EQ(net.at("a").participant->status().counters.refutations, 1U) << "the first refutation is reused";
 }

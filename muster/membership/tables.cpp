@@ -15,7 +15,7 @@ constexpr std::size_t records_overhead_bytes =
     2 + 2 + name_bytes_max + 16 + 10 + (1 + cluster_bytes_max + 2 + 2 + address_bytes_max + 2 + meta_bytes_max + 5) +
     2 + 16 + 3;
 
-/// `low` and `high` have one bit for each selected bucket.
+/// `low` and `high` are a bit mask of the selected buckets; `low` covers buckets 0 to 63.
 bool is_in_buckets(std::uint64_t key, std::size_t bucket_count, std::uint64_t low, std::uint64_t high) {
   const std::uint64_t bucket = key % bucket_count;
   return (((bucket < 64 ? low : high) >> (bucket % 64)) & 1U) != 0;
@@ -43,7 +43,7 @@ void participant::protocol::join_seeds() {
   next_join_ = instant_never;
   if (!options_.invited_by.empty() && phase_ == phase::joining) {
     send_hello(nullptr, options_.invited_by, hello_purpose::join);
-    if (join_rounds_ == 0) {
+    if (join_rounds_ == 0) {  // the first round asks only the member that invited us
       ++join_rounds_;
       next_join_ = now_ + join_delay_;
       return;
@@ -110,7 +110,7 @@ void participant::protocol::try_to_heal() {
       send_hello(nullptr, former_members_.back()->address, hello_purpose::compare);
       break;
     }
-    former_members_.pop_back();  // it has no address, or a current member has taken it
+    former_members_.pop_back();  // it has no address, or a current member has taken the address
   }
   if (phase_ == phase::joined && !seeds_.empty()) {
     const seed& seed = seeds_[random_.below(seeds_.size())];
@@ -155,7 +155,7 @@ void participant::protocol::handle_hello(const message& message, const hello& he
   if (index == none) {
     if (phase_ == phase::ended) return;
     if (auto* removed = departed_.find(message.from.name, message.from.incarnation)) {
-      // A later member has its name or address.
+      // A later incarnation has taken the sender's name or address.
       send_removed_notice(*removed, hello.sender.address, /*is_answer=*/false);
     } else {
       refuse(refusal::full);
@@ -240,13 +240,14 @@ void participant::protocol::handle_records(const message& message, const records
     if (phase_ == phase::ended) return;
   }
   if (is_join) {
-    // Others may have joined at the same moment.
+    // The received table may lack members that joined at the same moment, so compare tables soon.
     next_sync_ = std::min(next_sync_, now_ + jittered(short_sync_interval()));
   }
   if (part.bucket_count != 0) {
     send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, /*wants_reply=*/false);
   } else if (is_join && !was_alone && part.is_last) {
-    send_hello(sender, {}, hello_purpose::compare);  // two clusters merge: the other one needs our table too
+    // We already knew other members, so this join merges two clusters. The other cluster needs our table too.
+    send_hello(sender, {}, hello_purpose::compare);
   }
 }
 

@@ -34,7 +34,7 @@ class network {
   struct process {
     std::string name;  ///< the name in its options, or the alias passed to `start`
     options settings;
-    // For each run of the process, from its start to its end:
+    // The current run of the process:
     std::unique_ptr<prng> random;
     std::unique_ptr<membership::participant> participant;
     std::uint64_t run_number{0};  ///< counts the runs; events for an earlier run are dropped
@@ -54,7 +54,7 @@ class network {
     std::size_t rejoins{0};
     std::optional<std::string> must_leave;
     std::optional<std::string> replaced;
-    bool left{false};
+    bool left{false};  ///< until the next `start`
     // With keep_majority:
     bool serves{true};
     bool just_resumed{false};  ///< resumed, but its participant has not been polled yet
@@ -95,8 +95,8 @@ class network {
     return out;
   }
 
-  /// Starts a new incarnation, after killing any process with this name. `alias` names it within this network, so
-  /// that two processes can claim the same name.
+  /// Starts a new incarnation, after killing any process with this name. If `alias` is set, this network knows the
+  /// process by the alias, so that two processes can have the same `options::name`.
   void start(options settings, incarnation above = incarnation{0}, std::string alias = {}) {
     process& process = processes_[alias.empty() ? settings.name : alias];
     process.name = alias.empty() ? settings.name : alias;
@@ -153,8 +153,8 @@ class network {
     }
   }
 
-  /// Like `crash`, but the listening socket closes last. It accepts one more connection from each peer, which then
-  /// breaks.
+  /// Like `crash`, but the listening socket closes last. The socket accepts one more connection from each peer, and
+  /// that connection then breaks.
   void crash_slowly(const std::string& name) {
     for (const auto& [other, process] : processes_) {
       last_connections_.insert({other, processes_.at(name).settings.address});
@@ -187,6 +187,7 @@ class network {
       if (other != name) cut(name, other);
     }
   }
+  /// Cuts the processes in `side` off from all others.
   void split(const std::vector<std::string>& side) {
     for (const auto& [name, process] : processes_) {
       for (const auto& other : side) {
@@ -505,7 +506,7 @@ class network {
   /// The process's member list must match the events that it has reported, and names and addresses must be unique.
   void check_members(process& process) {
     std::set<std::string> addresses;
-    std::map<std::pair<std::string, incarnation>, bool> listed;
+    std::map<std::pair<std::string, incarnation>, bool> listed;  // true if reachable
     const auto list = process.participant->members();
     for (const auto& entry : list->members) {
       EXPECT_TRUE(addresses.insert(entry.member->address).second) << process.name << ": " << entry.member->address;
@@ -526,7 +527,8 @@ class network {
   std::map<std::string, std::string> by_address_;
   std::set<std::pair<std::string, std::string>> cuts_;
   std::set<std::string> looped_back_;
-  std::set<std::pair<std::string, std::string>> last_connections_;  ///< (sender, address of the dying process)
+  /// The connections that `crash_slowly` still allows: (peer's name, address of the dying process).
+  std::set<std::pair<std::string, std::string>> last_connections_;
   std::priority_queue<scheduled_action, std::vector<scheduled_action>, std::greater<>> queue_;
   std::uint64_t order_{0};
 };

@@ -35,7 +35,7 @@ void vote_ledger::end_unreachable_period(entry& entry, instant now) const {
 
 void vote_ledger::set_unreachable(const member& member, instant now) {
   entry& lost = members_.at(member.key);
-  end_unreachable_period(lost, now);  // it may be unreachable already, with another counter
+  end_unreachable_period(lost, now);  // it may be unreachable already, with a lower `claim::counter`
   lost.lost_at = now;
 }
 
@@ -75,17 +75,17 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
     const bool has_never_confirmed = view.revision == 0;
     if (other.removed_at) {
       if (!other.stopped_at && voter.added_at <= *other.removed_at && view.revision != other.revision) {
-        out.push_back({other.member, fact::removed, false, other.revision});
+        out.push_back({other.member, fact::removed, /*with_address=*/false, other.revision});
       }
     } else if (other.lost_at) {
       // If the receiver has only just become reachable, it may have been on the same side of a partition as `other`.
       // Give it one lease to compare member tables with us first. Otherwise our statement would make the receiver
       // briefly mark `other` as unreachable, although it can reach `other`.
       if (voter.reachable_since <= *other.lost_at || voter.reachable_since + lease_ <= now) {
-        out.push_back({other.member, fact::unreachable, has_never_confirmed, other.revision});
+        out.push_back({other.member, fact::unreachable, /*with_address=*/has_never_confirmed, other.revision});
       }
     } else if (has_never_confirmed) {
-      out.push_back({other.member, fact::exists, true, other.revision});
+      out.push_back({other.member, fact::exists, /*with_address=*/true, other.revision});
     }
   }
   std::ranges::stable_sort(out, {}, [&](const statement& statement) {
@@ -98,7 +98,7 @@ void vote_ledger::record_sent(const member& to, instant now) { members_.at(to.ke
 
 void vote_ledger::handle_ping(const member& from, std::span<const std::uint64_t> mentioned) {
   entry& sender = members_.at(from.key);
-  sender.is_rival = true;
+  sender.has_pinged_us = true;
   for (const std::uint64_t key : mentioned) {
     if (members_.contains(key)) sender.views[key].knows = true;
   }
@@ -149,8 +149,9 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
     const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
     // The last vote of a stopped voter counts only against us, and only for one more lease.
     if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
-    // Count a vote in our favour only if the rival certainly counts it as an opposing vote. Count a vote against
-    // us if the rival might count it in its favour.
+    // Skip a vote in our favour unless the voter is certainly in the rival's table, where it counts against the rival.
+    // Skip a vote against us if we added the voter after our last message to the rival. The rival then cannot know
+    // that the voter is in our table, so it does not count the vote either.
     if (is_in_favour ? voter.removed_at || !rival.view_of(voter).knows : rival.last_sent_at < voter.added_at) continue;
     lead += is_in_favour ? 1 : -1;
     if (voter.member->address.compare(lowest) < 0) {
@@ -163,7 +164,7 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
 
 bool vote_ledger::is_supported_against(const entry& rival, instant now) const {
   // The rival cannot declare that we have stopped serving (silence us) within one lease after it met or supported us.
-  if (!rival.is_rival || now <= rival.added_at + lease_ || now <= rival.supports_until) return true;
+  if (!rival.has_pinged_us || now <= rival.added_at + lease_ || now <= rival.supports_until) return true;
   return outvotes(rival, now, [](const entry& voter, instant time) { return time <= voter.supports_until; });
 }
 
@@ -211,7 +212,7 @@ bool vote_ledger::settle_removals(instant now) {
   const auto is_confirmed = [&](std::uint64_t key) { return is_removal_confirmed(members_.at(key), now); };
   const auto is_outvoted = [&](std::uint64_t key) {
     const entry& removed = members_.at(key);
-    return (!removed.is_rival && !removed.is_silenced) || is_excluded(removed, now);
+    return (!removed.has_pinged_us && !removed.is_silenced) || is_excluded(removed, now);
   };
   if (!std::ranges::all_of(maybe_running, is_confirmed)) return true;
   if (!std::ranges::all_of(maybe_running, is_outvoted)) return false;

@@ -24,14 +24,14 @@ namespace muster::membership {
 /// Internal to this folder. All times come from the driver's clock, so they include pauses of the process.
 class vote_ledger {
  public:
-  /// A fact about a third member that a ping carries, and that the answer confirms.
+  /// A fact that a ping states about a third member, and that the answer confirms.
   struct statement {
     enum class fact : std::uint8_t { exists, unreachable, removed };
 
     member_ptr subject;
     fact kind{};
     bool with_address{false};   ///< the receiver may not know the member yet
-    std::uint64_t revision{0};  ///< the subject's `entry::revision`
+    std::uint64_t revision{0};  ///< tells the successive states of the subject apart
   };
 
   vote_ledger(std::string own_address, duration lease) : own_address_{std::move(own_address)}, lease_{lease} {}
@@ -76,7 +76,7 @@ class vote_ledger {
  private:
   /// One member's (the voter's) view of another member, as far as this participant knows it.
   struct voter_view {
-    bool knows{false};                  ///< the voter has the other one in its table
+    bool knows{false};                  ///< the voter has the other member in its table
     instant stated_at{instant::min()};  ///< when the latest confirmed statement was sent
     std::uint64_t revision{0};          ///< the revision in that statement
     instant first_confirmed_at;         ///< when the voter first confirmed this revision
@@ -93,20 +93,20 @@ class vote_ledger {
     std::optional<instant> stopped_at;
     std::optional<instant> removed_at;
     std::optional<instant> met_at;  ///< when it first answered a ping; since then it treats this participant as a rival
-    bool is_rival{false};           ///< it has pinged this participant, so it may silence this participant
+    bool has_pinged_us{false};      ///< if so, it may silence this participant
     bool is_silenced{false};
     instant last_sent_at{instant::min()};
-    instant supports_until{instant::min()};
+    instant supports_until{instant::min()};  ///< when its vote for this participant expires
     instant support_withheld_until{instant::min()};
-    std::map<std::uint64_t, voter_view> views;  ///< by the key of the other member
+    std::map<std::uint64_t, voter_view> views;  ///< its views of other members, by their keys
 
     [[nodiscard]] voter_view view_of(const entry& other) const;
   };
 
-  /// A lease, the time for which a vote is valid, plus a margin for clock drift between members.
+  /// One lease (the time for which a vote is valid) plus a margin for clock drift between members.
   [[nodiscard]] duration long_lease() const noexcept { return lease_ * 21 / 20; }
   void end_unreachable_period(entry& entry, instant now) const;
-  /// Whether we win our count against the rival. `agrees(voter, time)` says whether that vote is in our favour.
+  /// Whether we win our count against the rival. `agrees(voter, time)` says if the voter is on our side then.
   template <typename Agrees>
   [[nodiscard]] bool outvotes(const entry& rival, instant now, const Agrees& agrees) const;
   [[nodiscard]] bool is_supported_against(const entry& rival, instant now) const;

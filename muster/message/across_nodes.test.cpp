@@ -1,4 +1,4 @@
-// Messages between actors on two nodes of a cluster, without any manual registration of their types.
+// Messages between actors on two nodes of a cluster, without hand-written codecs.
 
 #include <MusterTest/parts.h>
 #include <gtest/gtest.h>
@@ -75,7 +75,7 @@ class counting_streams final : public ice_streams {
   mutable int request_count{0};
 };
 
-/// Registers the types, as a service key would. It need not be called: instantiating `make_decodable` is enough.
+/// Registers the types, as a service key would. Instantiating `make_decodable` is enough; no call is needed.
 [[maybe_unused]] void never_called() {
   make_decodable<account_message>();
   make_decodable<parcel>();
@@ -130,8 +130,8 @@ class two_nodes : public ::testing::Test {
   }
 
   std::shared_ptr<counting_streams> streams_{std::make_shared<counting_streams>()};
-  std::shared_ptr<manual_executor> executor_{std::make_shared<manual_executor>(3)};
-  cluster::testing::memory_network network_{executor_, 3};
+  std::shared_ptr<manual_executor> executor_{std::make_shared<manual_executor>(/*seed=*/3)};
+  cluster::testing::memory_network network_{executor_, /*seed=*/3};
   process a_{"a", *this};
   process b_{"b", *this};
   std::int32_t balance_{0};
@@ -212,7 +212,7 @@ TEST_F(two_nodes, do_not_send_unsendable_messages) {
 
 TEST_F(two_nodes, drop_malformed_messages_and_notify_the_sender) {
   const auto account = start_account();
-  remote_to<forged>(account).tell({""});  // too short for an amount
+  remote_to<forged>(account).tell({""});  // is decoded as a `credit`, but is too short for its `amount`
   ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 1; }));
   remote_to<unheard_of>(account).tell({});
   ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 2; }));

@@ -8,7 +8,7 @@
 namespace muster {
 
 /// Specialise this to serialise a type that cannot be written member by member, such as a type with invariants, a
-/// handle, or a type of another library. Put the specialisation beside T, before its first use:
+/// handle, or a type of another library. Put the specialisation beside T, before any code serialises T:
 ///
 ///     template <>
 ///     struct muster::codec<money> {
@@ -16,7 +16,7 @@ namespace muster {
 ///       static money read(muster::message::reader& from) { return money{from.u64()}; }
 ///     };
 ///
-/// `read` must not block, because it runs in the cluster node's actor, which also answers the probes of other nodes.
+/// `read` must not block, because it runs in the cluster node's actor, which also answers other nodes' pings.
 ///
 /// `read` rejects invalid input with `from.set_failed()`, and may then return any value. Bytes that it leaves unread
 /// are skipped, so a later build can append fields; `from.at_end()` is false if more fields follow. For members that

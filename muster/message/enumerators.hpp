@@ -10,7 +10,7 @@
 
 namespace muster::message {
 
-/// An enum with a fixed underlying type, so that it can hold every value of that type. `E{0}` compiles for no other.
+/// An enum with a fixed underlying type; it can hold every value of that type. `E{0}` compiles only for such enums.
 template <typename E>
 concept has_fixed_type = std::is_enum_v<E> && requires {
   E{0};
@@ -80,7 +80,7 @@ class enumerators {
     table out;
     std::string_view rest = signature_for_range(std::make_index_sequence<count>{});
     constexpr std::string_view marker = "Values = ";
-    rest.remove_prefix(rest.find(marker) + marker.size() + 1);
+    rest.remove_prefix(rest.find(marker) + marker.size() + 1);  // + 1: the opening bracket
     // Split the list at commas. A comma inside brackets is part of a qualified name, so it does not count.
     std::size_t index = 0;
     std::size_t begin = 0;

@@ -16,7 +16,7 @@ struct order {
   static constexpr std::string_view message_name = "test.order";
   std::string customer;
   std::vector<item> items;
-  std::int32_t field_behind_items{0};
+  std::int32_t member_after_items{0};
 };
 struct empty {
   static constexpr std::string_view message_name = "test.grows";
@@ -35,7 +35,7 @@ struct order {
   static constexpr std::string_view message_name = "test.order";
   std::string customer;
   std::vector<item> items;
-  std::int32_t field_behind_items{0};
+  std::int32_t member_after_items{0};
   std::string currency{"EUR"};
   std::map<std::string, std::string> labels;
 };
@@ -53,7 +53,7 @@ TEST(message_of_a_later_build, is_read_without_the_members_that_were_added) {
   EXPECT_EQ(decoded->customer, "ann");
   ASSERT_EQ(decoded->items.size(), 2U);
   EXPECT_EQ(decoded->items[1].name, "cake") << "the added members are skipped in each nested aggregate";
-  EXPECT_EQ(decoded->field_behind_items, 7);
+  EXPECT_EQ(decoded->member_after_items, 7);
 }
 
 TEST(message_of_an_earlier_build, leaves_added_members_at_their_defaults) {
@@ -66,7 +66,7 @@ TEST(message_of_an_earlier_build, leaves_added_members_at_their_defaults) {
   EXPECT_EQ(decoded->items[0].count, 1);
   EXPECT_EQ(decoded->items[1].name, "cake");
   EXPECT_FALSE(decoded->items[1].note);
-  EXPECT_EQ(decoded->field_behind_items, 7);
+  EXPECT_EQ(decoded->member_after_items, 7);
   EXPECT_EQ(decoded->currency, "EUR");
   EXPECT_TRUE(decoded->labels.empty());
 }

@@ -10,8 +10,8 @@ class InputStream;
 
 namespace muster::message {
 
-/// The interface that creates Ice input streams with a communicator. Such streams are needed to read proxies and Slice
-/// class instances. `cluster::join` provides an implementation. A `message::reader` without one fails on such values.
+/// Creates Ice input streams that have a communicator. Without such streams, a `message::reader` fails on proxies and
+/// Slice class instances. `cluster::join` provides an implementation.
 class ice_streams {
  public:
   ice_streams() = default;

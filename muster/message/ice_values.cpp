@@ -40,15 +40,15 @@ struct too_many_instances final : std::exception {
 };
 
 /// Counts instances. Before Ice creates an instance or skips a slice, it asks this manager for a factory. The factory
-/// creates nothing, so Ice falls back to the generated factories.
+/// that it gets creates nothing, so Ice falls back to the generated factories.
 class instance_counter final : public Ice::ValueFactoryManager {
  public:
   explicit instance_counter(reader& from) : from_{from} {}
 
   void add(Ice::ValueFactory, const std::string&) override {}
   [[nodiscard]] Ice::ValueFactory find(const std::string& id) const noexcept override {
-    // `count` may throw, but `find` must not. So count in the default factory, which Ice asks for next, with an empty
-    // id.
+    // `count` may throw, but `find` must not. So the returned factory does the counting. Only the default factory
+    // (empty id) is provided: Ice asks for it after it has found none for the type's id.
     if (!id.empty()) return {};
     return [this](const std::string&) {
       count();
@@ -83,7 +83,7 @@ std::size_t count_nameless_instances(byte_view content) noexcept {
   for (std::size_t offset = 1; offset < content.size(); ++offset) {
     const unsigned flags = content[offset];
     // An instance begins with the marker 1. In an indirection table Ice also accepts 0. An instance with a compact id
-    // (3) is counted by `read_graph`.
+    // (3) is counted by the compact id resolver in `read_graph`.
     if (content[offset - 1] > 1 || (flags & with_table_and_size) != with_table_and_size ||
         (flags & type_id_mask) == 3) {
       continue;
@@ -113,7 +113,7 @@ bool skip_proxy(reader& from) {
     if (has_category) from.set_failed();
     return false;
   }
-  const std::size_t facet_count = from.count(1);
+  const std::size_t facet_count = from.count(/*item_bytes_min=*/1);
   if (facet_count > 1) from.set_failed();
   if (facet_count == 1) static_cast<void>(from.string());
   static_cast<void>(from.u8());
@@ -134,8 +134,8 @@ bool skip_proxy(reader& from) {
   return true;
 }
 
-/// Calls `read` with an Ice stream over `content`. Marks the reader as failed if it cannot provide such a stream, or if
-/// `read` throws.
+/// Calls `read` with an Ice stream over `content`. Marks `from` as failed if no such stream is available, or if `read`
+/// throws.
 template <typename Read>
 void read_with_ice(reader& from, byte_view content, Read&& read) {
   if (from.failed()) return;
@@ -198,8 +198,8 @@ void read_graph(reader& from, void* value, ice_read_function read) {
     }
   });
   if (from.failed() || !has_unknown_class) return;
-  // The unknown classes may come from a newer version of the program. Read again, skipping their slices, if that is
-  // safe.
+  // The unknown classes may come from a newer version of the program. Read again, skipping their slices, unless too
+  // many instances would then be counted too late to limit Ice's recursion.
   if (count_nameless_instances(content) > instances_max) return from.set_failed();
   counter->restart();
   read_with_ice(from, content, read_all);

@@ -173,7 +173,7 @@ template <typename T>
 /// Where a value is: directly in a message, or inside a Slice struct. Inside a Slice struct it uses Ice's encoding.
 enum class encoding : std::uint8_t { message, slice };
 
-/// The smallest encoded size of a T. It can be zero, for example for an empty array.
+/// A lower bound on the encoded size of a T. It can be zero, for example for an empty array.
 template <encoding Encoding, typename T>
 [[nodiscard]] consteval std::size_t bytes_min() {
   constexpr kind value_kind = kind_of<T>();
@@ -221,7 +221,7 @@ template <typename T, typename... Parents>
     } else if constexpr (value_kind == kind::optional || value_kind == kind::strong) {
       return is_serialisable<typename T::value_type, T, Parents...>();
     } else if constexpr (value_kind == kind::array || value_kind == kind::sequence || value_kind == kind::set) {
-      // If an item took no bytes, the size of the input would not limit a forged count.
+      // An item must take at least one byte, so that the input's size limits a forged count. An array has no count.
       return is_serialisable<typename T::value_type, T, Parents...>() &&
              (value_kind == kind::array || bytes_min<encoding::message, typename T::value_type>() != 0);
     } else if constexpr (value_kind == kind::map) {

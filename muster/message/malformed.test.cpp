@@ -54,7 +54,7 @@ TEST(malformed_content, with_many_empty_items_uses_memory_in_proportion_to_its_s
     const writer::block scope{body};
     body.size(0);  // writes the count of `longs`
     body.size(1'000'000);
-    for (int i = 0; i < 1'000'000; ++i) body.u8(0);  // each item takes 1 KiB of memory when it is read
+    for (int i = 0; i < 1'000'000; ++i) body.u8(0);  // an empty block, which is read as a `large` of 1 KiB
   }
   bytes content{content_version};
   content.insert(content.end(), body.written().begin(), body.written().end());
@@ -77,6 +77,7 @@ struct constrained {
   std::set<std::int8_t> set;
 };
 
+/// Encodes a valid message, then sets the byte at `offset` to `value`.
 bytes constrained_content(std::size_t offset, std::uint8_t value) {
   // Offsets: 0 version, 1 block size, 2 `flag`, 3 `paint`, 4 `variant`, 9 `optional`, 10 `plain`, 14 `handle`,
   // 22 `rights`, 24 `map`, 29 `set`.

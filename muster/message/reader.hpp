@@ -15,8 +15,8 @@ namespace muster::message {
 class ice_streams;
 
 /// Reads the output of a `writer`, and is safe for any input. After one read fails, the reader is at its end and
-/// returns empty values, so a caller can read a whole value and check once. It allocates only for items that it has
-/// read, within a budget proportional to the input.
+/// returns empty values, so a caller can read a whole value and check once. Memory is allocated only for items that
+/// have been read, within a budget proportional to the input.
 class reader {
  public:
   /// The memory budget is `memory_factor_max` bytes per input byte, plus `memory_bytes_min`. The budget is needed
@@ -24,8 +24,8 @@ class reader {
   static constexpr std::size_t memory_factor_max = 256;
   static constexpr std::size_t memory_bytes_min = 65'536;
 
-  /// Reading refs needs `system`, and reading proxies or class instances needs `streams`. Without them those reads
-  /// fail.
+  /// Reading actor refs needs `system`, and reading Ice proxies or Slice class instances needs `streams`. Without them
+  /// those reads fail.
   explicit reader(byte_view input, const actor_system* system = nullptr, const ice_streams* streams = nullptr) noexcept
       : rest_{input},
         memory_left_{input.size() * memory_factor_max + memory_bytes_min},

@@ -21,7 +21,7 @@ template <typename T>
 extern const sample<T> sample_of;
 
 #if defined(__clang__) && __clang_major__ < 18
-/// This compiler cannot print the member's name, so the error shows its index, from 0.
+/// Clang before version 18 cannot print the member's name, so the error shows its index, from 0.
 template <typename T, std::size_t Index>
 inline constexpr std::size_t member = Index;
 #else

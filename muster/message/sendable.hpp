@@ -30,8 +30,8 @@ concept sendable = message::is_sendable<T>;
 
 namespace message {
 
-/// Names, writes and reads messages of type T, for `remote_ref` and `cluster::inbound_codecs`. A variant is sent as the
-/// alternative that it holds.
+/// The name and the serialisation of messages of type T, for `remote_ref` and `cluster::inbound_codecs`. A variant is
+/// sent as the alternative that it holds.
 template <sendable T>
 struct content_codec {
   [[nodiscard]] static std::string_view name(const T&) { return message_name<T>; }

@@ -190,7 +190,7 @@ TEST(aggregate_in_a_message, is_readable_by_ice_streams) {
   Ice::Byte version = 0;
   stream.read(version);
   EXPECT_EQ(version, content_version);
-  EXPECT_EQ(static_cast<std::size_t>(stream.readSize()), content.size() - 1 - 5);  // less version and size
+  EXPECT_EQ(static_cast<std::size_t>(stream.readSize()), content.size() - 1 - 5);  // 1: version; 5: size
   reading decoded;
   decoded = {false, 0, 0, 0, 0, 0, {}, {}, {}};
   stream.readAll(decoded.flag, decoded.small, decoded.number);

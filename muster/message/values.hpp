@@ -341,7 +341,7 @@ void put(writer& into, const T& value) {
   } else if constexpr (value_kind == kind::strong) {
     put<Encoding>(into, value.value());
   } else if constexpr (value_kind == kind::actor_ref) {
-    make_decodable<typename T::message_type>();  // the receiver may send to this ref
+    make_decodable<typename T::message_type>();  // we must decode what the receiver sends to this ref
     write_ref(into, value);
   } else if constexpr (value_kind == kind::any_ref) {
     write_ref(into, value);
@@ -418,7 +418,7 @@ void read_into(reader& from, T& value) {
   }
 }
 
-/// Writes one value. A `codec<T>` calls this for the members of its T.
+/// Writes one value. A specialisation of `codec` calls this for the members of its type.
 template <serialisable T>
 void write(writer& into, const T& value) {
   put<encoding::message>(into, value);

@@ -47,7 +47,7 @@ void writer::string(std::string_view text) {
 void writer::raw(byte_view content) { out_.insert(out_.end(), content.begin(), content.end()); }
 
 writer::block::block(writer& into) : into_{into}, begin_{into.out_.size()} {
-  // Most blocks are short, so reserve one byte for the size.
+  // Most blocks are short, so reserve only one byte for the size. The destructor inserts four more if needed.
   into_.u8(0);
   if (++into_.depth_ > nesting_max) into_.set_failed();
 }

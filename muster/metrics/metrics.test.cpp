@@ -82,7 +82,7 @@ TEST(registry_metrics, show_commit_latency_in_seconds) {
 
 TEST(registry_metrics, show_a_slave_only_while_it_has_a_session) {
   registry_metrics metrics;
-  metrics.set_slave("Replica \"1\"", 17, true);
+  metrics.set_slave("Replica \"1\"", /*lag_changes=*/17, /*is_active=*/true);
   EXPECT_THAT(to_prometheus_text(metrics, "x"),
               HasSubstr("muster_slave_lag_changes{slave=\"Replica \\\"1\\\"\"} 17\n"));
   EXPECT_THAT(to_prometheus_text(metrics, "x"), HasSubstr("muster_slave_active{slave=\"Replica \\\"1\\\"\"} 1\n"));

@@ -62,7 +62,8 @@ Counters start at 0 when the process starts. A test compares this table with the
 | --- | --- | --- | --- |
 )";
   registry_metrics example;
-  example.set_slave("", 0, false);  // shows the labels of the metrics per slave
+  // Without this dummy slave, the per-slave metrics would have no sample to take their labels from.
+  example.set_slave("", /*lag_changes=*/0, /*is_active=*/false);
   for (const prometheus::MetricFamily& family : example.collect("")) {
     out += fmt::format("| `{}` | {} | {} | {} |\n", family.name, type_name(family.type), labels_and_values(family),
                        family.help);

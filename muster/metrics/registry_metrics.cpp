@@ -82,7 +82,7 @@ class exposition {
 };
 
 template <typename Label, typename Visit>
-void for_each_label(std::size_t count, const Visit& visit) {
+void for_each_label_value(std::size_t count, const Visit& visit) {
   for (std::size_t i = 0; i < count; ++i) visit(static_cast<Label>(i));
 }
 
@@ -94,22 +94,22 @@ prometheus::ClientMetric::Label label_of(const char* name, Label value) {
 void collect_requests(const registry_metrics& metrics, exposition& out) {
   out.begin_family("muster_locates_total", "Answered locate requests, by kind and outcome.",
                    prometheus::MetricType::Counter);
-  for_each_label<locate_kind>(metrics.locates.size(), [&](locate_kind kind) {
-    for_each_label<locate_outcome>(metrics.locates[kind].size(), [&](locate_outcome outcome) {
+  for_each_label_value<locate_kind>(metrics.locates.size(), [&](locate_kind kind) {
+    for_each_label_value<locate_outcome>(metrics.locates[kind].size(), [&](locate_outcome outcome) {
       out.add_sample(metrics.locates[kind][outcome].value(), {label_of("kind", kind), label_of("outcome", outcome)});
     });
   });
 
   out.begin_family("muster_queries_total", "Answered requests to IceGrid::Query, by operation.",
                    prometheus::MetricType::Counter);
-  for_each_label<query_kind>(metrics.queries.size(), [&](query_kind kind) {
+  for_each_label_value<query_kind>(metrics.queries.size(), [&](query_kind kind) {
     out.add_sample(metrics.queries[kind].value(), {label_of("operation", kind)});
   });
 
   out.begin_family("muster_registrations_total", "Registrations by servers, by kind and outcome.",
                    prometheus::MetricType::Counter);
-  for_each_label<registration_kind>(metrics.registrations.size(), [&](registration_kind kind) {
-    for_each_label<registration_outcome>(metrics.registrations[kind].size(), [&](registration_outcome outcome) {
+  for_each_label_value<registration_kind>(metrics.registrations.size(), [&](registration_kind kind) {
+    for_each_label_value<registration_outcome>(metrics.registrations[kind].size(), [&](registration_outcome outcome) {
       out.add_sample(metrics.registrations[kind][outcome].value(),
                      {label_of("kind", kind), label_of("outcome", outcome)});
     });
@@ -117,7 +117,7 @@ void collect_requests(const registry_metrics& metrics, exposition& out) {
 
   out.begin_family("muster_sessions", "Open client and administrative sessions, by kind.",
                    prometheus::MetricType::Gauge);
-  for_each_label<session_kind>(metrics.sessions.size(), [&](session_kind kind) {
+  for_each_label_value<session_kind>(metrics.sessions.size(), [&](session_kind kind) {
     out.add_sample(metrics.sessions[kind].value(), {label_of("kind", kind)});
   });
   out.add_gauge("muster_allocated_objects", "Objects that client sessions hold.", metrics.allocated_objects);
@@ -134,11 +134,11 @@ void collect_observers_and_changes(const registry_metrics& metrics, exposition& 
                   metrics.events_lost);
   out.add_counter("muster_changes_committed_total", "Changes made durable by this replica.", metrics.changes_committed);
   out.begin_family("muster_changes_refused_total", "Changes refused, by reason.", prometheus::MetricType::Counter);
-  for_each_label<errc>(metrics.changes_refused.size(), [&](errc code) {
+  for_each_label_value<errc>(metrics.changes_refused.size(), [&](errc code) {
     out.add_sample(metrics.changes_refused[code].value(), {{"reason", std::string{to_string(code)}}});
   });
   out.add_gauge("muster_changes_waiting", "Changes whose callers still wait for an answer.", metrics.changes_waiting);
-  out.add_histogram("muster_batch_changes", "Number of changes per commit.", metrics.batch_changes, 1.0);
+  out.add_histogram("muster_batch_changes", "Number of changes per commit.", metrics.batch_changes, /*divisor=*/1.0);
   out.add_histogram("muster_commit_seconds", "Time from the start of a commit until it is durable.",
                     metrics.commit_latency, 1e9);
   out.add_histogram("muster_change_seconds", "Time from the arrival of a change until its caller is answered.",
@@ -177,7 +177,7 @@ void collect_nodes(const registry_metrics& metrics, exposition& out) {
 void collect_replication(const registry_metrics& metrics, exposition& out) {
   out.begin_family("muster_replica_role", "1 for the current role of this replica, 0 for the other role.",
                    prometheus::MetricType::Gauge);
-  for_each_label<replica_role>(2, [&](replica_role role) {
+  for_each_label_value<replica_role>(/*count=*/2, [&](replica_role role) {
     out.add_sample(std::int64_t{metrics.role.value() == static_cast<std::int64_t>(role) ? 1 : 0},
                    {label_of("role", role)});
   });
@@ -193,7 +193,7 @@ void collect_replication(const registry_metrics& metrics, exposition& out) {
                 metrics.active_slaves);
   out.begin_family("muster_slaves_dropped_total", "Slaves dropped from the active set, by reason.",
                    prometheus::MetricType::Counter);
-  for_each_label<drop_reason>(metrics.slaves_dropped.size(), [&](drop_reason reason) {
+  for_each_label_value<drop_reason>(metrics.slaves_dropped.size(), [&](drop_reason reason) {
     out.add_sample(metrics.slaves_dropped[reason].value(), {label_of("reason", reason)});
   });
   out.add_counter("muster_snapshots_sent_total", "Snapshots sent to slaves.", metrics.snapshots_sent);

@@ -57,7 +57,7 @@ class by_label {
 };
 
 /// All metrics of a replica. Any thread may use any member; a scrape reads them all. The names that Prometheus sees,
-/// with their help texts, are in the source file.
+/// with their help texts, are in registry_metrics.cpp.
 class registry_metrics {
  public:
   registry_metrics();
@@ -106,11 +106,11 @@ class registry_metrics {
   counter events_lost;
 
   // Replication.
-  gauge role;  ///< set by set_role
+  gauge role;  ///< a `replica_role`; see `set_role`
   gauge serving;
   gauge term;
   gauge serial;
-  gauge acknowledged_serial;
+  gauge acknowledged_serial;  ///< of the last change that the master has declared successful
   gauge active_slaves;
   by_label<counter, drop_reason, 3> slaves_dropped;
   counter snapshots_sent;

@@ -17,17 +17,24 @@ const position sample_position{id, 2, 300};
 
 std::map<std::string, to_replica> messages_to_replica() {
   return {{"hello", hello{1, 2, id, {"n", "os", "host", "release", "version", "machine", "/data", 8, 2}, {1, 2, 0.5}}},
-          {"report", report{{{"s", server_state::active, 4711, true, false, 10s, 20s, {{"a", proxy}}}}}},
+          {"report", report{{{"s",
+                              server_state::active,
+                              /*pid=*/4711,
+                              /*is_enabled=*/true,
+                              /*starts_on_demand=*/false,
+                              10s,
+                              20s,
+                              {{"a", proxy}}}}}},
           {"pong", pong{{1, 2, 0.5}}},
-          {"subscription", subscription{true}},
+          {"subscription", subscription{/*is_wanted=*/true}},
           {"applied", applied{3, {"failure"}}},
-          {"facet_reply", make_reply(5, inspection_result{facet_reply{true, {200}}})},
-          {"file_chunk", make_reply(6, inspection_result{file_chunk{"t", {{1}, 2, {3}}, true}})},
+          {"facet_reply", make_reply(5, inspection_result{facet_reply{/*is_ok=*/true, {200}}})},
+          {"file_chunk", make_reply(6, inspection_result{file_chunk{"t", {{1}, 2, {3}}, /*is_at_end=*/true}})},
           {"reply", reply{4, error{errc::timed_out, "late"}}}};
 }
 
 std::map<std::string, to_node> messages_to_node() {
-  const replica_status status{true, sample_position, {{"Master", proxy}}};
+  const replica_status status{/*is_master=*/true, sample_position, {{"Master", proxy}}};
   const descriptor::server_plan plan{.id = "s",
                                      .application = "app",
                                      .executable = "exe",
@@ -40,7 +47,7 @@ std::map<std::string, to_node> messages_to_node() {
                                      .deactivation_timeout_s = 20,
                                      .ice_version = 30603,
                                      .registers_process = true,
-                                     .adapters = {{"a", "A", "group", false}},
+                                     .adapters = {{"a", "A", "group", /*has_server_lifetime=*/false}},
                                      .communicators = {{"service", {{"P", "v"}}}},
                                      .databases = {{"db", {{"Q", "w"}}}},
                                      .logs = {"log"},
@@ -49,12 +56,13 @@ std::map<std::string, to_node> messages_to_node() {
           {"welcome", welcome{1, "Master", 30s, status}},
           {"replica_status", status},
           {"ping", ping{sample_position}},
-          {"assignment", assignment{3, sample_position, true, {plan}, {"dropped"}, {{"removed", "service"}}}},
+          {"assignment",
+           assignment{3, sample_position, /*is_complete=*/true, {plan}, {"dropped"}, {{"removed", "service"}}}},
           {"activate_adapter", request{1, activate_adapter{"s", "a"}}},
           {"start_server", request{2, start_server{"s"}}},
           {"stop_server", request{3, stop_server{"s"}}},
           {"signal_server", request{4, signal_server{"s", "SIGHUP"}}},
-          {"enable_server", request{5, enable_server{"s", false}}},
+          {"enable_server", request{5, enable_server{"s", /*is_enabled=*/false}}},
           {"register_adapter", request{6, register_adapter{"s", "a", proxy}}},
           {"register_process", request{7, register_process{"s", proxy}}},
           {"facet_call", request{10, inspect{"s", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}}}},

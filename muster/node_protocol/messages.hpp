@@ -23,8 +23,8 @@ namespace muster::node_protocol {
 inline constexpr std::uint32_t version_oldest = 1;
 inline constexpr std::uint32_t version_newest = 2;
 
-/// One connection, which the node opened. It carries at most one session, and delivers messages in order until it
-/// closes. Each side numbers its own links and never uses a number again.
+/// A *link* is one connection, which the node opened. It carries at most one session, and delivers messages in order
+/// until it closes. Each side numbers its own links and never uses a number again.
 using link_id = strong<struct link_tag, std::uint64_t>;
 
 /// How up to date a replica's copy of the database is. A term is a numbered period with one master, and `serial`
@@ -39,7 +39,7 @@ struct position {
 
 struct replica_address {
   std::string name{};
-  catalog::encoded_proxy internal{};  ///< has the replica's internal endpoints; its identity does not matter
+  catalog::encoded_proxy internal{};  ///< only its endpoints matter: they are the replica's internal endpoints
 
   friend bool operator==(const replica_address&, const replica_address&) = default;
 };
@@ -84,7 +84,7 @@ using load_averages = std::array<float, 3>;
 struct hello {
   std::uint32_t oldest_version{version_oldest};
   std::uint32_t newest_version{version_newest};
-  uuid incarnation{};  ///< new with each process
+  uuid incarnation{};  ///< new with each start of the node
   descriptor::node_facts facts{};
   load_averages load{};
 };
@@ -101,7 +101,7 @@ struct pong {
 };
 
 /// The node asks this replica to tell it which servers to run, or cancels that. The replica answers a subscription with
-/// a complete `assignment`, and then sends one for each change.
+/// a complete `assignment`, and then sends a further `assignment` for each change.
 struct subscription {
   bool is_wanted{true};
 };
@@ -109,13 +109,13 @@ struct subscription {
 /// The node has carried out an assignment: it has stopped the servers that had to stop, and has written the files of
 /// new and changed servers.
 struct applied {
-  std::uint64_t number{0};
+  std::uint64_t number{0};              ///< `assignment::number`
   std::vector<std::string> failures{};  ///< a message for each server that could not be installed
 };
 
 /// The answer to a `request`. The node sends it after the report of the changes that the request has caused.
 struct reply {
-  std::uint64_t request{0};
+  std::uint64_t request{0};        ///< `request::id`
   std::optional<error> failure{};  ///< `not_found`: no such server or adapter; see each command for other codes
   inspection_result content{};     ///< the result of `inspect`
 };
@@ -164,7 +164,7 @@ struct removal {
 struct assignment {
   std::uint64_t number{0};  ///< counts up within a session
   position log_position{};
-  bool is_complete{false};                         ///< the node drops all servers that `servers` lacks
+  bool is_complete{false};                         ///< true: the node drops all servers that `servers` lacks
   std::vector<descriptor::server_plan> servers{};  ///< new and changed ones
   std::vector<std::string> dropped{};              ///< the node stops and forgets them, and keeps their data
   /// The node deletes the data of these servers and services. Only a master fills this list, and only from changes that
@@ -172,9 +172,9 @@ struct assignment {
   std::vector<removal> removed{};
 };
 
-/// Sent before an assignment that lists these servers as `dropped`, if an administrator is removing them. A node
-/// normally warns that it keeps the data of a dropped server; this notice postpones that warning. A later assignment
-/// lists the servers as `removed` if the change of the application succeeds, or as `dropped` again if it fails.
+/// Sent before an assignment that lists these servers as `dropped`, if an administrator's change is removing them. A
+/// node normally warns that it keeps the data of a dropped server; this notice postpones that warning. A later
+/// assignment lists the servers as `removed` if the change succeeds, or as `dropped` again if it fails.
 struct removal_notice {
   static constexpr std::uint32_t since_version = 2;
 

@@ -25,7 +25,8 @@ bool is_same_entry(const Entry& left, const Entry& right) {
   }
 }
 
-/// Adds new and changed entries to `updated`, a dictionary or a sequence, and the names of missing ones to `removed`.
+/// Adds new and changed entries to `updated`, which may be a dictionary or a sequence. Adds the names that only
+/// `before` has to `removed`.
 template <typename Dictionary, typename Updated>
 void compare_entries(const Dictionary& before, const Dictionary& after, Updated& updated,
                      std::vector<std::string>& removed) {

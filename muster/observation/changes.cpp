@@ -42,7 +42,7 @@ const catalog::object* unless_deployed(const catalog::object* object) {
   return object != nullptr && object->is_deployed() ? nullptr : object;
 }
 
-/// A server that has been moved or removed stays on its former node until its process has ended.
+/// Also searches `leaving_servers`: a moved or removed server stays on its former node until its process has ended.
 const server_status* find_status(const deployment::grid_state& nodes, std::string_view node, std::string_view id) {
   for (const auto* server : {nodes.servers.find(id), nodes.leaving_servers.find(id)}) {
     if (server != nullptr && server->node == node && !is_gone(server->status)) return &server->status;
@@ -72,7 +72,7 @@ void append_server_changes(notification_list& list, const std::string& node, con
   if (is_in_transition) append_adapter_changes(list, node, before.adapters, after.adapters);
 }
 
-/// The node and the id of each server whose report may differ.
+/// The node and the id of each server whose status may differ.
 std::set<std::pair<std::string, std::string>> touched_servers(const deployment::grid_state& before,
                                                               const deployment::grid_state& after) {
   std::set<std::pair<std::string, std::string>> touched;
@@ -120,13 +120,15 @@ notification_list changes_of(const catalog::object_map& before, const catalog::o
 
 notification_list changes_of(const catalog::application_map& before, const catalog::application_map& after,
                              std::int32_t& serial) {
+  // After the largest value, the serial wraps to 1.
   const auto next_serial = [&] { return serial = serial % std::numeric_limits<std::int32_t>::max() + 1; };
   notification_list list;
   for_each_difference(before, after, [&](const auto* old_application, const auto* new_application) {
     auto old_info = old_application != nullptr ? old_application->info : nullptr;
     const auto new_info = new_application != nullptr ? new_application->info : nullptr;
     if (old_info && new_info && old_info->uuid != new_info->uuid) {
-      // An update cannot change the uuid: this is another application with the same name.
+      // An update cannot change the uuid: this is another application with the same name. Report the removal of the
+      // old application here, and the addition of the new one below.
       append(list, application_changed{next_serial(), std::exchange(old_info, nullptr), nullptr});
     }
     if (differ(old_info.get(), new_info.get())) append(list, application_changed{next_serial(), old_info, new_info});
@@ -135,7 +137,8 @@ notification_list changes_of(const catalog::application_map& before, const catal
 }
 
 notification_list changes_of(const deployment::grid_state& before, const deployment::grid_state& after) {
-  // `address` identifies the connection, so a node that has reconnected is reported as down and then up.
+  // `address` is the node's end of its connection. It changes when the node reconnects, so the node is then reported as
+  // down and up again.
   const auto stays_connected = [&](std::string_view node) {
     const auto* old_node = before.nodes.find(node);
     const auto* new_node = after.nodes.find(node);

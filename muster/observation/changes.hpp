@@ -11,7 +11,7 @@ namespace muster::observation {
 [[nodiscard]] notification_list changes_of(const replica_hosts& before, const replica_hosts& after);
 [[nodiscard]] notification_list changes_of(const catalog::adapter_map& before, const catalog::adapter_map& after);
 
-/// Objects of applications are left out: observers find them in the descriptors.
+/// Objects that an application deploys are left out: observers find them in the application's descriptor.
 [[nodiscard]] notification_list changes_of(const catalog::object_map& before, const catalog::object_map& after);
 
 /// Advances `serial` by one for each notification.

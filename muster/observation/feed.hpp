@@ -16,7 +16,7 @@ namespace muster::observation {
 /// Identifies a subscription. An id is never reused.
 using subscription_id = strong<struct observer_subscription_tag, std::uint64_t>;
 
-/// The caller passes the notifications to the observer in order, and then calls `feed::handle_delivered`.
+/// The user of the `feed` passes the notifications to the observer in order, and then calls `feed::handle_delivered`.
 struct delivery {
   subscription_id subscription;
   notification_list notifications;
@@ -46,8 +46,8 @@ class feed {
   void unsubscribe(subscription_id id);
   void handle_delivered(subscription_id id);
 
-  // Each of these compares the new state with the previous one, and queues the differences for the observers. It skips
-  // a topic without observers, except for applications, because `application_serial` must count every change.
+  // Each of these compares the new state with the previous one, and queues the differences for the observers. A topic
+  // without observers is skipped. Only applications are always compared: `application_serial` must count every change.
   void handle_catalog(const catalog::state& contents);
   void handle_nodes(const deployment::grid_state& nodes);
   void handle_replicas(replica_hosts replicas, const locator::well_known& own_objects);

@@ -86,8 +86,8 @@ TEST_F(observer_feed, reports_only_real_differences_after_a_snapshot) {
   commit({new_object("kept"), new_application("same"), new_application("replaced")});
   const auto objects = busy_observer(topic::objects);
   const auto applications = busy_observer(topic::applications);
-  contents_ = {};
-  commit({new_object("kept"), new_application("same"), new_application("replaced", "2")});
+  contents_ = {};  // like a snapshot, the next state shares no records with the previous one
+  commit({new_object("kept"), new_application("same"), new_application("replaced", /*uuid=*/"2")});
   EXPECT_TRUE(next_delivery(objects).empty());
   const auto notifications = next_delivery(applications);
   ASSERT_EQ(notifications.size(), 2U);

@@ -24,7 +24,7 @@ void for_each_unshared(const catalog::trie_node<Record>* node, const catalog::tr
   if (node == nullptr || node == other) return;
   std::uint32_t bits = node->bitmap();
   for (std::size_t i = 0; i != node->slots(); ++i) {
-    const std::uint32_t bit = bits & (~bits + 1);  // the lowest set bit; zero in a node for hash collisions
+    const std::uint32_t bit = bits & (~bits + 1);  // the lowest set bit; zero if the node lists colliding keys
     bits &= ~bit;
     const auto slot = node->at(i);
     const bool has_other_slot = other != nullptr && (other->bitmap() & bit) != 0;

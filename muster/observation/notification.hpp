@@ -57,7 +57,7 @@ struct replica_down {
 
 struct node_up {
   std::string name;
-  deployment::grid_state nodes;  ///< has the node and its servers
+  deployment::grid_state nodes;  ///< the state of all nodes, in which to look up this node and its servers
 };
 
 struct node_down {
@@ -95,7 +95,7 @@ struct server_changed {
 
 struct server_adapter_changed {
   std::string node;
-  node_protocol::active_adapter adapter;  ///< its proxy is null if it has become inactive
+  node_protocol::active_adapter adapter;  ///< the proxy is null if the adapter has become inactive
 };
 
 /// `before` is null for an addition, and `after` for a removal.

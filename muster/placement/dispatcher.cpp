@@ -177,7 +177,7 @@ slot_set dispatcher::vacate(const slot_set& slots) {
 
 any_ref dispatcher::start_singleton() {
   return actor_kernel::refs::any(state_.with([](state& locked) {
-    return locked.local[0] && locked.actors->has_lease() ? locked.actors->start(0, singleton_key) : nullptr;
+    return locked.local[0] && locked.actors->has_lease() ? locked.actors->start(/*slot=*/0, singleton_key) : nullptr;
   }));
 }
 

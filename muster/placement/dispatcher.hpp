@@ -19,7 +19,7 @@ namespace muster::placement {
 /// Routes the messages of a *region*: one node's share of a singleton or of one kind of entities. Each message goes to
 /// the local actor for its key, to the node that owns the key's slot (see slots.hpp), or to a bounded queue if neither
 /// can take it yet. This happens on the sender's thread, with no actor in between. Messages from other nodes reach the
-/// dispatcher because it is the `mount` for the path of its region, such as `/system/entities/NAME`.
+/// dispatcher because it is the `mount` that resolves the paths of the keys, such as `/system/entities/NAME/KEY`.
 ///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
@@ -46,7 +46,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// `set_routes`.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease);
   void set_routes(const slot_set& local, remote_slots remote);
-  /// Stops the actors of these slots, and returns the slots that have no actor left.
+  /// Asks the actors of `slots` to stop, and returns those of `slots` that have no actor left.
   [[nodiscard]] slot_set vacate(const slot_set& slots);
   /// Returns the new actor, or null if the singleton already runs or may not run on this node.
   [[nodiscard]] any_ref start_singleton();

@@ -39,8 +39,8 @@ class entities {
     })});
   }
 
-  /// A ref that follows the key from node to node, for `tell`, `try_tell` and `ask`. It never reports `terminated`.
-  /// Throws `refused` unless the key has 1 to 255 bytes.
+  /// A ref that follows the key from node to node, for `tell`, `try_tell` and `ask`. A watcher of this ref never
+  /// gets `terminated`. Throws `refused` unless the key has 1 to 255 bytes.
   [[nodiscard]] actor_ref<T> ref(std::string_view key) const { return region_.ref<T>(key); }
   void tell(std::string_view key, T content) const { ref(key).tell(std::move(content)); }
 

@@ -10,9 +10,9 @@
 
 namespace muster::placement {
 
-/// A type-erased user message, so that the routing code is compiled only once. A message derives from `envelope`, the
-/// item of a mailbox. So the dispatcher can put it into a queue or a mailbox under a lock, without running a
-/// constructor or destructor of the user's type.
+/// A type-erased user message, so that the routing code is compiled only once. It derives from `envelope`, the item of
+/// a mailbox, so a mailbox takes it without a copy. The dispatcher can therefore put it into a queue or a mailbox under
+/// a lock, without running a constructor or destructor of the user's type.
 class erased_message : public actor_kernel::envelope {
  public:
   /// A pointer to an instantiation of `deliver_as`.
@@ -42,7 +42,7 @@ class typed_message final : public erased_message {
   T content_;
 };
 
-/// Passes a message with a T, or with an alternative of T, to an actor that takes M. Ignores any other message.
+/// Passes `item` to an actor that takes M, if `item` holds a T or an alternative of the variant T. Else does nothing.
 template <typename T, typename M>
 void deliver_as(erased_message& item, actor_kernel::cell& receiver) {
   if constexpr (actor_kernel::is_variant<T>) {

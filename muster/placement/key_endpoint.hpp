@@ -17,7 +17,7 @@ class dispatcher;
 /// actor runs for that key, on any node, so it never stops.
 class key_endpoint final : public actor_kernel::endpoint {
  public:
-  /// A pointer to an instantiation of `actor_kernel::select_acceptor`.
+  /// Returns the `accept<A>` for a message type A, or null if the ref does not take that type.
   using acceptor_finder = actor_kernel::erased_acceptor (*)(const actor_kernel::message_type&) noexcept;
 
   key_endpoint(std::shared_ptr<dispatcher> region_dispatcher, std::string_view key);
@@ -32,7 +32,7 @@ class key_endpoint final : public actor_kernel::endpoint {
     }
   }
 
-  /// This node, wherever the actor runs.
+  /// Always returns the local node, even if the actor runs on another node.
   [[nodiscard]] actor_node node() const override;
   [[nodiscard]] const actor_kernel::kernel_state& kernel() const noexcept override;
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(

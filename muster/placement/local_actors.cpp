@@ -37,13 +37,15 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
 
 actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_view key) {
   if (by_slot_[slot].contains(key)) return nullptr;
-  auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel}, setup_.options.actors, {}, /*can_restart=*/true);
+  auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel}, setup_.options.actors, /*actor_type=*/{},
+                                          /*can_restart=*/true);
   if (!args) return nullptr;
   // `prepare_spawn` has made the path unique. Append the region's name and the key to make the log readable.
+  // The key must come last, because `by_slot_` stores a view of that end of the path.
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
   args->run_lease = lease_;
   const auto new_cell = factory_.make_cell(*std::move(args), key, region_);
-  if (!actor_kernel::add_and_start(new_cell, nullptr)) return nullptr;
+  if (!actor_kernel::add_and_start(new_cell, /*parent=*/nullptr)) return nullptr;
   const std::string_view path = new_cell->path();
   by_slot_[slot].emplace(path.substr(path.size() - key.size()), entry{new_cell});
   all_stopping_.reset(slot);

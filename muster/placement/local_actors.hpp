@@ -44,7 +44,7 @@ class local_actors {
  private:
   struct entry {
     boost::intrusive_ptr<actor_kernel::cell> actor;
-    std::uint8_t idle_sweeps{0};
+    std::uint8_t idle_sweeps{0};  // the calls of `stop_idle` since the last message
     bool is_stopping{false};
 
     void stop();

@@ -7,41 +7,41 @@
 namespace muster::placement {
 namespace {
 
-/// Starts a timer, a child with its own timer, and an ask that times out. Adds one to `turns` for each message that it
+/// Starts a timer, a child with its own timer, and an ask that times out. Adds one to `calls` for each message that it
 /// or its child handles, for the ask's result, and for `on_stop`.
 class busy_parent final : public actor<int> {
  public:
-  explicit busy_parent(int& turns) : turns_{turns} {}
+  explicit busy_parent(int& calls) : calls_{calls} {}
 
   void on_start(context& self) override {
     const auto child = self.spawn<int>("child", [this](context& child_self, int) {
-      ++turns_;
+      ++calls_;
       child_self.after(std::chrono::seconds{2}, 0);
     });
     self.ask<int>(
-        child, [](const auto&) { return 0; }, std::chrono::seconds{3}, [this](const auto&) { ++turns_; });
+        child, [](const auto&) { return 0; }, std::chrono::seconds{3}, [this](const auto&) { ++calls_; });
     self.after(std::chrono::seconds{4}, 0);
   }
-  void receive(context&, int) override { ++turns_; }
-  void on_stop(context&) override { ++turns_; }
+  void receive(context&, int) override { ++calls_; }
+  void on_stop(context&) override { ++calls_; }
 
  private:
-  int& turns_;
+  int& calls_;
 };
 
 TEST(an_expired_lease, stops_an_actor_and_its_child_before_any_timer_or_ask_callback_runs) {
-  int turns = 0;
+  int calls = 0;
   muster::testing::test_system process;
   region_setup setup;
   setup.kernel = process.system.kernel();
-  const auto make = [&](const std::string&) { return std::make_unique<busy_parent>(turns); };
-  local_actors actors{setup, make_factory<int, busy_parent>(make), {}};
+  const auto make = [&](const std::string&) { return std::make_unique<busy_parent>(calls); };
+  local_actors actors{setup, make_factory<int, busy_parent>(make), /*region=*/{}};
   const auto lease = std::make_shared<actor_kernel::lease>();
   lease->set_expiry(process.system.now() + std::chrono::seconds{1});
   actors.set_lease(lease);
-  ASSERT_TRUE(actors.start(0, singleton_key));
+  ASSERT_TRUE(actors.start(/*slot=*/0, singleton_key));
   process.advance(std::chrono::seconds{5});
-  EXPECT_EQ(turns, 1) << "only the child's first message came in time";
+  EXPECT_EQ(calls, 1) << "only the child's first message came in time";
   EXPECT_EQ(process.system.actor_count(), 0U);
 }
 

@@ -13,13 +13,14 @@ namespace muster {
 /// The options of a `cluster::singleton` or of `entities` on one node. Counts and times must be above zero.
 struct placement_options {
   /// After its start, this node runs neither the singleton nor an entity until it has seen this many members, including
-  /// itself. The default is 1. A higher value is useful because a new process cannot know whether it is cut off from a
-  /// running cluster. With the cluster option `keep_majority` there is a second condition, which applies at all times:
-  /// the number of reachable members must exceed half the number of seeds.
+  /// itself. The default is 1. A new process cannot know whether it is cut off from a running cluster; a higher value
+  /// keeps it from starting duplicates of that cluster's actors on its own. With the cluster option `keep_majority`
+  /// there is a second condition, which applies at all times: the number of reachable members must exceed half the
+  /// number of seeds.
   std::optional<std::size_t> members_min{};
 
-  /// The most messages that wait on this node for their actor to move or start. At most half of them may be for the
-  /// same entity.
+  /// The maximum number of messages that wait on this node for their actor to move or start. At most half of them may
+  /// be for the same entity.
   std::size_t waiting_max{10'000};
   std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};  ///< the limit on their total encoded size
   /// A message that has waited this long becomes a dead letter.
@@ -27,12 +28,12 @@ struct placement_options {
   /// How long a leaving node waits for its actors to finish their messages.
   duration handover_timeout{std::chrono::seconds{5}};
 
-  /// An entity stops after this time without a message, or up to 25% later. It does not apply to singletons.
+  /// An entity stops after this time without a message, or up to 25% later. Singletons have no idle timeout.
   duration idle_timeout{std::chrono::minutes{2}};
-  /// The most entities on this node. Messages that would start more are refused.
+  /// The maximum number of entities on this node. Messages that would start more are refused.
   std::size_t entities_max{1'000'000};
 
-  /// Mailbox, supervision and threads of each actor. The name is ignored.
+  /// Mailbox, supervision and threads of each actor. `actors.name` is ignored.
   spawn_options actors{};
 };
 

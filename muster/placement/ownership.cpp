@@ -40,7 +40,7 @@ void ownership::handle_lease(bool has_new_lease) {
 }
 
 void ownership::handle_status(const status& received) {
-  // Ignore outdated statuses, and senders that are not peers. If this node answered such a sender, the sender would
+  // Ignore outdated statuses, and senders that are not peers. If this node answered a non-peer, that sender would
   // wrongly believe that this node has recorded its claims. The sender will repeat its status.
   const auto found = peers_.find(received.from);
   if (found == peers_.end() || received.version < found->second.version) return;
@@ -161,8 +161,8 @@ ownership::effects ownership::poll_effects() {
     if (!other.is_reachable) continue;
     if (other.announced.open.any()) out.remote.emplace_back(node, other.announced.open);
     if (std::exchange(other.needs_status, false)) {
-      out.statuses.emplace_back(node,
-                                status{self_, version_, other.version, !other.has_confirmed(version_), announced_});
+      out.statuses.emplace_back(node, status{self_, version_, /*confirmed=*/other.version,
+                                             /*wants_answer=*/!other.has_confirmed(version_), announced_});
     }
   }
   return out;

@@ -30,9 +30,9 @@ class ownership {
  public:
   explicit ownership(layout kind) noexcept : kind_{kind} {}
 
-  /// To become a host for the first time, this node must see this many members, including itself.
+  /// To be *admitted* (allowed to be a host) for the first time, this node must see this many members, itself included.
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
-  /// A second minimum, which applies only while no peer is a host. It too ends when this node is admitted as a host.
+  /// A second minimum for the admission. It applies only while no peer is a host.
   void set_first_host_members_min(std::size_t count) noexcept { first_host_members_min_ = count; }
   /// Revokes this node's admission, and makes `first_host_members_min` apply again. Call it when other nodes may have
   /// formed a second cluster unnoticed.
@@ -53,9 +53,9 @@ class ownership {
   /// Carry out these effects in the order of the fields. The statuses come last, because they promise the peers that
   /// this node already routes its messages according to `local` and `remote`.
   struct effects {
-    slot_set local;  ///< deliver their messages here
+    slot_set local;  ///< the slots whose messages are delivered on this node
     remote_slots remote;
-    slot_set stopping;  ///< stop their actors, then call `handle_stopped`
+    slot_set stopping;  ///< stop the actors of these slots, then call `handle_stopped`
     std::vector<std::pair<actor_node, status>> statuses;
   };
   [[nodiscard]] effects poll_effects();
@@ -97,7 +97,7 @@ class ownership {
   std::size_t members_min_{0};
   std::size_t first_host_members_min_{0};
   bool was_admitted_{false};    // `is_admitted_` has been true before, so `members_min_` does not apply
-  bool trusts_cluster_{false};  // `first_host_members_min_` does not apply; `suspect_second_cluster` resets this
+  bool trusts_cluster_{false};  // admitted and no second cluster suspected since; waives `first_host_members_min_`
   actor_node self_;
   std::map<actor_node, peer> peers_;  // the other members, except silenced ones
   std::uint64_t members_hash_{0};

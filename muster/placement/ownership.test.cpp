@@ -14,6 +14,7 @@ const std::vector<actor_node> five_nodes{{"A", node_incarnation{1}},
                                          {"D", node_incarnation{4}},
                                          {"E", node_incarnation{5}}};
 
+/// The slots of `five_nodes[host]` if it and the first `count` nodes are the hosts.
 slot_set share_among(std::size_t count, std::size_t host) {
   return share_of(layout::entities, five_nodes[host], std::span{five_nodes}.first(count));
 }
@@ -46,9 +47,9 @@ TEST(a_status, has_the_golden_bytes) {
 class a_claim : public ::testing::Test {
  protected:
   a_claim() {
-    set_members(a_, 0, 2);
-    set_members(b_, 1, 2);
-    a_.handle_lease(true);
+    set_members(a_, /*self=*/0, /*count=*/2);
+    set_members(b_, /*self=*/1, /*count=*/2);
+    a_.handle_lease(/*has_new_lease=*/true);
     a_.set_wants_to_host(true);
   }
   static void set_members(ownership& core, std::size_t self, std::size_t count,
@@ -74,21 +75,21 @@ class a_claim : public ::testing::Test {
 };
 
 TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
-  set_members(b_, 1, 3);
+  set_members(b_, /*self=*/1, /*count=*/3);
   EXPECT_FALSE(claim_succeeds());
-  set_members(b_, 1, 2);
+  set_members(b_, /*self=*/1, /*count=*/2);
   EXPECT_TRUE(claim_succeeds());
 }
 
 TEST_F(a_claim, is_not_confirmed_by_a_peer_that_may_take_over_the_work_of_the_claimer) {
-  set_members(b_, 1, 2, {five_nodes[0]});
+  set_members(b_, /*self=*/1, /*count=*/2, {five_nodes[0]});
   EXPECT_FALSE(claim_succeeds());
 }
 
 TEST_F(a_claim, under_a_new_lease_is_sent_again_to_a_member_that_did_not_have_the_singleton) {
   a_.handle_absent(five_nodes[1]);
   ASSERT_TRUE(a_.poll_effects().local.any());
-  a_.handle_lease(true);
+  a_.handle_lease(/*has_new_lease=*/true);
   a_.handle_stopped(a_.poll_effects().stopping);
   EXPECT_FALSE(a_.poll_effects().local.any());
   EXPECT_TRUE(claim_succeeds());

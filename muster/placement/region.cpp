@@ -24,7 +24,7 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
   throw_if_failed(validate(options));
   // This `prepare_spawn` only validates the options. It needs the name for its error message.
   options.actors.name = name;
-  throw_if_failed(actor_kernel::prepare_spawn(system.here(), options.actors, {}, /*can_restart=*/true));
+  throw_if_failed(actor_kernel::prepare_spawn(system.here(), options.actors, /*actor_type=*/{}, /*can_restart=*/true));
   options.actors.name.clear();
   if (cluster_node == nullptr || cluster_node->members()->phase == cluster::phase::ended) {
     throw refused{

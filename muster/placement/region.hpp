@@ -30,7 +30,7 @@ class region {
   region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind, std::string_view name,
          placement_options options, key_endpoint::acceptor_finder find_acceptor);
 
-  /// Returns the constructor's `find_acceptor` argument for messages of type T.
+  /// Lets this process decode messages of type T, and returns the constructor's `find_acceptor` argument for them.
   template <typename T>
   [[nodiscard]] static key_endpoint::acceptor_finder acceptors_for() noexcept {
     message::require_sendable<T>();

@@ -104,7 +104,7 @@ void region_actor::handle(context& self, region_timer timer) {
     case region_timer::retry: core_.handle_retry(); return warn_if_stalled(self);
     case region_timer::sweep: dispatcher_->stop_idle(); return;
     case region_timer::restart: has_just_started_singleton_ = false; return;
-    case region_timer::first_host: core_.set_first_host_members_min(0); return;  // the old votes have expired
+    case region_timer::first_host: core_.set_first_host_members_min(0); return;  // the wait to be first host is over
     case region_timer::handover:
       if (std::exchange(leave_guard_, nullptr) == nullptr) return;
       self.write(event{severity::warning, "handover_timed_out"}

@@ -55,7 +55,7 @@ class region_actor final : public actor<region_message> {
   bool is_leaving_{false};
   std::shared_ptr<void> leave_guard_;
   timer_id handover_timer_;
-  // Ends this node's wait before it may become the first to run the region's actors (see `update_host_conditions`).
+  // A node that would be the first to run the region's actors waits for this timer (see `update_host_conditions`).
   // Set while the node has `lease_` and reaches enough members.
   std::optional<timer_id> first_host_timer_;
 };

@@ -21,7 +21,7 @@ TEST_F(a_singleton, does_not_wait_for_a_member_that_does_not_use_it) {
   nodes_.start("A");
   start_hosts({"B"});
   EXPECT_EQ(singleton_history_.running_on, names{"B"});
-  // One status each from the singleton's region and the entities' region.
+  // B's singleton and B's entities each sent one status, for which A has no receiver.
   EXPECT_EQ(nodes_.inspect("A", [](const auto& core) { return core.counters().actors.undelivered; }), 2U);
   EXPECT_EQ(dead_letters_of("B"), 0U);
 }
@@ -199,7 +199,7 @@ TEST_F(a_singleton, delays_a_leave_only_until_the_handover_timeout) {
   nodes_.leave("A");
   nodes_.run(seconds{1});
   EXPECT_EQ(singleton_history_.running_on, names{});
-  EXPECT_EQ(nodes_.at("A").log.values("handover_timed_out", "name").size(), 2U);
+  EXPECT_EQ(nodes_.at("A").log.values("handover_timed_out", "name").size(), 2U);  // the singleton and the entities
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ TEST_F(an_any_listing, has_registrations_of_every_type_ordered_by_node_and_path)
   receptionist_.tell(register_{odd_key, odd});
   receptionist_.tell(register_{api_key, api});
   receptionist_.tell(register_{service_key<nameless_message>{"api-service"}, spawn<nameless_message>("plain")});
-  directory_->tell("api-service", "n2", "/user/x", false, "far.away");
+  directory_->tell("api-service", "n2", "/user/x", /*vanished=*/false, "far.away");
   env_.run();
   const auto snapshot = receptionist_.lookup(untyped_api_key);
   EXPECT_EQ(format_entries(snapshot),

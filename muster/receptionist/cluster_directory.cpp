@@ -42,8 +42,8 @@ class cluster_directory::listener final : public cluster::registration_observer 
     for (const auto& update : news.nodes) {
       out.reachability_changes.push_back({cluster::to_origin(update.node), state_of(update.state)});
     }
-    // With `keep_majority`, this node counts as unreachable itself while it cannot be sure of a majority. The
-    // receptionist always lists its own node under incarnation 0, even after a rejoin.
+    // With `keep_majority`, this node reports itself as unreachable while it cannot be sure of a majority. It uses
+    // incarnation 0, under which the receptionist always lists its own node, even after a rejoin.
     if (news.serves) {
       out.reachability_changes.push_back(
           {{self_, gossip::incarnation{0}},

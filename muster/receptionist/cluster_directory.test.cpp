@@ -267,7 +267,7 @@ TEST(a_node_that_comes_back_under_a_new_incarnation, changes_nothing_for_its_own
   EXPECT_EQ(nodes.at("C").lookup(texts_key).refs[0].address().node, after) << "a local ref has the new incarnation";
 }
 
-// --- histories ---
+// --- random sequences of changes ---
 
 /// Registers and deregisters on all nodes, while the network loses, duplicates and reorders frames. No subscriber may
 /// see a removed entry return, and in the end all subscribers must see the same entries.
@@ -277,21 +277,21 @@ TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
     nodes.start_all(3);
     nodes.cluster.network.link_faults = {
         .lost_percent = 10, .duplicated_percent = 10, .delay_max = milliseconds{30}, .in_order = false};
-    std::map<std::string, std::set<std::string>> listed_at;
-    std::map<std::string, std::set<std::string>> removed_at;
+    std::map<std::string, std::set<std::string>> listed_by_node;
+    std::map<std::string, std::set<std::string>> removed_by_node;
     const auto check_listings = [&] {
       for (const std::string node : {"A", "B", "C"}) {
         for (const auto& update : nodes.take_listings(node)) {
           std::set<std::string> addresses;
           for (const auto& ref : update.all_refs) addresses.insert(fmt::format("{}", ref.address()));
-          for (const auto& address : listed_at[node]) {
-            if (!addresses.contains(address)) removed_at[node].insert(address);
+          for (const auto& address : listed_by_node[node]) {
+            if (!addresses.contains(address)) removed_by_node[node].insert(address);
           }
           for (const auto& address : addresses) {
-            EXPECT_FALSE(removed_at[node].contains(address))
+            EXPECT_FALSE(removed_by_node[node].contains(address))
                 << address << " came back at " << node << ", seed " << seed;
           }
-          listed_at[node] = std::move(addresses);
+          listed_by_node[node] = std::move(addresses);
         }
       }
     };
@@ -315,7 +315,7 @@ TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
     EXPECT_TRUE(nodes.cluster.run_until(
         [&] {
           check_listings();
-          return listed_at["A"] == expected && listed_at["B"] == expected && listed_at["C"] == expected;
+          return listed_by_node["A"] == expected && listed_by_node["B"] == expected && listed_by_node["C"] == expected;
         },
         seconds{30}))
         << "seed " << seed;
@@ -490,7 +490,7 @@ TEST(group_routers_by_hash, choose_the_same_actor_on_all_nodes) {
   receptionists nodes;
   nodes.start_all(3);
   const auto by_text = group_router<text_message>::by_hash([](const text_message& sent) { return sent.text; });
-  // The nodes learn of the actors in different orders. All but D also see an actor that is deregistered later.
+  // The nodes learn of the actors in different orders. D starts after `temporary` is deregistered.
   for (const std::string name : {"C", "A", "B"}) {
     (void)nodes.add(name, "one");
     (void)nodes.add(name, "two");

@@ -20,7 +20,7 @@ struct reachability {
   enum class state : std::uint8_t {
     reachable,
     unreachable,  ///< listings show its actors in `all_refs`, but not in `refs`
-    gone,         ///< not a member until it rejoins; `directory_update::changes` deletes its registrations
+    gone,         ///< removed from the cluster, but may rejoin; `directory_update::changes` deletes its registrations
   };
   gossip::origin_id origin;  ///< may be this node, which is `unreachable` while it cannot be sure of a majority
   state status{state::reachable};
@@ -39,8 +39,8 @@ struct directory_update {
 
   std::vector<gossip::change> changes{};
   std::vector<reachability> reachability_changes{};
-  /// The receptionist withdraws these registrations. It may already have acknowledged them, so it reports the refusal
-  /// as an error in the log.
+  /// The receptionist withdraws these registrations. It may already have answered `registered`, so it cannot send a
+  /// refusal, and logs an error instead.
   std::vector<late_refusal> refused{};
   /// The directory accepts no more registrations.
   struct closing {

@@ -54,7 +54,7 @@ TEST_F(routing, by_round_robin_shares_messages_equally_as_actors_come_and_go) {
 }
 
 TEST_F(routing, at_random_gives_each_about_its_share) {
-  const group_router<api_message> router{receptionist_, api_key, group_router<api_message>::random(7)};
+  const group_router<api_message> router{receptionist_, api_key, group_router<api_message>::random(/*seed=*/7)};
   for (int i = 0; i < 4; ++i) add_worker();
   for (int i = 0; i < 4000; ++i) router.tell(api_message{i});
   for (const std::size_t load : loads()) {
@@ -123,7 +123,7 @@ TEST_F(routing, by_hash_does_not_depend_on_the_order_of_the_refs) {
 
 TEST(rendezvous_rank, depends_on_node_and_path_but_not_on_incarnations) {
   const auto rank = [](const char* node, std::uint64_t incarnation, const char* path, std::uint64_t actor) {
-    return rendezvous_rank(7, {{node, node_incarnation{incarnation}}, path, actor_incarnation{actor}});
+    return rendezvous_rank(/*key_hash=*/7, {{node, node_incarnation{incarnation}}, path, actor_incarnation{actor}});
   };
   EXPECT_EQ(rank("n1", 1, "/user/a", 5), rank("n1", 2, "/user/a", 6));
   EXPECT_NE(rank("n1", 1, "/user/a", 5), rank("n2", 1, "/user/a", 5));
@@ -133,14 +133,14 @@ TEST(rendezvous_rank, depends_on_node_and_path_but_not_on_incarnations) {
 TEST_F(routing, by_least_in_flight_chooses_the_least_loaded_actor) {
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 3; ++i) add_worker();
-  auto first = router.pick_least_in_flight();
-  auto second = router.pick_least_in_flight();
-  auto third = router.pick_least_in_flight();
-  EXPECT_EQ((std::set<any_ref>{first.first, second.first, third.first}).size(), 3U);
-  EXPECT_EQ(router.in_flight_to(second.first), 1U);
-  second.second.reset();
-  EXPECT_EQ(router.in_flight_to(second.first), 0U);
-  EXPECT_EQ(router.pick_least_in_flight().first, second.first);
+  auto pick_a = router.pick_least_in_flight();
+  auto pick_b = router.pick_least_in_flight();
+  auto pick_c = router.pick_least_in_flight();
+  EXPECT_EQ((std::set<any_ref>{pick_a.first, pick_b.first, pick_c.first}).size(), 3U);
+  EXPECT_EQ(router.in_flight_to(pick_b.first), 1U);
+  pick_b.second.reset();  // releases the `in_flight` token
+  EXPECT_EQ(router.in_flight_to(pick_b.first), 0U);
+  EXPECT_EQ(router.pick_least_in_flight().first, pick_b.first);
 }
 
 TEST_F(routing, skips_unreachable_actors) {

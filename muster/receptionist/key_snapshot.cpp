@@ -15,7 +15,7 @@ constexpr std::size_t chunk_rows_target = 128;
 /// A chunk with fewer rows than this is merged with the next one, so that removals do not leave many tiny chunks.
 constexpr std::size_t chunk_rows_min = 32;
 
-/// Returns true if `visit(origin)` is true for any origin that is in exactly one of the two sets.
+/// Returns true if `visit(origin)` is true for any origin that is in the `origins` of exactly one of the two sets.
 template <typename Visit>
 bool any_of_difference(const unreachable_origins* a, const unreachable_origins* b, Visit&& visit) {
   const std::span<const origin_ptr> left = a ? std::span{a->origins} : std::span<const origin_ptr>{};
@@ -235,7 +235,7 @@ std::span<const row> key_snapshot::rows_of(std::size_t chunk_number) const noexc
   return items()[chunk_number]->items();
 }
 
-std::span<const row> key_snapshot::rows_for_types_of(std::size_t chunk_number) const noexcept {
+std::span<const row> key_snapshot::rows_covering_types(std::size_t chunk_number) const noexcept {
   const auto rows = rows_of(chunk_number);
   return is_single() || items()[chunk_number]->has_one_type() ? rows.first(1) : rows;
 }
@@ -342,8 +342,8 @@ bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_
   cursor right{b.get()};
   const bool can_skip_shared_chunks =
       a && b && a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
-  // Advances to the next row of this type or to the end, and returns true. If it enters a new chunk first, it stops
-  // there and returns false, so that the caller can skip a chunk that both snapshots share.
+  // Advances to the next row of `type` or to the end, and returns true. If the cursor enters a new chunk first, it
+  // stops at that chunk's start and `seek` returns false, so that the loop can skip a chunk that both snapshots share.
   const auto seek = [&](cursor& side) {
     while (!side.is_end() && !has_type(side.current())) {
       if (side.step()) return side.is_end();

@@ -37,8 +37,8 @@ using origin_ptr = boost::intrusive_ptr<const origin_record>;
 struct row {
   origin_ptr origin;
   gossip::shared_text path;
-  std::uint64_t incarnation{0};
-  gossip::shared_text type;
+  std::uint64_t incarnation{0};  ///< of the actor
+  gossip::shared_text type;      ///< the name of its message type; may be empty
 
   friend bool operator==(const row& a, const row& b) noexcept { return (a <=> b) == std::strong_ordering::equal; }
   friend std::strong_ordering operator<=>(const row& a, const row& b) noexcept;
@@ -53,7 +53,7 @@ struct edit {
 /// The origins that cannot be reached now. A null pointer stands for the empty set.
 struct unreachable_origins : boost::intrusive_ref_counter<unreachable_origins> {
   std::vector<origin_ptr> origins;  ///< sorted by pointer
-  /// Removed origins, also sorted by pointer. Their rows are hidden until they are deleted.
+  /// Origins that were removed from the cluster, also sorted by pointer. Their rows stay hidden until deleted.
   std::vector<origin_ptr> gone;
 
   [[nodiscard]] bool contains(const origin_ptr& origin) const noexcept;
@@ -71,7 +71,7 @@ class chunk final : public counted_array<chunk, row> {
   [[nodiscard]] static pointer from_rows(std::span<row> rows);
 
   ~chunk() = default;
-  /// True if all rows have the same message type.
+  /// True if all rows have the same message type, and no remote row has an unnamed type.
   [[nodiscard]] bool has_one_type() const noexcept { return is_marked(); }
 
  private:
@@ -106,7 +106,7 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
   /// `base`, and a row that an edit adds must not. Returns null if no row is left.
   [[nodiscard]] static pointer merged(const gossip::shared_text& key, const pointer& base, std::span<const edit> edits,
                                       unreachable_ptr unreachable);
-  /// The same for a single edit, the common case.
+  /// Like `merged`, for a single edit, the common case.
   [[nodiscard]] static pointer merged_with(const gossip::shared_text& key, const pointer& base, const row& value,
                                            bool is_removal, unreachable_ptr unreachable);
 
@@ -148,7 +148,7 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
   template <typename Visit>
   void for_each_type(Visit&& visit) const {
     for (std::size_t i = 0; i < chunk_count(); ++i) {
-      for (const row& value : rows_for_types_of(i)) visit(value);
+      for (const row& value : rows_covering_types(i)) visit(value);
     }
   }
 
@@ -170,7 +170,7 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
   [[nodiscard]] std::size_t chunk_count() const noexcept;
   [[nodiscard]] std::span<const row> rows_of(std::size_t chunk_number) const noexcept;
   /// The chunk's rows, or only its first row if they all have one type.
-  [[nodiscard]] std::span<const row> rows_for_types_of(std::size_t chunk_number) const noexcept;
+  [[nodiscard]] std::span<const row> rows_covering_types(std::size_t chunk_number) const noexcept;
 
   friend bool same_content(const pointer& a, const pointer& b) noexcept;
   friend bool differs_for_type(const pointer& a, const pointer& b, std::string_view type) noexcept;

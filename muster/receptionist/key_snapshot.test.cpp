@@ -25,7 +25,7 @@ class a_key_snapshot : public ::testing::Test {
   }
   [[nodiscard]] snapshot_ptr make_snapshot(std::uint64_t count) const {
     std::vector<edit> edits;
-    for (std::uint64_t i = 0; i < count; ++i) edits.push_back({row_of(i * 2), false});
+    for (std::uint64_t i = 0; i < count; ++i) edits.push_back({row_of(i * 2), /*is_removal=*/false});
     return edited(nullptr, edits);
   }
   [[nodiscard]] static std::size_t shared_chunks(const snapshot_ptr& a, const snapshot_ptr& b) {
@@ -37,7 +37,7 @@ class a_key_snapshot : public ::testing::Test {
 
   const gossip::shared_text key_{"api"};
   const gossip::shared_text path_{"/user/a"};
-  const origin_ptr origin_{new origin_record{gossip::make_origin("n", 1), false, nullptr}};
+  const origin_ptr origin_{new origin_record{gossip::make_origin("n", 1), /*is_this_node=*/false, nullptr}};
 };
 
 TEST_F(a_key_snapshot, of_100000_rows_shares_all_but_one_chunk_with_a_copy_that_has_one_more_row) {
@@ -54,7 +54,7 @@ TEST_F(a_key_snapshot, that_has_lost_most_rows_has_few_chunks) {
   const auto before = make_snapshot(100'000);
   std::vector<edit> edits;
   for (std::uint64_t i = 0; i < 100'000; ++i) {
-    if (i % 100 != 0) edits.push_back({row_of(i * 2), true});
+    if (i % 100 != 0) edits.push_back({row_of(i * 2), /*is_removal=*/true});
   }
   const auto after = edited(before, edits);
   EXPECT_EQ(after->size(), 1000U);
@@ -118,19 +118,19 @@ TEST_F(a_key_snapshot, knows_whether_its_rows_are_of_one_type) {
 }
 
 TEST_F(a_key_snapshot, caches_one_view_of_each_kind) {
-  struct marked final : snapshot_view {
-    explicit marked(const void* kind) : snapshot_view{kind} {}
+  struct empty_view final : snapshot_view {
+    explicit empty_view(const void* kind) : snapshot_view{kind} {}
   };
   const auto rows = make_snapshot(1);
   const int kinds[2]{};
-  const auto& first = rows->view(&kinds[0], [&] { return std::make_unique<marked>(&kinds[0]); });
-  const auto& other = rows->view(&kinds[1], [&] { return std::make_unique<marked>(&kinds[1]); });
+  const auto& first = rows->view(&kinds[0], [&] { return std::make_unique<empty_view>(&kinds[0]); });
+  const auto& other = rows->view(&kinds[1], [&] { return std::make_unique<empty_view>(&kinds[1]); });
   EXPECT_NE(&first, &other);
-  EXPECT_EQ(&rows->view(&kinds[0], [&] { return std::make_unique<marked>(&kinds[0]); }), &first);
+  EXPECT_EQ(&rows->view(&kinds[0], [&] { return std::make_unique<empty_view>(&kinds[0]); }), &first);
 }
 
 TEST_F(a_key_snapshot, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {
-  const origin_ptr other{new origin_record{gossip::make_origin("o", 1), false, nullptr}};
+  const origin_ptr other{new origin_record{gossip::make_origin("o", 1), /*is_this_node=*/false, nullptr}};
   const boost::intrusive_ptr<unreachable_origins> other_unreachable{new unreachable_origins};
   other_unreachable->origins = {other};
   const auto rows_of_type = [](const snapshot_ptr& rows, std::string_view type) {

@@ -174,8 +174,8 @@ TEST_F(leaving, does_not_lose_registrations_if_the_new_node_runs_before_join_ret
   ASSERT_TRUE(
       nodes_.cluster.run_until([&] { return nodes_.cluster.at("C").last_phase == cluster::phase::ended; }, seconds{5}));
   nodes_.cluster.run(milliseconds{100});
-  // `join` releases the old route after it has spawned the new node, and before it updates the handle. The
-  // route's deleter runs the actors at that moment.
+  // `join` releases the system's old `remote_route` after it has spawned the new node, and before it updates the node's
+  // handle. The test gives that route a deleter, which runs the actors at exactly that moment.
   bool has_run = false;
   const auto old_route = nodes_.cluster.system("C").kernel()->route();
   nodes_.cluster.system("C").set_route(
@@ -196,7 +196,8 @@ TEST_F(leaving, does_not_lose_a_deregistration_that_races_with_joining_again) {
     ASSERT_TRUE(
         nodes.cluster.run_until([&] { return nodes.cluster.at("B").last_phase == cluster::phase::ended; }, seconds{5}));
     nodes.cluster.run(milliseconds{100});
-    // The receptionist handles the registration first, and then the deregistration in one turn with the node's update.
+    // The receptionist handles the registration first. Then, in one turn, it handles the deregistration and the
+    // `directory_update` that the rejoin causes.
     nodes.at("B").tell(register_{texts_key, new_actor.ref()});
     nodes.cluster.join_again("B", {"A"});
     (void)nodes.cluster.executor->step();

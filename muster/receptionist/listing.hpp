@@ -67,7 +67,7 @@ struct listing {
   listing() noexcept = default;
   listing(const any_key& listed_key, const receptionist::snapshot_ptr& rows)
       : key{listed_key}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
-    // Actors that are registered with a type other than T are left out. Log that even if the listing is never read.
+    // Actors that are registered with a type other than T are left out. Log them now: the listing may never be read.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
       receptionist::typed_rows<T>::log_type_mismatches(*rows);
     }

@@ -79,7 +79,7 @@ class typed_channel final : public listing_channel {
   conflated_ref<Listing> to_;
 };
 
-/// The implementation for the message types `Listing` and `Rejected`.
+/// The `listing_sender` for the message types `Listing` and `Rejected`.
 template <typename Listing, typename Rejected>
 class typed_sender final : public listing_sender {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
  public:

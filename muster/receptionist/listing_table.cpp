@@ -12,11 +12,11 @@ listing_table::listing_table(const bounds& settings, std::shared_ptr<snapshot_ta
       published_{std::move(snapshots)},
       resolver_{std::move(resolver)},
       own_name_{std::move(own_name)},
-      own_origin_{new origin_record{{own_name_, gossip::incarnation{0}}, true, resolver_}} {}
+      own_origin_{new origin_record{{own_name_, gossip::incarnation{0}}, /*is_this_node=*/true, resolver_}} {}
 
 listing_table::origin_entry& listing_table::origin_of(const gossip::origin_id& id) {
   origin_entry& found = origins_[id];
-  if (!found.record) found.record = new origin_record{id, false, resolver_};
+  if (!found.record) found.record = new origin_record{id, /*is_this_node=*/false, resolver_};
   return found;
 }
 
@@ -56,10 +56,10 @@ bool listing_table::has_own(const any_key& key, const gossip::entry& entry) cons
   return has_row(key, own_row(entry));
 }
 bool listing_table::add_own(const any_key& key, const gossip::entry& entry) {
-  return apply(key, own_row(entry), false);
+  return apply(key, own_row(entry), /*is_removal=*/false);
 }
 bool listing_table::remove_own(const any_key& key, const gossip::entry& entry) {
-  return apply(key, own_row(entry), true);
+  return apply(key, own_row(entry), /*is_removal=*/true);
 }
 
 std::vector<gossip::entry> listing_table::own_entries(const any_key& key, const gossip::shared_text& path,
@@ -141,7 +141,7 @@ bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) 
   }
   if (batch.next < batch.update.changes.size()) return false;
   // Apply reachability last. Removing a node also takes it out of the unreachable set. If that happened before its rows
-  // were deleted, they would appear reachable.
+  // were deleted, those rows would appear reachable.
   for (const reachability& change : batch.update.reachability_changes) set_reachability(change);
   return true;
 }
@@ -282,7 +282,7 @@ void listing_table::rebuild_some() {
     published_->put(key, after);
   }
   rebuild_scan_->next_bucket = outdated.next;
-  if (outdated.next != 0) return;
+  if (outdated.next != 0) return;  // 0 means that the scan is complete
   rebuild_scan_.reset();
   if (unreachable_ && !unreachable_->gone.empty()) end_hiding();
 }

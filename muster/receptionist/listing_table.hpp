@@ -58,10 +58,10 @@ class listing_table {
   bool remove_own(const any_key& key, const gossip::entry& entry);
   /// Unchecked versions, for a caller that already knows whether the entry exists.
   void add_own_unchecked(const any_key& key, gossip::entry entry) {
-    record_edit(key, own_row(std::move(entry)), false);
+    record_edit(key, own_row(std::move(entry)), /*is_removal=*/false);
   }
   void remove_own_unchecked(const any_key& key, gossip::entry entry) {
-    record_edit(key, own_row(std::move(entry)), true);
+    record_edit(key, own_row(std::move(entry)), /*is_removal=*/true);
   }
   /// The registrations of one local actor under a key: one entry for each type name.
   [[nodiscard]] std::vector<gossip::entry> own_entries(const any_key& key, const gossip::shared_text& path,
@@ -75,7 +75,7 @@ class listing_table {
   struct pending_update {
     directory_update update;
     std::size_t next{0};  ///< the index of the next change
-    /// Origins that are already hidden, so that their changes can be skipped.
+    /// The removed origins that the first call has hidden. Their changes are skipped.
     std::optional<std::vector<gossip::origin_id>> hidden{};
   };
   /// Applies up to `changes_max` changes, and returns true when the batch is done. The caller must handle
@@ -89,7 +89,7 @@ class listing_table {
 
   enum class outcome : std::uint8_t {
     subscribed,
-    already_subscribed,  ///< the subscription counts only once
+    already_subscribed,  ///< not counted towards the bounds again
     over_key_limit,      ///< checked first
     over_total_limit,
   };
@@ -136,6 +136,7 @@ class listing_table {
   struct key_changes {
     std::map<row, bool> edits;  ///< differences from the published snapshot; true means removal
     snapshot_ptr preview;       ///< the cached result of the edits, or null
+    /// The `reachability_version_` for which `preview` was built.
     std::uint64_t preview_version{0};
   };
 
@@ -164,9 +165,10 @@ class listing_table {
   }
   void set_reachability(const reachability& change);
   /// Publishes the set of unreachable nodes. Only the snapshots of subscribed keys are rebuilt immediately. For any
-  /// other key, a lookup applies the new set to a copy of the snapshot.
+  /// other key, a lookup applies the new set to a copy of the snapshot, until `rebuild_some` reaches that key.
   void publish_reachability();
   void rebuild_some();
+  /// The snapshot that the key will have once its changes are published.
   [[nodiscard]] snapshot_ptr preview(const any_key& key, key_changes& unpublished);
   void collect_notice(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& after,
                       std::vector<notice>& out);

@@ -110,7 +110,7 @@ TEST_F(a_listing_table, updates_a_subscriber_that_joined_during_the_turn) {
 
 TEST_F(a_listing_table, ignores_duplicates_and_removals_of_absent_rows) {
   (void)table_->subscribe(api_, subscriber_id{1});
-  change_remote("api", "n2", "/never", true);
+  change_remote("api", "n2", "/never", /*vanished=*/true);
   EXPECT_TRUE(poll().empty());
   change_remote("api", "n2", "/a");
   (void)poll();
@@ -174,7 +174,7 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
   for (const auto& key : keys) {
     const auto rows = snapshots_->find(key);
     ASSERT_EQ(paths_of(rows), paths{"n2/a?"});
-    // Two lookups return the same pointer only if the stored snapshot needs no correction.
+    // Two lookups return the same pointer only if the stored snapshot was rebuilt; otherwise each gets its own copy.
     rebuilt_count += rows == snapshots_->find(key) ? 1U : 0U;
   }
   EXPECT_LT(rebuilt_count, 10'000U) << "most snapshots are not rebuilt yet, so each lookup corrects a copy";
@@ -223,7 +223,7 @@ class removal_of_a_large_node : public a_listing_table {
   static constexpr std::size_t key_count = 6'000;
 
   removal_of_a_large_node() {
-    table_->handle(changes("n2", 1, false));
+    table_->handle(changes("n2", 1, /*vanished=*/false));
     for (std::size_t i = 0; i < 3; ++i) (void)table_->subscribe(key(i), subscriber_id{1});
     change_remote("k0", "n3", "/stays");
     (void)table_->poll_notices();
@@ -238,7 +238,7 @@ class removal_of_a_large_node : public a_listing_table {
     return out;
   }
   static directory_update removal() {
-    directory_update out = changes("n2", 1, true);
+    directory_update out = changes("n2", 1, /*vanished=*/true);
     out.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::gone});
     return out;
   }
@@ -273,7 +273,7 @@ TEST_F(removal_of_a_large_node, is_visible_in_the_same_turn_and_cleaned_up_in_la
 TEST_F(removal_of_a_large_node, does_not_affect_its_next_incarnation) {
   table_->handle(removal());
   (void)table_->poll_notices();
-  table_->handle(changes("n2", 2, false));
+  table_->handle(changes("n2", 2, /*vanished=*/false));
   EXPECT_EQ(poll().size(), 3U);
   EXPECT_EQ(visible_key_count(), key_count);
   (void)turns_until_done();
@@ -290,7 +290,7 @@ TEST_F(removal_of_a_large_node, does_not_affect_the_same_incarnation_when_it_rej
   (void)table_->poll_notices();
   change_remote("k1", "n2", "/again");
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/again"}}}));
-  change_remote("k1", "n2", "/again", true);
+  change_remote("k1", "n2", "/again", /*vanished=*/true);
   EXPECT_EQ(poll(), (notices{{{1}, {}}}));
   change_remote("k2", "n2", "/again");
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/again"}}}));
@@ -336,7 +336,7 @@ TEST_F(a_listing_table, applies_a_batch_of_news_in_pieces) {
 }
 
 TEST_F(a_listing_table, counts_a_repeated_subscription_once_and_returns_the_snapshot_again) {
-  reset_table({1, 1});
+  reset_table({/*subscribers_per_key_max=*/1, /*subscribers_total_max=*/1});
   EXPECT_EQ(table_->subscribe(api_, subscriber_id{1}).status, listing_table::outcome::subscribed);
   (void)table_->add_own(api_, entry_of("/a"));
   const auto repeated = table_->subscribe(api_, subscriber_id{1});
@@ -399,7 +399,7 @@ TEST_F(a_listing_table, forgets_nodes_without_registrations) {
     const std::string node = "n" + std::to_string(i);
     change_remote("api", node, "/a");
     (void)poll();
-    change_remote("api", node, "/a", true);
+    change_remote("api", node, "/a", /*vanished=*/true);
     (void)poll();
   }
   EXPECT_LE(table_->origin_count(), 130U);

@@ -27,7 +27,7 @@ class election : public ::testing::Test {
     }
     return out;
   }
-  /// Checks that there are never two leaders during that time.
+  /// Checks that there are never two leaders while the cluster runs for `period`.
   void expect_at_most_one_leader(duration period, std::uint64_t seed) {
     for (duration elapsed{0}; elapsed < period; elapsed += milliseconds{10}) {
       nodes_->cluster.run(milliseconds{10});
@@ -53,7 +53,7 @@ TEST_F(election, never_has_two_leaders_when_a_split_puts_the_leader_on_the_small
 }
 
 TEST_F(election, has_no_second_leader_when_the_smaller_side_joins_again_during_the_split) {
-  start_nodes(1, 5);
+  start_nodes(/*seed=*/1, 5);
   nodes_->cluster.split({"A", "E"});
   expect_at_most_one_leader(seconds{20}, 1);
   nodes_->cluster.join_again("A", {"B", "E"});
@@ -64,13 +64,13 @@ TEST_F(election, has_no_second_leader_when_the_smaller_side_joins_again_during_t
 }
 
 TEST_F(election, has_a_new_leader_immediately_when_the_leader_is_killed) {
-  start_nodes(1, 5);
+  start_nodes(/*seed=*/1, 5);
   nodes_->kill("A");
   EXPECT_TRUE(nodes_->cluster.run_until([&] { return leaders() == std::set<std::string>{"B"}; }, seconds{1}));
 }
 
 TEST_F(election, lists_all_candidates_again_when_a_short_split_heals) {
-  start_nodes(1, 5);
+  start_nodes(/*seed=*/1, 5);
   nodes_->cluster.split({"A", "B"});
   expect_at_most_one_leader(seconds{5}, 1);
   nodes_->cluster.network.heal_all();

@@ -20,7 +20,7 @@ namespace muster::receptionist {
 
 // --- answers ---
 
-/// The actor can be found under this key, from now on.
+/// From now on the actor can be found under this key.
 struct registered {
   any_key key;
   any_ref ref;
@@ -83,6 +83,7 @@ inline constexpr typed_sender<listing<T>, subscribe_rejected<T>> sender_of{};
 /// to the stopped actor become dead letters.
 class register_ {  // NOLINT(readability-identifier-naming): `register` is a keyword
  public:
+  /// The receptionist may handle this request on the sender's thread, inside `tell`.
   static constexpr bool teller_may_handle = true;
 
   template <typename T>
@@ -130,12 +131,12 @@ class find {
 
   any_key key;
   any_ref reply_to;
-  const listing_sender* kind;
+  const listing_sender* kind;  ///< builds and sends the requested kind of listing: `listing<T>` or `any_listing`
 };
 
 /// Requests a `listing<T>` now and after each change. If a subscriber limit is reached, the only answer is
-/// `subscribe_rejected<T>`.
-/// Subscribing again resends the current listing and counts only once. A subscriber that stops is unsubscribed.
+/// `subscribe_rejected<T>`. Subscribing again resends the current listing and does not count towards the limits again.
+/// A subscriber that stops is unsubscribed.
 ///
 /// With an `any_key`, an actor that accepts `any_listing` subscribes to the registrations of every type. The same rules
 /// and limits apply. An actor has at most one subscription to a key; its latest request decides which kind of listing
@@ -152,7 +153,7 @@ class subscribe {
 
   any_key key;
   any_ref subscriber;
-  const listing_sender* kind;
+  const listing_sender* kind;  ///< builds and sends the requested kind of listing: `listing<T>` or `any_listing`
 };
 
 /// Ends a subscription. A listing that was already sent may still arrive.

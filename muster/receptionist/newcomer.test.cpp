@@ -70,22 +70,22 @@ void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t n
 }
 
 TEST(a_newcomer, exchanges_messages_with_all_actors_of_its_first_listing) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_all_greetings(seed, 9, 1, true);
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_all_greetings(seed, /*settled=*/9, 1, /*in_order=*/true);
 }
 
 TEST(a_newcomer, loses_no_message_that_arrives_before_the_news_of_its_joining) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_all_greetings(seed, 9, 1, false);
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_all_greetings(seed, /*settled=*/9, 1, /*in_order=*/false);
 }
 
 TEST(nodes_that_start_together, lose_no_greeting) {
-  for (std::uint64_t seed = 1; seed <= 5; ++seed) expect_all_greetings(seed, 1, 19, true);
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) expect_all_greetings(seed, /*settled=*/1, 19, /*in_order=*/true);
 }
 
 TEST(nodes_that_start_together, lose_no_greeting_among_two_hundred) {
-  // Both sizes exceed `gossip::options::push_peers_max`, so peers relay the registrations.
+  // Both values of `newcomers` exceed `gossip::options::push_peers_max`, so peers relay the registrations.
   constexpr std::size_t newcomers = tests::sanitized ? 70 : 200;
   constexpr std::size_t host_step = newcomers / 5;
-  expect_all_greetings(1, 1, newcomers, true, host_step);
+  expect_all_greetings(/*seed=*/1, /*settled=*/1, newcomers, /*in_order=*/true, host_step);
 }
 
 }  // namespace

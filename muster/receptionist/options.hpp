@@ -25,7 +25,7 @@ struct settings {
 /// Properties by name. An empty value means the same as no value.
 using property_map = std::map<std::string, std::string, std::less<>>;
 
-/// The options of a receptionist. An option overrides its property, which overrides the default:
+/// The options of a receptionist. A value that a setter gives overrides the property, which overrides the default:
 ///
 ///     receptionist::start(system, nullptr, receptionist::options{}.max_subscribers_per_key(50));
 ///

@@ -95,7 +95,7 @@ TEST_F(other_nodes, that_are_removed_leave_a_smaller_listing) {
   cluster_->tell("api-service", "n2", "/user/x");
   env_.run();
   (void)subscriber_.take();
-  cluster_->tell("api-service", "n2", "/user/x", true);
+  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/true);
   cluster_->tell("n2", reachability::state::gone);
   env_.run();
   ASSERT_EQ(subscriber_.messages().size(), 1U);
@@ -116,14 +116,14 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
   };
   const service_key<api_message> last_key{fmt::format("k{}", key_count - 1)};
   probe<listing<api_message>> asker{env_.system};
-  cluster_->tell(make_update(false));
+  cluster_->tell(make_update(/*vanished=*/false));
   receptionist_.tell(find{last_key, asker.ref()});
   env_.run();
   EXPECT_EQ(receptionist_.lookup(last_key).all_refs.size(), 1U);
   // The receptionist has a shortcut for a removed node: it hides all of that node's registrations at once. Here n2
   // stays and keeps one registration, so the others must be removed one by one.
   cluster_->tell("k-stays", "n2", "/user/x");
-  cluster_->tell(make_update(true));
+  cluster_->tell(make_update(/*vanished=*/true));
   receptionist_.tell(find{last_key, asker.ref()});
   env_.run();
   EXPECT_TRUE(receptionist_.lookup(last_key).all_refs.empty());
@@ -134,8 +134,8 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
 
 TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged_once) {
   probe<listing<api_message>> asker{env_.system};
-  cluster_->tell("api-service", "n2", "/user/x", false, "test.other");
-  cluster_->tell("api-service", "n2", "/user/y", false, "test.other");
+  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
+  cluster_->tell("api-service", "n2", "/user/y", /*vanished=*/false, "test.other");
   cluster_->tell("api-service", "n3", "/user/z");
   for (int i = 0; i < 3; ++i) receptionist_.tell(find{api_key, asker.ref()});
   env_.run();
@@ -154,7 +154,7 @@ TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged
 
 TEST_F(other_nodes, whose_only_registration_has_another_type_are_counted_without_a_lookup) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  cluster_->tell("api-service", "n2", "/user/x", false, "test.other");
+  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
   env_.run();
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
   EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out"), paths{"n2/user/x#5"});
@@ -179,7 +179,7 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   EXPECT_EQ(receptionist_.counters().listings_told, 3U);
   receptionist_.tell(register_{api_key, api_.ref()});
   EXPECT_EQ(take_counts(), counts(1, 1));
-  cluster_->tell("api-service", "n2", "/user/x", false, "test.other");
+  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
   EXPECT_EQ(take_counts(), counts(0, 1)) << "a remote registration of another type";
   cluster_->tell("n2", reachability::state::unreachable);
   EXPECT_EQ(take_counts(), counts(0, 1)) << "an actor of another type becomes unreachable";
@@ -190,9 +190,9 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   receptionist_.tell(deregister{api_key, odd});
   receptionist_.tell(deregister{api_key, api_.ref()});
   EXPECT_EQ(take_counts(), counts(1, 1));
-  cluster_->tell("api-service", "n3", "/user/y", true);
+  cluster_->tell("api-service", "n3", "/user/y", /*vanished=*/true);
   EXPECT_EQ(take_counts(), counts(1, 1)) << "the last registration of the subscribed type is removed";
-  cluster_->tell("api-service", "n2", "/user/x", true, "test.other");
+  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/true, "test.other");
   EXPECT_EQ(take_counts(), counts(0, 1)) << "the key's last registration is removed";
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
 }
@@ -211,7 +211,7 @@ TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unre
   const auto measure_changes = [&] {
     const std::clock_t start_time = std::clock();  // the CPU time of this process
     for (int i = 0; i < 100; ++i) {
-      cluster_->tell("api-service", "n3", "/user/x", i % 2 == 1);
+      cluster_->tell("api-service", "n3", "/user/x", /*vanished=*/i % 2 == 1);
       env_.run();
     }
     EXPECT_EQ(subscriber_.take().size(), 100U);
@@ -219,7 +219,7 @@ TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unre
   };
   (void)subscriber_.take();
   const auto one_type_cost = measure_changes();
-  cluster_->tell("api-service", "n1", "/user/odd", false, "test.other");
+  cluster_->tell("api-service", "n1", "/user/odd", /*vanished=*/false, "test.other");
   env_.run();
   (void)subscriber_.take();
   EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out"), paths{"n1/user/odd#5"});
@@ -229,7 +229,7 @@ TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unre
 }
 
 TEST_F(other_nodes, have_their_actors_left_out_if_the_message_type_has_no_name) {
-  cluster_->tell("unnamed", "n2", "/user/x", false, "");
+  cluster_->tell("unnamed", "n2", "/user/x", /*vanished=*/false, "");
   const auto local = env_.system.spawn<unnamed_message>("u", [](const unnamed_message&) {});
   const service_key<unnamed_message> key{"unnamed"};
   receptionist_.tell(register_{key, local});

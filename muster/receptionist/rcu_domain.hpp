@@ -19,6 +19,7 @@ namespace muster::receptionist {
 /// the roles of the columns. This follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls instead
 /// of waiting.
 class rcu_domain {
+  /// One counter of each column. Threads are spread over the stripes to reduce contention.
   struct alignas(64) stripe {
     std::array<std::atomic<std::uint64_t>, 2> readers{};
   };
@@ -45,7 +46,8 @@ class rcu_domain {
     std::atomic<std::uint64_t>& counter_;
   };
 
-  /// Writer only. Runs `release` after all current readers have finished. Unlink the object first.
+  /// Writer only. Runs `release` after all current readers have finished. The object that `release` frees must already
+  /// be unreachable for new readers.
   void retire(task release) { retired_.push_back(std::move(release)); }
   /// Writer only. Frees the objects that are safe to free. It costs a few loads; call it with each change.
   void reclaim();

@@ -45,8 +45,8 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
   state->settings = requested;
   state->is_local = registrations == nullptr;
   if (state->is_local) {
-    // Even without a cluster, validate the gossip interval as a cluster would. The horizon is raised only because
-    // it must be at least ten intervals.
+    // Even without a cluster, validate the gossip interval as a cluster would. `forgotten_horizon` is raised only
+    // because the validation requires it to be at least ten intervals.
     gossip::options bounds;
     bounds.gossip_interval = requested.gossip_interval;
     bounds.forgotten_horizon = std::max(bounds.forgotten_horizon, 10 * requested.gossip_interval);

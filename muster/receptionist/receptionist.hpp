@@ -30,7 +30,7 @@ class handle {
   [[nodiscard]] actor_ref<request> ref() const { return ref_; }
 
   /// Returns the listing as it was after the receptionist's last batch of messages. The call sends no message. Any
-  /// thread may call it, and it never blocks. Once the reply `registered` to a `register_` has arrived, the listing
+  /// thread may call it, and it never blocks. Once a `register_` has been answered with `registered`, the listing
   /// includes the registered actor.
   template <typename T>
   [[nodiscard]] listing<T> lookup(const service_key<T>& key) const {

@@ -14,8 +14,8 @@ namespace {
 /// Acknowledgements wait for the end of a turn, so a turn ends after this many changes even if more messages are
 /// queued. A `directory_update` with more changes is applied in pieces of this size.
 constexpr std::size_t turn_changes_max = 1024;
-/// Publishing the listings at the end of a turn costs more when there are many registrations. So the limit above grows
-/// with their number, up to this value.
+/// Publishing the listings at the end of a turn costs more when there are many registrations. To publish less often
+/// then, the limit above grows with the number of registrations, up to this value.
 constexpr std::size_t scaled_turn_changes_max = 8192;
 
 void increment(std::atomic<std::uint64_t>& counter) noexcept { counter.fetch_add(1, std::memory_order_relaxed); }
@@ -154,7 +154,7 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
                    .with("path", rejected.registration.entry.path)
                    .with("cause", rejected.reason));
   }
-  // A `register_` may have caused `reopen` already. A second call would lose uncommitted removals.
+  // Skip `reopen` if a `register_` has caused it already: its `forget_own` would drop the uncommitted removals.
   if (update.reopened && !closed_reason_.empty()) reopen(self);
   if (update.closed) close(*update.closed);
 }
@@ -303,9 +303,8 @@ void receptionist_actor::handle(context& self, find& command) {
   }
   command.kind->tell(command.reply_to, command.key, table_.current(command.key));
   increment(shared_->counters.listings_told);
-  // If the asker is a subscriber of this key, open a new `listing_channel` to it. On the old channel, a newer listing
-  // could replace a listing that is queued ahead of this answer. This older answer would then arrive after the newer
-  // listing.
+  // If the asker is a subscriber of this key, open a new `listing_channel` to it. A channel overwrites its listing that
+  // still waits in the mailbox, so on the old channel a newer listing could overtake this answer.
   const auto asker = watched_.find(command.reply_to);
   if (asker == watched_.end()) return;
   if (const auto subscription = asker->second.subscriptions.find(command.key);

@@ -21,8 +21,7 @@
 
 namespace muster::receptionist {
 
-/// The receptionist sends this message to itself to continue a large job. Messages that are already queued are handled
-/// first.
+/// The receptionist sends this to itself to continue a large job after the messages that are already queued.
 struct continue_job {
   static constexpr bool dies_with_actor = true;
   static constexpr bool teller_may_handle = true;
@@ -109,7 +108,7 @@ class receptionist_actor final : public actor<message> {
   std::unordered_map<subscriber_id, watched_actor*> watched_by_id_;
   std::uint64_t last_id_{0};
   std::vector<answer> answers_;
-  /// The backlog, oldest first.
+  /// These two queues are the backlog, oldest first. `to_withdraw_` has stopped actors with their `while_alive` keys.
   std::deque<listing_table::pending_update> pending_updates_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;
   bool is_continue_queued_{false};

@@ -71,7 +71,8 @@ TEST_F(registering, is_not_acknowledged_before_lookup_shows_the_actor) {
 using acknowledgement = std::variant<registered, deregistered>;
 
 /// A `reply_to` that calls `on_tell` inside each `tell`. An actor as `reply_to` could not detect an early
-/// acknowledgement, because it would run only after the receptionist has finished its turn.
+/// acknowledgement, because it would run only after the receptionist has finished its turn. The base class only
+/// supplies the other virtual functions of an `endpoint`.
 class callback_endpoint final : public actor_kernel::stopped_target {
  public:
   callback_endpoint(const actor_system& owner, std::function<void()> on_tell)
@@ -99,7 +100,7 @@ TEST(an_acknowledgement, is_sent_only_after_the_change_is_committed_and_publishe
   const auto receptionist = start(system, cluster);
   const auto api = system.spawn<api_message>("api", [](const api_message&) {});
   executor->run();
-  paths observations;
+  std::vector<std::string> observations;
   const auto observe = [&] {
     const auto rows = receptionist.lookup(api_key).refs.size();
     observations.push_back(fmt::format("{}, and {} in the lookup", fmt::join(cluster->log, ", "), rows));
@@ -108,12 +109,12 @@ TEST(an_acknowledgement, is_sent_only_after_the_change_is_committed_and_publishe
       actor_kernel::endpoint_ptr{new callback_endpoint{system, observe}}, &callback_endpoint::accept<acknowledgement>);
   receptionist.tell(register_{api_key, api, reply_to});
   executor->run();
-  EXPECT_EQ(observations, paths{"add api-service /user/api, commit, and 1 in the lookup"});
+  EXPECT_EQ(observations, std::vector<std::string>{"add api-service /user/api, commit, and 1 in the lookup"});
   observations.clear();
   cluster->log.clear();
   receptionist.tell(deregister{api_key, api, reply_to});
   executor->run();
-  EXPECT_EQ(observations, paths{"remove api-service /user/api, commit, and 0 in the lookup"});
+  EXPECT_EQ(observations, std::vector<std::string>{"remove api-service /user/api, commit, and 0 in the lookup"});
 }
 
 TEST_F(registering, works_with_an_ask_from_outside_any_actor) {
@@ -260,7 +261,7 @@ TEST_F(registering, logs_a_refusal_and_makes_it_a_dead_letter_if_reply_to_cannot
   probe<registered> success_only{env_.system};
   receptionist_.tell(register_{api_key, actor_ref<api_message>{}, success_only.ref()});
   env_.run();
-  EXPECT_EQ(env_.log.values("registration_refused", "reason"), paths{"null_ref"});
+  EXPECT_EQ(env_.log.values("registration_refused", "reason"), std::vector<std::string>{"null_ref"});
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unhandled), 1U);
 }
 
@@ -301,6 +302,7 @@ TEST_F(registering, outlives_the_actor_if_deregister_has_ended_an_earlier_while_
   env_.system.stop(api_.ref());
   env_.run();
   EXPECT_EQ(find_paths(), paths{"/user/api"});
+  // If the receptionist still watched the deregistered actor, stopping that actor would take an extra turn.
   EXPECT_EQ(turns_to_stop(env_, deregistered_actor.ref()), turns_to_stop(env_, unwatched.ref()));
 }
 

@@ -28,8 +28,8 @@ struct counters {
   std::uint64_t failures{0};              ///< exceptions while handling a message; each is logged as an error
 };
 
-/// Finds the actor that a `row`, one registration of a listing, stands for. It logs the registrations whose message
-/// type differs from the requested one. Any thread may use it.
+/// Finds the actor of a `row`, which is one registration of a listing. It logs the registrations whose message type
+/// differs from the requested one. Any thread may use it.
 class row_resolver {
  public:
   explicit row_resolver(std::shared_ptr<actor_kernel::kernel_state> system) noexcept;
@@ -49,7 +49,7 @@ class row_resolver {
  private:
   const std::shared_ptr<actor_kernel::kernel_state> system_;
   std::atomic<std::uint64_t> mismatches_{0};
-  /// When this set is full, new mismatches are neither counted nor logged.
+  /// Key, requested type and registered type. When this set is full, new mismatches are neither counted nor logged.
   actor_kernel::guarded<std::set<std::tuple<std::string, std::string, std::string>>> logged_;
 };
 

@@ -42,7 +42,7 @@ std::atomic<snapshot_table::node*>& snapshot_table::bucket_for(table& first_tabl
 
 const key_snapshot* snapshot_table::find_in(table& first_table, const any_key& key, std::memory_order order) noexcept {
   const node* link = nullptr;
-  // The bucket may move between the two loads.
+  // The bucket may move after `bucket_for` has returned it.
   do {
     link = bucket_for(first_table, key.hash(), order).load(order);
   } while (link == &moved_marker);
@@ -109,7 +109,7 @@ void snapshot_table::put(const any_key& key, snapshot_ptr snapshot) {
     rcu_.retire([before] { release(before); });
     return;
   }
-  // The node's `next` stays intact, so a reader that is on it can continue.
+  // Unlink `found`. Its `next` stays intact, so a reader that has reached `found` can continue.
   link->store(found->next.load(std::memory_order_relaxed), std::memory_order_seq_cst);
   rcu_.retire([found] {
     release(found->rows.load(std::memory_order_relaxed));

@@ -34,14 +34,14 @@ class snapshot_table {
 
   // --- the writer ---
 
-  /// Returns the stored snapshot, without correcting it or taking a reference.
+  /// Returns the stored snapshot, without correcting its reachability or taking a reference.
   [[nodiscard]] const key_snapshot* peek(const any_key& key) const noexcept;
   /// Replaces the key's snapshot. Null removes the key.
   void put(const any_key& key, snapshot_ptr snapshot);
   /// Replaces the set of unreachable members.
   void set_unreachable(unreachable_ptr unreachable);
-  /// The keys in a range of buckets whose snapshots have outdated reachability. The writer rebuilds them, so that
-  /// readers do not have to correct them. `next` is the bucket at which to continue, or 0 at the end.
+  /// The keys in a range of buckets whose snapshots have outdated reachability. The writer rebuilds these snapshots, so
+  /// that readers need not correct them. `next` is the bucket at which to continue, or 0 at the end.
   struct outdated_keys {
     std::vector<any_key> keys;
     std::size_t next{0};

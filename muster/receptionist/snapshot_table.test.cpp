@@ -15,14 +15,15 @@ namespace {
 snapshot_ptr rows_of(const any_key& key, const origin_ptr& origin, std::uint64_t first_incarnation, std::size_t count) {
   std::vector<edit> edits;
   for (std::size_t i = 0; i < count; ++i) {
-    edits.push_back({{origin, gossip::shared_text{"/a"}, first_incarnation + i, gossip::shared_text{"t"}}, false});
+    edits.push_back({{origin, gossip::shared_text{"/a"}, first_incarnation + i, gossip::shared_text{"t"}},
+                     /*is_removal=*/false});
   }
   return key_snapshot::merged(key.text(), nullptr, edits, nullptr);
 }
 
 class published_snapshots : public ::testing::Test {
  protected:
-  origin_ptr origin_{new origin_record{gossip::make_origin("n", 1), false, nullptr}};
+  origin_ptr origin_{new origin_record{gossip::make_origin("n", 1), /*is_this_node=*/false, nullptr}};
 };
 
 TEST_F(published_snapshots, are_found_by_key_until_they_are_removed) {
@@ -83,8 +84,8 @@ TEST_F(published_snapshots, are_freed_when_no_reader_holds_them) {
 TEST_F(published_snapshots, show_the_current_reachability_to_any_thread) {
   snapshot_table table;
   const any_key key{"a"};
-  const origin_ptr other{new origin_record{gossip::make_origin("m", 1), false, nullptr}};
-  std::vector<edit> edits{{{other, gossip::shared_text{"/b"}, 1, gossip::shared_text{"t"}}, false},
+  const origin_ptr other{new origin_record{gossip::make_origin("m", 1), /*is_this_node=*/false, nullptr}};
+  std::vector<edit> edits{{{other, gossip::shared_text{"/b"}, 1, gossip::shared_text{"t"}}, /*is_removal=*/false},
                           {{origin_, gossip::shared_text{"/a"}, 1, gossip::shared_text{"t"}}, false}};
   table.put(key, key_snapshot::merged(key.text(), nullptr, edits, nullptr));
   std::atomic<bool> done{false};

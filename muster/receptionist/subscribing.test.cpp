@@ -174,8 +174,8 @@ TEST_F(subscribing, logs_an_error_and_a_dead_letter_if_the_subscriber_cannot_tak
   receptionist_.tell(subscribe{api_key, plain.ref()});
   env_.run();
   EXPECT_TRUE(plain.messages().empty());
-  EXPECT_EQ(env_.log.values("subscription_rejected", "reason"), paths{"max_subscribers_per_key"});
-  EXPECT_EQ(env_.log.values("subscription_rejected", "key"), paths{"api-service"});
+  EXPECT_EQ(env_.log.values("subscription_rejected", "reason"), std::vector<std::string>{"max_subscribers_per_key"});
+  EXPECT_EQ(env_.log.values("subscription_rejected", "key"), std::vector<std::string>{"api-service"});
   ASSERT_EQ(dead_letter_probe.messages().size(), 1U);
   EXPECT_EQ(dead_letter_probe.messages()[0].to, plain.ref());
 }
@@ -241,7 +241,7 @@ TEST_F(subscribing, leaves_no_watch_when_it_ends_or_is_rejected) {
   EXPECT_GT(turns_to_stop(env_, api_subscribers[0]->ref()), turns_unwatched);
 }
 
-/// The heap use of this process. It stays constant under sanitizers, which have their own allocator.
+/// The bytes that this process has on the heap. Constant under sanitizers, which have their own allocator.
 std::size_t bytes_in_use() { return ::mallinfo2().uordblks; }
 
 TEST_F(subscribing, uses_no_memory_for_10000_rejected_subscriptions_to_new_keys) {

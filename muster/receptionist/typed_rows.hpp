@@ -20,7 +20,7 @@ template <typename T>
 class typed_rows final : public snapshot_view {
  public:
   [[nodiscard]] static const typed_rows& cached(const key_snapshot& rows) {
-    return static_cast<const typed_rows&>(rows.view(&kind, [&] { return std::make_unique<typed_rows>(rows); }));
+    return static_cast<const typed_rows&>(rows.view(&type_tag, [&] { return std::make_unique<typed_rows>(rows); }));
   }
 
   /// Logs type mismatches without building refs or visiting every row.
@@ -31,7 +31,7 @@ class typed_rows final : public snapshot_view {
     });
   }
 
-  explicit typed_rows(const key_snapshot& rows) : snapshot_view{&kind} {
+  explicit typed_rows(const key_snapshot& rows) : snapshot_view{&type_tag} {
     all_.reserve(rows.size());
     const bool some_unreachable = rows.unreachable() != nullptr;
     mismatch_logger mismatches{rows};
@@ -49,7 +49,7 @@ class typed_rows final : public snapshot_view {
   [[nodiscard]] std::span<const actor_ref<T>> reachable() const noexcept { return all_reachable_ ? all_ : reachable_; }
 
  private:
-  static constexpr char kind{0};  // its address identifies the type T
+  static constexpr char type_tag{0};  // its address identifies the type T
 
   /// Logs rows that are left out because their actors do not accept T. Adjacent rows of one type are reported once.
   class mismatch_logger {
@@ -71,7 +71,7 @@ class typed_rows final : public snapshot_view {
     return registration.type.view() == message_name<T> && (registration.origin->is_own || !registration.type.empty());
   }
 
-  /// Returns null if a local actor does not accept T, although the type names match.
+  /// Returns a ref to the row's actor, or null if it is a local actor that does not accept T despite the type's name.
   [[nodiscard]] static actor_ref<T> ref_of(const row& registration) {
     using namespace actor_kernel;
     const auto& system = registration.origin->resolver->system();

@@ -37,7 +37,7 @@ enum class admin_failure : std::uint8_t {
 struct admin_error {
   error cause{};
   admin_failure failure{admin_failure::refused};
-  std::string name{};      ///< of the item that `failure` refers to; for `locked`, the user who holds the lock
+  std::string name{};      ///< the item that `failure` refers to; for `locked`, the user who holds the lock
   Ice::Identity object{};  ///< used instead of `name` for objects
 };
 

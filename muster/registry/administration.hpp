@@ -38,8 +38,8 @@ using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(con
 /// Checks and carries out the requests that administrators send to one replica, no matter which interface they arrive
 /// through. Create one instance for each `registry::service`, in a `shared_ptr`.
 ///
-/// Any thread may call it. Each `answer` runs once, within a bounded time, on the strand or within the call, and must
-/// not block.
+/// Any thread may call it. Each `answer` runs once and within a bounded time, either on the strand or before the call
+/// returns. It must not block.
 class administration : public std::enable_shared_from_this<administration> {
  public:
   struct ports {
@@ -55,14 +55,15 @@ class administration : public std::enable_shared_from_this<administration> {
   /// The settings must outlive this object.
   administration(const config::registry_settings& settings, ports dependencies);
 
-  /// Fails with `not_master`, and names the master, unless this replica accepts changes. Each change checks this first.
+  /// Succeeds if this replica accepts changes; each change checks this first. The error is `not_master`, and on a slave
+  /// it names the master.
   [[nodiscard]] result<void> may_change() const;
 
   // --- Objects and adapters ---
 
   /// The checks of `add_object`, for a caller that has to ask the object for its type first.
   [[nodiscard]] result<void> may_add_object(const catalog::encoded_proxy& proxy) const;
-  /// The next three functions refuse an identity whose category is that of the registry's own objects.
+  /// The next three functions refuse an identity in the same category as the registry's own objects.
   void add_object(const requester& caller, catalog::encoded_proxy proxy, std::string type, done answer);
   void update_object(const requester& caller, catalog::encoded_proxy proxy, done answer);
   void remove_object(const requester& caller, const Ice::Identity& id, done answer);
@@ -71,7 +72,7 @@ class administration : public std::enable_shared_from_this<administration> {
   // --- Applications ---
 
   /// Takes the update lock: until it is released, other sessions cannot change applications. Waits until all changes
-  /// that were accepted earlier are visible. Then answers with the serial that observers of applications see.
+  /// that were accepted earlier are visible. Then answers with the count of application changes that observers see.
   void start_update(const requester& caller, admin_answer<std::int32_t> answer);
   void finish_update(const requester& caller, done answer);
 
@@ -111,9 +112,9 @@ class administration : public std::enable_shared_from_this<administration> {
   void signal_server(const requester& caller, const std::string& id, const std::string& signal, done answer) const;
   void enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const;
 
-  /// The connected nodes and those that applications name, sorted.
+  /// The connected nodes and the nodes that occur in an application, sorted.
   [[nodiscard]] std::vector<std::string> node_names() const;
-  /// Answers from memory if the node is connected.
+  /// Answers with the node's last report if the node is connected; otherwise like `query_node_load`.
   void describe_node(const std::string& name, admin_answer<node_description> answer) const;
   /// Asks the node for its current load.
   void query_node_load(const std::string& name, admin_answer<node_description> answer) const;
@@ -139,8 +140,7 @@ class administration : public std::enable_shared_from_this<administration> {
     done answer;
   };
 
-  /// Proposes a change, records it in the `audit_trail`, and writes a trace line if tracing is on for that kind of
-  /// change.
+  /// Proposes a change, records it in the `audit_trail`, and logs it if tracing is on for that kind of change.
   void propose(const requester& caller, catalog::change change, service::change_done answer);
 
   /// `verb` is "adding", "updating" or "removing".

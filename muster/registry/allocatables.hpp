@@ -11,7 +11,8 @@ namespace muster::registry {
 /// The allocatable objects of all applications, with the state of their servers.
 [[nodiscard]] session::offer offer_of(const locator::view& view);
 
-/// True only if `offer_of` gives the same result for both views. It costs O(log n) for each difference between them.
+/// If true, `offer_of` gives the same result for both views; false does not prove a difference. It costs O(log n) for
+/// each difference between the views.
 [[nodiscard]] bool have_same_offer(const locator::view& left, const locator::view& right);
 
 /// The server, if it exists and has `activation="session"`; otherwise null.

@@ -93,8 +93,8 @@ void allocations::refresh() {
   }
   perform_effects();
   if (!previous || previous->view.state.applications().is_same_as(offered_state_->view.state.applications())) return;
-  // The applications have changed, so an allocated server may have other adapters. The table does not track adapters
-  // and cannot report that, so notify every session.
+  // The applications have changed, so the adapters of an allocated server may have changed too. `table_` does not
+  // track adapters and cannot say which sessions are affected, so notify every session.
   for (const auto& [id, entry] : clients_) {
     if (entry.on_change) entry.on_change();
   }

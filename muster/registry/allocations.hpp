@@ -19,7 +19,7 @@ namespace muster::registry {
 /// session. Allocations live only in memory, like the sessions that hold them.
 ///
 /// Each callback runs exactly once and must not block. It runs on `ports::strand`. If the strand is full or has shut
-/// down, it runs in the caller's thread, with an error that says so. Other errors are those of
+/// down, the callback runs in the caller's thread, with an error that says so. Other errors come from
 /// `session::allocation_table`.
 class allocations {
  public:
@@ -50,7 +50,7 @@ class allocations {
   /// Admits a new client session. `on_change` may be empty; it is called when `allowed_entries_of` may have changed.
   void handle_created(session::session_id id, std::string user, std::function<void()> on_change);
   void handle_ended(session::session_id id);
-  /// The session's objects, and the adapters and objects of the servers that it owns.
+  /// The session's Glacier2 filters: its objects, and the adapters and objects of the servers that it owns.
   [[nodiscard]] session::filter_entries allowed_entries_of(session::session_id holder) const;
 
   /// Runs once per turn of the strand: catches up with the published state and expires waiting requests.

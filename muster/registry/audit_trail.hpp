@@ -14,7 +14,7 @@
 
 namespace muster::registry {
 
-/// One entry of the event log (docs/events.md), which records who changed what. It is not written to `event_log`.
+/// One entry of the log of who changed what (docs/events.md). The class `event_log` is a different log.
 struct audit_record {
   requester caller{};
   std::string_view action{};  ///< a literal, such as "add_object"
@@ -38,8 +38,8 @@ class audit_trail {
   audit_trail(const executor& strand, audit_sink sink) : strand_{strand}, sink_{std::move(sink)} {}
 
   void add(audit_record record);
-  /// Records nothing if `outcome` says that the request was refused. Only in that case may this function be called off
-  /// the strand.
+  /// Adds the record if the request succeeded or its outcome is unknown. For a refused request it does nothing, and
+  /// only then may it be called off the strand.
   void add(audit_record record, const result<replication::serial>& outcome);
 
   /// Flushes if the deadline has come.

@@ -22,8 +22,8 @@ class catalog_machine final : public replication::state_machine {
 
   void observe(observer on_published) { on_published_ = std::move(on_published); }
 
-  /// Sets whether the state after each change of a batch is kept for `steps`. Keeping them has a cost: a change cannot
-  /// modify the previous state in place.
+  /// Sets whether the state after each change of a batch is kept for `steps`. Keeping these states has a cost: a change
+  /// cannot modify the previous state in place.
   void set_keeps_steps(bool is_enabled) noexcept { keeps_steps_ = is_enabled; }
   /// The kept states of the batch that is being published, the oldest first. Read them in the `observer`.
   [[nodiscard]] const std::vector<catalog::state>& steps() const noexcept { return steps_; }

@@ -10,10 +10,9 @@
 namespace muster::registry {
 
 /// Starts changes of applications in the order of their arrival. A change that is computed from the published state, or
-/// checked against it, waits until all earlier changes are published or refused. So no other change alters the
-/// applications between the time this change reads them and the time it is applied. An `independent` change starts
-/// without waiting for earlier ones to finish, and may share a commit with them. Use the queue only on the registry's
-/// strand.
+/// checked against it, waits until all earlier changes are published or refused. Later changes cannot overtake it, so
+/// it is applied to the same applications that it has read. An `independent` change starts without waiting for earlier
+/// ones to finish, and may share a commit with them. Use the queue only on the registry's strand.
 class change_queue {
  public:
   enum class kind : std::uint8_t { independent, reads_state };

@@ -72,7 +72,7 @@ void node_registry::send(std::string node, node_protocol::command command, reque
 
 void node_registry::set_owner(std::string server, descriptor::server_owner owner) {
   strand_.post([this, server = std::move(server), owner = std::move(owner)] {
-    tracker_->handle_owner(server, owner, strand_.now());
+    tracker_->handle_owner_changed(server, owner, strand_.now());
   });
 }
 
@@ -104,7 +104,7 @@ void node_registry::await_applied(replication::serial serial, rollout_done done)
 void node_registry::turn(const std::shared_ptr<const published_state>& state, const replication::history& history) {
   if (state != last_state_) {
     last_state_ = state;
-    tracker_->handle_replica(to_replica_state(*state, history), strand_.now());
+    tracker_->handle_replica_state(to_replica_state(*state, history), strand_.now());
   }
   perform(tracker_->poll_ready(strand_.now()));
 }

@@ -60,7 +60,7 @@ class node_registry {
   /// `server_plan` before any later command.
   void set_owner(std::string server, descriptor::server_owner owner);
 
-  /// Waits until the nodes that a change concerns have carried it out. `serial` comes from `service::propose`.
+  /// Waits until the nodes affected by a change have carried it out. `serial` comes from `service::propose`.
   void await_applied(replication::serial serial, rollout_done done);
 
   /// Activates these adapters, unless their activation is already in progress. Failures are logged.
@@ -75,8 +75,8 @@ class node_registry {
   /// due since the previous `turn`.
   void turn(const std::shared_ptr<const published_state>& state, const replication::history& history);
   [[nodiscard]] instant next_deadline() const noexcept;
-  /// While this is on, the state of the nodes is published after each message from a node, not just once per `turn`. So
-  /// observers miss no intermediate state.
+  /// Sets whether the state of the nodes is published after each message from a node, not just once per `turn`. If it
+  /// is, observers miss no intermediate state.
   void set_publishes_steps(bool is_enabled) noexcept { publishes_steps_ = is_enabled; }
   /// Ends all sessions, refuses new ones, and answers all waiting callers.
   void close();

@@ -27,7 +27,7 @@ class observer_registry {
     std::function<bool(session::session_id)> is_open;
   };
 
-  /// By topic; null for no observer.
+  /// A session's observers, indexed by `observation::topic`; null where a topic has no observer.
   using links = std::array<std::shared_ptr<observer_link>, observation::topic_count>;
   using done = std::function<void(const result<void>&)>;
 
@@ -43,8 +43,8 @@ class observer_registry {
   /// batch, but observers are told about each change.
   void handle_step(const catalog::state& contents) { feed_.handle_catalog(contents); }
   void handle_published(const published_state& state);
-  /// Admits new observers and starts deliveries. Do not call it while a change is applied but not yet committed: a new
-  /// observer might get no `handle_step` for that change.
+  /// Admits new observers and starts deliveries. Do not call it while a change is applied but not yet committed. The
+  /// catalog keeps the states for `handle_step` only while it is observed, so a new observer might miss that step.
   void turn();
 
   [[nodiscard]] const observation::feed& feed() const noexcept { return feed_; }
@@ -69,7 +69,7 @@ class observer_registry {
 
   ports ports_;
   observation::feed feed_;
-  std::shared_ptr<const replica_list> replicas_;  ///< those that the feed knows
+  std::shared_ptr<const replica_list> replicas_;  ///< the replicas last passed to `feed_`
   std::vector<request> requests_;
   std::map<observation::subscription_id, observer> observers_;
   std::map<session::session_id, std::vector<observation::subscription_id>> by_session_;

@@ -21,7 +21,7 @@ publisher::publisher(std::string instance_name, replica_endpoints endpoints, con
 void publisher::start(observer on_published) {
   on_published_ = std::move(on_published);
   const auto& known_replicas = driver_.replica().known_replicas();
-  // Every master has the same name.
+  // Every master has the same name, so a replica that has ever met a master knows the name of the last one.
   if (std::ranges::find(known_replicas, config::master_replica_name, &replication::replica_info::name) !=
       known_replicas.end()) {
     last_master_name_ = config::master_replica_name;

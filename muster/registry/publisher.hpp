@@ -52,7 +52,7 @@ class publisher {
   event_log& log_;
   observer on_published_;
 
-  /// The latest from the replication core; null before the first.
+  /// Null until the replication core has reported its first replica set.
   std::shared_ptr<const replication::replica_set> replica_set_;
   std::shared_ptr<const locator::well_known> builtins_;
   std::shared_ptr<const replica_list> replicas_;

@@ -49,7 +49,7 @@ using registration_done = std::function<void(registration_outcome)>;
 /// Whether the catalog allows this registration. The rules are those of dynamic registration in Ice 3.7:
 /// - The adapter's id is not empty, and is not the id of a replica group.
 /// - No application describes the adapter.
-/// - The group's id is not that of an adapter, or of a group that an application deploys (not checked for a removal).
+/// - The replica group's id names neither an adapter nor a group that an application deploys. A removal skips this.
 /// - Dynamic registration is on. While it is off, the adapter is unknown even if it was registered before.
 [[nodiscard]] registration_outcome may_register(const catalog::state& state, const adapter_registration& registration,
                                                 bool dynamic_registration);

@@ -28,44 +28,46 @@ state with_adapter(std::string id, std::string group = {}) {
 }
 
 TEST(registration, a_new_adapter_is_accepted_while_dynamic_registration_is_on) {
-  EXPECT_TRUE(may_register(state{}, registration_of("hello"), true));
+  EXPECT_TRUE(may_register(state{}, registration_of("hello"), /*dynamic_registration=*/true));
 }
 
 TEST(registration, a_new_adapter_is_refused_while_dynamic_registration_is_off_and_the_reason_names_the_property) {
-  const auto outcome = may_register(state{}, registration_of("hello"), false);
+  const auto outcome = may_register(state{}, registration_of("hello"), /*dynamic_registration=*/false);
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().failure, registration_failure::adapter_unknown);
   EXPECT_NE(outcome.error().reason.find("IceGrid.Registry.DynamicRegistration"), std::string::npos);
 }
 
 TEST(registration, a_registered_adapter_cannot_register_again_once_dynamic_registration_is_switched_off) {
-  const auto outcome = may_register(with_adapter("hello"), registration_of("hello"), false);
+  const auto outcome = may_register(with_adapter("hello"), registration_of("hello"), /*dynamic_registration=*/false);
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().failure, registration_failure::adapter_unknown);
 }
 
 TEST(registration, an_adapter_can_deregister_after_its_group_id_has_become_an_adapter_id) {
   const state contents = with_adapter("group");
-  EXPECT_FALSE(may_register(contents, registration_of("member", "group"), true));
-  EXPECT_TRUE(may_register(contents, {"member", "group", {}}, true));
+  EXPECT_FALSE(may_register(contents, registration_of("member", "group"), /*dynamic_registration=*/true));
+  EXPECT_TRUE(may_register(contents, {"member", "group", {}}, /*dynamic_registration=*/true));
 }
 
 TEST(registration, an_empty_id_is_refused) {
-  const auto outcome = may_register(state{}, registration_of(""), true);
+  const auto outcome = may_register(state{}, registration_of(""), /*dynamic_registration=*/true);
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().failure, registration_failure::adapter_unknown);
 }
 
 TEST(registration, an_adapter_and_a_replica_group_cannot_share_an_id) {
-  const auto named_like_group = may_register(with_adapter("member", "group"), registration_of("group"), true);
+  const auto named_like_group =
+      may_register(with_adapter("member", "group"), registration_of("group"), /*dynamic_registration=*/true);
   ASSERT_FALSE(named_like_group);
   EXPECT_EQ(named_like_group.error().failure, registration_failure::adapter_unknown);
 
-  const auto group_is_adapter = may_register(with_adapter("hello"), registration_of("other", "hello"), true);
+  const auto group_is_adapter =
+      may_register(with_adapter("hello"), registration_of("other", "hello"), /*dynamic_registration=*/true);
   ASSERT_FALSE(group_is_adapter);
   EXPECT_EQ(group_is_adapter.error().failure, registration_failure::replica_group_invalid);
 
-  const auto group_is_itself = may_register(state{}, registration_of("self", "self"), true);
+  const auto group_is_itself = may_register(state{}, registration_of("self", "self"), /*dynamic_registration=*/true);
   ASSERT_FALSE(group_is_itself);
   EXPECT_EQ(group_is_itself.error().failure, registration_failure::replica_group_invalid);
 }

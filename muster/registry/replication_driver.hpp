@@ -27,7 +27,7 @@ class replication_driver {
     executor& strand;
     replication::store& store;
     transport& peers;
-    tail_files& tails;
+    diverged_tail_files& tails;
     event_log& log;
     replica_metrics& metrics;
   };
@@ -86,7 +86,7 @@ class replication_driver {
   executor& strand_;
   replication::store& store_;
   transport& peers_;
-  tail_files& tails_;
+  diverged_tail_files& tails_;
   event_log& log_;
   replica_metrics& metrics_;
   int trace_level_;

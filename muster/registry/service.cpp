@@ -74,7 +74,7 @@ result<void> service::load(const replication::options& options) {
 
 void service::start() {
   strand_.at_turn_end([this] { turn(); });
-  strand_.post([] {});  // the first turn
+  strand_.post([] {});  // causes the first turn
 }
 
 void service::stop(std::function<void()> done) {
@@ -108,8 +108,8 @@ void service::turn() {
   publisher_.republish_if_trouble_changed();
   const bool starts_serving = !has_started_serving_ && driver_.is_serving();
   if (starts_serving) publisher_.republish();
-  // Do this before `on_serving` admits clients. It marks the nodes that are expected to report soon, so that even the
-  // first client's request waits for such a node instead of failing.
+  // `nodes_.turn` marks the nodes that are expected to report soon. It runs before `on_serving` admits clients, so that
+  // even the first client's request waits for such a node instead of failing.
   nodes_.turn(current(), driver_.replica().history());
   allocations_->turn();
   if (starts_serving) {

@@ -46,8 +46,8 @@ class listener {
 
   /// `published_state::is_serving` has become true, so the process may open the client endpoints. Called once.
   virtual void on_serving() = 0;
-  /// The process must end. Either this replica cannot serve correctly any more, and `reason` says why and what to do,
-  /// or the replica was asked to shut down, and `reason` is empty.
+  /// The process must end. If the replica was asked to shut down, `reason` is empty. Otherwise the replica cannot serve
+  /// correctly any more, and `reason` says why and what to do.
   virtual void on_exit_required(std::string reason) = 0;
 };
 
@@ -62,7 +62,7 @@ class service {
     executor& strand;
     replication::store& store;
     transport& peers;
-    tail_files& tails;
+    diverged_tail_files& tails;
     event_log& log;
     metrics::registry_metrics& metrics;
     registry::listener& listener;

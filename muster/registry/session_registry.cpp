@@ -55,7 +55,7 @@ void session_registry::renew(std::vector<session::session_id> ids) {
 }
 
 void session_registry::destroy(session::session_id id, done answer) {
-  // Ending a session frees memory, so it must work even while the strand's queue is full.
+  // Ending a session frees memory, so use `post`, which works even while the strand's queue is full.
   auto shared_answer = std::make_shared<done>(std::move(answer));
   const bool posted = strand_.post([this, id, shared_answer] {
     auto info = table_.destroy(id);

@@ -38,12 +38,12 @@ class transport {
 
 /// Saves a *diverged tail*: the last changes of this replica, which it must drop because its master does not have them.
 /// `save` writes them durably to a file beside the database, and returns the path of the file.
-class tail_files {
+class diverged_tail_files {
  public:
-  tail_files() = default;
-  tail_files(const tail_files&) = delete;
-  tail_files& operator=(const tail_files&) = delete;
-  virtual ~tail_files() = default;
+  diverged_tail_files() = default;
+  diverged_tail_files(const diverged_tail_files&) = delete;
+  diverged_tail_files& operator=(const diverged_tail_files&) = delete;
+  virtual ~diverged_tail_files() = default;
 
   [[nodiscard]] virtual result<std::string> save(const replication::save_tail& tail) = 0;
 };

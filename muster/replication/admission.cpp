@@ -80,7 +80,7 @@ void log_shipper::refuse(peer_id from, const open& received, objection cause) {
 }
 
 void log_shipper::handle_open(peer_id from, const open& received, instant now) {
-  if (received.from.incarnation == shared_.incarnation) return;
+  if (received.from.incarnation == shared_.incarnation) return;  // this process has reached itself
   // Each process has at most one session per purpose. A newer attempt replaces the session, and an older one is a late
   // duplicate. If the same attempt arrives again, our answer was lost.
   for (auto& [id, session] : sessions_) {

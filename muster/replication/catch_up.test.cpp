@@ -32,7 +32,7 @@ class catch_up : public ::testing::Test {
   }
   void expect_equal(const std::string& a, const std::string& b) {
     EXPECT_EQ(cluster_.at(a).machine->published, cluster_.at(b).machine->published);
-    EXPECT_EQ(cluster_.at(a).disk.present_copy.rows, cluster_.at(b).disk.present_copy.rows);
+    EXPECT_EQ(cluster_.at(a).disk.live_copy.rows, cluster_.at(b).disk.live_copy.rows);
     EXPECT_EQ(cluster_.at(a).replica->history().last, cluster_.at(b).replica->history().last);
     EXPECT_EQ(cluster_.at(a).replica->history().terms, cluster_.at(b).replica->history().terms);
   }
@@ -181,7 +181,7 @@ TEST_F(catch_up, a_slave_becomes_active_under_constant_load) {
   ASSERT_TRUE(becomes_active("A"));
   cluster_.crash("A");
   write("M", 50, 400);
-  cluster_.faults.store_max = milliseconds{2};
+  cluster_.faults.commit_time_max = milliseconds{2};
   // The next change comes as soon as one is answered, so the log always grows while the slave catches up.
   int i = 1000;
   cluster_.on_answer = [&](cluster::node& node, const completion&) {
@@ -208,7 +208,7 @@ TEST_F(catch_up, a_crash_midway_leaves_the_old_copy_serving) {
       [&] { return cluster_.at("A").disk.replacement && cluster_.at("A").disk.replacement->rows.size() > 20; },
       seconds{5}));
   cluster_.crash("A");
-  EXPECT_EQ(cluster_.at("A").disk.present_copy.rows.size(), 10U);
+  EXPECT_EQ(cluster_.at("A").disk.live_copy.rows.size(), 10U);
   cluster_.cut("A", "M");
   start_slave("A");
   cluster_.run(seconds{3});
@@ -238,7 +238,7 @@ TEST_F(catch_up, a_slave_that_cannot_apply_a_change_resynchronises_and_reports_i
   ASSERT_TRUE(becomes_active("A"));
   cluster_.at("A").machine->poisoned = "b=1";
   bool is_staged_clean = true;
-  cluster_.after_turn = [&](cluster::node& node) {
+  cluster_.after_effects = [&](cluster::node& node) {
     is_staged_clean = is_staged_clean && node.machine->staged == node.machine->published;
   };
   cluster_.propose_together("M", {"a=1", "b=1"});
@@ -491,7 +491,7 @@ TEST_F(catch_up, initdb_from_a_replica_that_does_not_answer_changes_nothing) {
   const std::string event_text = cluster_.last_event_message("A", event_kind::start_refused);
   EXPECT_NE(event_text.find("'Nobody'"), std::string::npos);
   EXPECT_NE(event_text.find("'M'"), std::string::npos);
-  EXPECT_FALSE(cluster_.at("A").disk.present_copy.meta);
+  EXPECT_FALSE(cluster_.at("A").disk.live_copy.meta);
 }
 
 TEST_F(catch_up, new_endpoints_reach_every_replica) {
@@ -520,11 +520,11 @@ TEST_F(catch_up, new_endpoints_survive_a_crash_shortly_after_the_change) {
   cluster_.run(seconds{2});
   cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
   cluster_.at("M").replica->handle_endpoints(text("master-moved"), cluster_.now());
-  cluster_.run(milliseconds{600});  // a heartbeat carries them
+  cluster_.run(milliseconds{600});  // a heartbeat carries the new endpoints
   for (const auto& [name, expected] :
        {std::pair{"M", replica_info{"A", text("moved")}}, std::pair{"A", replica_info{"M", text("master-moved")}}}) {
     cluster_.crash(name);
-    const auto recorded = decode_meta(*cluster_.at(name).disk.present_copy.meta)->known_replicas;
+    const auto recorded = decode_meta(*cluster_.at(name).disk.live_copy.meta)->known_replicas;
     EXPECT_NE(std::ranges::find(recorded, expected), recorded.end()) << name;
   }
 }

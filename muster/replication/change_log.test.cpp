@@ -35,17 +35,17 @@ TEST(change_log, reaches_back_to_a_serial_if_it_holds_all_later_changes) {
 TEST(change_log, copies_at_least_one_change_and_respects_the_byte_and_count_limits) {
   const auto log = filled_log(5, 9);
   std::vector<log_entry> out;
-  log.copy_after(serial{5}, 1, out);
+  log.copy_after(serial{5}, /*bytes_max=*/1, out);
   ASSERT_EQ(out.size(), 1U);
   EXPECT_EQ(out[0].number, serial{6});
   out.clear();
-  log.copy_after(serial{4}, 25, out);
+  log.copy_after(serial{4}, /*bytes_max=*/25, out);
   EXPECT_EQ(out.size(), 2U);
   out.clear();
-  log.copy_after(serial{4}, 1000, out, 3);
+  log.copy_after(serial{4}, /*bytes_max=*/1000, out, /*count_max=*/3);
   EXPECT_EQ(out.size(), 3U);
   out.clear();
-  log.copy_after(serial{9}, 100, out);
+  log.copy_after(serial{9}, /*bytes_max=*/100, out);
   EXPECT_TRUE(out.empty());
 }
 

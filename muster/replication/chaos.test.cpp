@@ -13,7 +13,8 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 /// Random changes, faults and operator actions on a few replicas. The invariants are checked each time a replica has
-/// handled an input. When the faults end, all replicas must become equal, without the loss of any acknowledged change.
+/// handled an input. When the faults end, all replicas must become equal, and must hold every change that was
+/// confirmed to a caller.
 class chaos {
  public:
   explicit chaos(std::uint64_t seed) : random_{seed}, cluster_{seed * 7 + 1} {
@@ -21,7 +22,7 @@ class chaos {
     for (std::size_t i = 0; i < count; ++i) {
       names_.push_back(fmt::format("R{}", i));
     }
-    cluster_.after_turn = [this](cluster::node& node) { check(node); };
+    cluster_.after_effects = [this](cluster::node& node) { check(node); };
     cluster_.on_answer = [this](cluster::node& node, const completion& reply) { check_answer(node, reply); };
   }
 
@@ -33,7 +34,7 @@ class chaos {
           .lost_percent = random_.chance(1, 2) ? random_.below(20) : 0,
           .duplicated_percent = random_.below(10),
           .delay_max = milliseconds{1 + static_cast<int>(random_.below(random_.chance(1, 4) ? 400 : 5))},
-          .store_max = has_slow_store ? milliseconds{1 + static_cast<int>(random_.below(30))} : milliseconds{0}};
+          .commit_time_max = has_slow_store ? milliseconds{1 + static_cast<int>(random_.below(30))} : milliseconds{0}};
       random_action();
       for (std::uint64_t i = random_.below(20); i > 0; --i) {
         propose();
@@ -78,13 +79,14 @@ class chaos {
   }
 
   /// Whether this replica's disk holds every change that was confirmed to a caller.
-  bool holds_all_acknowledged(const std::string& name) {
+  bool holds_all_confirmed(const std::string& name) {
     std::set<std::string> keys;
-    for (const auto& [row_key, row] : cluster_.at(name).disk.present_copy.rows) {
+    // `live_copy` is the database in use, as opposed to a snapshot that is still arriving.
+    for (const auto& [row_key, row] : cluster_.at(name).disk.live_copy.rows) {
       byte_reader in{row};
       keys.insert(std::string{in.string()});
     }
-    return std::ranges::all_of(acknowledged_, [&](const std::string& key) { return keys.contains(key); });
+    return std::ranges::all_of(confirmed_keys_, [&](const std::string& key) { return keys.contains(key); });
   }
 
   /// The operator promotes a replica that has lost nothing. No other master runs at that time.
@@ -94,7 +96,7 @@ class chaos {
     }
     std::vector<std::string> candidates;
     std::ranges::copy_if(names_, std::back_inserter(candidates),
-                         [&](const auto& name) { return holds_all_acknowledged(name); });
+                         [&](const auto& name) { return holds_all_confirmed(name); });
     if (candidates.empty()) {
       ADD_FAILURE() << "no replica holds all acknowledged changes";
       return;
@@ -107,7 +109,7 @@ class chaos {
 
   void random_action() {
     switch (random_.below(9)) {
-      case 0: cluster_.crash(random_name(), random_.chance(3, 4)); break;
+      case 0: cluster_.crash(random_name(), /*connections_break=*/random_.chance(3, 4)); break;
       case 1:
       case 2: {
         const std::string name = random_name();
@@ -139,7 +141,7 @@ class chaos {
   void check_answer(cluster::node& node, const completion& reply) {
     const auto proposal = keys_by_ticket_.find(reply.id.value());
     if (proposal == keys_by_ticket_.end() || !reply.outcome) return;
-    acknowledged_.insert(proposal->second);
+    confirmed_keys_.insert(proposal->second);
     EXPECT_TRUE(node.machine->published.contains(proposal->second));
     for (const auto& slave : node.replica->status().slaves) {
       if (slave.active && is_running(slave.name) && cluster_.at(slave.name).replica->master_peer() == node.process) {
@@ -161,12 +163,12 @@ class chaos {
       rows[value.written_at.value()] = row_of(key, value.value);
     }
     std::map<std::uint64_t, bytes> stored_rows;
-    for (const auto& [key, value] : node.disk.present_copy.rows) {
+    for (const auto& [key, value] : node.disk.live_copy.rows) {
       stored_rows[key.second] = value;
     }
     EXPECT_EQ(rows, stored_rows) << node.name;
     // Each serial of a term belongs to the same change on all replicas, at all times.
-    for (const auto& [number, change] : node.disk.present_copy.log) {
+    for (const auto& [number, change] : node.disk.live_copy.log) {
       const auto it = changes_.try_emplace({own_history.terms.term_of(number).id, number}, text(change.view())).first;
       EXPECT_EQ(it->second, text(change.view())) << node.name << " at " << number.value();
     }
@@ -186,7 +188,8 @@ class chaos {
       cluster_.at(name).disk.commit_error.reset();
       if (is_running(name)) cluster_.resume(name);
     }
-    // All replicas must run and answer, so that the last master's term is above all others.
+    // Start every replica as a slave, unless it already runs as one. All must answer the master that `promote` starts
+    // below, so that its new term is above all other terms.
     for (const auto& name : names_) {
       if (is_master(name) || !is_running(name) || cluster_.is(name, phase::start_refused)) {
         cluster_.start(random_options(name, role::slave));
@@ -218,8 +221,9 @@ class chaos {
     };
     ASSERT_TRUE(cluster_.run_until(all_settled, seconds{120})) << status_text();
     for (const auto& name : names_) {
-      // A master may have marked a commit as acknowledged and died before it answered. When it returns as a slave, the
-      // new master may lack that commit and rightly refuse the slave. The operator then replaces that slave's database.
+      // A master may have advanced `history::acknowledged` past a change, and died before it answered the caller. That
+      // change is not in `confirmed_keys_`, so the new master may lack it. The new master then rightly refuses the old
+      // one as a slave, and the operator replaces the old master's database.
       if (needs_operator(name)) {
         options settings = random_options(name, role::slave);
         settings.initdb_from_replica = master;
@@ -240,7 +244,7 @@ class chaos {
     for (const auto& name : names_) {
       EXPECT_EQ(cluster_.at(name).machine->published, cluster_.at(master).machine->published) << status_text();
       EXPECT_EQ(cluster_.at(name).replica->history().terms, cluster_.at(master).replica->history().terms);
-      EXPECT_TRUE(holds_all_acknowledged(name));
+      EXPECT_TRUE(holds_all_confirmed(name));
     }
   }
 
@@ -249,7 +253,7 @@ class chaos {
   std::vector<std::string> names_;
   std::uint64_t last_key_{0};
   std::map<std::uint64_t, std::string> keys_by_ticket_;
-  std::set<std::string> acknowledged_;
+  std::set<std::string> confirmed_keys_;
   std::map<std::pair<uuid, serial>, std::string> changes_;
 };
 

@@ -23,8 +23,8 @@ class discovery {
   void begin(shared_state& shared, instant now, duration timeout);
   void cancel() noexcept { is_running_ = false; }
 
-  /// Records an answer to this round and ignores answers to others. If a replica answers on several connections, its
-  /// first answer counts.
+  /// Records an answer to this round and ignores answers to other rounds. If a replica answers on several connections,
+  /// its first answer counts.
   void handle_description(peer_id from, const description& received, instant now);
   /// The transport expects no more answers to this round.
   void handle_complete(std::uint64_t round) noexcept;

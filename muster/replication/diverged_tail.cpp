@@ -72,7 +72,7 @@ result<diverged_tail> decode_tail(byte_view file) {
   out.replica = std::string{in.string()};
   out.old_history = decode_history(in);
   out.master_term = decode_term(in);
-  const std::size_t count = in.count(2);
+  const std::size_t count = in.count(/*item_bytes_min=*/2);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     const serial number{in.size()};
     const byte_view change = in.blob();

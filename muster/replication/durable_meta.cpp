@@ -58,7 +58,7 @@ result<durable_meta> decode_meta(byte_view input) {
     case role_byte::slave: out.last_role = role::slave; break;
     default: in.set_failed();
   }
-  const std::size_t count = in.count(2);
+  const std::size_t count = in.count(/*item_bytes_min=*/2);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     replica_info replica;
     replica.name = std::string{in.string()};

@@ -43,8 +43,8 @@ struct durable_meta {
 /// `corrupt`, or `incompatible` if a later version of the program wrote the input.
 [[nodiscard]] result<durable_meta> decode_meta(byte_view input);
 
-/// The meta for a database that `muster db restore` restores from a backup. Other replicas may already have used the
-/// serials that follow the backup, so the next master of this database must begin a new term.
+/// Returns `meta` without its `last_role`, for a database that was restored from a backup or copied. Its next master
+/// then begins a new term. It must, because other replicas may already have used the serials that follow the backup.
 [[nodiscard]] result<bytes> mark_restored(byte_view meta);
 
 }  // namespace muster::replication

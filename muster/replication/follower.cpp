@@ -92,7 +92,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   }
 
   // Among the masters of this replica's database, choose the one with the highest term. A master with a lower term has
-  // been replaced.
+  // been replaced. A master of another database has rank 0.
   const auto rank = [&](const discovery::answer& answer) {
     const bool is_same_database = !self.history.has_copy() || answer.replica.history.database == self.history.database;
     return is_same_database ? answer.replica.history.terms.current().number : 0;
@@ -135,7 +135,7 @@ std::optional<discovery::answer> follower::choose_source(instant now) {
   copy_failed(fmt::format("no replica named '{}' answers ({}). Nothing has changed", copy_from_,
                           names.empty() ? std::string{"no other replica answers either"}
                                         : fmt::format("answers came from {}", fmt::join(names, ", "))),
-              false, now);
+              /*is_final=*/false, now);
   return std::nullopt;
 }
 
@@ -147,7 +147,7 @@ void follower::set_replicas_from_answers() {
     }
   }
   std::ranges::sort(serving, {}, &replica_info::name);
-  shared_.set_replicas(false, std::move(serving));
+  shared_.set_replicas(/*master_first=*/false, std::move(serving));
 }
 
 void follower::open_session(const discovery::answer& upstream, instant now) {
@@ -263,7 +263,7 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
     become_refused(event_kind::refused_master, received.from.name, text, now);
     back_off(now);
   } else {
-    copy_failed(text, true, now);
+    copy_failed(text, /*is_final=*/true, now);
   }
   return false;
 }
@@ -309,7 +309,7 @@ void follower::handle_tail_saved(const result<std::string>& outcome, instant now
     become_refused(event_kind::tail_not_saved, shared_.options.name, text, now);
     back_off(now);
   } else {
-    copy_failed(text, true, now);
+    copy_failed(text, /*is_final=*/true, now);
   }
 }
 

@@ -21,9 +21,10 @@ namespace muster::replication {
 /// master's period in office; each promotion begins a new one) and follows it. With `copy_from`, any replica copies the
 /// database of another one, once.
 ///
-/// The follower applies changes in order, and acknowledges only durable and published ones. It refuses a master that
-/// lacks a change whose success may have been reported to a caller, if both this replica and another one have held that
-/// change. After a session it pauses and searches again.
+/// The follower applies changes in order, and acknowledges only durable and published ones. If the master lacks some of
+/// this replica's changes, the follower normally saves them to a file and drops them. But it refuses the master if one
+/// of these changes may have been reported to a caller as successful and was also held by another replica. After a
+/// session the follower pauses and searches again.
 class follower {
  public:
   explicit follower(shared_state& shared) : shared_{shared} {}
@@ -106,7 +107,8 @@ class follower {
   void begin_session(instant now);
   void become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now);
   void copy_failed(std::string text, bool is_final, instant now);
-  /// A refused slave stays `refused` while it retries, and a copy is always `copying`.
+  /// Sets the phase to `next`, with two exceptions: a refused slave stays `refused` while it retries, and with
+  /// `copy_from` the phase is always `copying`.
   void set_phase(phase next);
 
   // follower_session.cpp: an open session

@@ -76,7 +76,7 @@ void follower::handle_append(peer_id from, append received, instant now) {
   update_from_master(received, now);
   if (shared_.current_step_owner != step_owner::none) {
     // Keep this message until the current write to the store ends. A master has only one message with changes in
-    // flight, so it is enough to keep the newest one that has changes.
+    // flight, so one slot is enough, as long as a heartbeat does not overwrite it.
     if (!session_->deferred || !received.entries.empty()) session_->deferred = std::move(received);
     return;
   }
@@ -168,7 +168,7 @@ void follower::take_next_chunk(instant now) {
     finish_snapshot(*chunk, now);
     return;
   }
-  auto rows = receiver_->rows_of(*chunk);
+  auto rows = receiver_->add_to_state(*chunk);
   if (!rows) {
     handle_apply_failure(fmt::format("the snapshot of '{}' cannot be read at '{}': {}", session_->master.name,
                                      shared_.options.name, rows.error().message),
@@ -214,7 +214,7 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
         become_refused(event_kind::storage_refused, shared_.options.name, text, now);
         back_off(now);
       } else {
-        copy_failed(text, true, now);
+        copy_failed(text, /*is_final=*/true, now);
       }
     }
     return;
@@ -271,7 +271,7 @@ void follower::handle_apply_failure(const std::string& text, instant now) {
   if (copy_from_.empty()) {
     back_off(now);
   } else {
-    copy_failed(text, true, now);
+    copy_failed(text, /*is_final=*/true, now);
   }
 }
 
@@ -287,7 +287,7 @@ void follower::end_session(std::optional<refusal> reason, const std::string& tex
 
 void follower::lose_master(const std::string& text, instant now) {
   if (!copy_from_.empty()) {
-    copy_failed(fmt::format("'{}' did not finish sending its database: {}", copy_from_, text), false, now);
+    copy_failed(fmt::format("'{}' did not finish sending its database: {}", copy_from_, text), /*is_final=*/false, now);
   } else {
     shared_.report(event_kind::master_lost, upstream_.replica.name,
                    fmt::format("'{}' has lost master '{}' at change {}: {}", shared_.options.name,
@@ -295,7 +295,7 @@ void follower::lose_master(const std::string& text, instant now) {
     if (shared_.replica_set.master_first) {
       std::vector<replica_info> remaining = shared_.replica_set.replicas;
       std::erase_if(remaining, [&](const replica_info& replica) { return replica.name == upstream_.replica.name; });
-      shared_.set_replicas(false, std::move(remaining));
+      shared_.set_replicas(/*master_first=*/false, std::move(remaining));
     }
   }
   if (!copy_outcome_) back_off(now);

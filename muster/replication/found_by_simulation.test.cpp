@@ -26,7 +26,7 @@ options with_short_log(options options) {
 TEST(found_by_simulation, a_change_was_answered_without_the_slave_that_became_active_during_its_commit) {
   for (std::uint64_t seed = 1; seed <= 150; ++seed) {
     cluster grid{seed};
-    grid.faults.store_max = milliseconds{60};
+    grid.faults.commit_time_max = milliseconds{60};
     grid.start(cluster::defaults("M", role::master));
     ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::serving); }, seconds{5}));
     bool is_replicated = true;
@@ -68,7 +68,7 @@ TEST(found_by_simulation, the_number_of_waiting_barriers_had_no_limit) {
 
 TEST(found_by_simulation, a_change_stored_after_another_master_took_over_was_dropped_without_being_saved_to_a_file) {
   cluster grid;
-  grid.faults.store_max = milliseconds{1};
+  grid.faults.commit_time_max = milliseconds{1};
   grid.start(cluster::defaults("M", role::master));
   ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::serving); }, seconds{5}));
   for (const char* slave : {"A", "B"}) {
@@ -79,7 +79,7 @@ TEST(found_by_simulation, a_change_stored_after_another_master_took_over_was_dro
   grid.propose("M", "lost=1");
   ASSERT_TRUE(
       grid.run_until([&] { return grid.at("A").storing && !grid.at("A").storing->log_append.empty(); }, seconds{5}));
-  grid.at("A").commit_ends_at = grid.now() + seconds{20};
+  grid.at("A").commit_ends_at = grid.now() + seconds{20};  // after B has become master
   grid.crash("M");
   grid.crash("B");
   grid.start(cluster::defaults("B", role::master));
@@ -120,7 +120,7 @@ TEST(found_by_simulation, a_snapshot_whose_log_lacked_some_unacknowledged_change
   ASSERT_TRUE(grid.run_until([&] { return grid.is("A", phase::active); }, seconds{5}));
   grid.cut("M", "A");
   grid.propose_together("M", long_changes(20));
-  // The copy begins while the master still waits for A.
+  // The master still waits for A, so the snapshot for B contains unacknowledged changes.
   grid.start(cluster::defaults("B", role::slave));
   ASSERT_TRUE(grid.run_until([&] { return grid.at("B").replica->history().last == serial{20}; }, seconds{10}));
   EXPECT_FALSE(grid.reported("B", event_kind::apply_failed));

@@ -12,8 +12,8 @@
 namespace muster::replication {
 
 /// The largest payload of one frame. A larger message is sent as several frames. That is rare; an example is a change
-/// with a descriptor of a megabyte. The limit exceeds `options::message_bytes_max`, so that an ordinary snapshot chunk
-/// with its other fields fits in one frame.
+/// that deploys a 1 MB application descriptor. The limit exceeds `options::message_bytes_max`, so that an ordinary
+/// `snapshot_chunk` message fits in one frame.
 inline constexpr std::size_t frame_payload_bytes_max = std::size_t{320} * 1024;
 
 /// Splits an encoded message into frames. `number` must be unique among the messages of one connection; use a counter.
@@ -27,8 +27,8 @@ class frame_assembly {
   /// lost.
   explicit frame_assembly(std::size_t bytes_max = std::size_t{64} * 1024 * 1024) noexcept : bytes_max_{bytes_max} {}
 
-  /// Returns the whole encoded message if `frame` completes it. Returns nothing while frames are missing, and for a
-  /// duplicate. `corrupt` if the bytes are not a frame, `limit_exceeded` if the message is too large.
+  /// Returns the whole encoded message if `frame` completes it. Returns nothing while other frames of that message are
+  /// missing. `corrupt` if the bytes are not a frame, `limit_exceeded` if the message is too large.
   [[nodiscard]] result<std::optional<bytes>> add(byte_view frame);
 
  private:

@@ -64,23 +64,23 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
     if (other_term == own_term) return running_master_message(other);
   }
   const bool other_is_older = other_term.number < own_term.number;
-  // `terms_before` lets this replica undo its term. It is cleared once a change is made in that term or a slave follows
-  // this replica. From then on the decision to replace the master of the older term is final.
-  const bool is_final = other_is_older && !meta.terms_before;
-  if (other_is_older && !is_final && is_serving_master(other)) return running_master_message(other);
+  // This replica can undo its takeover from the master of the older term while `terms_before` is set: until the new
+  // term has a change or a slave.
+  const bool is_takeover_final = other_is_older && !meta.terms_before;
+  if (other_is_older && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
   if (other_is_older && meta.last_role == role::master && meta.abandoned && other_term.number <= meta.abandoned->term &&
       other.history.last <= meta.abandoned->last) {
-    return {};
+    return {};  // An earlier start with --force has given up the changes of `other`.
   }
   const serial fork = fork_point(self.history, other.history);
-  const serial must_keep = is_final ? other.history.replicated : other.history.acknowledged;
+  const serial must_keep = is_takeover_final ? other.history.replicated : other.history.acknowledged;
   if (must_keep > fork) {
     return fmt::format(
         "{} '{}' holds acknowledged changes up to {}; this replica has them only up to {}. Start '{}' as the master, "
         "or this one with --force, which discards the missing changes",
         to_string(other.role), other.name, must_keep, fork, other.name);
   }
-  if (!is_final && fork == self.history.last && other.history.last > fork) {
+  if (!is_takeover_final && fork == self.history.last && other.history.last > fork) {
     return fmt::format(
         "{} '{}' holds changes up to {}, some of which may be acknowledged; this replica ends at {}. Start '{}' as the "
         "master, or this one with --force, which discards the missing changes",
@@ -174,11 +174,11 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     const self_description& other = *next_other;
     const bool is_forced_read_only = options.read_only && options.force;
     std::string reason = reason_not_to_start(self, meta, other);
-    const bool other_steps_down = reason.empty() && is_predecessor(other, self);
-    if (other.name == self.name && !is_forced_read_only && !other_steps_down) {
-      // All masters have the same name, so a replaced master meets its successor here. In that case `reason` explains
-      // the conflict better than the message below, unless it recommends --force, which is already set. Even with
-      // --force, two replicas may have the same name only if `other` will step down or this replica is read-only.
+    const bool other_will_step_down = reason.empty() && is_predecessor(other, self);
+    if (other.name == self.name && !is_forced_read_only && !other_will_step_down) {
+      // All masters have the same name, so this branch also handles a replaced master that meets its successor. There
+      // `reason` explains the conflict better than the message below. But `reason` may recommend --force, so it is not
+      // used if --force is already set.
       if (options.force) reason.clear();
       out.refused = reason.empty() ? fmt::format(
                                          "'{}' is already running, and --force does not stop it. Stop it first, or "

@@ -66,12 +66,13 @@ struct start_verdict {
 /// - runs under the same name and is not a replaced master (--force overrides this only together with `read_only`);
 /// - is a master, even of another database, that `self` has not replaced;
 /// - has a higher term;
-/// - has changes that continue this history, or acknowledged changes that this one lacks;
+/// - has the whole history of `self` and further changes, or has acknowledged changes that `self` lacks;
 /// - has a database while `self` has none.
 ///
-/// Two kinds of changes on another replica do not prevent a restart, because the master gave them up when it began its
-/// term. The first kind are those that it gave up with --force. The second are those that only the master of a lower
-/// term has committed; they are ignored once the new term has a change or a slave.
+/// Two kinds of changes on another replica do not prevent a restart, because `self` gave them up when it began its
+/// term:
+/// - changes that `self` gave up with --force;
+/// - changes that only the master of a lower term has committed, once the term of `self` has a change or a slave.
 [[nodiscard]] start_verdict check_start(const self_description& self, const durable_meta& meta,
                                         const std::vector<self_description>& others, const options& options);
 

@@ -68,9 +68,9 @@ commit journal::begin(commit out, durable_meta after, std::vector<log_entry> ent
 
 commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
                               serial slaves_need_after) {
-  // If another replica is promoted to master, this one must drop the changes that only it holds (a `diverged_tail`).
-  // The log keeps those changes, so that they can be saved to a file first. The exception is a lone master, whose
-  // changes no other replica has ever held.
+  // If another replica is promoted to master, this replica must drop the changes that it alone holds (a
+  // `diverged_tail`). The log keeps those changes, so that they can be saved to a file first. It does not keep them
+  // if no other replica has ever held any change of this database.
   const serial replicated = after.history.replicated;
   const bool may_have_tail = replicated > serial{0};
   commit out;

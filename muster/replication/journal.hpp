@@ -18,7 +18,7 @@ namespace muster::replication {
 /// The log of this replica, its `history` (which changes it has stored), and the write to the store that may be in
 /// progress. One such write, a `commit`, is called a *step*.
 ///
-/// `history().last` and the log always equal the store's content. Some other values, such as `history::acknowledged`
+/// `history().last` and the log are never ahead of the store. Some other values, such as `history::acknowledged`
 /// and the known replicas, may be newer here than in the store. The next step stores them. If no step begins before
 /// `flush_due`, an extra step stores them.
 class journal {
@@ -41,8 +41,8 @@ class journal {
   void advance_acknowledged(serial upto, instant now);
   /// Another replica also holds all changes up to `upto`. A lower value than before has no effect.
   void advance_replicated(serial upto, instant now);
-  /// This replica has met `replica`, or has learned its new endpoints. `replica` becomes the last of the known
-  /// replicas. This is stored immediately, because the next start needs it and it happens rarely.
+  /// Appends `replica` to the known replicas if it is new or has new endpoints. The list is then stored immediately,
+  /// because the next start needs it and it rarely changes.
   void remember_replica(const replica_info& replica, instant now);
   /// Records that a slave follows this master in its present term. That slave depends on the term, so the term must
   /// stay in this replica's history, even if this replica restarts as a slave (see `durable_meta::terms_before`).
@@ -55,7 +55,8 @@ class journal {
   [[nodiscard]] commit begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
                                      serial slaves_need_after);
   [[nodiscard]] commit begin_meta(durable_meta after);
-  /// These two store a snapshot; see `commit::kind`. `recent` becomes the new log.
+  /// These two store a snapshot; see `commit::kind`. `is_first` marks the snapshot's first step. `recent` becomes the
+  /// new log.
   [[nodiscard]] commit begin_replacement_rows(bool is_first, std::vector<row_write> rows);
   [[nodiscard]] commit begin_replacement_swap(bool is_first, durable_meta after, std::vector<log_entry> recent);
 
@@ -72,7 +73,7 @@ class journal {
     bool was_dirty{false};
   };
 
-  /// Sets `flush_due` to this instant, unless it is earlier already.
+  /// Sets `flush_due` to `flush_at`, unless it is earlier already.
   void mark_dirty(instant flush_at);
   commit begin(commit out, durable_meta after, std::vector<log_entry> entries);
 

@@ -13,7 +13,7 @@ void leader::start(instant now) {
   shared_.phase = shared_.options.read_only ? phase::read_only : phase::serving;
   shared_.trouble.clear();
   batch_changes_max_ = shared_.options.batch_changes_max;
-  watch_due_ = now;  // announce this master immediately, because slaves may search only at long intervals
+  search_due_ = now;  // announce this master immediately, because slaves may search only at long intervals
   shared_.report(event_kind::master_serving, shared_.options.name,
                  fmt::format("'{}' is the master in term {} with {} changes{}", shared_.options.name,
                              shared_.history().terms.current(), shared_.history().last,
@@ -60,16 +60,16 @@ void leader::verify_still_master(instant now) {
 }
 
 void leader::search_for_masters(instant now) {
-  last_watch_time_ = now;
-  watch_due_ = now + shared_.jittered(shared_.options.watch_interval);
-  watch_.begin(shared_, now, shared_.options.discovery_timeout);
+  last_search_time_ = now;
+  search_due_ = now + shared_.jittered(shared_.options.announce_interval);
+  search_.begin(shared_, now, shared_.options.discovery_timeout);
 }
 
 instant leader::batch_due() const {
   // A large commit costs each replica about as much as a small one, and slaves handle one batch at a time.
-  // Without a delay, callers that wait for their answers would split into two groups that take turns, which doubles the
-  // commits on every replica. So while the slaves work on a batch, new proposals wait until it is acknowledged. After
-  // that they wait a little longer, so that the callers who were just answered can add their next proposals to the same
+  // Without a delay, callers would split into two groups: one proposes while the other waits for its answers. That
+  // doubles the commits on every replica. So new proposals wait until the slaves have acknowledged the previous batch.
+  // Then they wait a little longer, so that the callers who were just answered can add their next proposals to the same
   // batch.
   if (!slaves_.answers_wait_for_slaves() || proposals_.queued_count() >= batch_changes_max_) return instant::min();
   if (proposals_.committed_count() > 0) {
@@ -136,7 +136,7 @@ void leader::advance(instant now) {
   if (active_slaves < std::exchange(last_active_count_, active_slaves)) {
     // A slave has left and may follow another master now, so search for other masters soon.
     constexpr duration search_interval_min = std::chrono::seconds{1};
-    watch_due_ = std::min(watch_due_, std::max(now, last_watch_time_ + search_interval_min));
+    search_due_ = std::min(search_due_, std::max(now, last_search_time_ + search_interval_min));
   }
   if (is_verifying_) return;
   const serial matched = slaves_.matched_by_all();
@@ -152,6 +152,7 @@ void leader::advance(instant now) {
     answer_callers(now);
     return;
   }
+  // Too few slaves are active, so no further change may be acknowledged.
   answer_callers(now);
   proposals_.release_failed(
       matched, {errc::outcome_unknown,
@@ -210,23 +211,23 @@ void leader::stop(phase next, refusal reason, const error& uncommitted, instant 
       fmt::format("the change is stored here, but it is not known whether it will stay: {}", uncommitted.message)};
   slaves_.close_all(reason, uncommitted.message);
   proposals_.fail_all(uncommitted, unknown_outcome);
-  shared_.set_replicas(false, {{shared_.options.name, shared_.options.endpoints}});
+  shared_.set_replicas(/*master_first=*/false, {{shared_.options.name, shared_.options.endpoints}});
 }
 
 void leader::handle_tick(instant now) {
   if (!shared_.is_master_now()) return;
-  if (is_verifying_ && watch_.is_over(now)) {
+  if (is_verifying_ && search_.is_over(now)) {
     is_verifying_ = false;
     advance(now);
   }
-  if (now >= watch_due_ && !is_verifying_) search_for_masters(now);
+  if (now >= search_due_ && !is_verifying_) search_for_masters(now);
 }
 
 instant leader::next_deadline() const {
   if (!shared_.is_master_now()) return instant_never;
-  if (is_verifying_) return watch_.deadline();
+  if (is_verifying_) return search_.deadline();
   const bool is_batch_waiting = proposals_.has_queued() && shared_.current_step_owner == step_owner::none;
-  return is_batch_waiting ? std::min(watch_due_, batch_due()) : watch_due_;
+  return is_batch_waiting ? std::min(search_due_, batch_due()) : search_due_;
 }
 
 }  // namespace muster::replication

@@ -21,7 +21,7 @@ class leader {
  public:
   leader(shared_state& shared, log_shipper& slaves) noexcept : shared_{shared}, slaves_{slaves}, proposals_{shared} {}
 
-  /// Begins to accept changes. This master's term (the number of its period as master) must already be stored on disk.
+  /// Begins to accept changes. This master's term (its numbered period as master) must already be stored on disk.
   void start(instant now);
   void handle_proposal(ticket id, bytes change);
   void handle_barrier(ticket id, instant now);
@@ -31,7 +31,7 @@ class leader {
   /// the other replicas whether that has happened. Until they have answered, or a time limit has passed, it commits and
   /// answers nothing.
   void verify_still_master(instant now);
-  void handle_discovery_complete(std::uint64_t round) noexcept { watch_.handle_complete(round); }
+  void handle_discovery_complete(std::uint64_t round) noexcept { search_.handle_complete(round); }
   /// Answers all callers whose changes the slaves hold. Called after an acknowledgement and after a slave comes or
   /// goes.
   void advance(instant now);
@@ -49,7 +49,7 @@ class leader {
   [[nodiscard]] bool has_queued_proposals() const noexcept { return proposals_.has_queued(); }
 
  private:
-  /// When to commit the queued proposals. A later input may change this time.
+  /// When to commit the queued proposals; `instant::min()` means immediately. A later input may change this time.
   [[nodiscard]] instant batch_due() const;
   /// Answers all callers whose changes are acknowledged.
   void answer_callers(instant now);
@@ -61,12 +61,12 @@ class leader {
   shared_state& shared_;
   log_shipper& slaves_;
   proposals proposals_;
-  /// When to look for other masters again. The replicas' answers go to `observe`.
-  instant watch_due_{instant_never};
-  discovery watch_;
-  instant last_watch_time_{};
+  /// When to search for other masters again. A search also announces this master. The answers go to `observe`.
+  instant search_due_{instant_never};
+  discovery search_;
+  instant last_search_time_{};
   std::size_t last_active_count_{0};
-  bool is_verifying_{false};  ///< `verify_still_master` was called, and the search in `watch_` is not over yet
+  bool is_verifying_{false};  ///< `verify_still_master` was called, and `search_` is not over yet
   bool storage_failure_reported_{false};
   instant batch_ship_time_{};   ///< when the newest batch was sent to the slaves
   instant batch_start_time_{};  ///< when the newest batch began

@@ -31,13 +31,13 @@ TEST(leader, without_slaves_answers_when_the_change_is_durable) {
   ASSERT_TRUE(grid.is_answered(ticket));
   EXPECT_EQ(*grid.answer("M", ticket), serial{1});
   EXPECT_EQ(grid.at("M").machine->published.at("a").value, "1");
-  EXPECT_EQ(grid.at("M").disk.present_copy.rows.size(), 1U);
+  EXPECT_EQ(grid.at("M").disk.live_copy.rows.size(), 1U);
 }
 
 TEST(leader, without_slaves_marks_a_change_acknowledged_in_the_same_commit) {
   running_cluster grid{{}};
   grid.propose("M", "a=1");
-  EXPECT_EQ(decode_meta(*grid.at("M").disk.present_copy.meta)->history.acknowledged, serial{1});
+  EXPECT_EQ(decode_meta(*grid.at("M").disk.live_copy.meta)->history.acknowledged, serial{1});
 }
 
 TEST(leader, commits_waiting_proposals_together_and_a_lone_one_immediately) {
@@ -267,7 +267,7 @@ TEST(leader, tries_changes_one_by_one_while_the_storage_is_full) {
   grid.propose_together("M", {"b=1", "c=1"});
   grid.at("M").disk.commit_error.reset();
   const int steps_before = grid.at("M").disk.steps;
-  grid.propose_together("M", {"a=", "b=1", "c=1"});
+  grid.propose_together("M", {"a=", "b=1", "c=1"});  // "a=" erases the key
   EXPECT_EQ(grid.at("M").disk.steps, steps_before + 2) << "first one alone, then two";
 }
 
@@ -308,7 +308,7 @@ TEST(leader, completes_a_barrier_when_all_committed_changes_are_acknowledged) {
 
 TEST(leader, completes_a_barrier_after_all_earlier_proposals) {
   running_cluster grid{{}};
-  grid.faults.store_max = milliseconds{50};
+  grid.faults.commit_time_max = milliseconds{50};
   const auto first = grid.propose("M", "a=1");
   const auto second = grid.propose("M", "b=1");
   const auto ticket = grid.barrier("M");
@@ -319,7 +319,7 @@ TEST(leader, completes_a_barrier_after_all_earlier_proposals) {
 }
 
 TEST(leader, refuses_changes_below_the_minimum_of_active_slaves) {
-  running_cluster grid{{"A"}, 1};
+  running_cluster grid{{"A"}, /*active_min=*/1};
   ASSERT_TRUE(grid.run_until([&, ticket = grid.propose("M", "a=1")] { return grid.is_answered(ticket); }, seconds{1}));
   grid.crash("A");
   const auto refused = grid.propose("M", "b=1");
@@ -328,7 +328,7 @@ TEST(leader, refuses_changes_below_the_minimum_of_active_slaves) {
 }
 
 TEST(leader, reports_an_unknown_outcome_if_too_few_slaves_hold_a_change) {
-  running_cluster grid{{"A"}, 1};
+  running_cluster grid{{"A"}, /*active_min=*/1};
   grid.pause("A");
   const auto ticket = grid.propose("M", "a=1");
   grid.crash("A");
@@ -338,7 +338,7 @@ TEST(leader, reports_an_unknown_outcome_if_too_few_slaves_hold_a_change) {
 }
 
 TEST(leader, accepts_a_new_slave_after_a_restart_even_if_lack_of_space_has_shortened_its_log) {
-  running_cluster grid{{"A"}, 1};
+  running_cluster grid{{"A"}, /*active_min=*/1};
   grid.at("M").disk.is_short_of_space = true;
   grid.pause("A");
   for (const auto* change : {"a=1", "b=1", "c=1"}) {
@@ -346,7 +346,7 @@ TEST(leader, accepts_a_new_slave_after_a_restart_even_if_lack_of_space_has_short
     grid.run(milliseconds{20});
   }
   grid.crash("M");
-  ASSERT_EQ(decode_meta(*grid.at("M").disk.present_copy.meta)->history.acknowledged, serial{0});
+  ASSERT_EQ(decode_meta(*grid.at("M").disk.live_copy.meta)->history.acknowledged, serial{0});
   auto options = cluster::defaults("M", role::master);
   options.active_slaves_min = 1;
   ASSERT_TRUE(grid.start(options));
@@ -361,7 +361,7 @@ TEST(leader, limits_the_number_of_waiting_proposals) {
   options.proposals_max = 3;
   grid.start(options);
   grid.run(seconds{1});
-  grid.faults.store_max = milliseconds{10};
+  grid.faults.commit_time_max = milliseconds{10};
   const auto tickets = grid.propose_together("M", {"a=1", "b=1", "c=1", "d=1"});
   ASSERT_NE(grid.answer("M", tickets[3]), nullptr);
   EXPECT_EQ(grid.answer("M", tickets[3])->error().code, errc::limit_exceeded);
@@ -383,7 +383,7 @@ TEST(leader, sends_the_acknowledged_serial_to_slaves_and_all_persist_it_when_idl
   grid.propose("M", "a=1");
   grid.run(seconds{3});
   for (const auto* name : {"M", "A"}) {
-    const auto meta = decode_meta(*grid.at(name).disk.present_copy.meta);
+    const auto meta = decode_meta(*grid.at(name).disk.live_copy.meta);
     ASSERT_TRUE(meta) << name;
     EXPECT_EQ(meta->history.acknowledged, serial{1}) << name;
   }

@@ -172,7 +172,7 @@ void log_shipper::handle_overdue(slave_session& slave, instant now) {
     slave.join_not_before = now + shared_.options.join_retry_delay;
     return;
   }
-  const bool is_responding = now < slave.overdue_at(shared_.options);
+  const bool is_responding = now < slave.overdue_at(shared_.options);  // it answers in time, but has fallen behind
   if (is_responding) delay_join(slave.info.name, now);
   const auto timeout =
       slave.stage == session_stage::active ? shared_.options.acknowledge_timeout : shared_.options.catch_up_timeout;
@@ -263,7 +263,7 @@ void log_shipper::refresh_replica_set(instant now) {
   }
   std::ranges::sort(serving, {}, &replica_info::name);
   serving.insert(serving.begin(), {shared_.options.name, shared_.options.endpoints});
-  shared_.set_replicas(true, std::move(serving));
+  shared_.set_replicas(/*master_first=*/true, std::move(serving));
   for (auto& [id, slave] : sessions_) {
     // A slave with a message in flight gets the new list of replicas with the next message.
     if (slave.reads_log() && !slave.sent_through && slave.known_replica_set_version < shared_.replica_set.version) {

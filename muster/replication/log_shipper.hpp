@@ -17,8 +17,8 @@
 
 namespace muster::replication {
 
-/// The sending end of replication sessions, in each of which one replica receives another's data. A master sends its
-/// changes to its slaves, and any replica sends its database to replicas that copy it.
+/// The sending end of replication sessions. In a session, a master sends its changes to a slave, or any replica sends
+/// its database to a replica that copies it.
 ///
 /// This class admits and refuses sessions, helps slaves to catch up, sends them all durable changes, and drops slaves
 /// that exceed their time limit. It does not answer callers: `leader` does that, depending on `matched_by_all`.
@@ -103,10 +103,10 @@ class log_shipper {
   /// Commits whose callers may still be waiting for a slave, with the time when each became durable here; the oldest
   /// first.
   std::deque<durable_commit> undelivered_;
-  /// Slaves, by name, that recently could not store or apply changes. Until the given time, callers do not wait for
-  /// such a slave while it catches up.
+  /// Slaves, by name, that recently failed to store or apply changes, or stored them too slowly. Until the given time,
+  /// callers do not wait for such a slave while it catches up. `delay_join` adds a slave.
   std::map<std::string, instant> join_not_before_;
-  /// The last reported refusal for each name. A refused slave keeps retrying, but each refusal is reported only once.
+  /// The last reported refusal, by slave name. A refused slave keeps retrying, but each refusal is reported only once.
   std::map<std::string, std::string> reported_refusals_;
 };
 

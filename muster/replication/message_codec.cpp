@@ -13,14 +13,14 @@ namespace muster::replication {
 
 namespace {
 
-// The kind byte is the index of the alternative in `message`, so add new kinds only at its end.
+// The kind byte is the index of the alternative in `message`, so add new kinds only at the end of that variant.
 constexpr std::uint8_t last_handshake_kind = 3;
 static_assert(std::is_same_v<std::variant_alternative_t<last_handshake_kind, message>, refused>);
 
 /// More replicas than a master can have, but few enough to limit the memory that a malicious message can take.
 constexpr std::size_t replica_set_size_max = 2'048;
 
-// --- parts. `size` writes or reads any number as a varint; `get_enum` takes the highest valid enumerator. ---
+// --- parts of messages. `size` writes or reads any number as a varint. Pass `get_enum` the highest enumerator. ---
 
 void put(byte_writer& out, const replica_info& replica) {
   out.string(replica.name);
@@ -48,7 +48,7 @@ replica_set get_replica_set(byte_reader& in) {
   replica_set out;
   out.version = in.size();
   out.master_first = get_bool(in);
-  const std::size_t count = in.count(2);
+  const std::size_t count = in.count(/*item_bytes_min=*/2);
   if (count > replica_set_size_max) in.set_failed();
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     out.replicas.push_back(get_replica_info(in));

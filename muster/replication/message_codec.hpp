@@ -11,7 +11,7 @@ namespace muster::replication {
 /// The protocol versions that this build supports for a session between a master and a slave.
 inline constexpr version_range supported_versions{.min = 1, .max = 1};
 
-/// The first byte of a handshake message. The layout of these messages has no version; new fields go at the end.
+/// The version byte of all handshake messages (see messages.hpp). It never changes; new fields go at the end.
 inline constexpr std::uint8_t handshake_version = 0;
 
 /// Encodes a message as a version byte, a kind byte and the fields. Pass the negotiated version of the session;

@@ -68,7 +68,7 @@ struct replica_info {
 /// The replicas that serve now: the master first, if there is one, then the slaves by name. A master lists its active
 /// slaves. A slave uses its master's list. A slave without a master lists itself and the replicas that answer.
 struct replica_set {
-  std::uint64_t version{0};  ///< rises with each change, within one process
+  std::uint64_t version{0};  ///< rises whenever the list changes; each process counts on its own
   bool master_first{false};  ///< the first replica is the master
   std::vector<replica_info> replicas;
 
@@ -92,7 +92,7 @@ struct self_description {
 
 /// Asks a replica to describe itself. `from` describes the sender.
 struct describe {
-  std::uint64_t round{0};
+  std::uint64_t round{0};  ///< the sender's number for this search; the answer repeats it
   self_description from;
   friend bool operator==(const describe&, const describe&) = default;
 };
@@ -121,14 +121,14 @@ struct open {
 /// Why a replica refuses or ends a session.
 enum class refusal : std::uint8_t {
   not_master,         ///< this replica is a slave: ask another one
-  not_ready,          ///< this replica has no data yet, or too many sessions: try again
+  not_ready,          ///< this replica is starting, has no data yet, or has too many sessions: try again
   no_common_version,  ///< one of the two replicas must be upgraded
   other_database,     ///< the two replicas hold different databases
   lost_acknowledged,  ///< the master lacks changes that the slave knows to be acknowledged
   lower_term,         ///< the master's term is lower than the slave's
   split_brain,        ///< two masters began terms independently: the terms have the same number but different ids
   duplicate_name,     ///< another replica with this name is running
-  missed_bound,       ///< an acknowledgement came too late: open a new session
+  missed_bound,       ///< the other side missed a time limit: open a new session
   log_overrun,        ///< the slave fell behind the start of the log: open a new session
   stepped_down,       ///< this master has met another one and accepts no more changes
   session_unwanted,   ///< the sender stops, is read-only, rejects a certificate, etc.; printed as "asked_to_leave"
@@ -152,8 +152,8 @@ struct refused {
 
 enum class catch_up_plan : std::uint8_t { log, snapshot };
 
-/// The positive answer to `open`. The slave checks it, persists the master's terms, and then sends the first
-/// acknowledgement. The master sends nothing else before that.
+/// The positive answer to `open`. The slave checks it, persists the master's terms if `plan` is `log`, and then sends
+/// the first acknowledgement. The master sends nothing else before that.
 struct opened {
   std::uint64_t attempt{0};
   session_id session;
@@ -175,7 +175,7 @@ struct append {
   std::vector<log_entry> entries;       ///< numbered from next(previous) on without a gap
   serial acknowledged;                  ///< the master's `history::acknowledged`; may exceed this slave's last change
   bool active{false};                   ///< the master counts this slave as active
-  std::optional<replica_set> replicas;  ///< omitted if the slave is known to have this replica set version
+  std::optional<replica_set> replicas;  ///< omitted if the slave is known to have `replica_set_version`
   std::uint64_t replica_set_version{0};
   friend bool operator==(const append&, const append&) = default;
 };
@@ -198,8 +198,8 @@ struct snapshot_chunk {
   shared_bytes content;
   /// The terms and serials that the snapshot's state has reached; the same in all chunks.
   replication::history history;
-  /// In the last chunk: the changes after `history.acknowledged`. The snapshot contains them, but a later master may
-  /// lack them. The receiver starts its log with them, so that it can save them to a file if it has to drop them.
+  /// In the last chunk: the changes after `history.acknowledged`. The snapshot already includes their effects. But a
+  /// later master may lack these changes, and the receiver must then save them to a file. So its log starts with them.
   std::vector<log_entry> recent;
   friend bool operator==(const snapshot_chunk&, const snapshot_chunk&) = default;
 };

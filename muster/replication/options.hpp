@@ -52,7 +52,7 @@ struct options {
   duration join_timeout{std::chrono::milliseconds{500}};
   /// For how long the master answers changes without waiting for a slave that has exceeded `join_timeout`.
   duration join_retry_delay{std::chrono::seconds{30}};
-  /// How long the master waits for the acknowledgement of one step of a slave's catch-up.
+  /// How long the master waits for the acknowledgement of one message while a slave catches up.
   duration catch_up_timeout{std::chrono::seconds{30}};
   duration heartbeat_interval{std::chrono::milliseconds{500}};
   /// A slave ends its session if the master is silent for this long.
@@ -63,7 +63,7 @@ struct options {
   duration retry_delay_min{std::chrono::milliseconds{100}};
   duration retry_delay_max{std::chrono::seconds{5}};
   /// How often a master announces itself to other replicas and looks for other masters.
-  duration watch_interval{std::chrono::seconds{10}};
+  duration announce_interval{std::chrono::seconds{10}};
   /// The serials `history::acknowledged` and `history::replicated` are usually stored with the next commit. If no
   /// commit comes within this delay, they are stored on their own.
   duration idle_flush_delay{std::chrono::seconds{1}};
@@ -81,7 +81,7 @@ struct options {
   std::size_t message_bytes_max{std::size_t{256} * 1024};  ///< approximate size of a message, and of a snapshot chunk
   std::size_t snapshot_window_chunks{4};                   ///< unacknowledged chunks in flight to one slave
   std::size_t proposals_max{8192};  ///< unanswered proposals; the master refuses more with `limit_exceeded`
-  std::size_t proposal_bytes_max{std::size_t{32} * 1024 * 1024};  ///< of all unanswered proposals together
+  std::size_t proposal_bytes_max{std::size_t{32} * 1024 * 1024};  ///< total size of unanswered proposals
   std::size_t log_entries_max{10'000};                            ///< changes kept for returning slaves
   std::size_t log_bytes_max{std::size_t{4} * 1024 * 1024};
   /// The log may grow to this size while a slave catches up. Beyond it, the slave must begin its catch-up again.

@@ -74,6 +74,7 @@ struct history {
   /// new master lacks these changes. This replica then saves them to a file, as a *diverged tail*.
   serial replicated;
 
+  /// Whether the replica has a database at all.
   [[nodiscard]] bool has_copy() const noexcept { return !database.is_none(); }
   friend bool operator==(const history&, const history&) = default;
 };
@@ -91,7 +92,7 @@ void encode(byte_writer& out, const history& value);
 
 }  // namespace muster::replication
 
-/// "2 (id 4f6c12ab)": the start of the id distinguishes two terms with the same number.
+/// Prints a term like "2 (id 4f6c12ab)". The start of the id distinguishes two terms with the same number.
 template <>
 struct fmt::formatter<muster::replication::term> : fmt::formatter<std::string> {
   template <typename Context>

@@ -14,6 +14,7 @@ term make_term(std::uint64_t number, std::uint64_t seed = 0) {
   return {.number = number, .id = uuid::random(source)};
 }
 
+/// Each step is a term and its first serial.
 history make_history(std::initializer_list<std::pair<term, std::uint64_t>> steps, std::uint64_t last) {
   history out;
   for (const auto& [term, first] : steps) {
@@ -81,14 +82,14 @@ RC_GTEST_PROP(fork_point, is_where_the_changes_really_diverge, ()) {
   struct replica {
     history position;
     std::vector<uuid> term_ids;  // which term wrote each change
-    bool is_master{false};       // the current term is its own
+    bool is_master{false};       // this replica began its current term
   };
   prng ids{*rc::gen::arbitrary<std::uint64_t>()};
   std::vector<replica> replicas(2);
   replicas[0].position.terms.begin({.number = 1, .id = uuid::random(ids)}, serial{1});
   replicas[1] = replicas[0];
   replicas[0].is_master = true;
-  // Even actions are the first replica's. 0 and 1 write, 2 and 3 promote, 4 and 5 follow.
+  // Replica `action % 2` writes a change (actions 0, 1), is promoted (2, 3), or follows the other replica (4, 5).
   const auto actions = *rc::gen::container<std::vector<int>>(rc::gen::inRange(0, 6));
   for (const int action : actions) {
     replica& self = replicas[static_cast<std::size_t>(action % 2)];

@@ -44,7 +44,7 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
     const std::size_t change_bytes = call.change.size();
     const std::size_t rows_before = out.rows.size();
     if (call.is_barrier) {
-      staged_.push_back({call.id, last, last});
+      staged_.push_back({call.id, /*after=*/last, /*outcome=*/last});
       continue;
     }
     if (auto staged = shared_.machine.stage_proposal(next(last), call.change, out.rows); !staged) {
@@ -60,7 +60,7 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
     staged_.push_back({call.id, last, last, change_bytes});
     out.entries.push_back({last, shared_bytes{std::move(call.change)}});
   }
-  if (out.entries.empty()) batch_succeeded();
+  if (out.entries.empty()) batch_succeeded();  // nothing to commit, so nothing can fail
   return out;
 }
 

@@ -40,9 +40,9 @@ class proposals {
     std::vector<row_write> rows;
   };
   /// Stages queued proposals on the state machine, in order: at most `changes_max` changes and about `bytes_max` bytes.
-  /// The state machine may refuse a proposal because of changes staged before it, so the caller gets the refusal only
-  /// once those are acknowledged. If the commit fails, the caller gets the commit's error instead. If `entries` is
-  /// empty, there is nothing to commit.
+  /// The state machine may refuse a proposal because of changes staged before it, so the proposer gets the refusal
+  /// only once those changes are acknowledged. If their commit fails, the proposer gets the commit's error instead. If
+  /// `entries` is empty, there is nothing to commit.
   [[nodiscard]] batch stage_batch(std::size_t changes_max, std::size_t bytes_max);
   void batch_succeeded();
   void batch_failed(const error& cause);
@@ -65,7 +65,7 @@ class proposals {
   };
   struct answer {
     ticket id;
-    serial after;
+    serial after;  // the answer waits until this change is acknowledged
     result<serial> outcome;
     std::size_t change_bytes{0};
   };

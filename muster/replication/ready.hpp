@@ -39,8 +39,8 @@ struct completion {
   result<serial> outcome;
 };
 
-/// Asks the driver to send `question` to every replica that it can reach: those of the default locator, those that
-/// multicast discovery finds, and those in `known_replicas`, which this replica has met before.
+/// Asks the driver to send `question` to every replica that it can reach: those that it finds through the default
+/// locator or by multicast discovery, and those in `known_replicas`, which this replica has met before.
 struct discover {
   describe question;
   std::vector<replica_info> known_replicas;
@@ -55,7 +55,7 @@ struct save_tail {
 
 enum class event_kind : std::uint8_t {
   // On a starting replica and on a master:
-  master_serving,      ///< this replica serves as master; serial = its last change
+  master_serving,      ///< this replica serves as master
   term_begun,          ///< a new term begins, after a promotion, with a new database or because of --force
   startup_unanswered,  ///< a known replica did not answer the starting master's question
   start_forced,        ///< the master starts only because of --force; `event::message` says what was overridden
@@ -74,7 +74,7 @@ enum class event_kind : std::uint8_t {
   master_lost,         ///< the session with the master has ended
   refused_by_master,   ///< the master refused the slave, which continues to serve its copy
   refused_master,      ///< the slave refused a master: another database, a lower term, or a split brain
-  snapshot_installed,  ///< the slave serves a new copy; serial = the snapshot's
+  snapshot_installed,  ///< the slave serves a new copy; `event::serial` is the snapshot's last change
   apply_failed,        ///< the slave cannot apply a change, and resynchronises
   tail_saved,          ///< a diverged tail was saved; the message names the file
   tail_not_saved,      ///< a diverged tail was not saved: it is not in the log any more, or the file cannot be written

@@ -105,7 +105,7 @@ TEST_F(refusals, a_slave_with_the_masters_name_is_refused) {
 }
 
 TEST_F(refusals, a_restarted_slave_is_admitted_as_soon_as_its_old_session_times_out) {
-  cluster_.crash("A", false);  // its connection does not break: a power cut
+  cluster_.crash("A", /*connections_break=*/false);  // as in a power cut
   start_replica("A", role::slave);
   ASSERT_TRUE(becomes_active("A"));
   EXPECT_LE(cluster_.now().time_since_epoch(), seconds{20});
@@ -174,7 +174,7 @@ TEST_F(refusals, a_slave_ignores_a_master_of_a_lower_term) {
   start_replica("M", role::master);
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("M", phase::serving); }, seconds{10}));
   // The real M would step down as soon as it met B, so a fake peer plays an M that has not heard of term 2. That peer
-  // does not get B's `describe`, so it answers every round number.
+  // does not get B's `describe`, whose round number the answer must repeat. So the peer tries many round numbers.
   self_description old_master;
   old_master.name = "M";
   old_master.incarnation = uuid::random(random_);
@@ -218,7 +218,7 @@ TEST_F(refusals, split_brain_is_resolved_by_following_the_advice_in_the_message)
   ASSERT_TRUE(cluster_.run_until(
       [&] { return cluster_.is("A", phase::stepped_down) && cluster_.is("M", phase::stepped_down); }, seconds{30}));
   cluster_.stop("M");
-  start_replica("A", role::master, true);
+  start_replica("A", role::master, /*force=*/true);
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::serving); }, seconds{10}));
   EXPECT_EQ(cluster_.at("A").replica->history().terms.current().number, 3U);
   // M confirmed the change "from=m" to its caller while no other replica had it. The operator has chosen A as master,

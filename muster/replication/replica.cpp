@@ -223,7 +223,7 @@ class replica::state {
   }
 
  private:
-  /// Called before each input. A master that knows other replicas gets a tick at least twice per
+  /// Most inputs call this first. A master that knows other replicas gets a tick at least twice per
   /// `master_silence_timeout`. So if it gets no input for that whole timeout, its process was paused or had no
   /// processor time, and another master may have taken over.
   void detect_pause(instant now) {
@@ -232,6 +232,7 @@ class replica::state {
     last_input_time_ = now;
   }
 
+  /// This master knows other replicas, one of which could be promoted.
   [[nodiscard]] bool is_replaceable_master() const noexcept {
     return leader_ && !shared_.journal.meta().known_replicas.empty();
   }
@@ -250,7 +251,7 @@ class replica::state {
     if (shared_.is_master_now()) return std::nullopt;
     if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
     if (shared_.options.role == role::slave) {
-      // The message begins with the same words as icegridregistry's, because users search for them.
+      // The message begins with the same words as icegridregistry's message, because users search for those words.
       const auto master = current_master();
       const std::string last_master = follower_ ? follower_->last_master() : std::string{};
       return error{

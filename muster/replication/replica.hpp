@@ -49,7 +49,7 @@ struct stored_state {
 ///   a change. Within a term, no serial is used twice.
 /// - This replica replaces its history only in three cases. First, the new history continues the old one. Second, the
 ///   changes that the new history lacks were saved to a file (a *diverged tail*), and all of them come after
-///   `history::replicated`, the last acknowledged change that another replica is known to have stored. Third, the
+///   `history::replicated`, the last change that another replica is known to have stored. Third, the
 ///   operator asked for `initdb_from_replica`.
 class replica {
  public:
@@ -64,9 +64,9 @@ class replica {
   /// Proposes a change. Exactly one completion follows for each call. Successful changes complete in the order of their
   /// calls.
   void handle_proposal(ticket id, bytes change, instant now);
-  /// Completes once every earlier proposal is either refused or held by every active slave. If an answer depends only
-  /// on the published state ("it exists already"), the caller must wait for a barrier first. Otherwise a promotion
-  /// could lose the change that the answer depends on.
+  /// Completes once every earlier proposal is either refused or held by every active slave. Wait for a barrier before
+  /// giving a client an answer that comes only from the published state, such as "it exists already". Otherwise the
+  /// answer could depend on a change that the slaves lack, and that the promotion of a slave would lose.
   void handle_barrier(ticket id, instant now);
 
   void handle_message(peer_id from, message received, instant now);
@@ -81,9 +81,9 @@ class replica {
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
   void handle_tick(instant now);
-  /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a
-  /// timeout. Proposals that are not yet committed get `unavailable`, those that are not yet acknowledged
-  /// `outcome_unknown`. Later inputs have no effect.
+  /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a timeout.
+  /// Proposals that are not yet committed fail with `unavailable`. Those that are committed but not yet acknowledged
+  /// fail with `outcome_unknown`. Later inputs have no effect.
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);
@@ -107,8 +107,8 @@ class replica {
   [[nodiscard]] const std::vector<replica_info>& known_replicas() const noexcept;
   /// The peer of this slave's session; nothing on a master, or without a session.
   [[nodiscard]] std::optional<peer_id> master_peer() const;
-  /// On a master: whether this peer is an active slave. Only active slaves may forward the adapter and process
-  /// registrations of servers.
+  /// On a master: whether this peer is an active slave. When a server registers its adapters or its process with a
+  /// slave, only an active slave may forward that to the master.
   [[nodiscard]] bool is_active_slave(peer_id peer) const;
   /// On a master: the peer of the active slave with this name.
   [[nodiscard]] std::optional<peer_id> slave_peer(std::string_view name) const;

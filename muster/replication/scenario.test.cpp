@@ -1,5 +1,5 @@
 // Runs the scripts of tests/scenarios/replication. Each command ("> …") is followed by its expected output. With
-// MUSTER_REWRITE=1 in the environment the test rewrites the scripts with the present output, to be reviewed as a diff.
+// MUSTER_REWRITE=1 in the environment the test rewrites the scripts with the actual output, to be reviewed as a diff.
 // tests/scenarios/replication/README.md lists the commands.
 #include <gtest/gtest.h>
 
@@ -57,12 +57,12 @@ class script {
     };
     cluster_.on_answer = [this](cluster::node& node, const completion& reply) {
       out_ += fmt::format(
-          "{} answers {}: {}\n", node.name, requests_[reply.id.value()],
+          "{} answers {}: {}\n", node.name, request_by_ticket_[reply.id.value()],
           reply.outcome ? fmt::format("done as {}", *reply.outcome)
                         : fmt::format("{} ({})", to_string(reply.outcome.error().code), reply.outcome.error().message));
     };
-    cluster_.after_turn = [this](cluster::node& node) {
-      for (std::size_t& index = printed_events_[node.name]; index < node.events.size(); ++index) {
+    cluster_.after_effects = [this](cluster::node& node) {
+      for (std::size_t& index = printed_event_counts_[node.name]; index < node.events.size(); ++index) {
         out_ += fmt::format("{} {}: {}\n", node.name, to_string(node.events[index].kind), node.events[index].message);
       }
     };
@@ -126,7 +126,7 @@ class script {
     } else if (verb == "propose") {
       propose(words.at(1), {words.begin() + 2, words.end()});
     } else if (verb == "barrier") {
-      requests_[last_ticket_ + 1] = "barrier";
+      request_by_ticket_[last_ticket_ + 1] = "barrier";
       last_ticket_ = cluster_.barrier(words.at(1));
     } else if (verb == "kill") {
       cluster_.crash(words.at(1));
@@ -166,19 +166,20 @@ class script {
       } else if (words[i].starts_with("message=")) {
         options.message_bytes_max = std::stoul(value());
       } else if (words[i].starts_with("versions=")) {
+        // The value is a range such as "2-3".
         options.versions = {static_cast<std::uint8_t>(value()[0] - '0'), static_cast<std::uint8_t>(value()[2] - '0')};
       } else {
         out_ += fmt::format("there is no option '{}'\n", words[i]);
       }
     }
-    printed_events_[options.name] =
+    printed_event_counts_[options.name] =
         cluster_.nodes().contains(options.name) ? cluster_.at(options.name).events.size() : 0;
     cluster_.start(options);
   }
 
   void propose(const std::string& name, const std::vector<std::string>& changes) {
     for (std::size_t i = 0; i < changes.size(); ++i) {
-      requests_[last_ticket_ + 1 + i] = changes[i];
+      request_by_ticket_[last_ticket_ + 1 + i] = changes[i];
     }
     last_ticket_ = cluster_.propose_together(name, changes).back();
   }
@@ -220,11 +221,11 @@ class script {
   std::string out_;
   bool is_tracing_{false};
   std::uint64_t last_ticket_{0};
-  std::map<std::uint64_t, std::string> requests_;
-  std::map<std::string, std::size_t> printed_events_;
+  std::map<std::uint64_t, std::string> request_by_ticket_;
+  std::map<std::string, std::size_t> printed_event_counts_;
 };
 
-/// Runs a script. Returns its comments and commands, with the present output after each command.
+/// Runs a script. Returns its comments and commands, with the actual output after each command.
 std::string run_script(std::istream& file) {
   script runner;
   std::string out;

@@ -66,7 +66,7 @@ struct shared_state {
             .endpoints = options.endpoints};
   }
 
-  /// " ('Master' is at tcp -h host -p 4061)", to be appended to a message about another replica.
+  /// Text to append to a message about another replica, such as " ('Master' is at tcp -h host -p 4061)".
   [[nodiscard]] std::string location_suffix(const self_description& other) const {
     const std::string location = options.format_endpoints ? options.format_endpoints(other.endpoints) : std::string{};
     return location.empty() ? location : fmt::format(" ('{}' is at {})", other.name, location);

@@ -38,8 +38,8 @@ struct slave_session {
 
   session_stage stage{session_stage::waiting};
   serial matched;  ///< the last change that is durable on the slave; while `copying`, the snapshot's last change
-  /// Set to a future time when the slave fails to keep up. Until then it skips `joining`, and becomes active only if it
-  /// has every change.
+  /// Set to a future time when the slave fails to keep up. Until that time the slave skips `joining`, and becomes
+  /// active only if it has every change.
   instant join_not_before{};
 
   /// The last change of the message in flight; empty if there is none. At most one message with changes is in flight.
@@ -79,7 +79,7 @@ struct slave_session {
   }
 
  private:
-  /// `timeout` after the oldest unanswered message; `instant_never` if the slave has answered all.
+  /// The send time of the oldest unanswered message plus `timeout`; `instant_never` if the slave has answered all.
   [[nodiscard]] instant answer_deadline(duration timeout) const noexcept {
     const instant since =
         std::min(sent_through ? unacknowledged_since : instant_never, heartbeat_since.value_or(instant_never));

@@ -21,7 +21,7 @@ std::optional<snapshot_chunk> snapshot_receiver::take_next() {
   return std::move(found.mapped());
 }
 
-result<std::vector<row_write>> snapshot_receiver::rows_of(const snapshot_chunk& chunk) {
+result<std::vector<row_write>> snapshot_receiver::add_to_state(const snapshot_chunk& chunk) {
   std::vector<row_write> rows;
   if (auto added = sink_->add(chunk.content.view(), rows); !added) return fail(std::move(added).error());
   return rows;

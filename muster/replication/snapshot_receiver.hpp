@@ -28,8 +28,9 @@ class snapshot_receiver {
   /// Marks the chunk from the last `take_next` as stored.
   void mark_stored() { early_chunks_.erase(next_index_++); }
 
-  [[nodiscard]] result<std::vector<row_write>> rows_of(const snapshot_chunk& chunk);
-  /// Checks that `last.recent` has as many changes as `last.history` leaves unacknowledged, and then checks the new
+  /// Returns the rows to store for this chunk.
+  [[nodiscard]] result<std::vector<row_write>> add_to_state(const snapshot_chunk& chunk);
+  /// Checks that `last.recent` has one entry for each change after `last.history.acknowledged`, and then checks the new
   /// state as a whole. Fails with `corrupt` if either check fails.
   [[nodiscard]] result<void> finish(const snapshot_chunk& last);
   [[nodiscard]] std::unique_ptr<snapshot_sink> take_sink() && { return std::move(sink_); }

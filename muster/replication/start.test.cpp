@@ -49,7 +49,8 @@ class start : public ::testing::Test {
     ASSERT_TRUE(serves(name));
     cluster_.crash(name);
   }
-  /// The master M commits a change while it has no slave, and dies. That change is its diverged tail.
+  /// The master M commits a change while it has no slave, and dies. Once another replica is promoted, that change is
+  /// M's diverged tail.
   void leave_a_tail_behind() {
     cluster_.run(seconds{5});
     cluster_.propose("M", "alone=1");
@@ -89,9 +90,9 @@ TEST_F(start, of_a_slaves_database_as_master_begins_the_next_term_before_it_serv
   ASSERT_TRUE(serves("A"));
   EXPECT_EQ(term_of("A").number, before.number + 1);
   EXPECT_NE(term_of("A").id, before.id);
-  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.present_copy.meta)->history.terms.current(), term_of("A"));
+  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.live_copy.meta)->history.terms.current(), term_of("A"));
   cluster_.crash("A");
-  const auto stored_terms = decode_meta(*cluster_.at("A").disk.present_copy.meta)->history.terms;
+  const auto stored_terms = decode_meta(*cluster_.at("A").disk.live_copy.meta)->history.terms;
   start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
   EXPECT_EQ(cluster_.at("A").replica->history().terms, stored_terms);
@@ -101,7 +102,7 @@ TEST_F(start, of_a_slaves_database_as_read_only_master_keeps_its_stored_role) {
   start_master_and_slave();
   cluster_.crash("M");
   cluster_.crash("A");
-  const auto before = cluster_.at("A").disk.present_copy.meta;
+  const auto before = cluster_.at("A").disk.live_copy.meta;
   for (const bool force : {false, true}) {
     auto options = cluster::defaults("A", role::master);
     options.read_only = true;
@@ -111,7 +112,7 @@ TEST_F(start, of_a_slaves_database_as_read_only_master_keeps_its_stored_role) {
     EXPECT_EQ(cluster_.at("A").machine->published.size(), 2U);
     cluster_.run(seconds{5});
     cluster_.stop("A");
-    EXPECT_EQ(cluster_.at("A").disk.present_copy.meta, before) << force;
+    EXPECT_EQ(cluster_.at("A").disk.live_copy.meta, before) << force;
   }
   // The database is still a slave's, so the next start as master is a promotion.
   const auto term = decode_meta(*before)->history.terms.current();
@@ -124,16 +125,16 @@ TEST_F(start, as_read_only_master_does_not_mark_unacknowledged_changes_as_acknow
   start_master_and_slave();
   cluster_.crash("M");
   cluster_.crash("A");
-  auto meta = *decode_meta(*cluster_.at("A").disk.present_copy.meta);
+  auto meta = *decode_meta(*cluster_.at("A").disk.live_copy.meta);
   meta.history.acknowledged = serial{1};
-  cluster_.at("A").disk.present_copy.meta = encode(meta);
+  cluster_.at("A").disk.live_copy.meta = encode(meta);
   auto options = cluster::defaults("A", role::master);
   options.read_only = true;
   cluster_.start(options);
   ASSERT_TRUE(serves_read_only("A"));
   cluster_.run(seconds{5});
   cluster_.stop("A");
-  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.present_copy.meta)->history.acknowledged, serial{1});
+  EXPECT_EQ(decode_meta(*cluster_.at("A").disk.live_copy.meta)->history.acknowledged, serial{1});
 }
 
 TEST_F(start, as_read_only_master_does_not_disturb_the_real_master_when_they_meet) {
@@ -232,7 +233,7 @@ TEST_F(start, of_a_replica_with_less_acknowledged_history_is_refused) {
   ASSERT_TRUE(is_refused("B"));
   EXPECT_NE(cluster_.last_event_message("B", event_kind::start_refused).find("'A' holds acknowledged changes up to 3"),
             std::string::npos);
-  start_replica("B", role::master, true);
+  start_replica("B", role::master, /*force=*/true);
   ASSERT_TRUE(serves("B"));
   EXPECT_TRUE(cluster_.reported("B", event_kind::start_forced));
   // A knows that change 3 was acknowledged, so A does not follow a master that lacks this change.
@@ -317,7 +318,7 @@ TEST_F(start, as_slave_keeps_the_term_that_it_began_as_master_if_a_slave_has_fol
   start_replica("A", role::slave);
   start_replica("C", role::master);
   ASSERT_TRUE(is_refused("C"));
-  start_replica("C", role::master, true);
+  start_replica("C", role::master, /*force=*/true);
   ASSERT_TRUE(serves("C"));
   EXPECT_EQ(term_of("C").number, 3U);
   start_replica("B", role::slave);
@@ -377,7 +378,7 @@ TEST_F(start, again_after_force_is_refused_when_the_others_have_newer_changes) {
   cluster_.crash("B");
   cluster_.cut("B", "M");
   cluster_.cut("B", "A");
-  start_replica("B", role::master, true);
+  start_replica("B", role::master, /*force=*/true);
   ASSERT_TRUE(serves("B"));
   cluster_.propose("B", "apart=1");
   cluster_.run(seconds{1});
@@ -397,7 +398,7 @@ TEST_F(start, again_after_force_needs_no_force_when_the_others_have_made_no_chan
   cluster_.propose("M", "c=1");
   cluster_.run(seconds{2});
   cluster_.crash("M");
-  start_replica("B", role::master, true);
+  start_replica("B", role::master, /*force=*/true);
   ASSERT_TRUE(serves("B"));
   cluster_.run(seconds{5});
   ASSERT_TRUE(cluster_.is("A", phase::refused));
@@ -483,7 +484,7 @@ TEST_F(start, of_a_promoted_slave_under_its_masters_name_reports_that_the_old_ma
 TEST_F(start, of_a_fresh_master_beside_replicas_with_data_is_refused) {
   start_master_and_slave();
   cluster_.crash("M");
-  cluster_.at("M").disk.present_copy = {};  // its disk was lost
+  cluster_.at("M").disk.live_copy = {};  // its disk was lost
   start_replica("M", role::master);
   ASSERT_TRUE(is_refused("M"));
   EXPECT_NE(cluster_.last_event_message("M", event_kind::start_refused).find("--initdb-from-replica A"),
@@ -496,7 +497,7 @@ TEST_F(start, by_force_begins_a_term_above_all_others_and_the_running_master_ste
   cluster_.crash("A");
   start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
-  start_replica("M", role::master, true);
+  start_replica("M", role::master, /*force=*/true);
   ASSERT_TRUE(serves("M"));
   EXPECT_EQ(term_of("M").number, 3U);
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::stepped_down); }, seconds{30}));
@@ -510,7 +511,7 @@ TEST_F(start, of_a_restored_database_begins_a_new_term) {
   start_master_and_slave();
   cluster_.crash("M");
   cluster_.crash("A");
-  auto& meta = *cluster_.at("M").disk.present_copy.meta;
+  auto& meta = *cluster_.at("M").disk.live_copy.meta;
   meta = *mark_restored(meta);
   start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));

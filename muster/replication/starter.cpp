@@ -23,8 +23,8 @@ void starter::start(instant now) {
   // yet stores no role.
   if (new_meta_.history.has_copy()) {
     if (new_meta_.last_role == role::master && new_meta_.terms_before) {
-      // This replica began a term as master, but no other replica knows that term yet, so remove it. Otherwise the
-      // master of the earlier term would see a higher term and step down.
+      // This replica began a term as master. `terms_before` is still set, so that term has had no change and no slave.
+      // Remove the term, or the master of the earlier term would see a higher term and step down.
       new_meta_.history.terms = *std::move(new_meta_.terms_before);
     }
     new_meta_.terms_before.reset();
@@ -52,8 +52,8 @@ instant starter::next_deadline() const noexcept { return step_ == step::asking ?
 void starter::decide() {
   const auto others = round_.descriptions();
   std::vector<std::string> silent_names;
-  // A promoted slave takes the master's name. At its first start as master, a known replica with that name is the old
-  // master, whose silence is worth reporting.
+  // A known replica with this replica's own name is normally not reported as silent. But a promoted slave may take the
+  // master's name, so at its first start as master that known replica is the old master, and is reported.
   const bool was_master = shared_.journal.meta().last_role == role::master;
   for (const auto& replica : shared_.journal.meta().known_replicas) {
     if ((replica.name != shared_.options.name || !was_master) &&

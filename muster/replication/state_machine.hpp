@@ -43,8 +43,8 @@ class state_machine {
 
   /// Validates `change` against the staged state, applies it there, and appends its rows for the store to `rows`. A
   /// change without an effect appends no rows and needs no serial. After an error the staged state and `rows` are as
-  /// before the call. Any input is safe. The function is deterministic: the same change at the same serial turns the
-  /// same state into the same state and rows on every replica.
+  /// before the call. `change` may be any bytes. The function is deterministic: the same change at the same serial
+  /// turns the same state into the same state and rows on every replica.
   [[nodiscard]] virtual result<void> stage(serial number, byte_view change, std::vector<row_write>& rows) = 0;
   /// Like `stage`, for a change that a caller proposes to the master. It may validate more strictly, and may replace
   /// `change` with a different form, which is then written to the log. For that form, `stage` must give the same state

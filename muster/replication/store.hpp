@@ -30,18 +30,18 @@ struct log_entry {
 
 /// One atomic write to the store, called a step.
 ///
-/// The store holds a *present copy* of the database: rows, log and `meta` (an encoded `durable_meta`). While a snapshot
-/// arrives, it also holds a *replacement* (only rows). After a crash at any instant, the present copy is as it was
+/// The store holds a *live copy* of the database: rows, log and `meta` (an encoded `durable_meta`). While a snapshot
+/// arrives, it also holds a *replacement* (only rows). After a crash at any instant, the live copy is as it was
 /// before or after a whole step, and an unfinished replacement is dropped when the store is opened.
 struct commit {
   enum class kind : std::uint8_t {
-    /// Changes the present copy in one transaction, which is durable on return: writes `rows` in order, appends
+    /// Changes the live copy in one transaction, which is durable on return: writes `rows` in order, appends
     /// `log_append`, erases log entries below `log_trim_below`, and sets `meta`. All fields but `meta` may be empty. If
-    /// the store is short of room, it may erase more of the log, but no entry from `log_needed_from` on.
+    /// the store is short of room, it may also erase the log entries below `log_needed_from`.
     changes,
     /// Adds `rows` to the replacement. This need not be durable. `meta` and the log fields are not used.
     replacement_rows,
-    /// Adds `rows` to the replacement. Then one transaction, which is durable on return, makes it the present copy,
+    /// Adds `rows` to the replacement. Then one transaction, which is durable on return, makes it the live copy,
     /// with `meta` and with `log_append` as its whole log. The old copy and its log are removed.
     replacement_swap,
   };

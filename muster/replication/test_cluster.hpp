@@ -52,7 +52,7 @@ class cluster {
     std::uint64_t lost_percent{0};
     std::uint64_t duplicated_percent{0};
     duration delay_max{std::chrono::milliseconds{1}};  ///< delays are random up to this, so messages may be reordered
-    duration store_max{0};                             ///< maximum duration of a commit to disk; 0: immediate
+    duration commit_time_max{0};                       ///< 0: commits to disk take no time
   };
 
   fault_options faults;
@@ -71,7 +71,8 @@ class cluster {
     return out;
   }
 
-  /// Starts a process on the node's disk, which is created if necessary. False if the replica cannot be created.
+  /// Starts a replica on the node `options.name`, which is created if necessary and otherwise keeps its disk. Kills a
+  /// replica that already runs on the node. False if the replica cannot be created.
   bool start(options options) {
     node& target = nodes_[options.name];
     target.name = options.name;
@@ -146,6 +147,7 @@ class cluster {
   void heal(const std::string& a, const std::string& b) { cuts_.erase(std::minmax(a, b)); }
   void heal_all() { cuts_.clear(); }
 
+  /// Returns the ticket number to pass to `answer`.
   std::uint64_t propose(const std::string& name, const std::string& change) {
     const std::uint64_t number = ++last_ticket_;
     node& target = nodes_.at(name);
@@ -220,7 +222,7 @@ class cluster {
   /// Called for each message that a replica sends to another.
   std::function<void(const std::string& from, const std::string& to, const message&)> on_send;
   /// Called each time that a batch of a replica's effects has been performed.
-  std::function<void(node&)> after_turn;
+  std::function<void(node&)> after_effects;
   std::function<void(node&, const completion&)> on_answer;
 
  private:
@@ -263,16 +265,15 @@ class cluster {
         target.replica->handle_tail_saved("/tmp/" + effects.tail->suggested_name, now_);
       }
       if (effects.persist) {
-        if (faults.store_max == duration{0}) {
+        if (faults.commit_time_max == duration{0}) {
           target.replica->handle_committed(target.disk.commit(*std::move(effects.persist)), now_);
         } else {
           target.storing = std::move(effects.persist);
-          target.commit_ends_at =
-              now_ +
-              duration{static_cast<duration::rep>(random_.below(static_cast<std::uint64_t>(faults.store_max.count())))};
+          target.commit_ends_at = now_ + duration{static_cast<duration::rep>(random_.below(
+                                             static_cast<std::uint64_t>(faults.commit_time_max.count())))};
         }
       }
-      if (after_turn) after_turn(target);
+      if (after_effects) after_effects(target);
     }
   }
 
@@ -302,7 +303,8 @@ class cluster {
     }
     if (on_send) on_send(from.name, to->second, message.content);
     if (cuts_.contains(std::minmax(from.name, to->second))) return;
-    for (bytes& frame : to_frames(encode(message.content, message.version), ++last_sequence_, 4096)) {
+    for (bytes& frame : to_frames(encode(message.content, message.version), ++last_sequence_,
+                                  /*payload_bytes_max=*/4096)) {
       const std::uint64_t copies = random_.chance(faults.lost_percent, 100)         ? 0
                                    : random_.chance(faults.duplicated_percent, 100) ? 2
                                                                                     : 1;

@@ -34,8 +34,8 @@ inline bytes row_of(const std::string& key, const std::string& value) {
 }
 
 /// Keys and their values. The change "key=value" sets a value. "key=" erases it, and is refused if the key does not
-/// exist. Any other change is refused. `poisoned` is a change that only this replica refuses, as with a bug or another
-/// version.
+/// exist. Any other change is refused. A test sets `poisoned` to a change that only this replica refuses, as if the
+/// replica had a bug or ran another version.
 class key_value_machine final : public state_machine {
  public:
   key_values published;
@@ -54,12 +54,12 @@ class key_value_machine final : public state_machine {
     const auto old = staged.find(key);
     if (value.empty() && old == staged.end()) return fail(errc::not_found, "there is no '{}'", key);
     if (old != staged.end() && old->second.value == value) return {};
-    if (old != staged.end()) rows.push_back({1, old->second.written_at.value(), std::nullopt});
+    if (old != staged.end()) rows.push_back({/*table=*/1, old->second.written_at.value(), std::nullopt});
     if (value.empty()) {
       staged.erase(key);
       return {};
     }
-    rows.push_back({1, number.value(), row_of(key, value)});
+    rows.push_back({/*table=*/1, number.value(), row_of(key, value)});
     staged[key] = {number, std::move(value)};
     return {};
   }
@@ -113,7 +113,7 @@ class key_value_machine final : public state_machine {
         const serial written_at{in.size()};
         const std::string key{in.string()};
         const std::string value{in.string()};
-        rows.push_back({1, written_at.value(), row_of(key, value)});
+        rows.push_back({/*table=*/1, written_at.value(), row_of(key, value)});
         built[key] = {written_at, value};
       }
       return in.finish("chunk");
@@ -131,8 +131,8 @@ class memory_store final : public store {
     std::optional<bytes> meta;
   };
 
-  copy present_copy;
-  std::optional<copy> replacement;
+  copy live_copy;                     ///< the database in use
+  std::optional<copy> replacement;    ///< the snapshot that is arriving
   std::optional<error> commit_error;  ///< if set, every step fails with this error
   int steps{0};                       ///< the successful steps, without those of kind `replacement_rows`
   bool is_short_of_space{false};      ///< if set, the log is kept only from `commit::log_needed_from` on
@@ -143,7 +143,7 @@ class memory_store final : public store {
       return fail(*commit_error);
     }
     if (step.operation != commit::kind::changes && (step.replacement_begins || !replacement)) replacement.emplace();
-    copy& target = step.operation == commit::kind::changes ? present_copy : *replacement;
+    copy& target = step.operation == commit::kind::changes ? live_copy : *replacement;
     for (auto& row : step.rows) {
       if (row.value) {
         target.rows[{row.table, row.key}] = *std::move(row.value);
@@ -160,19 +160,19 @@ class memory_store final : public store {
       target.log.erase(target.log.begin(), target.log.lower_bound(step.log_needed_from));
     }
     target.meta = std::move(step.meta);
-    if (step.operation == commit::kind::replacement_swap) present_copy = *std::exchange(replacement, std::nullopt);
+    if (step.operation == commit::kind::replacement_swap) live_copy = *std::exchange(replacement, std::nullopt);
     ++steps;
     return {};
   }
 
   result<void> load(load_visitor& visitor) override {
     replacement.reset();
-    if (!present_copy.meta) return {};
-    if (auto visited = visitor.meta(*present_copy.meta); !visited) return visited;
-    for (const auto& [key, value] : present_copy.rows) {
+    if (!live_copy.meta) return {};
+    if (auto visited = visitor.meta(*live_copy.meta); !visited) return visited;
+    for (const auto& [key, value] : live_copy.rows) {
       if (auto visited = visitor.row(key.first, key.second, value); !visited) return visited;
     }
-    for (const auto& [number, change] : present_copy.log) {
+    for (const auto& [number, change] : live_copy.log) {
       if (auto visited = visitor.log(number, change.view()); !visited) return visited;
     }
     return {};

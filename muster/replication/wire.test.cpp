@@ -121,14 +121,14 @@ self_description a_slave() {
 
 TEST(replication_golden_file, holds_every_kind_of_message) {
   const session_id session{0x0102030405060708};
-  const replica_set replicas{7, true, {{"Master", {0xe0}}, {"slave1", {0xe1}}}};
+  const replica_set replicas{/*version=*/7, /*master_first=*/true, {{"Master", {0xe0}}, {"slave1", {0xe1}}}};
   const std::vector<log_entry> entries{{serial{401}, shared_bytes{bytes{1, 2}}}, {serial{402}, shared_bytes{bytes{3}}}};
   const auto version_1 = [](const message& content) { return encode(content, 1); };
   tests::expect_golden<message>(
       "replication-1",
       {{"describe", describe{300, a_slave()}},
        {"description", description{300, a_slave()}},
-       {"open", open{9, open_purpose::follow, true, a_slave()}},
+       {"open", open{9, open_purpose::follow, /*wants_snapshot=*/true, a_slave()}},
        {"refused", refused{9, refusal::split_brain, "why", a_slave()}},
        {"opened", opened{9, session, 1, catch_up_plan::snapshot, a_slave(), replicas}},
        {"append", append{session, {2, uuid_of(0xc2)}, serial{400}, entries, serial{400}, true, replicas, 7}},
@@ -171,6 +171,7 @@ TEST(message_codec, ignores_fields_that_a_later_version_appends_to_a_handshake) 
 
 TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
   bytes content = encode(appended{}, 1);
+  // Byte 0 is the version, and byte 1 the kind of message.
   content[0] = supported_versions.max + 1;
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   content[0] = 1;
@@ -184,7 +185,7 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
 
 TEST(message_codec, refuses_more_replicas_than_a_master_can_have) {
   append heartbeat;
-  heartbeat.replicas = replica_set{1, true, std::vector<replica_info>(1'001)};
+  heartbeat.replicas = replica_set{/*version=*/1, /*master_first=*/true, std::vector<replica_info>(1'001)};
   EXPECT_TRUE(decode(encode(heartbeat, 1)));
   heartbeat.replicas->replicas.resize(100'000);
   EXPECT_FALSE(decode(encode(heartbeat, 1)));
@@ -202,7 +203,7 @@ RC_GTEST_PROP(framing, reassembles_messages_from_frames_in_any_order, ()) {
   std::vector<bytes> frames;
   for (std::uint64_t number = 0; number < 3; ++number) {
     sent.push_back(some_bytes());
-    for (auto& frame : to_frames(sent.back(), number, 5)) {
+    for (auto& frame : to_frames(sent.back(), number, /*payload_bytes_max=*/5)) {
       frames.push_back(frame);
       if (*rc::gen::inRange(0, 4) == 0) frames.push_back(frame);
     }
@@ -230,8 +231,8 @@ TEST(framing, sends_a_chunk_of_the_usual_size_as_one_frame) {
 }
 
 TEST(framing, limits_the_memory_of_incomplete_messages) {
-  frame_assembly assembly{1000};
-  const auto frames = to_frames(bytes(3000, 1), 1, 400);
+  frame_assembly assembly{/*bytes_max=*/1000};
+  const auto frames = to_frames(bytes(3000, 1), /*number=*/1, /*payload_bytes_max=*/400);
   bool is_refused = false;
   for (const auto& frame : frames) {
     auto assembled = assembly.add(frame);
@@ -245,7 +246,8 @@ TEST(framing, drops_the_oldest_of_many_incomplete_messages) {
   frame_assembly assembly;
   std::vector<std::vector<bytes>> frames_by_message;
   for (std::uint64_t number = 1; number <= 20; ++number) {
-    frames_by_message.push_back(to_frames(bytes(20, static_cast<std::uint8_t>(number)), number, 10));
+    frames_by_message.push_back(
+        to_frames(bytes(20, static_cast<std::uint8_t>(number)), number, /*payload_bytes_max=*/10));
     ASSERT_EQ(frames_by_message.back().size(), 2U);
     EXPECT_FALSE(*assembly.add(frames_by_message.back()[0]));
   }

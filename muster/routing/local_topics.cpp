@@ -20,8 +20,8 @@ any_key relay_key(std::string_view topic_name) {
 }
 
 std::shared_ptr<local_topics> local_topics::for_receptionist(const receptionist::handle& services) {
-  // The map's key is the memory address of the receptionist's endpoint. An instance keeps that endpoint alive, so the
-  // address cannot be reused while the instance exists.
+  // The map's key is the memory address of the object behind the receptionist's ref. An instance keeps that object
+  // alive, so the address cannot be reused while the instance exists.
   static actor_kernel::guarded<std::map<const actor_kernel::endpoint*, std::weak_ptr<local_topics>>> instances;
   const any_ref owner = services.ref();
   return instances.with([&](auto& locked) {

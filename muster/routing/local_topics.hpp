@@ -39,17 +39,18 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
 
   [[nodiscard]] result<void> subscribe(const topic_id& id, const any_ref& subscriber, const relay_factory& make_relay);
   void unsubscribe(const topic_id& id, const any_ref& subscriber);
-  /// Both return null for a topic without local subscribers.
+  /// `subscribers` and `relay` return null for a topic without local subscribers.
   [[nodiscard]] subscriber_list subscribers(const topic_id& id);
   [[nodiscard]] any_ref relay(const topic_id& id) const;
 
   [[nodiscard]] const receptionist::handle& services() const noexcept { return services_; }
   [[nodiscard]] actor_kernel::spawn_location here() const;  ///< where `spawning` puts new actors
 
-  // --- for the registrar ---
+  // --- for the `topic_registrar` ---
 
   [[nodiscard]] bool is_subscriber(const any_ref& subscriber) const;
   void unsubscribe_all(const any_ref& subscriber);
+  /// The request that registers the topic's relay; nothing if the topic has no relay.
   [[nodiscard]] std::optional<receptionist::register_> registration(const topic_id& id) const;
   /// Removes and returns the topic's relay, unless the topic has subscribers again.
   [[nodiscard]] any_ref take_unused_relay(const topic_id& id);
@@ -64,7 +65,7 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
   [[nodiscard]] result<void> start_actors(state& locked, const topic_id& id, const relay_factory& make_relay);
 
   const receptionist::handle services_;
-  actor_kernel::guarded<state> state_;  // lock order: this lock first, then the kernel's locks
+  actor_kernel::guarded<state> state_;  // lock order: this lock first, then the actor kernel's locks
 };
 
 }  // namespace muster::routing

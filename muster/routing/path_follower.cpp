@@ -69,7 +69,7 @@ class follower_actor final : public actor<follower_message> {
     if (!std::exchange(is_retry_pending_, true)) self.after(question_retry_delay, retry_questions{});
   }
 
-  void on_stop(context&) override { on_change_({}, true); }
+  void on_stop(context&) override { on_change_(/*routees=*/{}, /*is_settled=*/true); }
 
  private:
   static actor_ref<cluster::path_question> ref_to(const context& self, const actor_address& address) {
@@ -92,7 +92,7 @@ class follower_actor final : public actor<follower_message> {
   routee_table table_;
   const path_follower::listener on_change_;
   std::optional<actor_kernel::path_observation> observation_;
-  bool is_subscribed_{false};
+  bool is_subscribed_{false};  // the first `member_news` has arrived
   bool is_retry_pending_{false};
 };
 

@@ -155,7 +155,7 @@ TEST_F(path_routing, chooses_by_hash_identically_on_all_nodes_and_can_choose_by_
               fresh_router.pick(job).address().node);
   }
   EXPECT_EQ(picked_nodes.size(), 3U);
-  const auto busy_pick = settled_router.pick_least_in_flight();
+  const auto busy_pick = settled_router.pick_least_in_flight();  // holds a token that counts as a message in flight
   for (int i = 0; i < 5; ++i) EXPECT_NE(settled_router.pick_least_in_flight().first, busy_pick.first);
 }
 

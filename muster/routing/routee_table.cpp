@@ -7,8 +7,8 @@
 namespace muster::routing {
 namespace {
 
-/// The address of the node actor, which runs as long as its node is a member. So if a watch on it ends while the node
-/// is still a member, the node has refused the watch: it runs an old build without `any_incarnation`.
+/// The address of the node actor, which runs as long as its node is a member. An old build without path routers does
+/// not understand `any_incarnation`, and ends a watch on this address at once. The table detects old builds this way.
 actor_address node_actor_of(const actor_node& node) { return {node, std::string{cluster::node_path}, any_incarnation}; }
 
 }  // namespace
@@ -16,7 +16,7 @@ actor_address node_actor_of(const actor_node& node) { return {node, std::string{
 routee_table::routee_table(std::string path, std::string role,
                            std::shared_ptr<const cluster::member_snapshot> initial_members)
     : path_{std::move(path)}, role_{std::move(role)} {
-  handle_members({std::move(initial_members), {}});
+  handle_members({std::move(initial_members), /*events=*/{}});
   for (auto& [node, entry] : candidates_) {
     if (is_awaited(node, entry)) entry.stage = query_stage::presumed;
   }
@@ -39,7 +39,7 @@ void routee_table::handle_members(const cluster::member_news& update) {
 
   for (const cluster::member& peer : members_->members) {
     if (peer.node == members_->self || !peer.has_role(role_) || !candidates_.try_emplace(peer.node).second) continue;
-    effects_.watches.push_back({node_actor_of(peer.node), true});
+    effects_.watches.push_back({node_actor_of(peer.node), /*is_wanted=*/true});
     ask(peer.node);
   }
 }
@@ -53,7 +53,7 @@ void routee_table::handle_answer(const actor_address& answer) {
   // would alternate in a tight loop.
   if (found->second.last_answer == answer.incarnation) return;
   found->second = {query_stage::answered, answer.incarnation};
-  effects_.watches.push_back({answer_watch_target(answer.node, answer.incarnation), true});
+  effects_.watches.push_back({answer_watch_target(answer.node, answer.incarnation), /*is_wanted=*/true});
 }
 
 void routee_table::handle_watch_ended(const actor_address& target) {
@@ -112,9 +112,9 @@ void routee_table::ask(const actor_node& node) { effects_.questions.push_back({n
 void routee_table::forget(const actor_node& node) {
   const auto entry = candidates_.extract(node);
   if (entry.empty()) return;
-  effects_.watches.push_back({node_actor_of(node), false});
+  effects_.watches.push_back({node_actor_of(node), /*is_wanted=*/false});
   if (const auto answer = entry.mapped().last_answer) {
-    effects_.watches.push_back({answer_watch_target(node, *answer), false});
+    effects_.watches.push_back({answer_watch_target(node, *answer), /*is_wanted=*/false});
   }
 }
 

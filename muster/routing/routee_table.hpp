@@ -14,8 +14,8 @@
 namespace muster::routing {
 
 /// Tracks which members of the cluster have an actor at one path. These actors are the *routees*. The table asks each
-/// member once, and then sets a watch that ends when the actor at that member starts or stops. When the watch ends, the
-/// table asks again. See "Paths" in docs/protocols/cluster.md. The table does no I/O. Internal to this folder.
+/// member whether it has such an actor, and then sets a watch that ends when that actor starts or stops. Then the table
+/// asks again. See "Paths" in docs/protocols/cluster.md. The table does no I/O. Internal to this folder.
 class routee_table {
  public:
   struct watch_change {
@@ -27,8 +27,8 @@ class routee_table {
     std::vector<actor_address> questions;  ///< where to send a `path_question`
   };
 
-  /// The current members count as routees even before they answer, so that a new router can be used immediately. Later
-  /// members count only after their answer, because a node usually joins before it has spawned its actors.
+  /// The current members count as routees even before they answer, so that a new router can be used immediately. A
+  /// member that joins later counts only after its answer, because a node usually joins before it spawns its actors.
   routee_table(std::string path, std::string role, std::shared_ptr<const cluster::member_snapshot> initial_members);
 
   void handle_members(const cluster::member_news& update);
@@ -54,7 +54,7 @@ class routee_table {
   };
   struct candidate {
     query_stage stage{query_stage::asked};
-    std::optional<actor_incarnation> last_answer{};
+    std::optional<actor_incarnation> last_answer{};  ///< the actor that the member reported, or `cluster::no_actor`
   };
 
   [[nodiscard]] bool is_awaited(const actor_node& node, const candidate& entry) const;

@@ -18,7 +18,7 @@ namespace muster::routing {
 /// Identifies a topic. Two topics with the same name but different message types are independent.
 struct topic_id {
   std::string name;
-  std::string_view type;  ///< the `message_name`
+  std::string_view type;  ///< the `message_name` of the topic's message type
 
   friend auto operator<=>(const topic_id&, const topic_id&) = default;
 };

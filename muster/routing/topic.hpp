@@ -21,7 +21,7 @@ namespace muster {
 ///     prices.publish(price{...});
 ///
 /// This object is only a handle. All handles with the same name and type refer to the same topic, and subscriptions
-/// outlive the handles. Any thread may use it, and it never waits for a subscriber or a node.
+/// outlive the handles. Any thread may use a handle, and no call waits for a subscriber or a node.
 template <std::copy_constructible T>
 class topic {
  public:

@@ -103,6 +103,7 @@ TEST_F(publishing, reaches_a_node_only_while_it_has_subscribers) {
     cluster.run(pause);
     EXPECT_EQ(topic_on("A").node_count(), 0U);
     EXPECT_EQ(texts(unsubscribing), strings{"in time"});
+    // `stopping` has ended, and after a long pause the relay too.
     EXPECT_EQ(actors_before - cluster.system("B").actor_count(), pause == seconds{1} ? 1U : 2U);
   }
   EXPECT_EQ(dead_letters_of("A") + dead_letters_of("B"), 0U);
@@ -165,6 +166,7 @@ TEST(topic, works_without_a_cluster_and_survives_a_copy_constructor_that_throws)
   const topic<fragile> news_topic{receptionist::start(harness.system, nullptr), "news"};
   const probe<fragile> subscriber{harness.system};
   ASSERT_TRUE(news_topic.subscribe(subscriber.ref()));
+  // A delivery takes two copies: `publish` makes the first, and the relay makes the second.
   for (int i = 0; i < 100; ++i) news_topic.publish(fragile{1});
   news_topic.publish(fragile{2});
   harness.run();

@@ -13,7 +13,7 @@ void topic_registrar::receive(context& self, message_type input) {
   const any_ref unused_relay = topics_->take_unused_relay(id);
   if (!unused_relay) return update_registration(self, id);
   // The *relay* is the actor that copies a topic's messages to the local subscribers. Stop it without draining its
-  // mailbox. A new relay may start at any moment, and two running relays could reorder messages.
+  // mailbox, because a new relay may start at any moment, and two running relays could reorder messages.
   self.stop(unused_relay, stop_when::now);
   relays_.erase(id);
 }
@@ -22,7 +22,7 @@ void topic_registrar::update_registration(context& self, const topic_id& id) {
   auto request = topics_->registration(id);
   if (!request) return;
   relay_status& status = relays_[id];
-  if (!topics_->relay(id)) {
+  if (!topics_->relay(id)) {  // the topic has no local subscribers
     status.is_registered = false;
     topics_->services().tell(receptionist::deregister{request->key, request->ref});
     // The relay stays a little longer, so that messages in flight do not become dead letters.

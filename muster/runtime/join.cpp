@@ -29,8 +29,8 @@ class system_log final : public event_log {
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
 };
 
-named_seeds::lookup make_lookup(bool is_needed) {
-  if (!is_needed) return [](const std::string&, const named_seeds::lookup_done&) {};
+named_seeds::lookup make_lookup(bool has_seed_names) {
+  if (!has_seed_names) return [](const std::string&, const named_seeds::lookup_done&) {};
   return [resolver = std::make_shared<os::name_resolver>()](const std::string& host, named_seeds::lookup_done on_done) {
     (void)resolver->look_up(host, std::move(on_done));
   };

@@ -27,8 +27,8 @@ struct join_options {
   std::string name{};
   /// The cluster's name (`name`); by default that of the actor system. Nodes of other clusters are refused.
   std::string cluster{};
-  /// Ice endpoints, such as "tcp -h 10.0.0.1 -p 4070" or "ssl -p 4070" (`listen`). If it is empty, the node uses any
-  /// free port of the loopback address.
+  /// Ice endpoints, such as "tcp -h 10.0.0.1 -p 4070" or "ssl -p 4070" (`listen`). The default is any free port of
+  /// the loopback address.
   std::string listen{};
   /// The endpoints at which other nodes reach this one, if they differ from `listen` (`published`).
   std::string published{};
@@ -40,13 +40,13 @@ struct join_options {
   /// The process's properties. `cluster.*` configures the node. `Ice.*` and `IceSSL.*` configure the transport and the
   /// proxies in messages. All others are ignored.
   config::property_map properties{};
-  bytes meta{};  ///< shown to all members; 256 bytes at most
+  bytes meta{};  ///< the application's own data about this node, shown to all members; 256 bytes at most
   /// This node's roles, such as "worker" (`roles`, comma-separated). The roles and `meta` together must fit into
   /// the size limit of `meta`.
   std::vector<std::string> roles{};
 
   std::optional<duration> probe_interval{};   ///< `probe-interval`
-  std::optional<duration> removal_timeout{};  ///< `removal-timeout`: how long a node may be unreachable
+  std::optional<duration> removal_timeout{};  ///< `removal-timeout`: how long an unreachable node stays a member
   /// `keep-majority`: after a partition, only the side with the majority of the members keeps serving.
   std::optional<bool> keep_majority{};
   /// `only-from-origin`: accept a node's registrations only from that node, so that no member can forge the

@@ -67,7 +67,7 @@ class stop_watcher : public actor<std::variant<actor_ref<order>, terminated>> {
   text_recorder* const recorder_;
 };
 
-/// The number of probes that this node has started and that have not failed.
+/// The number of probes that `prober` has started and that have not failed.
 std::uint64_t successful_probes(const program& prober) {
   membership::counters probe_counters;
   prober.node->inspect([&](const node_core& core) { probe_counters = core.membership_status().counters; }).get();
@@ -198,11 +198,12 @@ TEST(join, a_node_that_has_left_joins_again_and_its_registered_actor_gets_messag
 }
 
 TEST(join, a_node_answers_probes_while_user_actors_block_all_threads_that_they_may_have) {
-  // With these settings a silent node becomes unreachable within 1.7 s. The probes below take at least 2 s.
+  // With these settings a silent node becomes unreachable within 1.7 s. The `probe_count` probes take at least 2 s.
   join_options settings{.probe_interval = 20ms};
   settings.more.membership.probe_timeout = 100ms;
   settings.more.membership.suspicion_time = 1s;
   constexpr std::uint64_t probe_count = 100;
+  // The one thread of b's pool, plus the extra threads that the pool adds while actors block.
   constexpr std::size_t user_threads = 1 + os::turn_schedule::lent_max;
   std::atomic<bool> was_unreachable{false};
   std::atomic<std::size_t> blocked_count{0};

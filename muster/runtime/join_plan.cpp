@@ -59,7 +59,7 @@ result<std::vector<std::string>> read_seeds_file(const std::string& path) {
   return out;
 }
 
-/// Adds each endpoint as a separate seed, and records the host names that need resolving.
+/// Adds each endpoint of `seed` to the plan as a separate seed, and records the host names that need resolving.
 result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& plan) {
   const auto parsed = ice::parse_cluster_address(seed);
   if (!parsed) return fail(errc::invalid_argument, "the seed {}", parsed.error().message);
@@ -93,12 +93,12 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   from.time("join-retry-min", membership.join_retry_min);
   from.time("join-retry-max", membership.join_retry_max);
   from.time("leave-timeout", membership.leave_timeout);
-  from.time("drain-timeout", node.drain_timeout, duration{0});
+  from.time("drain-timeout", node.drain_timeout, /*minimum=*/duration{0});
   from.flag("keep-majority", membership.keep_majority);
   from.time("majority-delay", membership.majority_delay);
   from.bytes("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
              fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
-  // The user cannot set these limits by a property, so raise them here until the largest frame fits.
+  // No property sets these two limits, so they must grow with `frame-bytes-max`, or the largest frame would not fit.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, 2 * node.frame_bytes_max);
   // The transport must accept the largest frame that the node sends.
@@ -118,7 +118,7 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   read_milliseconds("connect-timeout", transport.connect_timeout);
   read_milliseconds("stop-timeout", transport.stop_timeout);
   duration silence{transport.silence_timeout};
-  from.time("silence-timeout", silence, std::chrono::seconds{1});
+  from.time("silence-timeout", silence, /*minimum=*/std::chrono::seconds{1});
   transport.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
 }
 
@@ -214,7 +214,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   if (!endpoints) return fail(errc::invalid_argument, "cluster.listen: {}", endpoints.error().message);
   const bool is_encrypted = endpoints->front().is_encrypted();
   if (settings.only_from_origin) only_from_origin = settings.only_from_origin;
-  // If the setting is absent, TLS turns it on; without TLS the value from `settings.more` stays.
+  // If `only_from_origin` is not set, it is true with TLS; without TLS the value from `settings.more` stays.
   if (only_from_origin || is_encrypted) {
     out.node.gossip.taken_from =
         only_from_origin.value_or(true) ? gossip::news_source::origin_only : gossip::news_source::any_member;

@@ -30,7 +30,7 @@ struct join_plan {
 /// Facts about this process, from which defaults are derived.
 struct joining_process {
   std::string system;         ///< the actor system's name
-  std::string node;           ///< its node name; equal to `system` unless one was set
+  std::string node;           ///< the actor system's node name, which defaults to `system`
   std::string host;           ///< this machine's name
   std::string unique_suffix;  ///< distinguishes nodes on the same machine
 };

@@ -41,13 +41,13 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
  private:
   struct name_state {
     seed_name name;
-    bool is_member{false};  ///< a member publishes exactly this address, so frames go to it without a lookup
+    bool is_member{false};  ///< `name.address` is a member's published address; frames to it need no lookup
     bool is_resolving{false};
     bool has_warned{false};
     std::vector<std::pair<channel, shared_frame>> waiting{};
   };
 
-  /// Queues a frame for a named seed. Returns false if the caller should send it directly.
+  /// Queues a frame for a named seed. Returns false if `address` needs no lookup; the caller then sends the frame.
   [[nodiscard]] bool queue_for_lookup(const std::string& address, channel channel, const shared_frame& frame);
   void handle_resolved(const std::string& address, const result<std::vector<std::string>>& hosts);
   /// Records this node's own addresses, so that it sends no frames to itself.

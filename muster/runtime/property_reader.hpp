@@ -29,8 +29,8 @@ class property_reader {
   void bytes(std::string_view short_name, std::size_t& setting, std::size_t minimum, std::size_t maximum,
              std::string_view allowed);
 
-  /// Rejects properties that were never read, which are probably typos. Skips `cluster.receptionist.*`, because the
-  /// receptionist checks those.
+  /// Rejects `cluster.*` properties that were never read, which are probably typos. Skips `cluster.receptionist.*`,
+  /// because the receptionist checks those.
   void refuse_unknown();
   [[nodiscard]] const result<void>& outcome() const noexcept { return outcome_; }
 

@@ -38,7 +38,7 @@ actor_ref<visit> spawn_visitor(actor_system& system) {
     if (std::dynamic_pointer_cast<MusterTest::Hall>(hall) != nullptr) report += ", a hall";
     if (room == received.house.second) report += ", the same room";
     if (room->next.at(0) == hall) report += ", round";
-    room->next.clear();
+    room->next.clear();  // breaks the cycle, which would leak
     received.answer_to.tell(report);
   });
 }

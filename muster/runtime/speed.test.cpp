@@ -23,7 +23,7 @@ double median_us(std::vector<duration>& latencies) {
   return std::chrono::duration<double, std::micro>{*middle}.count();
 }
 
-/// Sends each frame to `forward_to`. If that is empty, it records and signals the frame's arrival instead.
+/// Sends each frame to `forward_to`. If `forward_to` is empty, records and signals the frame's arrival instead.
 class echo final : public transport_receiver {
  public:
   void handle_frame(bytes frame, std::string_view) override {
@@ -48,7 +48,7 @@ double one_way_us() {
   tests::event_recorder log;
   const auto sender = std::make_shared<echo>();
   const auto reflector = std::make_shared<echo>();
-  std::string peer_address;  // of the side that started last: first the sender, then the reflector
+  std::string peer_address;  // of the side that started last; after the loop, the reflector's address
   for (const auto& side : {sender, reflector}) {
     side->own_transport = *ice::cluster_transport::make({.now = os::now}, log);
     const auto address = side->own_transport->start(side);

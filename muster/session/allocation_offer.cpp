@@ -55,6 +55,7 @@ void allocation_table::restore_holders() {
       if (const auto found = objects_.find(id); found != objects_.end()) hold(holder, found->second);
     }
   }
+  // `update_owner` may erase the entry, so copy the key and advance first.
   for (auto it = owners_.begin(); it != owners_.end();) update_owner(std::string{(it++)->first});
   for (const auto& server : offer_) update_owner(server.id);
 }

@@ -88,8 +88,8 @@ void allocation_table::schedule(const queue& target_queue, pending_queues& pendi
 }
 
 // Grants the requests of the queues in `pending`, oldest first. Each queue is filed under the ticket of its oldest
-// request that may be grantable. If only a later request is grantable, the queue is filed again under that ticket. No
-// request is missed in this way, because a grant never makes an older request grantable.
+// request that may be grantable. If only a later request is grantable, the queue is filed again under the later ticket.
+// No request is missed in this way, because a grant never makes an older request grantable.
 void allocation_table::serve(pending_queues pending) {
   while (!pending.empty()) {
     const auto [ticket, target_queue] = *pending.begin();

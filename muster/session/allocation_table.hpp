@@ -56,8 +56,8 @@ struct allocation_effects {
 ///   oldest one gets it.
 /// - Only one session at a time, the *owner*, may hold objects of an *exclusive* server. If an update makes a server
 ///   exclusive while several sessions hold its objects, they keep them, but no more are granted until only one session
-///   is left. If an update makes a server non-exclusive, the owner keeps the server until it has released all objects
-///   of that server.
+///   is left. If an update makes a server non-exclusive, the server stays exclusive until its owner has released all
+///   objects of that server.
 ///
 /// Each request gets exactly one answer. A call costs O(log waiting requests) for each answer, plus a pass over the
 /// objects of the types concerned.
@@ -73,8 +73,8 @@ class allocation_table {
   /// If the request is not granted, it fails in the first `poll_effects` at or after `deadline`.
   [[nodiscard]] allocation_ticket handle_request(session_id requester, const allocation_target& target,
                                                  instant deadline);
-  /// Releases an object. Returns true if no object of its server is held afterwards. `not_found`: no such object.
-  /// `conflict`: the session does not hold it.
+  /// Releases an object. Returns true if it was the last held object of its server, even if a waiting request then gets
+  /// one. `not_found`: no such object. `conflict`: the session does not hold it.
   [[nodiscard]] result<bool> handle_release(session_id holder, const Ice::Identity& id);
   void handle_ended(session_id session);
   void fail_all_requests(const error& cause);
@@ -94,7 +94,7 @@ class allocation_table {
  private:
   struct server_state {
     const offered_server* offered{nullptr};
-    bool is_exclusive{false};                     ///< as offered, or still true because the server has an owner
+    bool is_exclusive{false};                     ///< the offer says so, or the server still has an owner
     std::map<session_id, std::size_t> holders{};  ///< the number of objects that each session holds
   };
   struct object_state {
@@ -105,7 +105,7 @@ class allocation_table {
   /// The requests for one target, and the objects that they may get.
   struct queue {
     std::vector<object_state*> candidates;
-    bool is_enabled{false};  ///< only for a type: not all of its servers are disabled
+    bool is_enabled{false};  ///< only for a type: some server with an object of this type is not disabled
     std::set<allocation_ticket> tickets;
     std::set<std::pair<session_id, allocation_ticket>> by_session;
 

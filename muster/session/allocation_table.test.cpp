@@ -24,7 +24,7 @@ class allocating : public ::testing::Test {
   }
 
   const Ice::Identity seat_{"seat", ""};
-  allocation_table table_{1, {.waiting_max = 3, .waiting_per_session_max = 2}};
+  allocation_table table_{/*seed=*/1, {.waiting_max = 3, .waiting_per_session_max = 2}};
 };
 
 TEST_F(allocating, refuses_too_many_waiters_but_still_grants_free_objects) {

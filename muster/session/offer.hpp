@@ -33,7 +33,7 @@ struct offered_server {
   friend bool operator==(const offered_server&, const offered_server&) = default;
 };
 
-/// The servers and objects that sessions can allocate. Server ids and identities are unique.
+/// The servers and objects that sessions can allocate. Server ids and object identities are unique.
 using offer = std::vector<offered_server>;
 
 }  // namespace muster::session

@@ -40,8 +40,8 @@ class router_filter {
   explicit router_filter(filter_entries permanent, std::size_t call_bytes_max = 64UL * 1024)
       : permanent_{std::move(permanent)}, call_bytes_max_{call_bytes_max} {}
 
-  /// Returns the calls that set the router's filters to the permanent entries plus `allocated`. Removals come first.
-  /// All calls of the previous update must have succeeded.
+  /// Returns the calls that set the router's filters to the permanent entries plus `allocated`, the entries for the
+  /// session's allocations. Removals come first. All calls of the previous update must have succeeded.
   [[nodiscard]] std::vector<filter_call> update(filter_entries allocated);
 
  private:

@@ -34,7 +34,7 @@ struct session_info {
   session_kind kind{};
   /// The user that the permissions verifier accepted. Other administrators see it as the holder of the update lock.
   std::string user;
-  /// How long the session lives without a keep-alive. Zero: as long as its connection.
+  /// How long the session lives without a keep-alive. Zero: no timeout; it lives as long as its connection.
   duration timeout{};
   instant created_at{};
   instant last_keep_alive{};
@@ -49,9 +49,9 @@ struct session_options {
 
 /// The sessions of one replica, and when each of them ends.
 ///
-/// Owned by one strand; it has no clock and no timer. The owner calls `expire` when `next_deadline` has passed. When a
-/// session ends, the owner also removes its servants and releases its update lock. Memory is proportional to the number
-/// of open sessions, no matter how many sessions have ended.
+/// Owned by one strand. The table has no clock and no timer: its owner calls `expire` when `next_deadline` has passed.
+/// When a session ends, the owner also removes the session's servants and releases the update lock if the session held
+/// it. Memory is proportional to the number of open sessions, no matter how many sessions have ended.
 class session_table {
  public:
   explicit session_table(session_options options = {});

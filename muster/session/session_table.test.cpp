@@ -148,9 +148,9 @@ TEST(session_table, a_hundred_thousand_ended_sessions_leave_no_memory_behind) {
       (void)table.expire(at(from + i));
     }
   };
-  run_cycles(10'000, 0);
+  run_cycles(10'000, /*from=*/0);
   const auto before = mallinfo2().uordblks;
-  run_cycles(100'000, 10'000);
+  run_cycles(100'000, /*from=*/10'000);
   const auto after = mallinfo2().uordblks;
   EXPECT_LE(table.size(), 31U);
   EXPECT_LT(after, before + 64UL * 1024) << "bytes in use grew with the number of past sessions";

@@ -10,8 +10,8 @@
 namespace muster::transfer {
 namespace {
 
-/// Refuses two members with the same name, of which Boost's parser would silently keep the later one. `text` must be
-/// valid JSON.
+/// Refuses an object that has two members with the same name; Boost's parser would silently keep the later one. `text`
+/// must be valid JSON.
 result<void> check_unique_names(std::string_view text) {
   std::vector<std::set<std::string_view>> open_objects;
   std::string_view last_string;

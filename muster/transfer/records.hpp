@@ -81,7 +81,7 @@ inline name_list names_of(const adapter_data&) { return {"id", "replicaGroupId",
 inline name_list names_of(const registry_data&) { return {"applications", "objects", "adapters"}; }
 
 /// Calls `visit` for `Base` and each class derived from it, derived classes first, until `visit` returns true. The
-/// argument is a null pointer to the class.
+/// argument is a null pointer whose type names the class.
 template <typename Base, typename Visit>
 bool find_class(const Visit& visit) {
   using classes = std::tuple<IceGrid::IceBoxDescriptor*, IceGrid::ServerDescriptor*, IceGrid::ServiceDescriptor*,

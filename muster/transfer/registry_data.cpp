@@ -24,8 +24,8 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
     out.skipped.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));
     return true;
   };
-  // Repeat until all applications are valid: a removed application may have defined a replica group that another one
-  // needs.
+  // Drop invalid applications until none is left. One pass is not enough: a dropped application may have defined a
+  // replica group that another one needs.
   do {
     auto loaded = build_catalog(applications);
     if (!loaded) return fail(loaded.error());

@@ -31,7 +31,7 @@ struct registry_data {
   std::vector<adapter_data> adapters;
 };
 
-/// Converts proxies to and from text. The caller provides these functions, because they need Ice's run time. `read`
+/// Converts proxies to and from text. The caller provides these functions, because they need the Ice runtime. `read`
 /// must be the inverse of `write`.
 struct proxy_text_codec {
   std::function<std::string(byte_view)> write;
@@ -51,8 +51,8 @@ struct validated_data {
   std::vector<std::string> skipped;  ///< a message for each invalid entry
 };
 
-/// Builds a catalog of the entries that a master would accept. Applications may refer to each other in any order. If an
-/// object or adapter conflicts with an application, the application wins.
+/// Builds a catalog of the entries that a master would accept. An application may refer to one that comes later in the
+/// list. If an object or adapter conflicts with an application, the application wins.
 [[nodiscard]] result<validated_data> validate(registry_data data, const proxy_text_codec& codec);
 
 }  // namespace muster::transfer

@@ -110,7 +110,7 @@ class json_reader {
   template <typename Member>
   void read_member(const json::object& from, std::string_view name, const Member& to, const std::string& path) {
     if (const auto* value = from.if_contains(name)) {
-      // Ice's tuples hold const references. The record itself is not const, so the cast is safe.
+      // `members_of` gives const references, but the record itself is not const, so the cast is safe.
       read(*value, const_cast<Member&>(to), member_path(path, name));
     } else if (std::same_as<Member, bool>) {
       refuse(member_path(path, name), "it is missing; it must be true or false");
@@ -135,7 +135,7 @@ class json_reader {
       }
       to = static_cast<Value>(from.get_int64());
     } else {
-      record(from, to, path, {});
+      record(from, to, path, /*extra=*/{});
     }
   }
 

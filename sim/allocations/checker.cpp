@@ -89,8 +89,8 @@ bool checker::may_fail(const request& pending, errc code, instant now) const {
 std::set<Ice::Identity> checker::grantable(const request& pending) const {
   if (ended_.contains(pending.requester)) return {};
   const auto states = states_for(pending);
-  const bool has_node = states.contains(availability::ready) || states.contains(availability::node_awaited);
-  const auto required_state = has_node ? availability::ready : availability::unreachable;
+  const bool has_ready_or_awaited = states.contains(availability::ready) || states.contains(availability::node_awaited);
+  const auto required_state = has_ready_or_awaited ? availability::ready : availability::unreachable;
   std::set<Ice::Identity> objects;
   for (const auto& server : offer_) {
     if (std::holds_alternative<std::string>(pending.target) && server.state != required_state) continue;

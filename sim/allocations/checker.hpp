@@ -42,7 +42,7 @@ class checker {
   std::map<session::allocation_ticket, request> waiting_;
   std::set<session::session_id> ended_;
   std::map<std::string, session::session_id> owners_;
-  std::map<std::string, session::session_id> announced_owners_;
+  std::map<std::string, session::session_id> announced_owners_;  ///< according to the table's effects
 };
 
 }  // namespace muster::sim::allocations

@@ -27,7 +27,7 @@ class master {
     while (offer_.size() < servers) offer_.push_back({fmt::format("s{}", offer_.size()), random_.chance(1, 2)});
     for (std::uint64_t i = 0; i < 2 * object_count_; ++i) place_object();
     update_offer();
-    for (std::uint64_t i = 0; i < clients; ++i) client_step({});
+    for (std::uint64_t i = 0; i < clients; ++i) client_step(/*id=*/{});
     while (violation_.empty() && clock_.run_one()) schedule_tick();
     if (sessions_.size() + table_.held_count() + table_.waiting_count() != 0) {
       report_violation("sessions, allocations or requests remain after all clients have vanished");

@@ -14,8 +14,9 @@ enum class sabotage : std::uint8_t { none, keeps_ended_sessions, misses_updates,
 /// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
-/// Runs one master's sessions and allocations. Clients allocate, release, leave and vanish. Meanwhile updates move and
-/// remove objects, and servers fail. At the end all clients vanish, and the master must keep no state of them.
+/// Runs one master's sessions and allocations. Clients allocate, release, end their sessions or let them expire.
+/// Meanwhile updates move and remove objects, and servers fail. At the end all clients vanish, and the master must keep
+/// no state of them.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::allocations

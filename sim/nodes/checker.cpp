@@ -24,9 +24,10 @@ std::string_view problem_of(const node_protocol::server_status& status, const de
     if (status.is_enabled && desired.activation == "always") {
       return "is not running, although its activation mode is 'always'";
     }
-    // An operator may run a manual or disabled server outside the node, so the node accepts its endpoints without
-    // having a process for it. A very late registration by a process that has ended looks the same, and is accepted
-    // too. So endpoints without a process are an error only for an enabled server that starts on demand.
+    // An operator may run a manual or disabled server outside the node, so the node accepts such a server's
+    // endpoints without having a process for it. A very late registration by a process that has ended looks the same,
+    // and is accepted too. So endpoints without a process are an error only for an enabled server that starts on
+    // demand.
     return status.is_enabled && status.starts_on_demand && !status.adapters.empty() ? "has endpoints but no process"
                                                                                     : "";
   }
@@ -43,7 +44,7 @@ std::string_view problem_of(const node_protocol::server_status& status, const de
 bool view_matches(const deployment::grid_state& view, const node_protocol::server_status& status) {
   const auto* server = view.servers.find(status.id);
   if (server == nullptr || server->status != status) return false;
-  const auto* adapter = view.activity.adapters.find(status.id);
+  const auto* adapter = view.activity.adapters.find(status.id);  // a simulated server's adapter has the server's id
   if (!status.is_enabled || status.adapters.empty()) return adapter == nullptr;
   return adapter != nullptr && std::ranges::equal(adapter->proxy(), status.adapters.front().proxy.content());
 }

@@ -9,7 +9,8 @@ void restart_later(grid& sim, replica& sim_replica) {
   sim.clock().after(fault_length(sim.run.random, std::chrono::seconds{6}), [&sim_replica] { sim_replica.start(); });
 }
 
-// Simulates a safe promotion: the old master is down, and the new master has every change.
+// Simulates a safe promotion: the old master and the successor are killed, and the successor restarts as master with
+// every change.
 void promote(grid& sim, node_index successor) {
   for (const auto index : {sim.catalog_history.master(), successor}) {
     sim.replicas[index].kill();

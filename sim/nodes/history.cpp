@@ -35,12 +35,12 @@ history::history(run_state& run) : run_{run} {
 std::string history::random_server_id() const { return fmt::format("s{}", run_.random.below(run_.settings.servers)); }
 
 void history::commit_change() {
-  static constexpr std::array modes{"on-demand", "on-demand", "always", "manual"};
+  static constexpr std::array activations{"on-demand", "on-demand", "always", "manual"};
   const auto id = random_server_id();
   const auto serial = states_.size();
   const desired_server random_spec{fmt::format("n{}", run_.random.below(run_.settings.nodes)),
-                                   modes.at(run_.random.below(modes.size())), serial, fmt::format("program-{}", serial),
-                                   std::to_string(serial)};
+                                   activations.at(run_.random.below(activations.size())), /*generation=*/serial,
+                                   fmt::format("program-{}", serial), /*setting=*/std::to_string(serial)};
   const auto [found, is_new] = desired_.try_emplace(id, random_spec);
   auto& spec = found->second;
   if (!is_new && run_.random.chance(1, 5)) {
@@ -67,7 +67,8 @@ void history::commit() {
   for (const auto& [id, spec] : desired_) application->nodes[spec.node].servers.push_back(descriptor_of(id, spec));
 
   std::vector<catalog::row> rows;
-  const auto outcome = catalog::apply(states_.emplace_back(), catalog::add_application{"id", {}, application}, 1, rows);
+  const auto outcome =
+      catalog::apply(states_.emplace_back(), catalog::add_application{"id", {}, application}, /*serial=*/1, rows);
   if (!outcome) run_.report_violation("the catalog refuses the application: {}", outcome.error().message);
 }
 

@@ -25,7 +25,7 @@ grid_node::action_done machine::perform(const grid_node::host_action& action) {
   const auto& server = action.server;
   grid_node::action_done done{server, action.ticket};
   if (const auto* signal = std::get_if<grid_node::signal_process>(&action.content)) {
-    if (signal->signal == "SIGKILL") end_process(server, false);
+    if (signal->signal == "SIGKILL") end_process(server, /*has_failed=*/false);
     if (signal->signal == "SIGTERM") shut_down(server);
   } else if (const auto* install = std::get_if<grid_node::install_server>(&action.content)) {
     auto& files = directories_[server];
@@ -118,17 +118,17 @@ void machine::send_registration(const std::string& server, std::int32_t pid, con
 void machine::shut_down(const std::string& server) {
   const auto found = processes_.find(server);
   if (found == processes_.end() || std::exchange(found->second.is_stopping, true)) return;
-  if (run_.fails_by_chance()) return;  // it hangs until it is killed
+  if (run_.fails_by_chance()) return;  // the process hangs until it is killed
   const auto exit_later = [this, server, pid = found->second.pid](bool /*has_unregistered*/) {
     run_.clock.after(run_.delay(run_.settings.host_delay_max), [=, this] {
-      if (is_running(server, pid)) end_process(server, false);
+      if (is_running(server, pid)) end_process(server, /*has_failed=*/false);
     });
   };
   if (auto* sim_replica = any_running(replicas_, run_.random)) {
     // Without a proxy, this unregisters the adapter.
     sim_replica->request(server, node_protocol::register_adapter{server, server}, exit_later);
   } else {
-    exit_later(false);
+    exit_later(/*has_unregistered=*/false);
   }
 }
 

@@ -36,7 +36,7 @@ class machine {
   [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);
   [[nodiscard]] grid_node::call_done perform(const grid_node::remote_call& call);
   [[nodiscard]] std::vector<grid_node::found_server> scan() const;
-  void crash(const std::string& server) { end_process(server, true); }
+  void crash(const std::string& server) { end_process(server, /*has_failed=*/true); }
   void lose_power() noexcept { processes_.clear(); }
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }

@@ -32,15 +32,15 @@ observer::facts observer::facts_of(const deployment::grid_state& nodes) {
 void observer::handle_grid_state(const deployment::grid_state& nodes) {
   current_state_ = nodes;
   feed_.handle_nodes(nodes);
-  turn();
+  deliver_notifications();
 }
 
-void observer::turn() {
+void observer::deliver_notifications() {
   const auto effects = feed_.poll_ready();
   if (!effects.overflowed.empty()) {
     subscription_ = feed_.subscribe(observation::topic::nodes);
     is_delivery_pending_ = false;
-    return turn();
+    return deliver_notifications();
   }
   if (is_delivery_pending_) {
     if (!effects.deliveries.empty()) run_.report_violation("an observer gets two deliveries at once");
@@ -52,7 +52,7 @@ void observer::turn() {
     run_.clock.after(run_.delay(std::chrono::seconds{3}), [this, id = delivery.subscription] {
       if (id == subscription_) is_delivery_pending_ = false;
       feed_.handle_delivered(id);
-      turn();
+      deliver_notifications();
     });
   }
   if (observed_facts_ != facts_of(current_state_)) run_.report_violation("an observer has missed a change");

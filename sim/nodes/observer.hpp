@@ -19,17 +19,17 @@ class observer {
   void handle_grid_state(const deployment::grid_state& nodes);
 
  private:
-  /// The observed value of each node, server and adapter. The key is the node's name, paired with "", the server's id,
-  /// or '@' and the adapter's id. Default values have no entry.
+  /// The observed value of each node, server and adapter. The keys are {node, ""}, {node, server id} and
+  /// {node, "@" + adapter id}. Default values have no entry.
   using facts = std::map<std::pair<std::string, std::string>, std::string>;
 
   [[nodiscard]] static facts facts_of(const deployment::grid_state& nodes);
-  void turn();
+  void deliver_notifications();
   void receive(const observation::notification& notification);
   void update_fact(const facts::key_type& key, const std::string& value);
 
   run_state& run_;
-  observation::feed feed_{8};
+  observation::feed feed_{/*queue_max=*/8};
   observation::subscription_id subscription_;
   deployment::grid_state current_state_;
   facts observed_facts_;

@@ -55,7 +55,7 @@ void replica::kill() {
   observer_.handle_grid_state(grid_state_);
   view_ = {};
   for (const auto& [link, conn] : std::exchange(links_, {})) conn->to_node.close();
-  for (const auto& [caller, done] : std::exchange(calls_, {})) done(false);
+  for (const auto& [caller, done] : std::exchange(calls_, {})) done(/*has_succeeded=*/false);
 }
 
 void replica::catch_up(std::uint64_t serial) {
@@ -68,11 +68,11 @@ void replica::catch_up(std::uint64_t serial) {
 void replica::publish() {
   const bool is_master = history_.master() == index_;
   view_.state = history_.state_at(position_.serial);
-  tracker_->handle_replica({.catalog = view_.state,
-                            .status = {is_master, position_, {{name_, address_}}},
-                            .is_serving = true,
-                            .accepts_changes = is_master},
-                           run_.clock.now());
+  tracker_->handle_replica_state({.catalog = view_.state,
+                                  .status = {is_master, position_, {{name_, address_}}},
+                                  .is_serving = true,
+                                  .accepts_changes = is_master},
+                                 run_.clock.now());
   turn();
 }
 
@@ -133,7 +133,7 @@ void replica::request(const std::string& server, node_protocol::command command,
   if (const auto* deployed = view_.state.find_server(server)) {
     tracker_->handle_request(register_call(done), deployed->entry.node, std::move(command), run_.clock.now());
   } else {
-    done(false);
+    done(/*has_succeeded=*/false);
   }
 }
 

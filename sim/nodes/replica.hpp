@@ -68,7 +68,7 @@ class replica {
   locator::resolver resolver_;
   std::map<node_protocol::link_id, connection*> links_;
   std::map<deployment::ticket, call_done> calls_;
-  std::uint64_t last_number_{0};  ///< of links and tickets
+  std::uint64_t last_number_{0};  ///< one counter numbers both links and tickets
   std::uint64_t successes_{0};
 };
 

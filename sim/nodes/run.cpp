@@ -23,7 +23,7 @@ void end_faults(grid& sim) {
   // Wait first: `check_converged` could pass too early, while delayed messages and slow processes are still under way.
   run_for(sim, seconds{10});
   if (step_until(
-          sim, [&] { return check_converged(sim).has_value(); }, seconds{100}, seconds{1}))
+          sim, [&] { return check_converged(sim).has_value(); }, /*timeout=*/seconds{100}, /*interval=*/seconds{1}))
     return;
   if (const auto outcome = check_converged(sim); !outcome) sim.run.report_violation("{}", outcome.error().message);
 }

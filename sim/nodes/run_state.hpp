@@ -18,7 +18,7 @@ struct run_state {
   prng& random;
   trace& log;
   scheduler clock{};
-  bool faults_have_ended{false};  ///< from then on, nothing is slow
+  bool faults_have_ended{false};  ///< once set, delays are short and nothing fails by chance
   std::string violation{};        ///< describes the first check that failed
 
   /// A random time up to `delay_max`.

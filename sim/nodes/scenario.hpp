@@ -16,7 +16,7 @@ enum class sabotage : std::uint8_t {
   none,
   loses_reports,        ///< a replica misses some of the nodes' reports about their servers
   loses_plans,          ///< a node misses the new and changed servers of an incremental `assignment`
-  removes_dropped,      ///< a master tells a node to delete the data of a moved server
+  removes_dropped,      ///< a replica tells a node to delete the data of a moved server
   overlooks_leftovers,  ///< a restarted node does not find the server processes that are left over
   loses_notifications,  ///< an observer misses some notifications
   loses_answers,        ///< a replica leaves some callers without an answer

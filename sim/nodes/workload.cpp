@@ -46,7 +46,7 @@ void make_random_call(grid& sim, replica& sim_replica) {
 }  // namespace
 
 void start_workload(grid& sim) {
-  // Calls are spaced like faults, with their own mean.
+  // `until_next_fault` is only a random delay with the given mean, so it suits calls too.
   sim.clock().after(until_next_fault(sim.run.random, sim.run.settings.call_interval), [&sim] {
     if (sim.run.faults_have_ended) return;
     if (auto* sim_replica = any_running(sim.replicas, sim.run.random)) make_random_call(sim, *sim_replica);

@@ -54,8 +54,8 @@ std::string path_of(std::size_t index) { return fmt::format("/user/watched-{}", 
 
 }  // namespace
 
-actors::actors(std::size_t watchable)
-    : incarnations_(watchable, 1), terminated_{std::make_shared<std::vector<watch_number>>()} {}
+actors::actors(std::size_t watchable_count)
+    : incarnations_(watchable_count, 1), terminated_{std::make_shared<std::vector<watch_number>>()} {}
 
 cluster::actor_key actors::current(std::size_t index) const { return {path_of(index), incarnations_[index]}; }
 

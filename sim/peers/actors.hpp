@@ -19,11 +19,11 @@ using watch_number = std::uint64_t;
 /// The others are watchers, one for each watch; this class collects the `terminated` messages that they get.
 class actors {
  public:
-  explicit actors(std::size_t watchable);
+  explicit actors(std::size_t watchable_count);
 
   // --- watchable actors ---
 
-  [[nodiscard]] std::size_t watchable() const noexcept { return incarnations_.size(); }
+  [[nodiscard]] std::size_t watchable_count() const noexcept { return incarnations_.size(); }
   /// The actor that currently has the path of watchable actor number `index`.
   [[nodiscard]] cluster::actor_key current(std::size_t index) const;
   /// Stops the actor and returns its key.

@@ -67,10 +67,10 @@ void checker::on_turn(node_index index, const cluster::node_core& core, const re
   state.just_gone.clear();
   state.just_up.clear();
   report_verdicts(index, core, effects);
-  // A rejoin comes after the deliveries of its turn, so check them before `check_incarnation` changes `state.self`.
+  // A rejoin comes after the deliveries of its turn, so they are checked while `state.self` is the old incarnation.
   check_deliveries(state, effects);
   check_incarnation(state, core, effects);
-  if (effects.renamed) {
+  if (effects.renamed) {  // the node has its first or a new incarnation
     addresses_[state.self] = core.address();
     watches_.on_new_incarnation(index, state.self);
   }
@@ -81,7 +81,7 @@ void checker::on_turn(node_index index, const cluster::node_core& core, const re
   check_bounds(state, core);
   record_coverage(state, core, effects);
   messages_.check();
-  if (!effects.news.empty()) state.listings->expect(state.remote_sum);
+  if (!effects.news.empty()) state.listings->expect_remote_sum(state.remote_sum);
 }
 
 bool checker::has_successor_at_address(const actor_node& node) const {
@@ -167,7 +167,7 @@ void checker::check_incarnation(view& state, const cluster::node_core& core, con
   const auto& self = core.registrations().self();
   core.registrations().for_each_registration(
       self.node, [&](const gossip::shared_text& key, const gossip::entry& entry) {
-        const std::string problem = ledger_.record(self, gossip::version{++number}, {key, entry}, false);
+        const std::string problem = ledger_.record(self, gossip::version{++number}, {key, entry}, /*removes=*/false);
         require(problem.empty(), state, "{}", problem);
       });
 }
@@ -195,7 +195,7 @@ void checker::apply_event(view& state, const cluster::member_event& event) {
                   is_past_horizon(event.node.name, incarnation),
               state, "{}#{} is up again after it was gone", event.node.name, incarnation);
       require(event.node.name != state.self.name, state, "it lists itself as a peer");
-      state.members[event.node.name] = {incarnation, true, clock_.now()};
+      state.members[event.node.name] = {incarnation, /*is_reachable=*/true, clock_.now()};
       state.just_up.insert(event.node);
       record(situation::up);
       return;
@@ -231,7 +231,7 @@ void checker::apply_event(view& state, const cluster::member_event& event) {
 void checker::check_members(view& state, const cluster::node_core& core, const ready& effects) {
   for (const auto& event : effects.events) apply_event(state, event);
   if (effects.renamed) {
-    // This turn's member events happened before the rejoin.
+    // This turn's member events happened before the rejoin, so `state.members` now holds the members at the rejoin.
     state.gone.clear();
     state.before_rejoin.clear();
     for (const auto& [name, member] : state.members) state.before_rejoin[name] = member.incarnation;
@@ -269,7 +269,8 @@ void checker::check_members(view& state, const cluster::node_core& core, const r
 
 void checker::report_verdicts(node_index index, const cluster::node_core& core, const ready& effects) {
   const view& state = views_[index];
-  if (core.self() != state.self) messages_.on_declared_down(index, index);  // it has rejoined
+  // A rejoin under a new incarnation counts as a verdict against this node itself.
+  if (core.self() != state.self) messages_.on_declared_down(index, index);
   if (core.phase() == phase::ended) {
     if (state.phase == phase::ended) return;
     return core.members()->why_ended.empty() ? messages_.on_left(index) : messages_.on_declared_down(index, index);
@@ -308,7 +309,8 @@ void checker::check_reachability(view& state, const cluster::node_core& core, co
   for (const auto& [name, member] : state.members) {
     const bool is_reported_unreachable =
         core.reported_unreachable().contains({name, node_incarnation{member.incarnation}});
-    // With keep_majority the listings keep showing an unreachable member until it has certainly stopped serving.
+    // With keep_majority, the listings show an unreachable member as reachable until it has certainly stopped serving.
+    // A node that does not serve lists all other members as unreachable.
     require(is_reported_unreachable
                 ? !core.serves() || !member.is_reachable
                 : core.serves() && (member.is_reachable || settings_.node_options.membership.keep_majority),
@@ -445,7 +447,7 @@ void checker::check_frames(view& state, const ready& effects) {
 
 void checker::check_deliveries(view& state, const ready& effects) {
   for (const auto& delivery : effects.deliveries) {
-    std::uint64_t number = 0;  // from `on_tell`; it is the whole content
+    std::uint64_t number = 0;  // the content is just the number that `on_tell` returned
     for (const std::uint8_t octet : delivery.message.content) number = number << 8U | octet;
     auto& last_number = state.delivered[delivery.from];
     require(number > last_number, state, "message {} of {}#{} is delivered after message {}", number,

@@ -21,13 +21,13 @@
 namespace muster::sim::peers {
 
 /// Checks each node's state and effects after every *turn*, in which the node handles one batch of inputs. An *origin*
-/// is a node incarnation that has registrations. The checker trusts only the version that a node reports for each
-/// origin, and verifies these rules:
+/// is a node incarnation that has registrations. A node reports which version of each origin it has; the checker takes
+/// only that on trust, and verifies these rules:
 ///
 /// 1. The visible registrations of an origin are exactly those that it had at that version (a subset if a bound is
-///    exceeded). Versions never decrease, and never exceed the origin's own.
-/// 2. Only members have visible registrations. Those of a departed or replaced incarnation vanish in the same turn.
-///    Neither the registrations nor the incarnation return within half of `removed_horizon`.
+///    exceeded). Versions never decrease, and never exceed the origin's latest version.
+/// 2. Only members have visible registrations. When an incarnation departs or is replaced, its registrations vanish in
+///    the same turn. Neither the registrations nor the incarnation return within half of `removed_horizon`.
 /// 3. A vanished registration returns only if its origin registers it again.
 /// 4. Each incarnation is up, then alternately unreachable and reachable, then left or removed. The member list and the
 ///    `registration_news` agree with these events.
@@ -55,7 +55,7 @@ class checker {
   void on_operation(node_index index, const cluster::node_core& core, const gossip::registration& registration,
                     bool removes);
   void on_turn(node_index index, const cluster::node_core& core, const cluster::ready& effects);
-  /// A watch got `terminated` in the last reported turn.
+  /// A watch got `terminated` in the turn that `on_turn` has just checked.
   void on_terminated(node_index index, const cluster::node_core& core, watch_number number);
   void on_ended(node_index index);
   /// Records that `from` sends its next message to an actor of `to`. Returns the number for that message.
@@ -95,14 +95,14 @@ class checker {
     actor_lost,       ///< a watched actor's node is gone
     watch_given_up,   ///< a watch timed out because the actor's node never became known as a member
   };
-  static constexpr std::size_t situations = 16;
+  static constexpr std::size_t situation_count = 16;
   void record(situation kind) { ++coverage_[static_cast<std::size_t>(kind)]; }
 
  private:
   struct member_view {
     std::uint64_t incarnation{0};
     bool is_reachable{true};
-    instant since{};  ///< the time of the last change
+    instant since{};  ///< when the member came up or `is_reachable` last changed
   };
   struct origin_view {
     gossip::version version;
@@ -127,7 +127,7 @@ class checker {
     std::set<actor_node> just_up;
     std::map<gossip::origin_id, origin_view> origins;
     std::uint64_t root_hash{0};
-    std::uint64_t remote_sum{0};                    ///< for `listing_checker::expect`
+    std::uint64_t remote_sum{0};                    ///< of `hash_of_row` over the visible remote registrations
     std::map<actor_node, std::uint64_t> delivered;  ///< the number of each sender's last delivered message
     gossip::counters counters;
     std::unique_ptr<listing_checker> listings;
@@ -171,7 +171,7 @@ class checker {
   /// For each sender, the intended receiver of each of its messages. Message 1 is at index 0.
   std::map<actor_node, std::vector<actor_node>> receivers_;
   std::uint64_t listings_sent_by_ended_{0};
-  std::vector<std::uint64_t> coverage_ = std::vector<std::uint64_t>(situations);
+  std::vector<std::uint64_t> coverage_ = std::vector<std::uint64_t>(situation_count);
   std::string violation_;
 };
 

@@ -24,16 +24,17 @@ TEST(checker_of_peers, counts_only_the_registrations_of_an_unknown_origin_when_r
     cluster::options node_options = settings.node_options;
     node_options.name = index == 0 ? "a" : "b";
     node_options.cluster = "site";
-    auto core = cluster::node_core::make(node_options, "at-" + node_options.name, 1'000'000, random, clock.now());
+    auto core = cluster::node_core::make(node_options, "at-" + node_options.name, /*wall_clock_ms=*/1'000'000, random,
+                                         clock.now());
     ASSERT_TRUE(core) << core.error().message;
     cores.push_back(*std::move(core));
     checks.on_started(index, *cores.back());
     ASSERT_TRUE(cores.back()->add(api.key, api.entry));
-    checks.on_operation(index, *cores.back(), api, false);
+    checks.on_operation(index, *cores.back(), api, /*removes=*/false);
   }
   // Node a shows its own registration, and also that of node b, which it has never met.
   cluster::ready effects = cores[0]->poll_ready(clock.now());
-  effects.news.changes.push_back({api.key, cores[1]->registrations().self(), api.entry, false});
+  effects.news.changes.push_back({api.key, cores[1]->registrations().self(), api.entry, /*vanished=*/false});
   checks.on_turn(0, *cores[0], effects);
   EXPECT_TRUE(checks.violation().starts_with("a: 1 registrations of b")) << checks.violation();
 }
@@ -45,7 +46,8 @@ TEST(checker_of_peers, does_not_overlook_a_message_that_is_delivered_to_the_wron
   cluster::options node_options = settings.node_options;
   node_options.name = "a";
   node_options.cluster = "site";
-  const auto new_core = cluster::node_core::make(node_options, "at-a", 1'000'000, random, clock.now());
+  const auto new_core =
+      cluster::node_core::make(node_options, "at-a", /*wall_clock_ms=*/1'000'000, random, clock.now());
   ASSERT_TRUE(new_core) << new_core.error().message;
   cluster::node_core& core = **new_core;
   const actor_node self = core.self();

@@ -38,8 +38,8 @@ void fault_injector::inject() {
       {weights.lose_host, [](fault_injector& self) { self.lose_host(); }},
       {weights.kill_many, [](fault_injector& self) { self.kill_many(); }},
       {weights.leave, [](fault_injector& self) { self.ask_to_leave(); }},
-      {weights.pause, [](fault_injector& self) { self.pause_one(false); }},
-      {weights.suspend, [](fault_injector& self) { self.pause_one(true); }},
+      {weights.pause, [](fault_injector& self) { self.pause_one(/*stops_clock=*/false); }},
+      {weights.suspend, [](fault_injector& self) { self.pause_one(/*stops_clock=*/true); }},
       {weights.partition, [](fault_injector& self) { self.partition_network(); }},
       {weights.cut_link, [](fault_injector& self) { self.cut_link(); }},
       {weights.reset, [](fault_injector& self) { self.reset_connection(); }},
@@ -58,7 +58,7 @@ void fault_injector::excuse_losses(node_index first, node_index second) {
 
 void fault_injector::kill_one() { run_.at(random_node()).kill(); }
 
-void fault_injector::lose_host() { run_.at(random_node()).kill(true); }
+void fault_injector::lose_host() { run_.at(random_node()).kill(/*host_goes_down=*/true); }
 
 void fault_injector::kill_many() {
   const std::uint64_t percent = 20 + run_.random().below(81);

@@ -11,7 +11,7 @@
 
 namespace muster::sim::peers {
 
-/// The hash of one registration. Sets are compared by the sum of these, which is independent of order.
+/// The hash of one registration. Sets are compared by the sum of their hashes, which is independent of order.
 [[nodiscard]] std::uint64_t hash_of_registration(const gossip::registration& registration);
 
 /// The true registrations of every *origin* (one incarnation of a node) at every version, that is, after each of its
@@ -20,7 +20,7 @@ namespace muster::sim::peers {
 class ledger {
  public:
   struct summary {
-    std::uint64_t sum{0};
+    std::uint64_t sum{0};  ///< of `hash_of_registration`
     std::uint64_t count{0};
   };
 

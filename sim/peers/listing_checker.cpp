@@ -74,9 +74,9 @@ void listing_checker::on_directory_update(const receptionist::directory_update& 
             "{} is gone, but {} of its registrations are still listed", reach.origin,
             row_counts_.contains(reach.origin) ? row_counts_.at(reach.origin) : 0);
   }
-  if (expected_sums_.empty()) return on_violation_("the receptionist received news that its node did not send");
+  if (expected_sums_.empty()) return on_violation_("the receptionist got an update that its node did not produce");
   require(expected_sums_.front() == remote_sum_,
-          "the receptionist's listings differ from the news that its node has sent");
+          "the receptionist's listings differ from the updates that its node has produced");
   expected_sums_.pop_front();
 }
 

@@ -37,7 +37,7 @@ class listing_checker {
 
   /// Queues the expected sum of the hashes of all remote rows. Each call of `on_directory_update` checks the oldest
   /// queued sum.
-  void expect(std::uint64_t sum) { expected_sums_.push_back(sum); }
+  void expect_remote_sum(std::uint64_t sum) { expected_sums_.push_back(sum); }
 
   void on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
   void on_directory_update(const receptionist::directory_update& update);
@@ -87,7 +87,7 @@ class listing_checker {
   std::uint64_t listings_sent_{0};
 };
 
-/// A row's hash. The checker compares the sums of these over all remote rows.
+/// A row's hash. The checker compares the sums of the hashes of all remote rows.
 [[nodiscard]] std::uint64_t hash_of_row(std::string_view key, const listing_checker::row_id& id);
 
 }  // namespace muster::sim::peers

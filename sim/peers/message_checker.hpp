@@ -17,7 +17,7 @@
 
 namespace muster::sim::peers {
 
-/// Checks that an actor accepts messages from the moment that a listing shows it as reachable.
+/// Checks that an actor can receive messages as soon as a listing shows it as reachable.
 ///
 /// 1. A message to an actor listed as reachable arrives within `delivery_timeout`, unless a fault has affected either
 ///    node since the sending node last marked the receiving node as reachable.

@@ -5,23 +5,23 @@
 namespace muster::sim::peers {
 
 void network::process_started(node_index host) {
-  machines_[host].process_id = ++last_process_id_;
-  machines_[host].is_host_up = true;
+  hosts_[host].process_id = ++last_process_id_;
+  hosts_[host].is_host_up = true;
 }
 
 void network::process_ended(node_index host, bool host_answers) {
-  machine& ended_machine = machines_[host];
-  ended_machine.process_id = 0;
-  ended_machine.is_host_up = host_answers;
-  for (machine& machine : machines_) machine.connected.erase(host);
-  for (const node_index other : std::exchange(ended_machine.connected, {})) {
+  host_state& ended_host = hosts_[host];
+  ended_host.process_id = 0;
+  ended_host.is_host_up = host_answers;
+  for (host_state& other_host : hosts_) other_host.connected.erase(host);
+  for (const node_index other : std::exchange(ended_host.connected, {})) {
     if (host_answers) report_lost(other, host);
   }
 }
 
 void network::send(node_index from, node_index to, cluster::channel channel, cluster::shared_frame frame) {
   if (links_.is_cut(from, to) || links_.should_drop()) return;
-  const std::uint64_t process_id = options_.keeps_order ? machines_[to].process_id : 0;
+  const std::uint64_t process_id = options_.keeps_order ? hosts_[to].process_id : 0;
   if (options_.keeps_order) {
     instant& arrival = last_arrivals_[{from, to, channel}];
     arrival = std::max(arrival, clock_.now() + links_.delay());
@@ -38,7 +38,7 @@ void network::send(node_index from, node_index to, cluster::channel channel, clu
 }
 
 void network::arrive(node_index from, node_index to, std::uint64_t process_id, const cluster::shared_frame& frame) {
-  machine& target = machines_[to];
+  host_state& target = hosts_[to];
   if (target.process_id == 0) {
     if (target.is_host_up) report_refused(from, to);
     return;
@@ -46,7 +46,7 @@ void network::arrive(node_index from, node_index to, std::uint64_t process_id, c
   if (process_id != 0 && process_id != target.process_id) {
     return;  // The frame was lost with the connection to the previous process.
   }
-  if (options_.disconnects_reported_percent > 0 && machines_[from].process_id != 0) target.connected.insert(from);
+  if (options_.disconnects_reported_percent > 0 && hosts_[from].process_id != 0) target.connected.insert(from);
   receiver_.deliver(to, frame);
 }
 
@@ -57,16 +57,16 @@ void network::break_connection(node_index from, node_index to) {
 
 void network::report_lost(node_index observer, node_index peer) {
   if (!random_.chance(options_.disconnects_reported_percent, 100)) return;
-  clock_.after(links_.delay(), [this, observer, peer, process_id = machines_[observer].process_id] {
-    if (process_id == 0 || process_id != machines_[observer].process_id || links_.is_cut(peer, observer)) return;
+  clock_.after(links_.delay(), [this, observer, peer, process_id = hosts_[observer].process_id] {
+    if (process_id == 0 || process_id != hosts_[observer].process_id || links_.is_cut(peer, observer)) return;
     receiver_.connection_lost(observer, peer);
   });
 }
 
 void network::report_refused(node_index observer, node_index peer) {
   if (!random_.chance(options_.disconnects_reported_percent, 100)) return;
-  clock_.after(links_.delay(), [this, observer, peer, process_id = machines_[observer].process_id] {
-    if (process_id == 0 || process_id != machines_[observer].process_id || links_.is_cut(peer, observer)) return;
+  clock_.after(links_.delay(), [this, observer, peer, process_id = hosts_[observer].process_id] {
+    if (process_id == 0 || process_id != hosts_[observer].process_id || links_.is_cut(peer, observer)) return;
     receiver_.connection_refused(observer, peer);
   });
 }

@@ -27,7 +27,7 @@ class network {
   };
 
   struct options {
-    std::size_t nodes{0};
+    std::size_t hosts{0};
     /// If true, a channel behaves like TCP: frames keep their order and are lost with the connection. Otherwise frames
     /// are independent, and a frame sent before its receiver restarted may reach the new process.
     bool keeps_order{false};
@@ -39,13 +39,13 @@ class network {
         clock_{clock},
         random_{random},
         receiver_{destination},
-        links_{settings.nodes, random},
-        machines_(settings.nodes) {}
+        links_{settings.hosts, random},
+        hosts_(settings.hosts) {}
 
   [[nodiscard]] links& all_links() noexcept { return links_; }
 
   void process_started(node_index host);
-  /// Without `host_answers` the host is down too, and peers see silence instead of broken and refused connections.
+  /// If `host_answers` is false, the host is down too: peers see silence instead of broken and refused connections.
   void process_ended(node_index host, bool host_answers);
   void send(node_index from, node_index to, cluster::channel channel, cluster::shared_frame frame);
   /// Simulates a connection reset, which both ends may notice.
@@ -54,7 +54,7 @@ class network {
   void always_report_disconnects() noexcept { options_.disconnects_reported_percent = 100; }
 
  private:
-  struct machine {
+  struct host_state {
     std::uint64_t process_id{0};  ///< the number of the running process; 0 if there is none
     bool is_host_up{true};
     std::set<node_index> connected;  ///< the peers whose frames have reached this process
@@ -70,7 +70,7 @@ class network {
   prng& random_;
   receiver& receiver_;
   links links_;
-  std::vector<machine> machines_;
+  std::vector<host_state> hosts_;
   std::uint64_t last_process_id_{0};
   std::map<std::tuple<node_index, node_index, cluster::channel>, instant> last_arrivals_;
 };

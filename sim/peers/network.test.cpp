@@ -28,7 +28,7 @@ class recorder final : public network::receiver {
 
 struct network_fixture {
   explicit network_fixture(bool keeps_order, link_quality quality = {})
-      : net{{.nodes = 3, .keeps_order = keeps_order}, clock, random, events} {
+      : net{{.hosts = 3, .keeps_order = keeps_order}, clock, random, events} {
     net.all_links().set_quality(quality);
     for (node_index i = 0; i < 3; ++i) net.process_started(i);
   }
@@ -63,7 +63,7 @@ TEST(frames, reach_a_restarted_process_only_without_keeps_order) {
   for (const bool keeps_order : {true, false}) {
     network_fixture fixture{keeps_order, widely_varying_delay};
     fixture.send(0, 1, 1);
-    fixture.net.process_ended(1, true);
+    fixture.net.process_ended(1, /*host_answers=*/true);
     fixture.net.process_started(1);
     fixture.run();
     EXPECT_EQ(fixture.events.arrived.size(), keeps_order ? 0U : 1U);
@@ -71,7 +71,7 @@ TEST(frames, reach_a_restarted_process_only_without_keeps_order) {
 }
 
 TEST(frames, do_not_cross_a_cut_link) {
-  network_fixture fixture{false};
+  network_fixture fixture{/*keeps_order=*/false};
   fixture.net.all_links().set_cut(0, 1, true);
   fixture.send(0, 1, 1);
   fixture.send(1, 0, 2);
@@ -80,17 +80,17 @@ TEST(frames, do_not_cross_a_cut_link) {
 }
 
 TEST(frames, the_end_of_a_process_is_reported_to_its_connected_peers) {
-  network_fixture fixture{false};
+  network_fixture fixture{/*keeps_order=*/false};
   fixture.send(0, 1, 1);
   fixture.run();
-  fixture.net.process_ended(1, true);
+  fixture.net.process_ended(1, /*host_answers=*/true);
   fixture.run();
   EXPECT_EQ(fixture.events.lost, (std::vector<std::pair<node_index, node_index>>{{0, 1}}));
 }
 
 TEST(frames, to_a_dead_process_are_refused_unless_the_host_is_down_too) {
   for (const bool host_answers : {true, false}) {
-    network_fixture fixture{false};
+    network_fixture fixture{/*keeps_order=*/false};
     fixture.net.process_ended(1, host_answers);
     fixture.send(0, 1, 1);
     fixture.run();
@@ -99,7 +99,7 @@ TEST(frames, to_a_dead_process_are_refused_unless_the_host_is_down_too) {
 }
 
 TEST(frames, a_reset_is_reported_to_both_ends) {
-  network_fixture fixture{false};
+  network_fixture fixture{/*keeps_order=*/false};
   fixture.net.break_connection(0, 2);
   fixture.run();
   EXPECT_EQ(fixture.events.lost.size(), 2U);

@@ -27,7 +27,7 @@ std::string text_of(const event& event) {
   return out;
 }
 
-receptionist::directory_update to_directory(const cluster::registration_news& news) {
+receptionist::directory_update to_directory_update(const cluster::registration_news& news) {
   using reach = cluster::registration_news::reach;
   using state = receptionist::reachability::state;
   receptionist::directory_update out;
@@ -44,8 +44,8 @@ receptionist::directory_update to_directory(const cluster::registration_news& ne
 }  // namespace
 
 struct node::process {
-  process(std::uint64_t number, std::uint64_t seed, std::size_t watchable)
-      : id{number}, random{seed}, local_actors{watchable} {}
+  process(std::uint64_t number, std::uint64_t seed, std::size_t watchable_count)
+      : id{number}, random{seed}, local_actors{watchable_count} {}
 
   std::uint64_t id;
   prng random;
@@ -63,8 +63,8 @@ struct node::process {
   std::vector<std::function<void(process&)>> deferred;  ///< the actions that were delayed by a pause
   bool is_turn_scheduled{false};
   instant next_tick{instant_never};
-  instant last_to_node{};
-  instant last_to_receptionist{};
+  instant last_due_at_node{};
+  instant last_due_at_receptionist{};
   receptionist::directory_update held_back;  ///< only for `sabotage::reverses_news`
   std::map<actor_node, instant> joined_at;   ///< only for `sabotage::ignores_newcomers`: when each member was added
 };
@@ -162,7 +162,7 @@ void node::withdraw_all(process& proc) {
                                                    });
   for (const auto& registration : registrations) {
     if (proc.core->remove(registration.key, registration.entry)) {
-      env_.checks.on_operation(index_, *proc.core, registration, true);
+      env_.checks.on_operation(index_, *proc.core, registration, /*removes=*/true);
     }
   }
 }
@@ -241,11 +241,11 @@ void node::post(instant& last_due, std::function<void(process&)> callback) {
 }
 
 void node::post_to_node(std::function<void(process&)> callback) {
-  post(process_->last_to_node, [this, callback = std::move(callback)](process&) { feed_core(callback); });
+  post(process_->last_due_at_node, [this, callback = std::move(callback)](process&) { feed_core(callback); });
 }
 
 void node::post_to_receptionist(std::function<void(process&)> callback) {
-  post(process_->last_to_receptionist, [this, callback = std::move(callback)](process& proc) {
+  post(process_->last_due_at_receptionist, [this, callback = std::move(callback)](process& proc) {
     callback(proc);
     end_receptionist_turn();
   });
@@ -286,7 +286,7 @@ void node::turn() {
   }
   const std::uint64_t process_id = proc.id;
   const bool is_ended = proc.core->phase() == phase::ended;
-  if (effects.is_quiet && !is_ended) {
+  if (effects.is_quiet && !is_ended) {  // the drain is over
     post_to_node([this](process& process) { process.core->handle_leave(local_now()); });
   }
   apply_effects(effects);
@@ -294,7 +294,7 @@ void node::turn() {
   if (is_ended) {
     // The application notices that the node has ended, and exits soon afterwards.
     env_.clock.after(random_delay(std::chrono::seconds{2}), [this, process_id] {
-      if (process_ && process_->id == process_id && !is_paused_) end_process(true);
+      if (process_ && process_->id == process_id && !is_paused_) end_process(/*host_answers=*/true);
     });
   }
   schedule_tick();
@@ -310,10 +310,10 @@ void node::apply_effects(const ready& effects) {
   apply_watch_effects(effects);
   if (effects.news.empty()) return;
   if (!sabotaged(sabotage::reverses_news)) {
-    post_to_receptionist([update = to_directory(effects.news)](process& proc) { proc.driver->handle(update); });
+    post_to_receptionist([update = to_directory_update(effects.news)](process& proc) { proc.driver->handle(update); });
     return;
   }
-  post_to_receptionist([this, update = to_directory(effects.news)](process& proc) {
+  post_to_receptionist([this, update = to_directory_update(effects.news)](process& proc) {
     if (proc.held_back.changes.empty() && env_.random.chance(1, 10)) {
       proc.held_back = update;
       return;
@@ -437,8 +437,8 @@ void node::apply_step(const receptionist_driver::step& step) {
     return;
   }
   const auto added = proc.core->add(key.view(), entry);
-  if (added && *added) env_.checks.on_operation(index_, *proc.core, step.registration, false);
-  if (!added) post_to_receptionist([step](process& process) { process.driver->refuse(step); });
+  if (added && *added) env_.checks.on_operation(index_, *proc.core, step.registration, /*removes=*/false);
+  if (!added) post_to_receptionist([step](process& process) { process.driver->handle_refusal(step); });
 }
 
 // --- actors ---
@@ -486,7 +486,7 @@ bool node::has_lossless_link(node_index other_host) const {
 void node::watch(const actor_address& target) {
   if (!process_ || is_paused_) return;
   feed_core([this, target](process& proc) {
-    if (target.node == proc.core->self()) return;  // A local watch does not involve the node.
+    if (target.node == proc.core->self()) return;  // A local watch bypasses the cluster node.
     const watch_number number = env_.checks.watches().on_watch(index_, target);
     env_.log.line(env_.clock.now(), name_, "watches {} ({})", target, number);
     const death_watch new_watch = proc.local_actors.begin_watch(number, target);

@@ -102,6 +102,7 @@ class node {
   void apply_effects(const cluster::ready& effects);
   void apply_watch_effects(const cluster::ready& effects);
   void report_end(const cluster::actor_key& key);
+  /// Injects the run's `sabotage` into the effects.
   void tamper(cluster::ready& effects);
   void tamper_with_watches(cluster::ready& effects);
   [[nodiscard]] bool should_drop(const cluster::outgoing& frame) const;

@@ -24,31 +24,31 @@ receptionist_driver::receptionist_driver(const scenario& settings, gossip::node_
       random_{random},
       checker_{checker},
       published_{std::make_shared<receptionist::snapshot_table>()},
-      table_{settings.subscriber_bounds, published_, std::move(own_node), nullptr} {}
+      table_{settings.subscriber_bounds, published_, std::move(own_node), /*resolver=*/nullptr} {}
 
 void receptionist_driver::add(const any_key& key, const gossip::entry& entry) {
   if (table_.has_own(key, entry) || own_.size() >= settings_.node_options.gossip.registrations_per_origin_max) return;
   const gossip::registration registration{key.text(), entry};
-  steps_.push_back({registration, false, ++last_step_number_});
+  steps_.push_back({registration, /*removes=*/false, ++last_step_number_});
   last_added_[registration] = last_step_number_;
   own_.insert(registration);
-  checker_.on_local_change(key, entry, false);
+  checker_.on_local_change(key, entry, /*is_withdrawn=*/false);
   (void)table_.add_own(key, entry);
 }
 
 void receptionist_driver::remove(const any_key& key, const gossip::entry& entry) {
   if (!table_.remove_own(key, entry)) return;
   const gossip::registration registration{key.text(), entry};
-  checker_.on_local_change(key, entry, true);
+  checker_.on_local_change(key, entry, /*is_withdrawn=*/true);
   own_.erase(registration);
   if (defect_ == sabotage::forgets_withdrawals && random_.chance(1, 20)) return;
-  steps_.push_back({registration, true, ++last_step_number_});
+  steps_.push_back({registration, /*removes=*/true, ++last_step_number_});
 }
 
-void receptionist_driver::refuse(const step& step) {
+void receptionist_driver::handle_refusal(const step& step) {
   // The registration may have been withdrawn, or registered again, since this step was passed to the node.
   if (last_added_[step.registration] != step.number || own_.erase(step.registration) == 0) return;
-  checker_.on_local_change(any_key{step.registration.key}, step.registration.entry, true);
+  checker_.on_local_change(any_key{step.registration.key}, step.registration.entry, /*is_withdrawn=*/true);
   (void)table_.remove_own(any_key{step.registration.key}, step.registration.entry);
 }
 

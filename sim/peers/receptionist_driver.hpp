@@ -43,7 +43,7 @@ class receptionist_driver {
 
   void handle(const receptionist::directory_update& update);
   /// The node has refused a registration because it would exceed a bound.
-  void refuse(const step& step);
+  void handle_refusal(const step& step);
 
   /// A random reachable remote actor under this key, if there is one. A non-empty `name` restricts the choice to the
   /// node of that name.
@@ -68,7 +68,7 @@ class receptionist_driver {
   const std::shared_ptr<receptionist::snapshot_table> published_;
   receptionist::listing_table table_;
   std::set<gossip::registration> own_;
-  std::map<gossip::registration, std::uint64_t> last_added_;  ///< the number of the last step that added it
+  std::map<gossip::registration, std::uint64_t> last_added_;  ///< the `step::number` of the latest addition
   std::set<std::pair<any_key, subscriber_id>> subscriptions_;
   std::vector<step> steps_;
   std::uint64_t last_step_number_{0};

@@ -35,7 +35,7 @@ TEST(simulation_of_peers, delivers_many_listings_despite_faults) {
 }
 
 TEST(simulation_of_peers, covers_every_situation) {
-  std::vector<std::uint64_t> counts(checker::situations);
+  std::vector<std::uint64_t> counts(checker::situation_count);
   for (std::uint64_t seed = 1; seed <= 300 && std::ranges::count(counts, 0U) != 0; ++seed) {
     const auto out = run_seed(seed, {});
     for (std::size_t kind = 0; kind < counts.size(); ++kind) counts[kind] += out.events_of_kind[kind];

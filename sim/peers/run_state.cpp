@@ -15,7 +15,7 @@ run_state::run_state(const scenario& settings, sabotage defect, prng& random, tr
     : settings_{settings},
       random_{random},
       log_{log},
-      net_{{.nodes = settings.nodes + settings.spare_addresses,
+      net_{{.hosts = settings.nodes + settings.spare_addresses,
             .keeps_order = settings.keeps_order,
             .disconnects_reported_percent = settings.disconnects_reported_percent},
            clock_,

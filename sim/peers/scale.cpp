@@ -42,11 +42,11 @@ class large_cluster final : private network::receiver {
  public:
   explicit large_cluster(const scale_options& settings)
       : random_{settings.seed},
-        net_{{.nodes = settings.nodes + 1, .keeps_order = false, .disconnects_reported_percent = 0},
+        net_{{.hosts = settings.nodes + 1, .keeps_order = false, .disconnects_reported_percent = 0},
              clock_,
              random_,
              *this},
-        nodes_(settings.nodes + 1) {
+        nodes_(settings.nodes + 1) {  // one extra node joins later
     settings_.membership.pool = &pool_;
     settings_.known_nodes = &known_nodes_;
     for (node_index i = 0; i < seed_count; ++i) settings_.seeds.push_back(address_of(i));
@@ -77,7 +77,7 @@ class large_cluster final : private network::receiver {
   }
   void power_off(node_index index) {
     nodes_[index].core.reset();
-    net_.process_ended(index, false);
+    net_.process_ended(index, /*host_answers=*/false);
   }
   void add(node_index index, std::string_view key) {
     const auto added =
@@ -112,7 +112,8 @@ class large_cluster final : private network::receiver {
     settings.name = name_of(index);
     const auto elapsed_ms = std::chrono::duration_cast<milliseconds>(clock_.now().time_since_epoch()).count();
     auto core = node_core::make(std::move(settings), address_of(index),
-                                1'767'225'600'000 + static_cast<std::uint64_t>(elapsed_ms), *host.random, clock_.now());
+                                /*wall_clock_ms=*/1'767'225'600'000 + static_cast<std::uint64_t>(elapsed_ms),
+                                *host.random, clock_.now());
     MUSTER_INVARIANT(core, "the options of the scale run are valid");
     host.core = *std::move(core);
     net_.process_started(index);
@@ -214,7 +215,7 @@ scale_phase measure_spread(large_cluster& simulated, std::string label, const st
 /// Measures the idle traffic.
 scale_phase measure_idle(large_cluster& simulated, duration length) {
   scale_phase out = measure_spread(
-      simulated, "nothing", [] {}, &large_cluster::totals::up, 0, length);
+      simulated, "nothing", [] {}, &large_cluster::totals::up, /*expected=*/0, length);
   out.spreads = false;
   out.spread.clear();
   return out;

@@ -46,8 +46,8 @@ struct scale_report {
   }
 };
 
-/// Runs many nodes (`cluster::node_core`) on a lossless network, in virtual time. First all nodes join at the same
-/// time. Then single changes are measured one by one. Finally a tenth of the nodes loses power.
+/// Runs many nodes (`cluster::node_core`) on a lossless network, in virtual time. First all nodes join within one
+/// second. Then single changes are measured one by one. Finally a tenth of the nodes loses power.
 [[nodiscard]] scale_report run_scale(const scale_options& settings);
 
 /// A Markdown table with one row per phase.

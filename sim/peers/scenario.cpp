@@ -158,8 +158,8 @@ scenario scenario::from_seed(prng& random, bool is_long) {
                              .subscribers_total_max = 1 + random.below(12)};
   }
   if (random.chance(1, 3)) out.node_options.gossip.taken_from = gossip::news_source::origin_only;
-  // A node usually sends a message to each node that newly appears in its listings. Some runs omit this message,
-  // because it tells the receiver that the sender exists, which could hide a defect of the membership protocol.
+  // Some runs omit the greeting to newly listed nodes. It tells the receiver that the sender exists, which could hide a
+  // defect of the membership protocol.
   out.greets_newcomers = random.chance(2, 3);
   return out;
 }

@@ -49,7 +49,7 @@ struct fault_weights {
   std::uint32_t leave{0};
   std::uint32_t pause{0};       ///< SIGSTOP, and SIGCONT
   std::uint32_t suspend{0};     ///< the machine sleeps, so its steady clock stops too
-  std::uint32_t partition{0};   ///< two sides, or one machine alone; in both directions or one
+  std::uint32_t partition{0};   ///< a cut between two groups or around one machine; may be one-way
   std::uint32_t cut_link{0};    ///< between two machines
   std::uint32_t reset{0};       ///< a connection is reported broken or refused although both processes run
   std::uint32_t degrade{0};     ///< the network becomes worse, or better
@@ -85,8 +85,8 @@ struct call_weights {
 /// rare combinations also occur often enough (Groce and others, "Swarm Testing", ISSTA 2012).
 struct scenario {
   std::size_t nodes{3};
-  std::size_t spare_addresses{0};  ///< initially unused
-  std::size_t seeds{3};            ///< the number of seed addresses; they are the first addresses
+  std::size_t spare_addresses{0};  ///< addresses at which no machine starts; targets for `move`
+  std::size_t seeds{3};            ///< how many addresses, counted from the first, are the cluster's seeds
   fault_weights faults;
   duration fault_interval{std::chrono::seconds{3}};  ///< on average
   duration fault_length_max{std::chrono::seconds{6}};
@@ -107,7 +107,7 @@ struct scenario {
   std::size_t watchable{4};    ///< additional actors per machine that remote actors may watch
   std::size_t path_bytes{10};  ///< the minimum path length; long paths fill messages and chunks
   call_weights calls;
-  bool greets_newcomers{true};  ///< send a message to each node as soon as it is listed
+  bool greets_newcomers{true};  ///< a node sends a message to each node that newly appears in its listings
 
   duration safety_duration{std::chrono::seconds{40}};
   /// The options of every node. Each process sets the name, the cluster and the seeds itself.

@@ -5,8 +5,8 @@
 namespace muster::sim::peers {
 
 namespace {
-/// A timeout must last at least this percentage of its configured length. It can end early, because simulated clocks
-/// drift by up to 5% in either direction.
+/// A timeout must last at least this percentage of its configured length. It can end early in virtual time, because a
+/// process's clock may run up to 5% fast.
 constexpr int timeout_percent_min = 90;
 }  // namespace
 

@@ -93,7 +93,7 @@ class watch_checker {
   std::vector<process> processes_;
   std::map<actor_node, std::uint64_t> process_ids_;                 ///< `process::id` of each incarnation
   std::map<std::string, std::uint64_t> latest_incarnations_;        ///< the greatest incarnation of each name
-  std::set<std::pair<std::uint64_t, cluster::actor_key>> stopped_;  ///< the stopped actors of each process
+  std::set<std::pair<std::uint64_t, cluster::actor_key>> stopped_;  ///< `process::id` and key of each stopped actor
   std::uint64_t last_process_id_{0};
   watch_number last_watch_number_{0};
   std::uint64_t ends_reported_{0};

@@ -39,8 +39,9 @@ class reporting_actor final : public actor<numbered> {
 class placement_workload final : public programs::workload {
  public:
   placement_workload(programs::run_state& run, sabotage defect)
-      : run_{run}, defect_{defect}, checker_{run, run.keeps_majority} {
-    if (defect == sabotage::ignores_majority) run.keeps_majority = false;  // The checker still relies on it.
+      : run_{run}, defect_{defect}, checker_{run, /*is_exclusive=*/run.keeps_majority} {
+    // This sabotage changes only the nodes' setting. The checker has already taken the original value.
+    if (defect == sabotage::ignores_majority) run.keeps_majority = false;
     run.pauses_stop_clocks = defect == sabotage::stops_clocks;
     if (!run.keeps_majority) options_.members_min = run.node_count / 2 + 1;
     options_.idle_timeout = std::chrono::milliseconds{run.random.chance(1, 2) ? 800 : 60'000};

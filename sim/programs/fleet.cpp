@@ -26,14 +26,14 @@ class traced_log final : public event_log {
 }  // namespace
 
 fleet::fleet(run_state& run, workload& work)
-    : run_{run}, workload_{work}, network_{std::make_shared<process_executor>(run.clock, 0), run.random()} {
+    : run_{run}, workload_{work}, network_{std::make_shared<process_executor>(run.clock, /*seed=*/0), run.random()} {
   for (std::size_t i = 0; i < run_.node_count; ++i) names_.emplace_back(1, static_cast<char>('A' + i));
   for (const std::string& name : names_) current_.push_back(start(name));
 }
 
 fleet::~fleet() {
   for (process* latest : current_) kill(*latest);
-  // The transports refer to the network, so they must be destroyed first.
+  // The nodes' transports refer to `network_`, so destroy the nodes before it.
   for (process& ended : run_.processes) {
     ended.system.reset();
     ended.node.reset();
@@ -81,7 +81,7 @@ void fleet::kill(process& target) {
   run_.log.line(run_.clock.now(), target.name, "is killed");
   target.state = process::lifecycle::killed;
   network_.kill(target.name);
-  target.system->begin_shutdown();  // Peers hear nothing of this, and checkers ignore it.
+  target.system->begin_shutdown();  // Peers do not notice this shutdown, and checkers ignore it.
 }
 
 void fleet::repair() {

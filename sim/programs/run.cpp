@@ -27,7 +27,7 @@ class fault_injector {
 
   void wait(duration length) {
     const instant end = run_.clock.now() + length;
-    run_.clock.at(end, [] {});
+    run_.clock.at(end, [] {});  // The clock advances only from event to event.
     while (run_.violation.empty() && run_.clock.now() < end) run_.clock.run_one();
   }
 
@@ -97,8 +97,8 @@ class fault_injector {
     }
   }
 
-  /// Returns once all nodes have been able to reach each other for so long that no node still suspects another of
-  /// having failed.
+  /// Repairs the fleet. Returns once all nodes have been able to reach each other for so long that no node still
+  /// suspects another of having failed.
   void recover() {
     const instant deadline = run_.clock.now() + 120s;
     for (instant healthy_since = run_.clock.now(); run_.violation.empty() && run_.clock.now() < healthy_since + 4s;) {

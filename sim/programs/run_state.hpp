@@ -63,11 +63,11 @@ class workload {
   virtual ~workload() = default;
 
   [[nodiscard]] virtual std::vector<std::string> roles_of(const process&) const { return {}; }
-  /// The process has just called `join`.
+  /// Called once for each process, right after its first call of `cluster::join`.
   virtual void start(process& started) = 0;
   /// One random action of a running process.
   virtual void act(process& host) = 0;
-  /// Sends test messages from each running process, once the faults are over and the cluster is quiet.
+  /// Sends test messages. Called for each running process, once the faults are over and the cluster is quiet.
   virtual void probe(process& from) = 0;
   /// Called two seconds after the calls of `probe`.
   virtual void check_at_end() = 0;

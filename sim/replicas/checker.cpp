@@ -24,7 +24,7 @@ void checker::on_proposal(node_index index, ticket id, const generated_change& c
   waiting_[id] = {.node = index,
                   .change = change.encoded,
                   .unique = change.unique,
-                  .last_at_start = nodes_[index]->replica()->history().last.value(),
+                  .last_serial_at_start = nodes_[index]->replica()->history().last.value(),
                   .start_time = clock_.now()};
 }
 
@@ -32,7 +32,7 @@ void checker::on_barrier(node_index index, ticket id) {
   waiting_[id] = {.node = index,
                   .change = {},
                   .is_barrier = true,
-                  .last_at_start = nodes_[index]->replica()->history().last.value(),
+                  .last_serial_at_start = nodes_[index]->replica()->history().last.value(),
                   .start_time = clock_.now()};
 }
 
@@ -83,7 +83,7 @@ void checker::on_durable(node_index index, const durable_step& step) {
   }
   if (!violation_.empty()) return;
   check_rows_digest(index);
-  if (++node_view.steps % 8 == 0 && !step.appended.empty()) check_log_bound(index, step);
+  if (++node_view.commits % 8 == 0 && !step.appended.empty()) check_log_bound(index, step);
   const phase phase_at_begin = step.begun_in;
   if (phase_at_begin == phase::refused || phase_at_begin == phase::start_refused ||
       phase_at_begin == phase::stepped_down) {
@@ -183,8 +183,8 @@ void checker::check_rows_digest(node_index index) {
     require(false, index, "holds change {} of a history that no master wrote", last);
     return;
   }
-  if (!record->rows_known) {
-    record->rows_known = true;
+  if (!record->has_rows_digest) {
+    record->has_rows_digest = true;
     record->rows_digest = node_view.rows_digest;
   }
   require(record->rows_digest == node_view.rows_digest, index,
@@ -245,8 +245,8 @@ void checker::on_completion(node_index index, ticket id, const result<serial>& o
     return;
   }
   if (request.is_barrier || had_no_effect(index, request, *outcome)) {
-    require(outcome->value() >= request.last_at_start, index, "passes a barrier at {} that had to wait for {}",
-            *outcome, request.last_at_start);
+    require(outcome->value() >= request.last_serial_at_start, index, "passes a barrier at {} that had to wait for {}",
+            *outcome, request.last_serial_at_start);
     static_cast<void>(check_active_slaves_hold(index, nodes_[index]->replica()->history(), outcome->value()));
   } else {
     check_success(index, request, *outcome);
@@ -303,7 +303,7 @@ std::size_t checker::check_active_slaves_hold(node_index index, const history& m
     if (views_[slave_index].is_overwritten) continue;
     require(covers(views_[slave_index].history, master_history, number), index,
             "says that change {} is done, but the disk of the active slave {} does not hold it", number, slave.name);
-    // The master may not know yet that a slave died or restarted. Such a slave publishes nothing, or is not active yet.
+    // Skip a slave that has died, or is not active again after a restart: the master may not have noticed that yet.
     if (const auto* replica = (*found)->replica(); replica != nullptr && replica->current_phase() == phase::active) {
       require(covers(replica->history(), master_history, number), index,
               "says that change {} is done, but the active slave {} does not show it", number, slave.name);

@@ -64,7 +64,7 @@ class checker {
   [[nodiscard]] const replication::history& durable_history(node_index index) const { return views_[index].history; }
   /// Whether the machine's disk holds every change that was ever confirmed to a caller.
   [[nodiscard]] bool holds_all_confirmed_changes(node_index index) const;
-  /// Whether the two histories justify that `master` refuses `slave`.
+  /// Whether the histories on their disks justify that `master` refuses `slave`.
   [[nodiscard]] bool may_be_refused(node_index slave, node_index master) const;
   /// Compares the published state with the disk and with the `ledger` of all durable changes. O(state).
   void check_full_state(node_index index);
@@ -87,18 +87,19 @@ class checker {
     bool copy_ordered{false};       ///< the running process was started to replace its database
     std::uint64_t last_success{0};  ///< the serial of the last success that the running process reported
     std::uint64_t turns{0};
-    std::uint64_t steps{0};
-    bool is_overwritten{false};         ///< the database is a first, ordered or restored copy; cleared once active
-    bool slaves_just_left{false};       ///< a slave was dropped in the current effects
+    std::uint64_t commits{0};
+    /// The replica has got its first database, or the operator has replaced its database. Cleared once it is active.
+    bool is_overwritten{false};
+    bool slaves_just_left{false};       ///< the latest batch of effects has dropped a slave
     instant running_since{};            ///< before this time the process was not running, so it could not answer
     replication::replica_set replicas;  ///< the last replica set that the replica reported
   };
   struct call {
     node_index node{0};
     bytes change;
-    bool unique{false};
+    bool unique{false};  ///< no other change of the run has the same bytes
     bool is_barrier{false};
-    std::uint64_t last_at_start{0};
+    std::uint64_t last_serial_at_start{0};
     instant start_time{};
   };
 
@@ -119,7 +120,7 @@ class checker {
   /// Whether the call had no effect, because the state after change `number` already contained the requested change.
   [[nodiscard]] bool had_no_effect(node_index index, const call& request, replication::serial number) const;
   void check_success(node_index index, const call& request, replication::serial number);
-  /// Returns the number of active slaves.
+  /// Checks that each active slave holds the changes up to `number`. Returns the number of active slaves.
   [[nodiscard]] std::size_t check_active_slaves_hold(node_index index, const replication::history& master_history,
                                                      std::uint64_t number);
   void check_log_bound(node_index index, const durable_step& step);

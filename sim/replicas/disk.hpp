@@ -23,7 +23,8 @@ struct disk_image {
 
 /// A disk that guarantees only what the contract of `store` says. A *step* is the argument of one `commit` call. It is
 /// durable once `settle` is called, like an LMDB transaction once its fdatasync has returned. A power failure between
-/// `commit` and `settle` leaves the old or the new content, never a mixture, and removes a partly received snapshot.
+/// `commit` and `settle` leaves the old or the new content, never a mixture. Every power failure also removes a partly
+/// received snapshot (`replacement_`).
 ///
 /// The simulated process calls `commit` and waits for the duration of the write, during which it can be killed. It then
 /// calls `settle`, and only after that reports to its replica. A disk outlives the processes that use it.

@@ -11,7 +11,7 @@ using kind = replication::commit::kind;
 
 replication::commit step_of(std::uint64_t number, std::uint8_t content) {
   replication::commit step;
-  step.rows.push_back({1, number, bytes{content}});
+  step.rows.push_back({1, number, bytes{content}});  // table, key, value
   step.log_append.push_back({replication::serial{number}, replication::shared_bytes{bytes{content}}});
   step.meta = {content};
   return step;
@@ -68,12 +68,12 @@ TEST(disk, a_replacement_has_no_effect_until_it_is_swapped_in) {
   prng random{1};
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
   storage.settle();
-  ASSERT_TRUE(storage.commit(replacement_of(50, true)));
+  ASSERT_TRUE(storage.commit(replacement_of(50, /*begins=*/true)));
   EXPECT_FALSE(storage.crash(random));
   EXPECT_TRUE(storage.durable().rows.contains({1, 1}));
 
-  ASSERT_TRUE(storage.commit(replacement_of(50, true)));
-  replication::commit swap = replacement_of(51, false);
+  ASSERT_TRUE(storage.commit(replacement_of(50, /*begins=*/true)));
+  replication::commit swap = replacement_of(51, /*begins=*/false);
   swap.operation = kind::replacement_swap;
   swap.meta = {8};
   ASSERT_TRUE(storage.commit(std::move(swap)));
@@ -95,7 +95,7 @@ TEST(disk, a_commit_that_leaves_a_gap_in_the_log_is_reported_as_misuse_of_the_st
 TEST(disk, the_digest_of_rows_follows_writes_overwrites_and_erasures) {
   disk_image image;
   disk_image other;
-  image.write({1, 1, bytes{1}});
+  image.write({1, 1, bytes{1}});  // table, key, value
   image.write({1, 2, bytes{2}});
   image.write({1, 1, bytes{3}});
   image.write({1, 2, std::nullopt});

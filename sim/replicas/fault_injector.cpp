@@ -107,7 +107,7 @@ void fault_injector::partition_network() {
     for (node_index to = 0; to < machines; ++to) {
       const bool from_side = ((sides >> from) & 1U) != 0;
       const bool to_side = ((sides >> to) & 1U) != 0;
-      if (from_side != to_side && (from_side || !is_one_way)) cluster_.net().links().set_cut(from, to, true);
+      if (from_side != to_side && (from_side || !is_one_way)) cluster_.net().links().set_cut(from, to, /*cut=*/true);
     }
   }
   cluster_.clock().after(random_length(), [this] {
@@ -266,8 +266,8 @@ void fault_injector::clone_master() {
   cluster_.desired(to).options = {.role = role::master, .force = false, .copy_from = std::nullopt};
   // Cuts the clone off from all machines. Otherwise one of the two masters would not start.
   for (node_index i = 0; i < cluster_.size(); ++i) {
-    cluster_.net().links().set_cut(to, i, true);
-    cluster_.net().links().set_cut(i, to, true);
+    cluster_.net().links().set_cut(to, i, /*cut=*/true);
+    cluster_.net().links().set_cut(i, to, /*cut=*/true);
   }
 }
 

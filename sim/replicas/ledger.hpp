@@ -30,7 +30,7 @@ class ledger {
     replication::shared_bytes change;
     catalog::state state;          ///< after the change
     std::uint64_t rows_digest{0};  ///< the digest of the rows of `state`, as first found on a disk
-    bool rows_known{false};
+    bool has_rows_digest{false};
     bool confirmed{false};  ///< a caller was told that this change has succeeded
   };
 

@@ -25,7 +25,7 @@ class model {
   std::map<identity, bytes> objects_;
   std::map<std::string, bytes, std::less<>> adapters_;
   std::map<std::string, std::string, std::less<>> groups_of_adapters_;
-  std::map<std::string, std::set<identity>, std::less<>> applications_;  ///< with the objects of each
+  std::map<std::string, std::set<identity>, std::less<>> applications_;  ///< each application's objects
 };
 
 }  // namespace muster::sim::replicas

@@ -115,7 +115,8 @@ void network::break_connection(std::size_t index) {
     if (end.knows_broken || end.process_id == 0 || !random_.chance(options_.disconnects_reported_percent, 100)) {
       continue;
     }
-    clock_.after(links_.delay(), [this, receiver_end = end_id{index, side}] { report_disconnect(receiver_end, 0); });
+    clock_.after(links_.delay(),
+                 [this, receiver_end = end_id{index, side}] { report_disconnect(receiver_end, /*attempts=*/0); });
   }
 }
 
@@ -147,7 +148,7 @@ void network::always_report_disconnects() {
     for (std::size_t side = 0; side < 2; ++side) {
       if (connections_[index].is_broken && !connections_[index].ends[side].knows_broken) {
         clock_.after(links_.delay(),
-                     [this, receiver_end = end_id{index, side}] { report_disconnect(receiver_end, 0); });
+                     [this, receiver_end = end_id{index, side}] { report_disconnect(receiver_end, /*attempts=*/0); });
       }
     }
   }

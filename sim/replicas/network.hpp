@@ -71,7 +71,7 @@ class network {
     instant last_arrival{};
     instant stalled_since{instant_never};
   };
-  /// `ends[0]` opened the connection. At `ends[i]`, the connection's `peer_id` is 2 * index + i + 1.
+  /// `ends[0]` opened the connection. Each end has its own `peer_id`; see `peer_id_of`.
   struct connection {
     end ends[2];
     bool is_broken{false};

@@ -92,7 +92,7 @@ TEST(network, a_cut_loses_datagrams_and_holds_streams_back) {
   for (const auto style : {network::style::streams, network::style::datagrams}) {
     network_fixture fixture{style};
     const peer_id connection = fixture.net.connect(0, 1);
-    fixture.net.links().set_cut(0, 1, true);
+    fixture.net.links().set_cut(0, 1, /*cut=*/true);
     fixture.net.send(connection, {1});
     fixture.run(seconds{2});
     EXPECT_TRUE(fixture.receiver.arrivals.empty());
@@ -107,7 +107,7 @@ TEST(network, a_stream_that_is_cut_for_long_breaks_and_both_ends_learn_it) {
   const peer_id connection = fixture.net.connect(0, 1);
   fixture.net.send(connection, {1});
   fixture.run(seconds{1});
-  fixture.net.links().set_cut(0, 1, true);
+  fixture.net.links().set_cut(0, 1, /*cut=*/true);
   fixture.net.send(connection, {2});
   fixture.run(seconds{30});
   EXPECT_FALSE(fixture.net.is_open(connection));

@@ -77,13 +77,13 @@ struct node::process {
 
   bool is_committing{false};
   std::optional<result<void>> commit_outcome;  ///< passed to the replica when the commit's duration has elapsed
-  bool commit_due{false};                      ///< that duration elapsed while the process was paused
+  bool commit_due{false};                      ///< the commit's duration elapsed while the process was paused
   durable_step committed_step;
   replication::commit torn_step;  ///< only for `sabotage::tears_commits`
 
   std::uint64_t messages_sent{0};
   std::map<peer_id, replication::frame_assembly> assemblies;
-  std::map<node_index, peer_id> outgoing;
+  std::map<node_index, peer_id> outgoing_connections;
   std::set<peer_id> gone_peers;
   std::uint64_t discovery_round{0};
   bool is_discovering{false};
@@ -159,7 +159,7 @@ void node::start(const start_options& options) {
 void node::kill() {
   if (!process_) return;
   world_.log.line(world_.clock.now(), name_, "is killed{}", disk_.unsettled() ? " in the middle of a commit" : "");
-  end_process(false);
+  end_process(/*refused_to_start=*/false);
 }
 
 void node::end_process(bool refused_to_start) {
@@ -309,7 +309,7 @@ void node::run_turn() {
     end_process(phase == replication::phase::start_refused);
   } else if (!proc.is_committing && proc.is_stopping) {
     world_.log.line(world_.clock.now(), name_, "has stopped");
-    end_process(false);
+    end_process(/*refused_to_start=*/false);
   } else {
     schedule_tick();
   }
@@ -448,14 +448,14 @@ void node::begin_discovery(const replication::discover& request) {
   }
   targets.erase(index_);
   for (const node_index other : targets) {
-    const auto existing = proc.outgoing.find(other);
+    const auto existing = proc.outgoing_connections.find(other);
     peer_id connection;
-    if (existing != proc.outgoing.end() && world_.net.is_open(existing->second) &&
+    if (existing != proc.outgoing_connections.end() && world_.net.is_open(existing->second) &&
         !proc.gone_peers.contains(existing->second) && !proc.random.chance(1, 8)) {
       connection = existing->second;
     } else {
       connection = world_.net.connect(index_, other);
-      proc.outgoing[other] = connection;
+      proc.outgoing_connections[other] = connection;
     }
     proc.awaited_peers.insert(connection);
     world_.log.line(world_.clock.now(), name_, "-> {} {}", other, brief(request.question));

@@ -33,7 +33,7 @@ struct start_options {
 struct durable_step {
   replication::commit::kind operation{replication::commit::kind::changes};
   std::vector<replication::log_entry> appended;
-  replication::phase begun_in{replication::phase::asking};
+  replication::phase begun_in{replication::phase::asking};  ///< the replica's phase when the commit began
 };
 
 /// Receives all events of the nodes.
@@ -99,6 +99,7 @@ class node {
   /// The maximum duration of a commit.
   [[nodiscard]] duration commit_time_max() const noexcept { return commit_time_max_; }
   void set_commit_time_max(duration limit) noexcept { commit_time_max_ = limit; }
+  /// Counts the calls of `change_endpoints`.
   [[nodiscard]] std::uint64_t endpoints_version() const noexcept { return endpoints_version_; }
   /// Sets whether writing files beside the database fails now and then.
   void set_files_fail(bool fails) noexcept { files_fail_ = fails; }

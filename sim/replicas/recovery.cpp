@@ -15,8 +15,8 @@ using std::chrono::seconds;
 
 namespace {
 // A slave notices a silent master after master_silence_timeout, and waits at most retry_delay_max between two attempts
-// to connect. `round_timeout` is longer than both together, so it is enough for a cluster that needs no help. Each
-// time it passes without convergence (one round), the simulated operator does what the replicas' error messages advise.
+// to connect. `round_timeout` is longer than both together, so it is enough for a cluster that needs no help. If
+// the cluster has not converged by then, the simulated operator follows the replicas' error messages and waits again.
 constexpr duration round_timeout = seconds{15};
 constexpr int rounds_max = 4;
 constexpr duration change_timeout = seconds{10};

@@ -34,7 +34,7 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   if (simulation.checks().violation().empty()) {
     for (node_index i = 0; i < simulation.size(); ++i) {
       simulation.checks().check_full_state(i);
-      simulation.checks().check_at_end(i, settings.policy == operator_policy::careful);
+      simulation.checks().check_at_end(i, /*must_keep_confirmed=*/settings.policy == operator_policy::careful);
     }
   }
 

@@ -33,16 +33,16 @@ struct fault_weights {
   std::uint32_t kill_all{0};   ///< a power failure of all machines
   std::uint32_t stop{0};       ///< a clean shutdown, and a restart
   std::uint32_t pause{0};      ///< SIGSTOP, and SIGCONT
-  std::uint32_t partition{0};  ///< two halves, or one machine alone, or one direction only
+  std::uint32_t partition{0};  ///< a cut between two groups of machines; may be one-way
   std::uint32_t reset_connection{0};
-  std::uint32_t promote{0};  ///< a slave restarts as master, and the old master returns
+  std::uint32_t promote{0};  ///< the operator changes the roles; see `operator_policy`
   std::uint32_t disk_full{0};
   std::uint32_t disk_broken{0};
   std::uint32_t disk_slow{0};
   std::uint32_t stage_fails{0};    ///< one replica fails to apply the next change
   std::uint32_t copy_database{0};  ///< restart with initdb_from_replica
   std::uint32_t new_endpoints{0};
-  std::uint32_t restore_backup{0};  ///< `muster db restore` of an older copy
+  std::uint32_t restore_backup{0};  ///< backs a replica up, or restores its backup as `muster db restore` does
 
   [[nodiscard]] std::uint32_t total() const noexcept {
     return kill + kill_all + stop + pause + partition + reset_connection + promote + disk_full + disk_broken +
@@ -71,8 +71,8 @@ struct scenario {
   link_quality quality;
   std::uint32_t disconnects_reported_percent{100};
   std::size_t frame_bytes_max{262'144};   ///< longer messages travel as several frames
-  bool reports_discovery_complete{true};  ///< otherwise `handle_discovery_complete` is never called
-  bool masters_know_locator{true};        ///< otherwise a master's discovery asks only the replicas it knows
+  bool reports_discovery_complete{true};  ///< whether `replica::handle_discovery_complete` is ever called
+  bool masters_know_locator{true};        ///< a master's discovery asks all replicas, not only those it knows
 
   duration commit_time_max{std::chrono::milliseconds{2}};
   /// Whether other input waits while a commit is in progress, as it does on the real strand.

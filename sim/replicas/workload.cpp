@@ -28,17 +28,18 @@ Ice::Identity object_identity(std::size_t number) {
 }
 
 std::shared_ptr<const IceGrid::ApplicationDescriptor> small_application(std::size_t number, std::string description,
-                                                                        std::size_t groups, std::size_t names) {
+                                                                        std::size_t group_count,
+                                                                        std::size_t name_count) {
   auto out = std::make_shared<IceGrid::ApplicationDescriptor>();
   out->name = odd_name("application", number);
   out->description = std::move(description);
-  for (std::size_t i = 0; i < groups; ++i) {
+  for (std::size_t i = 0; i < group_count; ++i) {
     IceGrid::ReplicaGroupDescriptor group;
-    group.id = odd_name("group", (number + i) % names);
+    group.id = odd_name("group", (number + i) % name_count);
     group.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");
     IceGrid::ObjectDescriptor object;
     // Uses the same identities as the objects that are added one by one, so that some changes conflict.
-    object.id = object_identity((number * 7 + i) % (names + 3));
+    object.id = object_identity((number * 7 + i) % (name_count + 3));
     object.type = "::Sim::Deployed";
     group.objects.push_back(object);
     out->replicaGroups.push_back(group);
@@ -70,7 +71,7 @@ generated_change workload::next() {
 }
 
 bytes workload::next_valid() {
-  const std::size_t number = random_.below(names_);
+  const std::size_t number = random_.below(name_count_);
   const auto proxy_of = [&](const Ice::Identity& id) {
     return catalog::encoded_proxy::indirect(catalog::view_of(id), unique_text());
   };
@@ -88,25 +89,26 @@ bytes workload::next_valid() {
     case 7: return encode(change{catalog::remove_object{object_identity(number)}});
     case 8:
     case 9: {
-      const std::size_t adapter = number % (names_ / 2 + 1);
+      const std::size_t adapter = number % (name_count_ / 2 + 1);
       const auto proxy = proxy_of({"dummy", ""});
       return encode(change{catalog::set_adapter{odd_name("adapter", adapter),
                                                 adapter % 3 == 0 ? odd_name("group", adapter % 4) : "", proxy}});
     }
-    case 10: return encode(change{catalog::unset_adapter{odd_name("adapter", number % (names_ / 2 + 1))}});
+    case 10: return encode(change{catalog::unset_adapter{odd_name("adapter", number % (name_count_ / 2 + 1))}});
     case 11:
       return encode(change{catalog::remove_adapter{
-          random_.chance(1, 3) ? odd_name("group", number % 4) : odd_name("adapter", number % (names_ / 2 + 1))}});
+          random_.chance(1, 3) ? odd_name("group", number % 4) : odd_name("adapter", number % (name_count_ / 2 + 1))}});
     case 12: {
-      const std::size_t application = number % (names_ / 4 + 1);
-      auto descriptor = small_application(application, unique_text(), random_.below(3), names_);
+      const std::size_t application = number % (name_count_ / 4 + 1);
+      auto descriptor = small_application(application, unique_text(), random_.below(3), name_count_);
       const catalog::edit_stamp stamp{static_cast<std::int64_t>(text_counter_), "sim"};
       if (random_.chance(1, 2)) {
         return encode(change{catalog::add_application{unique_text(), stamp, std::move(descriptor)}});
       }
       return encode(change{catalog::sync_application{stamp, std::move(descriptor)}});
     }
-    default: return encode(change{catalog::remove_application{odd_name("application", number % (names_ / 4 + 1))}});
+    default:
+      return encode(change{catalog::remove_application{odd_name("application", number % (name_count_ / 4 + 1))}});
   }
 }
 
@@ -122,7 +124,7 @@ bytes workload::next_invalid() {
     }
     default: {
       bytes truncated = next_valid();
-      has_unique_text_ = false;
+      has_unique_text_ = false;  // the truncation may cut off the unique text
       truncated.resize(random_.below(truncated.size()));
       return truncated;
     }

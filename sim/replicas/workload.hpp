@@ -21,8 +21,8 @@ struct generated_change {
 /// replace or remove the entries of earlier changes. Some changes are malformed.
 class workload {
  public:
-  workload(prng& random, std::size_t names, std::uint32_t invalid_percent) noexcept
-      : random_{random}, names_{names}, invalid_percent_{invalid_percent} {}
+  workload(prng& random, std::size_t name_count, std::uint32_t invalid_percent) noexcept
+      : random_{random}, name_count_{name_count}, invalid_percent_{invalid_percent} {}
 
   [[nodiscard]] generated_change next();
 
@@ -33,7 +33,7 @@ class workload {
   [[nodiscard]] std::string unique_text();
 
   prng& random_;
-  std::size_t names_;
+  std::size_t name_count_;
   std::uint32_t invalid_percent_;
   std::uint64_t text_counter_{0};
   bool has_unique_text_{false};  // the change being generated contains a `unique_text()`

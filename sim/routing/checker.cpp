@@ -76,16 +76,16 @@ void checker::handle_receipt(receiver& target, std::uint64_t number) {
   }
 }
 
-void checker::check_routees(const process& owner, std::span<const any_ref> routees) {
+void checker::check_routees(const process& host, std::span<const any_ref> routees) {
   for (const receiver& target : receivers_) {
-    if (!target.is_worker || !is_established(target, owner, run_.clock.now())) continue;
+    if (!target.is_worker || !is_established(target, host, run_.clock.now())) continue;
     if (std::ranges::count(routees, target.ref.address(), &any_ref::address) != 1) {
-      run_.report_violation("the router of {} does not list {}", owner.name, target.ref.address());
+      run_.report_violation("the router of {} does not list {}", host.name, target.ref.address());
     }
   }
 }
 
-void checker::check_when_settled(const process& owner, std::size_t routee_count, std::size_t topic_node_count) {
+void checker::check_when_settled(const process& host, std::size_t routee_count, std::size_t topic_node_count) {
   std::set<const process*> worker_hosts;
   std::set<const process*> subscriber_hosts;
   for (const receiver& target : receivers_) {
@@ -93,7 +93,7 @@ void checker::check_when_settled(const process& owner, std::size_t routee_count,
   }
   if (routee_count != worker_hosts.size() || topic_node_count != subscriber_hosts.size()) {
     run_.report_violation("in the quiet cluster, {} routes to {} of {} workers and publishes to {} of {} nodes",
-                          owner.name, routee_count, worker_hosts.size(), topic_node_count, subscriber_hosts.size());
+                          host.name, routee_count, worker_hosts.size(), topic_node_count, subscriber_hosts.size());
   }
 }
 

@@ -41,8 +41,8 @@ class checker {
   [[nodiscard]] std::uint64_t handle_publication(const programs::process& sender);
   void handle_receipt(receiver& target, std::uint64_t number);
 
-  void check_routees(const programs::process& owner, std::span<const any_ref> routees);
-  void check_when_settled(const programs::process& owner, std::size_t routee_count, std::size_t topic_node_count);
+  void check_routees(const programs::process& host, std::span<const any_ref> routees);
+  void check_when_settled(const programs::process& host, std::size_t routee_count, std::size_t topic_node_count);
 
  private:
   struct program {
@@ -54,8 +54,8 @@ class checker {
     std::vector<const receiver*> handled_by{};
   };
 
-  /// True if the sender must have known the receiver at `sent_at`, the receiver still runs, and no fault has occurred
-  /// since then.
+  /// True if the sender must have known `target` at `sent_at`, no fault has occurred since then, and `target` should
+  /// still get messages.
   [[nodiscard]] bool is_established(const receiver& target, const programs::process& sender, instant sent_at) const;
   [[nodiscard]] bool should_get_messages(const receiver& target) const;
 

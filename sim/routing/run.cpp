@@ -83,7 +83,7 @@ class routing_workload final : public programs::workload {
     const auto& workers = programs_.at(&sender).workers;
     const auto routees = workers.routees().refs;
     checker_.check_routees(sender, std::vector<any_ref>{routees->begin(), routees->end()});
-    const auto routee = workers.pick(0);  // 0 stands in for the job, which has no number yet
+    const auto routee = workers.pick(0);  // `pick` needs the job, but the job has no number yet
     if (!routee) return;
     const std::uint64_t number = checker_.handle_job(sender, routee);
     if (defect_ != sabotage::drops_jobs) routee.tell(number);

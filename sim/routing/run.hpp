@@ -14,7 +14,7 @@ enum class sabotage : std::uint8_t {
   ignores_role,
   misnames_worker,
   drops_jobs,
-  drops_news,  ///< "news" is the topic
+  drops_news,  ///< drops publications; "news" is the name of their topic
   publishes_twice,
   delays_news,
   stays_subscribed,

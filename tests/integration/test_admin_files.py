@@ -33,8 +33,8 @@ class FileTest(NodeTest):
         self.deploy(server("a", {"Ice.StdOut": "app.log"}, logs=[str(self.file)], pwd=str(self.grid.scratch)))
         self.session = self.grid.session(self.slave)
 
-    def open_log(self, count: int = -1) -> IceGrid.FileIteratorPrx:
-        return self.session.openServerLog("a", str(self.file), count)
+    def open_log(self, last_lines: int = -1) -> IceGrid.FileIteratorPrx:
+        return self.session.openServerLog("a", str(self.file), last_lines)
 
     def refusal(self, call: Callable[..., object], *arguments: object) -> str:
         with self.assertRaises(IceGrid.FileNotAvailableException) as raised:

@@ -26,6 +26,8 @@ def logger(admin: Ice.ObjectPrx) -> Ice.LoggerAdminPrx:
 
 
 class Follower(Ice.RemoteLogger):
+    """Collects the log messages that it is sent. While `keeps_up` is cleared, it blocks on each message."""
+
     def __init__(self) -> None:
         self.messages: queue.Queue[str] = queue.Queue()
         self.keeps_up = threading.Event()

@@ -110,7 +110,7 @@ class ChangeTest(AllocationTest):
 
 class SessionActivationTest(AllocationTest):
     def allocate(self, has_slave: bool = False) -> None:
-        """Ann allocates the server, whose process id is `self.pid`. `self.bob_request` waits for it."""
+        """Ann allocates the server (its process id is `self.pid`), and `self.bob_request` waits for its release."""
         self.start_grid(has_slave)
         self.deploy(SESSION_SERVER)
         self.ann, self.bob = self.sessions("ann", "bob")

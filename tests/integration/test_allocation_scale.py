@@ -58,7 +58,7 @@ class ScaleTest(AllocationTest):
         suspend(client)
         sessions[0].releaseObject(LAMP)
         for session in sessions:
-            with self.takes():  # almost no time
+            with self.takes():  # at most IMMEDIATE_S
                 session.releaseObject(session.allocateObjectByType(TYPE).ice_getIdentity())
         self.wait_metric('muster_sessions{kind="client"}', 1000)
         waiters = [self.waiting(sessions[1], identity) for identity in (DESK, LAMP)]

@@ -39,6 +39,7 @@ class AppTest(unittest.TestCase):
             NodeGrid(self.is_stock, properties={"IceGrid.Registry.DefaultTemplates": DEFAULTS}))
 
     def write(self, name: str, *servers: str, head: str = "") -> str:
+        """Writes an application with one node, and returns the file's name. `head` is XML that precedes the node."""
         Path(self.grid.directory, f"{name}.xml").write_text(
             f'<icegrid><application name="{name}">{head}<node name="n">\n{"".join(servers)}</node></application>'
             "</icegrid>")

@@ -48,7 +48,10 @@ class DaemonCases:
                 os.kill(pid, signal.SIGKILL)
 
     def command(self, *lines: str) -> list[str]:
-        """Returns the command that starts `self.member`, with these lines in a second, Windows-style file."""
+        """Writes these lines to a second configuration file, as Windows would (byte order mark, CRLF).
+
+        Returns the arguments of `muster` that start `self.member` with both files.
+        """
         self.file.write_text("\r\n".join(lines), encoding="utf-8-sig")
         return [self.verb, f"--Ice.Config={self.member.write_configuration(self.member.configuration())},{self.file}"]
 
@@ -194,7 +197,7 @@ class RegistryTest(DaemonCases, unittest.TestCase):
                              "IceGrid.Registry.Trace.Object": 1})
             with objects.administration(replica) as (client, admin):
                 for number in range(50):
-                    admin.addObjectWithType(objects.target(client, f"object{number}"), "::T")
+                    admin.addObjectWithType(objects.dummy_proxy(client, f"object{number}"), "::T")
             replica.stop()
             (logs / "r-other.log").unlink()
             for file in logs.iterdir():

@@ -203,6 +203,7 @@ class ListsTest(unittest.TestCase):
     sources = pathlib.Path(SOURCES)
 
     def words_of_line(self, start):
+        """The words of the first line of ./dev that begins with `start`."""
         return set(re.search(rf"^ *{start}.*", (self.sources / "dev").read_text("utf-8"), re.MULTILINE)[0].split())
 
     def test_no_example_of_the_cluster_guide_is_left_unbuilt(self):

@@ -52,7 +52,8 @@ class CachesTest(ExampleTest):
         anna = self.start("caches", "serve", name="anna")
         bert = self.start("caches", "serve", name="bert", seed=anna.address)
         carl, dora = clients = [self.start("caches", "use", name=name, seed=anna.address) for name in ("carl", "dora")]
-        for client in clients:  # "?" counts the caches, and "!" clears them.
+        # "?" counts the caches, and "!" clears them. `write_line` returns None, so each poll asks and then checks.
+        for client in clients:
             wait_until(lambda: client.write_line("?") or "2 caches, 2 subscribed" in client.lines,
                        "both caches are found")
         carl.write_line("apple")

@@ -77,7 +77,7 @@ def expansion(is_stock: bool) -> dict[str, str]:
         texts = {"objects": "\n".join(sorted(str(info.proxy) for info in admin.getAllObjectInfos("*")
                                              if info.proxy.ice_getAdapterId()))}
         for server in admin.getAllServerIds():
-            admin.getServerState(server)  # returns once the node has the server
+            admin.getServerState(server)  # only to wait until the node has installed the server
             texts[server] = str(admin.getServerInfo(server).descriptor)
             for path in node.server_directory(server).glob("config/config*"):
                 lines = map("=".join, sorted(node.server_properties(server, path.name).items()))

@@ -14,7 +14,7 @@ import Ice
 from support.forgetful_firewall import ForgetfulFirewall
 from support.grid import MUSTER, PATIENCE_S, Grid, suspend, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
-from support.objects import (TYPE, Stream, add, administration, duration_s, locate, object_names, target,
+from support.objects import (TYPE, Stream, add, administration, dummy_proxy, duration_s, locate, object_names,
                              wait_active_slaves)
 from test_stock_cpp import Pinger
 
@@ -39,7 +39,7 @@ class StoppedSlaveTest(unittest.TestCase):
             self.suspended.suspend()
             start_time = time.monotonic()
             waited_s = []
-            first = admin.addObjectWithTypeAsync(target(client, "first"), TYPE)
+            first = admin.addObjectWithTypeAsync(dummy_proxy(client, "first"), TYPE)
             first.add_done_callback(lambda _: waited_s.append(time.monotonic() - start_time))
             for replica in (self.master, self.other):
                 self.assertLess(duration_s(lambda replica=replica: locate(replica, "before")), NO_WAIT_S, replica.name)
@@ -48,7 +48,7 @@ class StoppedSlaveTest(unittest.TestCase):
             self.assertGreater(waited_s[0], 1, "the change did not wait for an active slave")
             self.assertLess(waited_s[0], ONE_WAIT_S)
 
-            second_s = duration_s(lambda: admin.addObjectWithType(target(client, "second"), TYPE))
+            second_s = duration_s(lambda: admin.addObjectWithType(dummy_proxy(client, "second"), TYPE))
             self.assertLess(second_s, NO_WAIT_S)
             metrics = self.master.metrics()
             self.assertEqual(metrics["muster_active_slaves"], 1)
@@ -64,12 +64,12 @@ class StoppedSlaveTest(unittest.TestCase):
             for slave in (self.suspended, third):
                 slave.suspend()
             start_time = time.monotonic()
-            for change in [admin.addObjectWithTypeAsync(target(client, f"at-once-{n}"), TYPE) for n in range(12)]:
+            for change in [admin.addObjectWithTypeAsync(dummy_proxy(client, f"at-once-{n}"), TYPE) for n in range(12)]:
                 change.result()
             waited_s = time.monotonic() - start_time
             self.assertGreater(waited_s, 1, "the changes did not wait for active slaves")
             self.assertLess(waited_s, ONE_WAIT_S)
-            self.assertLess(duration_s(lambda: admin.addObjectWithType(target(client, "later"), TYPE)), NO_WAIT_S)
+            self.assertLess(duration_s(lambda: admin.addObjectWithType(dummy_proxy(client, "later"), TYPE)), NO_WAIT_S)
         self.assertEqual(self.master.metrics()['muster_slaves_dropped_total{reason="timed_out"}'], 2)
         for slave in (self.suspended, third):
             slave.resume()
@@ -90,7 +90,7 @@ class StoppedSlaveTest(unittest.TestCase):
 
 class KilledSlaveTest(unittest.TestCase):
     def test_a_killed_slave_is_dropped_when_its_connection_closes_and_delays_no_change(self):
-        # The timeout is longer than this test allows, so the test fails if the master waits for it.
+        # The timeout is longer than ONE_WAIT_S, so the test fails if the master waits for the timeout.
         with Grid(properties={"Muster.Registry.ReplicationTimeout": "30000"}) as grid:
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
             wait_active_slaves(master, 1)
@@ -146,23 +146,25 @@ class SilentConnectionTest(unittest.TestCase):
 
 
 class SilentPeersTest(unittest.TestCase):
-    END_S = 20  # By default the Ice run time waits a minute for a silent peer to close its connection.
+    # The time limit for the master's shutdown. It is well below the minute that Ice waits by default for a silent peer
+    # to close its connection.
+    END_S = 20
 
     def test_a_master_ends_despite_a_suspended_slave_and_client_and_answers_waiting_callers(self):
         with Grid(properties={"Muster.Registry.ReplicationTimeout": "60000"}) as grid:
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
             wait_active_slaves(master, 1)
-            with Pinger(grid.locator_of(master), f"{grid.instance}/Query") as client, \
+            with Pinger(grid.locator_of(master), f"{grid.instance}/Query") as pinger, \
                     administration(master) as (admin_client, admin):
-                self.assertEqual(client.ping(1), (1, 0))
+                self.assertEqual(pinger.ping(1), (1, 0))
                 slave.suspend()
-                suspend(client.program.process)
+                suspend(pinger.program.process)
                 try:
-                    change = admin.addObjectWithTypeAsync(target(admin_client, "waiting"), TYPE)
+                    change = admin.addObjectWithTypeAsync(dummy_proxy(admin_client, "waiting"), TYPE)
                     wait_until(lambda: locate(master, "waiting"), "the change waits only for the slave")
                     self.assertLess(duration_s(master.stop), self.END_S)
                 finally:
-                    client.program.process.send_signal(signal.SIGCONT)
+                    pinger.program.process.send_signal(signal.SIGCONT)
                 with self.assertRaises(IceGrid.DeploymentException) as raised:
                     change.result(PATIENCE_S)
                 self.assertIn("it is not known whether it will stay", raised.exception.reason)
@@ -282,7 +284,8 @@ class FullMapTest(unittest.TestCase):
                 slave.start(wait=False)
                 slave.wait_log("full")
                 slave.wait_log("2 MiB")
-                self.assertLess(duration_s(lambda: admin.addObjectWithType(target(client, "more"), TYPE)), NO_WAIT_S)
+                self.assertLess(duration_s(lambda: admin.addObjectWithType(dummy_proxy(client, "more"), TYPE)),
+                                NO_WAIT_S)
                 self.assertEqual(master.metrics()["muster_active_slaves"], 0)
             self.assertFalse(slave.accepts_clients(), "the slave has no copy, but serves clients")
 
@@ -306,7 +309,7 @@ class FullDiskTest(unittest.TestCase):
                     self.assertEqual(locate(replica, "big0").ice_getIdentity().name, "big0")
                 for number in range(count):
                     admin.removeObject(Ice.Identity(name=f"big{number}"))
-                admin.addObjectWithType(target(client, "small"), TYPE)
+                admin.addObjectWithType(dummy_proxy(client, "small"), TYPE)
                 self.assertEqual((object_names(master), object_names(slave)), ({"small"}, {"small"}))
             master.kill()
             master.start(prefix=self.FULL_AT_6_MIB)
@@ -329,13 +332,13 @@ class SlaveWithoutMasterTest(unittest.TestCase):
 
     def test_a_client_of_an_empty_slave_fails_over_to_the_next_replica(self):
         with Grid() as grid:
-            master, empty, full = grid.add("Master").start(), grid.add("empty"), grid.add("full").start()
+            master, empty, with_data = grid.add("Master").start(), grid.add("empty"), grid.add("full").start()
             wait_active_slaves(master, 1)
             add(master, "hello")
             master.kill()
             empty.start(wait=False)
             empty.wait_log("no data yet")
-            with communicator(grid.locator_of(empty, full)) as client:
+            with communicator(grid.locator_of(empty, with_data)) as client:
                 proxy = locator_of(client).ice_endpointSelection(Ice.EndpointSelectionType.Ordered).findObjectById(
                     Ice.Identity(name="hello"))
             self.assertEqual(proxy.ice_getIdentity().name, "hello")
@@ -426,7 +429,7 @@ class BackupTest(unittest.TestCase):
             wait_active_slaves(master, 1)
             copy = os.path.join(grid.directory, "copy")
             self.db("backup", master.database, copy)
-            # Make two changes, because the second tells the slave that the first is acknowledged.
+            # Make two changes: only with the second does the slave learn that the master has acknowledged the first.
             for name in ("lost", "lost as well"):
                 add(master, name)
             master.kill()

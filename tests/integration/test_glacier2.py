@@ -11,11 +11,11 @@ import Ice
 from support.certificates import Authority
 from support.grid import INSTANCE, PATIENCE_S, Grid, wait_until
 from support.ice_client import IceGrid, communicator
-from support.objects import TYPE, object_names, target, wait_active_slaves
+from support.objects import TYPE, dummy_proxy, object_names, wait_active_slaves
 from support.ports import free_port
 from test_sessions import session_count
 
-# The registry's Slice files include only a part of Glacier2.
+# The registry's Slice files include only a part of Glacier2, so its Router interface is loaded here.
 Ice.loadSlice(f"-I{Ice.getSliceDir()} --all {Ice.getSliceDir()}/Glacier2/Router.ice")
 import Glacier2  # noqa: E402  pylint: disable=wrong-import-position
 
@@ -85,7 +85,7 @@ class RoutedTest(unittest.TestCase):
             router_prx, session = self.session(client, IceGrid.AdminSessionPrx)
             self.assertEqual(session.getReplicaName(), "Master")
             admin = session.getAdmin()
-            admin.addObjectWithType(target(client, "routed"), TYPE)
+            admin.addObjectWithType(dummy_proxy(client, "routed"), TYPE)
             self.assertEqual(sorted(admin.getAllRegistryNames()), ["Master", "slave1"])
             self.assertEqual(object_names(self.slave), {"routed"})
             self.assertEqual(session_count(self.master), 1)
@@ -115,7 +115,7 @@ class RoutedTest(unittest.TestCase):
             _, session = self.session(client, IceGrid.AdminSessionPrx)
             self.assertEqual(session.getReplicaName(), "slave1")
             with self.assertRaises(IceGrid.DeploymentException):
-                session.getAdmin().addObjectWithType(target(client, "refused"), TYPE)
+                session.getAdmin().addObjectWithType(dummy_proxy(client, "refused"), TYPE)
 
     def test_a_client_queries_the_registry_through_a_router(self):
         with Router(self.grid, "SessionManager") as router, self.routed_client(router) as client:

@@ -10,6 +10,7 @@ from support.ice_client import communicator, locator_of
 from support.objects import add, locate, wait_active_slaves
 from test_locate import hello_server
 
+# A line with one value in the Prometheus format: name{labels} number.
 SAMPLE = re.compile(r'^[a-z_]+(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? -?[0-9.e+-]+$')
 
 

@@ -1,7 +1,6 @@
-"""Types each command from icegridadmin's help into two terminals. One uses muster, the other stock IceGrid.
+"""Runs each command that icegridadmin's help lists, against Muster and against stock IceGrid, and compares the answers.
 
-The result of the comparison must match the table in docs/compatibility.md. MUSTER_REWRITE_EXPECTED=1 rewrites the
-table.
+The result must match the table in docs/compatibility.md. MUSTER_REWRITE_EXPECTED=1 rewrites the table.
 """
 
 import os
@@ -18,7 +17,7 @@ PAGE = HERE.parent.parent / "docs" / "compatibility.md"
 TABLE_HEAD = "| command | cases | answers, compared with stock |\n| --- | --- | --- |\n"
 PROMPT = ">>> "
 
-# The commands, in the order in which they run. A command that begins with `!` must fail. Nothing is named `zz`.
+# The commands, in the order in which they run. A command that begins with `!` must fail. `zz` is an unknown name.
 SCRIPT = """
 application add commands.xml; !application add commands.xml; application list; application describe app
 !application describe zz; application diff commands.xml colour=blue; application diff -s commands.xml colour=blue
@@ -140,5 +139,6 @@ class IceGridAdminTest(unittest.TestCase):
             grid.icegridadmin(cause)
             terminal.read_until(new_text)
             # icegridadmin ignores an interrupt that arrives before it has begun to wait, so the test repeats Ctrl-C.
+            # `type` returns None.
             wait_until(lambda: terminal.type("\x03") or terminal.shows(PROMPT, 1), "the prompt is back")
             self.assertNotIn("error:", terminal.read_until(PROMPT))

@@ -22,6 +22,7 @@ RELEASED_HEADERS = (
     "receptionist/receptionist.hpp", "receptionist/service_key.hpp", "runtime/join.hpp",
 )
 
+# Code that the examples in the headers' comments rely on; see EXAMPLE_CONTEXT.
 API = """struct api_message { static constexpr std::string_view message_name = "shop.api"; std::string path; };
 class api_actor : public muster::actor<api_message> { public: void receive(context&, api_message) override {} };
 """
@@ -114,8 +115,8 @@ class InstallTest(unittest.TestCase):
 
     def test_names_in_the_reference_compile_against_the_installed_headers(self):
         text = ""
-        # Each row's names follow its headers, and muster.hpp comes last. So a header that only forwards to another one,
-        # such as os/actor_pool.hpp, must itself provide its names.
+        # The program uses each row's names right after including that row's headers, and includes muster.hpp only at
+        # the end. So muster.hpp cannot hide that a forwarding header, such as os/actor_pool.hpp, lacks its names.
         for names, headers in reference_rows():
             text += "".join(f"#include <muster/{header}>\n" for header in headers)
             text += "".join(f"namespace uses_{name.replace('::', '_')} {{ using {name}; }}\n" for name in names)

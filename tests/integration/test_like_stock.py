@@ -102,7 +102,7 @@ class RegistryWithNode(Registry):
         wait_until(lambda: self.admin.getServerState(name) in stable, f"{name} is in one of {stable}")
         old_pid, pid = self._pids.get(name, 0), self.admin.getServerPid(name)
         self._pids[name] = pid
-        # A stock node does not rewrite the files of a running server.
+        # A stock node does not rewrite a running server's files, so they are skipped while the same process runs.
         files = [] if pid and pid == old_pid else (self._node.server_directory(name) / "config").glob("config*")
         return {
             "state": str(self.admin.getServerState(name)),
@@ -113,7 +113,7 @@ class RegistryWithNode(Registry):
         }
 
     def stop_like(self, stock_servers: dict[str, Any]) -> None:
-        """After an update, stops the servers that the stock node has stopped.
+        """After an update, stops on this node the servers that the stock node has stopped.
 
         This hides two intended differences from the comparison: Muster keeps a server running if only its properties
         change, and it restarts a server with manual activation after an update.
@@ -229,11 +229,12 @@ class RandomCalls(random.Random):
 
 
 class RandomCallsWithNode(random.Random):
-    """Makes random calls about one application whose servers can run. Its versions differ in few places, so that an
-    update leaves some servers alone, gives others new properties, and restarts the rest.
+    """Makes random calls about one application whose servers can run. The application's versions differ in few
+    places, so that an update leaves some servers alone, gives others new properties, and restarts the rest.
 
     The members of the replica group have manual activation. Otherwise timing would decide which members a locate
-    request activates. Each member's endpoint has a different timeout, so an answer shows which member it names.
+    request activates. Ports are not compared, so each member's endpoint has a different timeout, which identifies the
+    member in an answer.
     """
 
     SERVERS = ("plain", "plain", "box", "member1", "member2", "member3", "away", "unknown")

@@ -23,11 +23,11 @@ def hello_server(locator, adapter_id="HelloAdapter", group="", identity="hello")
     properties = {"Hello__Endpoints": "tcp -h 127.0.0.1", "Hello__AdapterId": adapter_id}
     if group:
         properties["Hello__ReplicaGroupId"] = group
-    with communicator(locator, **properties) as client:
-        adapter = client.createObjectAdapter("Hello")
+    with communicator(locator, **properties) as server:
+        adapter = server.createObjectAdapter("Hello")
         adapter.add(Hello(), Ice.stringToIdentity(identity))
         adapter.activate()
-        yield client
+        yield server
         adapter.deactivate()
 
 

@@ -47,7 +47,7 @@ class NamesTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
 
     def check_everywhere(self, check):
-        """Runs `check` on the master and the slave, before and after a restart, and on a new slave with a snapshot."""
+        """Runs `check` on master and slave, before and after a restart, and on a new slave that gets a snapshot."""
         for replica in (self.master, self.slave):
             check(replica)
         self.slave.kill()
@@ -65,22 +65,22 @@ class NamesTest(unittest.TestCase):
         identities += [Ice.Identity(name="n", category=name) for name in NAMES]
         identities += [Ice.Identity(name=name, category=name) for name in NAMES]
         with administration(self.master) as (client, admin):
-            target = client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000")
+            proxy = client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000")
             for identity in identities:
-                admin.addObjectWithType(target.ice_identity(identity), TYPE)
+                admin.addObjectWithType(proxy.ice_identity(identity), TYPE)
             with self.assertRaises(IceGrid.ObjectExistsException):
-                admin.addObjectWithType(target.ice_identity(identities[-1]), TYPE)
+                admin.addObjectWithType(proxy.ice_identity(identities[-1]), TYPE)
 
         def check(replica):
             with administration(replica) as (client, admin):
                 locator = locator_of(client)
                 for identity in identities:
-                    self.assertEqual(locator.findObjectById(identity), target_of(client, identity))
-                    self.assertEqual(admin.getObjectInfo(identity).proxy, target_of(client, identity))
+                    self.assertEqual(locator.findObjectById(identity), expected_proxy(client, identity))
+                    self.assertEqual(admin.getObjectInfo(identity).proxy, expected_proxy(client, identity))
                 stored = [info.proxy.ice_getIdentity() for info in admin.getObjectInfosByType(TYPE)]
                 self.assertEqual(sorted(stored, key=as_pair), sorted(identities, key=as_pair))
 
-        def target_of(client, identity):
+        def expected_proxy(client, identity):
             return client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000").ice_identity(identity)
 
         def as_pair(identity):
@@ -166,7 +166,7 @@ class NamesTest(unittest.TestCase):
 
 
 class MuchTrafficTest(unittest.TestCase):
-    LIMIT_BYTES = 16 * 1024 * 1024  # the smallest allowed value
+    LIMIT_BYTES = 16 * 1024 * 1024  # the smallest value that InFlightBytesMax allows
     # The timeout is long, because this test is not about speed and sanitizers are slow.
     PROPERTIES = {"Muster.Registry.InFlightBytesMax": str(LIMIT_BYTES), "Muster.Registry.ReplicationTimeout": "30000"}
 
@@ -205,10 +205,10 @@ class LargeStateTest(unittest.TestCase):
         cls.grid = cls.enterClassContext(Grid(properties=MESSAGE_SIZE))
         cls.master = cls.grid.add("Master").start()
         with administration(cls.master) as (client, admin):
-            target = client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000")
+            proxy = client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000")
             numbers = iter(range(LARGE_COUNT))
             while calls := [
-                    admin.addObjectWithTypeAsync(target.ice_identity(Ice.Identity(name=cls.object_name(number))), TYPE)
+                    admin.addObjectWithTypeAsync(proxy.ice_identity(Ice.Identity(name=cls.object_name(number))), TYPE)
                     for number in itertools.islice(numbers, 500)]:
                 for call in calls:
                     call.result()

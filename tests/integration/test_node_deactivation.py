@@ -11,9 +11,10 @@ from support.nodes import is_alive, processes_configured_in
 from support.ports import free_port
 
 NO_PROCESS_OBJECT = {"Ice.Admin.Enabled": "0"}
+# The journal of a server that is stopped through its Process object, and of one that is stopped by SIGTERM.
 BY_PROCESS_OBJECT = ["started", "shutdown", "ended"]
 BY_SIGTERM = ["started", "signal 15", "shutdown", "ended"]
-WRAPPER = '"$0" "$@"; exit'  # The server is a child of the script.
+WRAPPER = '"$0" "$@"; exit'  # a script that runs the server as its child process
 
 
 class DeactivationTest(NodeTest):
@@ -43,7 +44,7 @@ class ServerStopTest(DeactivationTest):
         stops = {
             "stopped": lambda: self.admin.stopServer("stopped"),
             "updated": lambda: self.sync(server("updated", envs=["A=1"], **never_stops)),
-            "removed": self.sync,  # with no servers
+            "removed": self.sync,  # updates the application so that it has no servers
             "with-node": self.node.stop,
         }
         for name, stop in stops.items():
@@ -124,7 +125,7 @@ class NodeStopTest(DeactivationTest):
         self.assertEqual((self.grid.journal("a"), self.grid.journal("b")), (BY_PROCESS_OBJECT, []))
 
     def test_a_node_stops_quickly_with_one_replica_dead_and_one_suspended(self) -> None:
-        # The server has no adapter, so it does not call a replica when it shuts down. But it may have a connection to
+        # The server has no adapter, so it has nothing to unregister when it shuts down. But it may have a connection to
         # the suspended replica. Without the short timeout it would wait a minute to close that connection.
         self.run_server(server("a", {"Ice.Override.CloseTimeout": "100"}, adapters=[]))
         self.node.wait_log("test_server has registered")
@@ -136,6 +137,8 @@ class NodeStopTest(DeactivationTest):
 
 
 class PredecessorTest(DeactivationTest):
+    """A restarted node finds servers that its killed predecessor has left running."""
+
     def kill_node(self) -> None:
         """Kills the node once all servers have received the replies to their registrations.
 

@@ -16,7 +16,7 @@ ACCOUNT = "daemon" if IS_ROOT else pwd.getpwuid(os.geteuid()).pw_name
 class ConfigurationTest(NodeTest):
     def test_the_file_has_the_properties_of_descriptor_and_node(self) -> None:
         self.start_grid(has_slave=True, IceGrid__Node__PropertiesOverride='Both=node Quoted="two words"')
-        # The empty value unsets Test.Journal.
+        # The empty value unsets Test.Journal, which `server` sets by default.
         self.deploy(server("a", {"Own": "${application}/${node}", "Both": "descriptor", "Test.Journal": ""},
                            adapters=[adapter(replicaGroupId="group")]), groups=[group()])
         self.assertEqual(self.node.server_properties("a"), {
@@ -99,6 +99,7 @@ class ProcessTest(ScriptTest):
         self.assertEqual(self.output_of("pwd -P"), [self.node.directory])
 
     def test_a_server_inherits_no_open_file_and_no_signal_setting(self) -> None:
+        # The node starts with SIGUSR1 ignored and with file descriptor 7 open.
         self.start_grid(prefix=["sh", "-c", 'trap "" USR1; exec "$@" 7</dev/null', "sh"])
         # File descriptor 3 is the directory that ls itself has opened.
         self.assertEqual(self.output_of("ls /proc/self/fd"), ["0", "1", "2", "3"])
@@ -109,7 +110,8 @@ class ProcessTest(ScriptTest):
 
     def test_output_goes_to_files_of_the_server(self) -> None:
         self.start_grid(IceGrid__Node__Output=self.grid.scratch)
-        # Ice redirects the output. The server prints its process id, and a trace to standard error.
+        # Ice, inside the server, redirects the output. These properties make it print the process id to standard
+        # output, and a trace to standard error.
         verbose = {"Ice.PrintProcessId": "1", "Ice.Trace.Network": "1"}
         self.deploy(server("apart", verbose), server("joined", verbose))
         self.admin.startServer("apart")
@@ -148,6 +150,7 @@ class UserTest(ScriptTest):
         return str(file)
 
     def test_a_server_has_the_groups_of_its_user_and_may_write_its_data(self) -> None:
+        # Under root, the node gets the extra group 4242, which its servers must not inherit.
         self.start_grid(prefix=["setpriv", "--groups=4242"] if IS_ROOT else [])
         for user, expected in ((ACCOUNT, ACCOUNT), ("", "nobody" if IS_ROOT else ACCOUNT)):
             name, groups = self.output_of("touch ${server.data}/file && id -un && id -G", user=user)

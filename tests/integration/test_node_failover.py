@@ -64,7 +64,7 @@ class ReplicaFailureTest(NodeTest):
 
     def test_an_outdated_slave_does_not_refuse_the_registrations_of_newly_deployed_adapters(self) -> None:
         self.slave.stop()
-        # A new server, an adapter that joins a group, and a new adapter of a known server.
+        # The update adds a server, makes an existing adapter join a group, and gives an existing server a new adapter.
         adapters = {"new": adapter(), "demand": adapter(replicaGroupId="group"), "always": adapter("Gained")}
         self.sync(*(script(name, f"until [ -e {GATE} ]; do sleep 0.05; done", adapters=[new_adapter],
                            activation="always")
@@ -78,6 +78,7 @@ class ReplicaFailureTest(NodeTest):
             self.grid.open_gate(name)
         wait_until(lambda: self.node.log().count("has registered") == old_count + len(adapters), "all have registered")
         registry = self.locator(self.slave).getRegistry()
+        # The last argument stands in for the adapter's proxy; any proxy will do.
         self.assertRaises(Ice.UnknownException, registry.setAdapterDirectProxy, "undeployed", registry)
         self.master.start()
         self.assertEqual(self.ask("new.Hello", self.master), "new")

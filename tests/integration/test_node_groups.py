@@ -1,4 +1,7 @@
-"""Replica groups, queries and registrations of deployed adapters."""
+"""Replica groups, queries and registrations of deployed adapters.
+
+The first argument of a load balancing policy is the number of members in an answer; "0" means all.
+"""
 
 import os
 import subprocess
@@ -34,8 +37,8 @@ class GroupTest(NodeTest):
         self.deploy(*map(member, "abc"), groups=[group(IceGrid.RoundRobinLoadBalancingPolicy("1"))])
         for name in "abc":
             wait_until(lambda: self.locate_members() == name, f"{name} has its turn")
-        turns = [self.locate_members() for _ in range(9)]
-        self.assertEqual((sorted(turns[:3]), turns), (["a", "b", "c"], turns[:3] * 3))
+        answers = [self.locate_members() for _ in range(9)]
+        self.assertEqual((sorted(answers[:3]), answers), (["a", "b", "c"], answers[:3] * 3))
 
     def test_random_returns_every_pair_of_different_members(self) -> None:
         self.deploy(*map(member, "abc"), groups=[group(IceGrid.RandomLoadBalancingPolicy("2"))])
@@ -58,7 +61,7 @@ class GroupTest(NodeTest):
     def test_adaptive_prefers_the_node_with_the_lower_load_factor(self) -> None:
         while os.getloadavg()[0] < 0.05:
             pass  # A load factor has no effect at load zero, so this busy loop creates some load.
-        self.node.stop()  # The restart reports the new load.
+        self.node.stop()  # The restart makes the node report the new load.
         self.node.start()
         self.grid.add_node("node2").start()
         self.deploy()

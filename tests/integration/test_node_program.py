@@ -109,6 +109,7 @@ class CollocatedTest(NodeTest):
 
     def start(self, *options: str, **properties: object) -> None:
         Path(self.node.log_file).write_text("")
+        # The master runs inside the node's process.
         self.master.process = self.node.start(*options, wait=False, **properties).process
         self.node.wait_log("all ready\n")
 

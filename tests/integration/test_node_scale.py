@@ -11,7 +11,7 @@ from support.grid import Member, wait_until
 from support.node_test import IS_SANITIZED, NodeTest
 
 CYCLES = 100 if IS_SANITIZED else 1000
-SERVERS = "abcd"
+SERVER_NAMES = "abcd"
 
 
 def open_file_count(program: Member) -> int:
@@ -22,7 +22,7 @@ def memory_kib(program: Member) -> int:
     return int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{program.process.pid}/status").read_text())[1])
 
 
-def children(program: Member) -> str:
+def child_pids(program: Member) -> str:
     threads = Path(f"/proc/{program.process.pid}/task")
     # Retry, because reading a thread's file fails if that thread has just ended.
     return "".join(wait_until(lambda: [file.read_text() for file in threads.glob("*/children")], "all files are read"))
@@ -48,25 +48,25 @@ class ScaleTest(NodeTest):
 
     def run_cycles(self, count: int) -> None:
         def start_and_stop(name: str) -> None:
-            for _ in range(count // len(SERVERS)):
+            for _ in range(count // len(SERVER_NAMES)):
                 self.admin.startServer(name)
                 self.admin.stopServer(name)
-        with ThreadPoolExecutor(len(SERVERS)) as pool:
-            list(pool.map(start_and_stop, SERVERS))
+        with ThreadPoolExecutor(len(SERVER_NAMES)) as pool:
+            list(pool.map(start_and_stop, SERVER_NAMES))
 
     def test_starts_and_stops_leak_no_files_no_zombies_and_no_memory(self) -> None:
         # Ice's connection management holds closed connections for up to 30 s, which would look like a leak.
         self.grid.properties = {f"IceGrid.Registry.{name}.ACM.Timeout": "0" for name in ("Client", "Server")}
         self.start_grid(Ice__ACM__Timeout=0)
-        self.deploy(*map(server, SERVERS))
+        self.deploy(*map(server, SERVER_NAMES))
         self.run_cycles(CYCLES // 5)
         baseline = {program: (open_file_count(program), memory_kib(program)) for program in (self.node, self.master)}
         self.run_cycles(CYCLES)
-        self.assertEqual(children(self.node), "")
+        self.assertEqual(child_pids(self.node), "")
         for program, (file_count, memory) in baseline.items():
             wait_until(lambda: open_file_count(program) <= file_count,
                        f"{program.name} has at most {file_count} open files")
-            # AddressSanitizer keeps freed memory, so the size proves nothing. It reports leaks in the exit code.
+            # Under AddressSanitizer the size proves nothing, because freed memory is kept. Leaks show in the exit code.
             if not IS_SANITIZED:
                 self.assertLess(memory_kib(program) - memory, 256, program.name)
             self.assertEqual(program.stop(), 0)

@@ -38,7 +38,7 @@ class FindingTest(NodeTest):
     def test_refused_connections_do_not_abort_the_node(self) -> None:
         master = self.grid.add("Master").start()
         for number in range(20):
-            self.grid.add(f"absent{number}")
+            self.grid.add(f"absent{number}")  # never started, but named in the node's locator proxy
         node = self.grid.add_node("node1").start()
         for _ in range(3):
             master.kill()

@@ -5,7 +5,7 @@ import unittest
 import Ice
 from support.grid import INSTANCE, Grid
 from support.ice_client import IceGrid, communicator
-from support.objects import TYPE, add, administration, duration_s, locate, target, wait_active_slaves
+from support.objects import TYPE, add, administration, dummy_proxy, duration_s, locate, wait_active_slaves
 from test_locate import Hello
 
 PROBE_TIMEOUT_MS = 1500
@@ -56,7 +56,7 @@ class ObjectsTest(unittest.TestCase):
         self.assertIn("refused", raised.exception.reason.lower())
 
     def test_an_update_keeps_the_type_and_a_removed_object_is_unknown_everywhere(self):
-        self.admin.addObjectWithType(target(self.client, "moved"), TYPE)
+        self.admin.addObjectWithType(dummy_proxy(self.client, "moved"), TYPE)
         self.admin.updateObject(self.client.stringToProxy("moved:tcp -h 127.0.0.1 -p 10001"))
         for replica in (self.master, self.slave):
             with administration(replica) as (_, admin):
@@ -66,7 +66,7 @@ class ObjectsTest(unittest.TestCase):
         for replica in (self.master, self.slave):
             with self.assertRaises(Ice.ObjectNotFoundException):
                 locate(replica, "moved")
-        for call in (lambda: self.admin.updateObject(target(self.client, "moved")),
+        for call in (lambda: self.admin.updateObject(dummy_proxy(self.client, "moved")),
                      lambda: self.admin.removeObject(Ice.stringToIdentity("moved")),
                      lambda: self.admin.getObjectInfo(Ice.stringToIdentity("moved"))):
             with self.assertRaises(IceGrid.ObjectNotRegisteredException):
@@ -88,7 +88,7 @@ class ObjectsTest(unittest.TestCase):
 
     def test_queries_by_type_answer_on_every_replica(self):
         for name in ("one", "two"):
-            self.admin.addObjectWithType(target(self.client, name), TYPE)
+            self.admin.addObjectWithType(dummy_proxy(self.client, name), TYPE)
         for replica in (self.master, self.slave):
             with communicator(self.grid.locator_of(replica)) as client:
                 query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))

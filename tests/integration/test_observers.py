@@ -91,8 +91,8 @@ class LikeStockTest(unittest.TestCase):
             early.wait("Application", "applicationRemoved")
             early.wait("Object", "objectRemoved", 3)
             calls = {kind: comparable(recorded) for kind, recorded in early.calls.items()}
-            # The calls after the fifth are about the registry's own objects. They have no fixed order, and the stock
-            # registry also reports unchanged objects.
+            # After its fifth call, the object observer hears only of the registry's own objects. Those calls have no
+            # fixed order, and the stock registry also reports unchanged objects.
             calls["Object"][5:] = sorted({str(call) for call in calls["Object"][5:]})
             return calls | {f"late {kind}": comparable(recorded[0]) for kind, recorded in late.calls.items()}
 
@@ -133,14 +133,14 @@ class ObserverTest(NodeTest):
         master = self.grid.add("Master", Muster__Registry__ObserverQueueMax=5).start()
         session = self.session(master, "sloth")
         slow, fast = observe(session), observe(self.session(master))
-        slow.answer = Ice.Future()  # blocks its calls
+        slow.answer = Ice.Future()  # calls of these observers return only when this future completes
         self.addCleanup(slow.answer.set_result, None)
         for count in range(1, 11):
             self.add_object(f"o{count}")
             fast.wait("Object", "objectAdded", count)
         master.wait_log("event=observer_dropped topic=objects user=sloth")
         self.assertIn("ObserverQueueMax", master.log())
-        # Each session had five observers.
+        # Each of the two sessions had five observers. Only the slow object observer has been dropped.
         self.assertEqual([master.metrics()[f"muster_observers{suffix}"] for suffix in ("", "_dropped_total")], [9, 1])
         (objects,) = observe(session).wait("Object", "objectInit")
         self.assertEqual([info.type for info in objects].count("::T"), 10)
@@ -252,14 +252,14 @@ class ObserverTest(NodeTest):
             expected = IceGrid.ServerDynamicInfo(replica.name, State.Active, admin.getServerPid(replica.name), True)
             wait_until(lambda: observers.calls["Node"][-1] == ("updateServer", "node1", expected), "the server runs")
             # The graphical tool (IceGrid GUI) builds the proxy of a server's admin object itself.
-            process = admin.ice_identity(Ice.Identity(replica.name, admin.getServerAdminCategory()))
-            properties = Ice.PropertiesAdminPrx.uncheckedCast(process, "Properties").getPropertiesForPrefix("")
+            server_admin = admin.ice_identity(Ice.Identity(replica.name, admin.getServerAdminCategory()))
+            properties = Ice.PropertiesAdminPrx.uncheckedCast(server_admin, "Properties").getPropertiesForPrefix("")
             self.assertEqual(properties["Ice.ProgramName"], replica.name)
-            # The tool shows an error for any exception except these two.
-            for target in filter(None, [admin.getNodeAdmin("node1"),
-                                        *map(admin.getRegistryAdmin, ("Master", "slave1"))]):
+            # The tool shows an error for any exception except the two that are suppressed below.
+            for admin_object in filter(None, [admin.getNodeAdmin("node1"),
+                                              *map(admin.getRegistryAdmin, ("Master", "slave1"))]):
                 with contextlib.suppress(Ice.ObjectNotExistException, Ice.FacetNotExistException):
-                    target.ice_fixed(session.ice_getConnection()).ice_facet("Metrics").ice_ping()
+                    admin_object.ice_fixed(session.ice_getConnection()).ice_facet("Metrics").ice_ping()
 
     def test_start_update_returns_the_last_serial_that_application_observers_got(self) -> None:
         # The graphical tool waits until its observer has got the serial that startUpdate returns.

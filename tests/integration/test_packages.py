@@ -120,11 +120,11 @@ class PackagesTest(unittest.TestCase):
 
     def test_libmuster_dev_has_the_library_its_headers_and_its_cmake_and_pkg_config_files(self):
         files = self.files("libmuster-dev")
-        library = os.path.dirname(next(path for path in files if path.endswith("/libmuster_runtime.a")))
+        libdir = os.path.dirname(next(path for path in files if path.endswith("/libmuster_runtime.a")))
         for path in ("/usr/include/muster/muster.hpp", "/usr/include/muster/actor/test_system.hpp",
-                     "/usr/share/doc/libmuster-dev/copyright", f"{library}/libmuster_registry.a",
-                     f"{library}/cmake/muster/musterConfig.cmake", f"{library}/cmake/muster/musterConfigVersion.cmake",
-                     f"{library}/pkgconfig/muster.pc"):
+                     "/usr/share/doc/libmuster-dev/copyright", f"{libdir}/libmuster_registry.a",
+                     f"{libdir}/cmake/muster/musterConfig.cmake", f"{libdir}/cmake/muster/musterConfigVersion.cmake",
+                     f"{libdir}/pkgconfig/muster.pc"):
             self.assertIn(path, files)
         self.assertFalse([path for path in files if path.startswith(("/usr/bin", "/usr/share/doc/muster/"))])
 

@@ -35,7 +35,7 @@ def wait_served(members: list[Member]) -> None:
 
 class PlacementTest(MemberTest):
     def assert_exclusive(self, max_late: int = 0) -> None:
-        """Checks that no actor has handled a message after its successor has handled one.
+        """Checks that no actor has handled a message after a later actor with the same key has handled one.
 
         Each actor is allowed `max_late` late messages, which it was handling when its process was suspended.
         """
@@ -49,13 +49,13 @@ class PlacementTest(MemberTest):
                     latest_actor[key] = actor
                 late_counts[actor] += actor != latest_actor[key]
         self.assertGreater(len(actors), len(latest_actor), "some actors have moved")
-        self.assertLessEqual(max(late_counts.values()), max_late, +late_counts)
+        self.assertLessEqual(max(late_counts.values()), max_late, +late_counts)  # the + drops the zero counts
 
 
 class FaultTest(PlacementTest):
     def start(self, network: BadNetwork | None = None) -> list[Member]:
         members = self.start_members(properties=IMPATIENT, network=network)
-        start_serving(members, 200)
+        start_serving(members, timeout_ms=200)
         reachable_since = time.monotonic()
 
         # A new cluster reliably survives the loss of a member only after all members have been reachable for
@@ -93,7 +93,7 @@ class LosslessTest(PlacementTest):
     def test_a_rolling_restart_under_load_loses_no_request(self) -> None:
         members = self.start_members(properties={**PATIENT, "cluster.keep-majority": "true",
                                                  "cluster.majority-delay": "30s"})
-        start_serving(members, 25_000)
+        start_serving(members, timeout_ms=25_000)
         for _ in range(len(members)):
             wait_served(members)
             oldest = members.pop(0)
@@ -102,7 +102,7 @@ class LosslessTest(PlacementTest):
             oldest.tally()  # saves the outcomes before the process ends
             self.assertEqual(oldest.quit(), 0, oldest.errors())
             oldest.join()
-            start_serving([oldest], 25_000)
+            start_serving([oldest], timeout_ms=25_000)
             members.append(oldest)
         wait_served(members)
         for member in members:
@@ -115,7 +115,7 @@ class LosslessTest(PlacementTest):
         old_node = self.cluster.add("old")
         old_node.program = os.environ["MUSTER_RELEASED"]
         old_node.start(**{"cluster.drain-timeout": None})  # The released version does not have this property.
-        start_serving(members, 25_000)
+        start_serving(members, timeout_ms=25_000)
         wait_served(members)
         members[0].quit()
         wait_until(lambda: [ref["node"] for ref in old_node.listing("leader")["refs"]] == ["B"],

@@ -23,7 +23,7 @@ TYPE = "::Test::Object"
 
 
 class SimulatedDisk:
-    """The disk of one replica. With seed 0, no unsynced write survives."""
+    """The disk of one replica. The seed picks the unsynced writes that survive a cut; with seed 0, none does."""
 
     def __init__(self, replica, seed):
         self.replica = replica

@@ -179,7 +179,8 @@ class PromotionTest(unittest.TestCase):
         self.old.replica_name = "slave9"
         self.old.start(**{"Ice.Default.Locator": self.grid.locator_of(self.new)})
         tail, = glob.glob(os.path.join(self.old.database, "diverged-*"))
-        # The new master waits 5 s for this suspended slave, so the first change outlasts the session timeout of 2 s.
+        # The old master is now a slave. The new master waits 5 s for that suspended slave, so applying the first change
+        # takes longer than the 2 s timeout of the command's session.
         self.old.suspend()
         result = subprocess.run([MUSTER, "db", "diverged", tail, "--apply",
                                  f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"],

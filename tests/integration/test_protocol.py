@@ -26,7 +26,7 @@ OPEN, REFUSED, OPENED = 2, 3, 4
 FOLLOW = 0
 NO_COMMON_VERSION = 2
 UNFRAGMENTED = b"\x00"
-ATTEMPT = 4711  # any number; the answer repeats it
+ATTEMPT = 4711  # an arbitrary number for the `open` message; the answer repeats it
 
 
 def encode_string(content):
@@ -41,13 +41,14 @@ MASTER, SLAVE = 0, 1
 def encode_description(name, version_range, role=SLAVE):
     """The description of a replica that has never had a copy of the database."""
     phase_searching = 5
-    no_history = bytes(16) + bytes(1) + bytes(3)  # no database, no term; last, acknowledged and replicated are 0
+    # No database id and no terms. The three serials (last, acknowledged and replicated) are 0.
+    no_history = bytes(16) + bytes(1) + bytes(3)
     return (bytes(version_range) + encode_string(name) + uuid.uuid4().bytes + bytes([role, phase_searching]) +
             no_history + encode_string(""))  # "": no endpoints
 
 
 def encode_open(name, version_range, role=SLAVE):
-    """The message that asks for a session as a slave. The 0 asks for no snapshot."""
+    """The message that asks for a session as a slave. The 0 after FOLLOW is the field `wants_snapshot`."""
     return (bytes([HANDSHAKE_VERSION, OPEN]) + struct.pack("<Q", ATTEMPT) + bytes([FOLLOW, 0]) +
             encode_description(name, version_range, role))
 
@@ -190,7 +191,7 @@ class StrangerTest(unittest.TestCase):
                 for replica in (self.master, self.slave):
                     with socket.create_connection(("127.0.0.1", replica.internal_port), PATIENCE_S) as connection:
                         connection.sendall(request)
-                        # This request is handled after the malformed one.
+                        # The replica handles this ping after the malformed request.
                         with Peer(replica, "next") as peer:
                             peer.remote.ice_ping()
         add(self.master, "alive")

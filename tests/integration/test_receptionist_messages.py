@@ -15,7 +15,7 @@ VISITS = 10
 
 class TenNodesTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # None means the default.
+        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # unsets the timings of QUICK
         self.senders = []
 
     def start(self, name, port=None):

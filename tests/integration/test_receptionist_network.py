@@ -16,7 +16,7 @@ class NetworkTest(unittest.TestCase):
         properties = {f"cluster.{name.replace('_', '-')}": value for name, value in properties.items()}
         cluster = self.enterContext(Cluster(properties={"cluster.silence-timeout": "2s", **properties}))
         nodes = [cluster.add(name) for name in "ABC"]
-        seed = [self.network.add(node) for node in nodes][0]  # A's endpoint on this network
+        seed = [self.network.add(node) for node in nodes][0]  # adds all nodes; the seed is A's endpoint
         for node in nodes:
             node.start(seeds=[seed])
         wait_met(*nodes)

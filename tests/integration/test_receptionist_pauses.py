@@ -22,14 +22,14 @@ def lacks_actors_of(node):
 
 class PausesTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # None means the default.
+        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # unsets the timings of QUICK
         self.nodes = self.cluster.start("A", "Short", "Long", *"DEFGHIJ")
         self.a, self.short, self.long, self.d, self.e, *rest = self.nodes
         self.others = (self.a, self.d, self.e, *rest)
         for node in self.nodes:
             node.register("work", f"of-{node.name}")
-        self.all_refs = [f"{node.name}/user/of-{node.name}" for node in self.nodes]
-        wait_equal("work", self.nodes, self.all_refs)
+        self.actors = [f"{node.name}/user/of-{node.name}" for node in self.nodes]
+        wait_equal("work", self.nodes, self.actors)
         for node in self.nodes:
             node.subscribe("work")
 
@@ -60,11 +60,11 @@ class PausesTest(unittest.TestCase):
         self.short.resume()
         # Any listing that the pause has caused arrives before the listing with this registration.
         self.short.register("work", "afterwards")
-        wait_equal("work", self.nodes, [*self.all_refs, "Short/user/afterwards"])
+        wait_equal("work", self.nodes, [*self.actors, "Short/user/afterwards"])
         for node in self.nodes:
             listings = [ref_names(event["refs"]) for event in node.events()[marks[node.name]:]
                         if event["event"] == "listing" and event["answers"] == "subscribe"]
-            self.assertEqual(listings, [sorted([*self.all_refs, "Short/user/afterwards"])], node.name)
+            self.assertEqual(listings, [sorted([*self.actors, "Short/user/afterwards"])], node.name)
 
     def test_pauses_of_5_and_of_30_seconds_remove_no_node_and_end_in_equal_listings(self):
         old_refs = {node.name: node.listing("work")["refs"] for node in self.nodes}
@@ -83,14 +83,14 @@ class PausesTest(unittest.TestCase):
         long_pause = threading.Thread(target=try_pause, args=(self.long, 30, change_registrations))
         long_pause.start()
         try_pause(self.short, 5, lambda: None)
-        listing = self.a.wait_listing("work", [ref for ref in self.all_refs if not ref.startswith(("Long", "E"))]
+        listing = self.a.wait_listing("work", [ref for ref in self.actors if not ref.startswith(("Long", "E"))]
                                       + ["D/user/meanwhile"])
         self.assertIn("Long/user/of-Long", [ref["node"] + ref["path"] for ref in listing["all_refs"]], "still a member")
         long_pause.join()
         self.assertEqual(failures, [])
 
         wait_met(*self.nodes)
-        wait_equal("work", self.nodes, [ref for ref in self.all_refs if not ref.startswith("E")] + ["D/user/meanwhile"])
+        wait_equal("work", self.nodes, [ref for ref in self.actors if not ref.startswith("E")] + ["D/user/meanwhile"])
         for node in self.nodes:
             self.assertEqual([event for event in node.events("member") if event["status"] == "removed"], [])
             self.assertEqual(node.events("renamed"), [], "no node needed a new incarnation")

@@ -1,4 +1,4 @@
-"""Dynamic registration: which adapters servers may register, how refusals are reported, and when a commit is needed."""
+"""Dynamic registration: what a server may register, how refusals are reported, and when a commit is needed."""
 
 import unittest
 
@@ -145,8 +145,8 @@ class MasterAwayTest(unittest.TestCase):
         # This is long, so that only the timeout above can end the wait.
         "Muster.Registry.MasterSilenceTimeout": "60000",
     }
-    # The stock client retries the call once, because the operation is idempotent. So the call takes two forward
-    # timeouts. The remaining time is a margin for a slow machine.
+    # The stock client retries a failed registration once, because the operation is idempotent. So the call takes two
+    # forward timeouts. The rest of this limit is a margin for a slow machine.
     TIME_LIMIT_S = 5
 
     def setUp(self):

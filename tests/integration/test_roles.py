@@ -7,8 +7,9 @@ import unittest
 import Ice
 from support.grid import INSTANCE, Grid, wait_until
 from support.ice_client import IceGrid, communicator
-from support.objects import TYPE, add, administration, object_names, target, wait_active_slaves
+from support.objects import TYPE, add, administration, dummy_proxy, object_names, wait_active_slaves
 
+# Maps operations of Admin that change data to a function that takes a communicator and returns their arguments.
 CHANGES = {
     "addApplication": lambda _: (IceGrid.ApplicationDescriptor(name="app"),),
     "syncApplication": lambda _: (IceGrid.ApplicationDescriptor(name="app"),),
@@ -18,9 +19,9 @@ CHANGES = {
     "removeApplication": lambda _: ("app",),
     "instantiateServer": lambda _: ("app", "node", IceGrid.ServerInstanceDescriptor()),
     "removeAdapter": lambda _: ("adapter",),
-    "addObject": lambda client: (target(client, "new"),),
-    "addObjectWithType": lambda client: (target(client, "new"), TYPE),
-    "updateObject": lambda client: (target(client, "kept"),),
+    "addObject": lambda client: (dummy_proxy(client, "new"),),
+    "addObjectWithType": lambda client: (dummy_proxy(client, "new"), TYPE),
+    "updateObject": lambda client: (dummy_proxy(client, "kept"),),
     "removeObject": lambda _: (Ice.Identity(name="kept"),),
 }
 IMMEDIATE_S = 5
@@ -132,7 +133,7 @@ class TwoMastersTest(unittest.TestCase):
         self.assertRegex(outdated.log(),
                          r"event=start_refused .*Start 'slave1' as the master, or this one with --force")
 
-        # With --force the outdated slave becomes the master. The slave that has more changes refuses to follow it.
+        # With --force the outdated slave becomes the master. It then refuses the slave that has more changes.
         outdated.start("--force", **{"Ice.Default.Locator": grid.locator})
         add(outdated, "forced")
         up_to_date.wait_phase("refused")

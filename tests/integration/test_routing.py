@@ -12,6 +12,7 @@ NUMBERS = itertools.count()
 
 
 def start_serving(*members: Member) -> None:
+    """Gives each member a path router, a worker that answers routed jobs, and a subscriber of the topic "news"."""
     for member in members:
         for command in ("route", "work", "subscribe"):
             member.do(command)
@@ -38,7 +39,7 @@ class FaultTest(MemberTest):
     def start(self, network: BadNetwork | None = None) -> list[Member]:
         members = self.start_members(network=network)
         start_serving(*members)
-        members[0].do("load brief-jobs")
+        members[0].do("load brief-jobs")  # keeps sending jobs with a short timeout
         self.check(members)
         return members
 
@@ -96,11 +97,12 @@ class LosslessTest(MemberTest):
                 client.wait_answers(restarted.name)
             restarted.tell("quit")
             numbers = []
+            # Keep publishing until the process has ended (`append` returns None).
             wait_until(lambda: numbers.append(publish(others[0])) or restarted.process.poll() is not None,
                        f"{restarted.name} ends")
             self.assertEqual(restarted.wait_end(), 0, restarted.errors())
             restarted.join()
-            restarted.wait_value("reachable", once_each(members))  # a member, but still without its worker
+            restarted.wait_value("reachable", once_each(members))  # it has joined, but has no worker yet
             numbers.append(publish(others[0]))
             start_serving(restarted)
             wait_connected(members)
@@ -122,7 +124,7 @@ class LosslessTest(MemberTest):
         [first] = self.start_members("A", PATIENT)
         old_node = self.cluster.add("old")
         old_node.program = os.environ["MUSTER_RELEASED"]
-        old_node.properties["cluster.drain-timeout"] = None
+        old_node.properties["cluster.drain-timeout"] = None  # The released version does not have this property.
         old_node.start().register("work", "worker")
         second = Member(self.cluster, "B")
         second.properties = {"cluster.roles": "web,heavy", "cluster.seeds": old_node.endpoint}

@@ -13,13 +13,13 @@ import Ice
 from support.grid import PATIENCE_S, Grid, suspend, wait_until
 from support.ice_client import IceGrid, communicator
 from support.nodes import NodeGrid
-from support.objects import TYPE, target
+from support.objects import TYPE, dummy_proxy
 from support.observers import observe
 from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
 from test_sessions import registry_of, session_count
 
 TIMEOUT_S = 2
-NO_SESSION_CONTROL = {"Glacier2.Server.Endpoints": ""}
+NO_SESSION_CONTROL = {"Glacier2.Server.Endpoints": ""}  # such a router passes no `Glacier2::SessionControl`
 Heartbeat = Ice.ACMHeartbeat
 
 
@@ -31,7 +31,7 @@ class LifeTest(unittest.TestCase):
 
     def direct(self, user: str, heartbeat: Heartbeat = Heartbeat.HeartbeatOff,
                acm_timeout_s: int = TIMEOUT_S) -> IceGrid.AdminSessionPrx:
-        """A session without a router. Ice sends any heartbeats twice per `acm_timeout_s`."""
+        """A session without a router. If heartbeats are on, Ice sends two per `acm_timeout_s`."""
         client = self.enterContext(communicator(self.grid.locator))
         session = registry_of(client, self.master).createAdminSession(user, "any")
         session.ice_getConnection().setACM(acm_timeout_s, Ice.ACMClose.CloseOff, heartbeat)
@@ -62,13 +62,14 @@ class LifeTest(unittest.TestCase):
         # With the defaults of client and registry, an idle client of Ice 3.8 sends one heartbeat per session timeout.
         self.direct("3.8-idle", Heartbeat.HeartbeatAlways, 2 * TIMEOUT_S)
         observe(self.direct("3.8-observing"))
+        # `following` imitates a client that follows a remote log, and so only receives callbacks.
         following, busy, numbers = self.direct("3.8-following"), self.direct("3.8-busy").getAdmin(), itertools.count()
         callback_adapter = following.ice_getCommunicator().createObjectAdapter("")
         callback_adapter.addDefaultServant(Ice.RemoteLogger(), "")
         following.ice_getConnection().setAdapter(callback_adapter)
         self.outlive_silent_sessions(
             following.getAdminCallbackTemplate().ice_ping,
-            lambda: busy.addObjectWithType(target(busy.ice_getCommunicator(), f"o{next(numbers)}"), TYPE),
+            lambda: busy.addObjectWithType(dummy_proxy(busy.ice_getCommunicator(), f"o{next(numbers)}"), TYPE),
             self.direct("3.6-keep-alive").keepAlive,
             self.direct("3.8-mistaken").ice_identity(Ice.Identity("nobody")).ice_pingAsync,
             self.direct("3.8-reading").openRegistryStdOut("Master", 0).ice_ping,
@@ -80,12 +81,12 @@ class LifeTest(unittest.TestCase):
         self.master = self.grid.add("Master", IceGrid__Registry__SessionTimeout=TIMEOUT_S).start()
         ice_36, ice_37 = self.direct("3.6"), self.direct("3.7", Heartbeat.HeartbeatAlways)
         busy = self.direct("3.8").getAdmin()
-        # `keepAlive` returns None.
+        # `keepAlive` returns None, so each poll makes both calls.
         wait_until(lambda: ice_36.keepAlive() or busy.ice_pingAsync().exception(), "the busy session has ended")
         ice_37.keepAlive()
 
     def test_the_registry_answers_a_heartbeat_or_a_oneway_call_with_a_heartbeat(self) -> None:
-        self.start(600)
+        self.start(timeout_s=600)
         locator = self.enterContext(communicator(self.grid.locator)).getDefaultLocator()
         locator.ice_ping()
         idle, oneway = self.direct("idle"), self.direct("oneway").ice_oneway()
@@ -132,7 +133,7 @@ class LifeTest(unittest.TestCase):
         self.outlive_silent_sessions(file_iterator.ice_ping)
 
     def test_the_sessions_of_a_killed_router_make_room_for_others(self) -> None:
-        self.start(600, **{"Muster.Registry.SessionsMax": "2"})
+        self.start(timeout_s=600, **{"Muster.Registry.SessionsMax": "2"})
         router = self.start_router()
         for _ in range(2):
             self.routed(router)
@@ -143,7 +144,7 @@ class LifeTest(unittest.TestCase):
         self.master.wait_log("router_lost")
 
     def test_sessions_end_when_their_router_is_suspended_or_is_killed_without_a_session_control(self) -> None:
-        self.start(1)
+        self.start(timeout_s=1)
         suspended, killed = self.start_router(), self.start_router(**NO_SESSION_CONTROL)
         for router in (suspended, killed):
             self.routed(router)

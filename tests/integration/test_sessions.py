@@ -7,7 +7,7 @@ import unittest
 import Ice
 from support.grid import INSTANCE, Grid, wait_until
 from support.ice_client import IceGrid, communicator
-from support.objects import TYPE, duration_s, target, wait_active_slaves
+from support.objects import TYPE, dummy_proxy, duration_s, wait_active_slaves
 
 CYCLES = 100000
 IN_FLIGHT = 64
@@ -100,14 +100,14 @@ class SessionsTest(unittest.TestCase):
                     call()
                 self.assertEqual(raised.exception.lockUserId, "alice")
             # The lock protects only applications.
-            other.getAdmin().addObjectWithType(target(client, "free"), TYPE)
+            other.getAdmin().addObjectWithType(dummy_proxy(client, "free"), TYPE)
             holder.getAdmin().addApplication(application)
             holder.finishUpdate()
             other.startUpdate()
             with self.assertRaises(IceGrid.AccessDeniedException) as raised:
                 holder.startUpdate()
             self.assertEqual(raised.exception.lockUserId, "bob")
-        # The connection has closed, which ends the session and releases its lock.
+        # Bob's connection has closed, which ends his session and releases its lock.
 
         def try_lock():
             holder.startUpdate()

@@ -9,7 +9,7 @@ import unittest
 import Ice
 from support.grid import MUSTER, PATIENCE_S, Grid, free_port, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
-from support.objects import TYPE, Stream, add, administration, object_names, target, wait_active_slaves
+from support.objects import TYPE, Stream, add, administration, dummy_proxy, object_names, wait_active_slaves
 
 
 class InterruptedStartTest(unittest.TestCase):
@@ -149,7 +149,7 @@ class IceAdminTest(unittest.TestCase):
         master, master_process = self.start("Master")
         slave, slave_process = self.start("slave1")
         wait_active_slaves(master, 1)
-        master_process.writeMessage("written by ice", 2)
+        master_process.writeMessage("written by ice", 2)  # 2 is standard error
         master.wait_log("written by ice")
         slave_process.shutdown()
         self.check_ended(slave)
@@ -180,15 +180,15 @@ class ReadOnlyTest(unittest.TestCase):
             master.start("--readonly", wait=False)
             wait_until(lambda: object_names(master) == {"kept"}, "the master answers")
             with administration(master) as (client, admin):
-                for change in (lambda: admin.addObjectWithType(target(client, "new"), TYPE),
+                for change in (lambda: admin.addObjectWithType(dummy_proxy(client, "new"), TYPE),
                                lambda: admin.removeObject(Ice.Identity(name="kept")),
                                lambda: admin.addApplication(IceGrid.ApplicationDescriptor(name="app"))):
                     with self.assertRaises(IceGrid.DeploymentException) as raised:
                         change()
                     self.assertIn("read", raised.exception.reason)
                 with self.assertRaises((Ice.UnknownException, Ice.AdapterNotFoundException)):
-                    locator_of(client).getRegistry().setAdapterDirectProxy("adapter", target(client, "dummy"))
-            # A read-only master gives no slave a copy, so the operator can inspect the data first.
+                    locator_of(client).getRegistry().setAdapterDirectProxy("adapter", dummy_proxy(client, "dummy"))
+            # A read-only master gives no slave a copy, so that the operator can inspect the data before it spreads.
             slave = grid.add("slave1").start(wait=False)
             slave.wait_phase("refused")
             slave.wait_log("--readonly")

@@ -65,6 +65,7 @@ class Pinger:
         return int(succeeded), int(failed), int(slowest_ms)
 
     def ping(self, count):
+        """Pings `count` times. Returns the numbers of successes and of failures."""
         self.begin(count)
         return self.outcome()[:2]
 

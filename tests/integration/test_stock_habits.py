@@ -45,7 +45,8 @@ class DirectoryTest(StockAndMusterTest):
     def test_the_stock_registry_does_not_start_while_muster_uses_the_directory(self) -> None:
         self.assertEqual(self.stock.start(wait=False).wait_end(), 1)
         self.assertIn("icedb.lock", self.stock.log())
-        self.assertNotIn("applications", muster("db", "stat", self.ours.database))  # a stock registry's table
+        # A stock registry that had opened the database would have created the table "applications".
+        self.assertNotIn("applications", muster("db", "stat", self.ours.database))
 
     def test_a_writer_that_evades_the_lock_is_noticed(self) -> None:
         Path(self.ours.database, "icedb.lock").unlink()
@@ -121,7 +122,7 @@ class LargeAnswerTest(StockAndMusterTest):
         for replica in (self.stock, self.ours):
             with objects.administration(replica.start()) as (client, admin):
                 for name in "ab":
-                    admin.addObjectWithType(objects.target(client, name).ice_facet(large_text), "::Large")
+                    admin.addObjectWithType(objects.dummy_proxy(client, name).ice_facet(large_text), "::Large")
                 for _ in range(2):
                     self.assertEqual(len(admin.getObjectInfosByType("::Large")), 2)
                 self.assertEqual(len(locator_of(client).getLocalQuery().findAllObjectsByType("::Large")), 2)
@@ -131,7 +132,7 @@ class LargeAnswerTest(StockAndMusterTest):
                 self.assertEqual(admin.getApplicationInfo("app").descriptor.variables["b"], large_text)
             with self.assertRaises(Ice.MemoryLimitException):
                 replica.grid.admin().getAllObjectInfos("")  # this client has the default limit
-        # Each reply has about 1,200,000 bytes.
+        # Each reply has about 1,200,000 bytes, so the logged size starts with 120.
         for operation in ("getObjectInfosByType", "findAllObjectsByType", "getApplicationInfo", "getAllObjectInfos"):
             self.assertEqual(self.ours.log().count(f"event=large_reply operation={operation} bytes=120"), 1, operation)
 

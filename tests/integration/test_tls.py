@@ -79,7 +79,7 @@ class TlsTest(unittest.TestCase):
 
     def test_a_replica_with_tls_endpoints_follows_a_master_without_tls_only_if_its_locator_names_it(self):
         # The master's client endpoint uses TLS, but its internal endpoint is plain tcp. slave1 follows it anyway,
-        # because its configured locator includes the master. The locator of slave2 does not.
+        # because slave1's configured locator proxy has the master's client endpoint. slave2's locator proxy does not.
         plain_endpoint = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"
         any_name = {"IceGrid.Registry.RequireReplicaCertCN": "0"}
         self.master.start(**self.authority.issue("Master"), **any_name,
@@ -92,7 +92,7 @@ class TlsTest(unittest.TestCase):
         new_slave.wait_log("no data yet")
         self.assertFalse(new_slave.accepts_clients(), "the slave got a copy")
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
-        # Only the plain endpoint was the obstacle: once the master's internal endpoint uses TLS, the slave follows it.
+        # Only the plain endpoint was the obstacle: once the master's internal endpoint uses TLS, slave2 follows it.
         self.master.stop()
         self.master.start(**self.authority.issue("Master"), **any_name)
         new_slave.wait_serving()
@@ -113,8 +113,8 @@ class TlsTest(unittest.TestCase):
         def ping(*properties):
             return subprocess.run([MUSTER, "ping", "--locator", self.grid.locator_of(self.master), *properties],
                                   capture_output=True, text=True, timeout=60, check=False)
-        # The properties may also come from the replica's own configuration file. Ping does not open that file's
-        # endpoints.
+        # The properties may also come from the replica's own configuration file. `muster ping` does not open the
+        # endpoints that this file configures.
         for properties in ([f"--{name}={value}" for name, value in self.alice.items()],
                            [f"--Ice.Config={os.path.join(self.master.directory, 'registry.conf')}"]):
             result = ping(*properties)
@@ -162,7 +162,7 @@ class TlsTest(unittest.TestCase):
                         f"{INSTANCE}/MusterReplica:tcp -h 127.0.0.1 -p {replica.internal_port}")
                     with self.assertRaises((*REFUSALS, Ice.InvocationTimeoutException)):
                         plain_proxy.ice_invocationTimeout(500).ice_ping()
-        # The other connections still work.
+        # Connections with a valid certificate still work.
         with self.client(self.alice) as client, admin_session(client, INSTANCE) as admin:
             admin.addObjectWithType(client.stringToProxy("added:ssl -h 127.0.0.1 -p 1"), TYPE)
         wait_active_slaves(self.master, 1)
@@ -197,7 +197,7 @@ class TlsTest(unittest.TestCase):
 
     def test_a_slave_without_a_certificate_gets_no_copy_and_logs_why(self):
         self.master.start(**self.authority.issue("Master"))
-        self.slave.protocol = "tcp"  # Its own ssl endpoints would need a certificate.
+        self.slave.protocol = "tcp"  # With ssl, the slave's own endpoints would need a certificate.
         self.slave.start(wait=False, **{"IceGrid.Registry.RequireReplicaCertCN": "0"}, **self.authority.trust())
         self.slave.wait_log("no_master")
         self.assertFalse(self.slave.accepts_clients(), "the slave got a copy")

@@ -51,7 +51,7 @@ class ClusterTest(unittest.TestCase):
         for number, old in enumerate(nodes):
             old.process.send_signal(signal.SIGTERM)
             self.assertEqual(old.wait_end(), 0)
-            # A new node uses the first node of this list as its seed, so the stopped node must not stay in the list.
+            # A new node uses the first of `cluster.nodes` as its seed, so the stopped node must not stay in that list.
             self.cluster.nodes.remove(old)
             nodes[number] = self.start(old.name, MUSTER, old.port)
             self.check(nodes)
@@ -175,11 +175,11 @@ class InvalidApplicationsTest(unittest.TestCase):
 
     def setUp(self) -> None:
         self.grid = self.enterContext(NodeGrid())
-        self.master = self.run_as(self.grid.add("Master"), RELEASED)
-        self.slave = self.run_as(self.grid.add("slave1"), RELEASED)
+        self.master = self.start_with(self.grid.add("Master"), RELEASED)
+        self.slave = self.start_with(self.grid.add("slave1"), RELEASED)
         self.add_invalid("stored")
 
-    def run_as(self, replica: Replica, program: str) -> Replica:
+    def start_with(self, replica: Replica, program: str) -> Replica:
         if replica.is_running():
             self.assertEqual(replica.stop(), 0)
         replica.program = program
@@ -199,7 +199,8 @@ class InvalidApplicationsTest(unittest.TestCase):
         admin.addObjectWithType(self.grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Dynamic")
 
     def update_ambiguously(self) -> int:
-        """Removes a server instance by an id that only the current version resolves. Returns how many remain."""
+        """In one update, changes the id of a server instance and removes the instance by its old id. Only the current
+        version finds the instance. Returns how many instances remain."""
         admin = self.grid.admin(self.master)
         admin.addApplication(from_template("renamed", descriptors.server("${id}"), id="old"))
         admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(
@@ -211,6 +212,7 @@ class InvalidApplicationsTest(unittest.TestCase):
         return {name: str(admin.getApplicationInfo(name)) for name in admin.getAllApplicationNames()}
 
     def check_owners(self, name: str) -> None:
+        """Checks that the invalid applications have taken over neither the server `name` nor the object `name`."""
         for replica in self.grid.replicas:
             self.assertEqual(self.applications(replica), self.applications(self.master))
             admin = self.grid.admin(replica)
@@ -231,27 +233,28 @@ class InvalidApplicationsTest(unittest.TestCase):
         self.check_owners(name)
 
     def test_the_slave_is_upgraded_first(self) -> None:
-        self.check_reported(self.run_as(self.slave, MUSTER), "stored")
-        self.add_invalid("logged")  # these reach the slave through the replication log
+        self.check_reported(self.start_with(self.slave, MUSTER), "stored")
+        self.add_invalid("logged")  # these applications reach the slave through the replication log
         self.assertEqual(self.update_ambiguously(), 1)
         self.check_reported(self.slave, "logged")
         self.assertNotIn("does not apply", self.slave.log())
-        self.check_reported(self.run_as(self.grid.add("slave2"), MUSTER), "logged")  # a new slave gets a snapshot
-        self.check_reported(self.run_as(self.master, MUSTER), "logged")
+        self.check_reported(self.start_with(self.grid.add("slave2"), MUSTER), "logged")  # a new slave gets a snapshot
+        self.check_reported(self.start_with(self.master, MUSTER), "logged")
         self.remove_invalid("logged")
 
     def test_the_master_is_upgraded_first(self) -> None:
-        self.check_reported(self.run_as(self.master, MUSTER), "stored")
+        self.check_reported(self.start_with(self.master, MUSTER), "stored")
         self.assertRaises(IceGrid.DeploymentException, self.add_invalid, "proposed")
         self.assertEqual(self.update_ambiguously(), 0)
         self.check_owners("stored")
         self.assertNotIn("does not apply", self.slave.log())
 
-        group = descriptors.group(IceGrid.RandomLoadBalancingPolicy("+2"))  # the released version refuses the "+"
+        # The released version refuses the "+". So the slave cannot apply this change, and asks for a snapshot.
+        group = descriptors.group(IceGrid.RandomLoadBalancingPolicy("+2"))
         self.grid.admin(self.master).addApplication(descriptors.application("signed", [group]))
         wait_until(lambda: self.applications(self.slave) == self.applications(self.master),
                    "the slave has received a snapshot")
-        self.check_reported(self.run_as(self.slave, MUSTER), "stored")
+        self.check_reported(self.start_with(self.slave, MUSTER), "stored")
         self.remove_invalid("stored")
 
 

@@ -6,7 +6,7 @@ import unittest
 import Ice
 from support.grid import Grid, wait_until
 from support.ice_client import communicator, locator_of
-from support.objects import Stream, administration, object_names, target, wait_active_slaves
+from support.objects import Stream, administration, dummy_proxy, object_names, wait_active_slaves
 from test_registration import proxy, registry_at
 
 ROUNDS = 150
@@ -26,7 +26,7 @@ class VisibilityTest(unittest.TestCase):
         with Stream(self.master, "noise"), administration(self.master) as (client, admin):
             for number in range(ROUNDS):
                 identity = Ice.Identity(name=f"object{number}")
-                admin.addObjectWithType(target(client, identity.name), TYPE)
+                admin.addObjectWithType(dummy_proxy(client, identity.name), TYPE)
                 for locator in self.locators:
                     self.assertTrue(locator.findObjectById(identity))
                 admin.removeObject(identity)
@@ -70,7 +70,7 @@ class VisibilityTest(unittest.TestCase):
 
     def test_many_clients_change_the_same_object_and_all_replicas_agree(self):
         with administration(self.master) as (client, admin):
-            admin.addObjectWithType(target(client, "contended"), TYPE)
+            admin.addObjectWithType(dummy_proxy(client, "contended"), TYPE)
 
         def update(first_port):
             with administration(self.master) as (client, admin):

@@ -32,7 +32,7 @@ class random_bits {
   std::uint64_t state_;
 };
 
-// These two functions use direct system calls, because this library replaces functions such as open and write.
+// These two functions use direct system calls, because power_cut.cpp replaces functions such as open and write.
 
 std::vector<std::uint8_t> read_file(const std::string& path) {
   std::vector<std::uint8_t> out;

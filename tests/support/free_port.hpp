@@ -16,8 +16,8 @@ namespace muster::tests {
 /// Returns a port that is free for TCP and UDP on loopback, for a server that a test starts later or restarts. The port
 /// is below the range from which the kernel picks ports for outgoing connections (ip(7), ip_local_port_range).
 ///
-/// No other test gets the port while this process lives, because the process holds an abstract socket (unix(7)) that is
-/// named after the port. tests/integration/support/ports.py uses the same socket names.
+/// To reserve the port against other tests, the process binds an abstract socket (unix(7)) named after the port. Only
+/// one process can bind a name. tests/integration/support/ports.py uses the same socket names.
 inline int free_port() {
   const auto try_bind = [](int socket, const auto& address, std::size_t size) {
     return ::bind(socket, reinterpret_cast<const sockaddr*>(&address), static_cast<socklen_t>(size)) == 0;

@@ -44,8 +44,8 @@ namespace muster::tests {
   return out;
 }
 
-/// Expects that the file has exactly these messages. Each message must encode to the file's bytes, and those bytes must
-/// decode to the message.
+/// Expects that tests/golden/NAME.hex has exactly these messages. Each message must encode to the file's bytes, and
+/// those bytes must decode to the message.
 template <typename Message, typename Encode, typename Decode>
 void expect_golden(const std::string& name, const std::map<std::string, Message>& messages, Encode&& encode,
                    Decode&& decode) {

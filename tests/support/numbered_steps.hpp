@@ -24,6 +24,7 @@ inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
   out.front().meta = meta;
   if (number % 9 != 0) {
     commit& part = out.front();
+    // Each row is {table, key, value}. A row without a value erases the key.
     part.rows = {{1, number, content(number)}, {2, number % 3, content(number + 1)}};
     if (number > 4) part.rows.push_back({1, number - 4, std::nullopt});
     part.log_append = {{replication::serial{number}, replication::shared_bytes{content(number + 2)}}};

@@ -103,7 +103,7 @@ class disk {
 
   [[nodiscard]] bool is_active() const noexcept { return !directory_.path().empty() && !shadow_path_.empty(); }
 
-  /// Returns the name of a file in the watched directory, or nullopt for other paths.
+  /// Returns the name of a file in POWER_CUT_DIR, or nullopt for other paths.
   [[nodiscard]] std::optional<std::string> name_of(const char* path) const {
     if (!is_active() || path == nullptr) return std::nullopt;
     const std::string text = path;
@@ -222,8 +222,8 @@ int open_path(int dir_fd, const char* path, int flags, unsigned mode) {
   return fd;
 }
 
-/// Performs a write if the file is watched. Returns nullopt for other files.
-std::optional<ssize_t> watched_write(int fd, const void* content, std::size_t length, std::optional<off_t> offset) {
+/// Writes to a file in POWER_CUT_DIR. For other files, each `simulate_` function does nothing and returns nullopt.
+std::optional<ssize_t> simulate_write(int fd, const void* content, std::size_t length, std::optional<off_t> offset) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
@@ -258,7 +258,7 @@ std::optional<ssize_t> watched_write(int fd, const void* content, std::size_t le
   return written;
 }
 
-std::optional<ssize_t> watched_writev(int fd, const iovec* parts, int count, std::optional<off_t> offset) {
+std::optional<ssize_t> simulate_writev(int fd, const iovec* parts, int count, std::optional<off_t> offset) {
   {
     disk& disk = instance();
     const std::lock_guard lock{disk.mutex};
@@ -268,10 +268,10 @@ std::optional<ssize_t> watched_writev(int fd, const iovec* parts, int count, std
   for (int i = 0; i < count; ++i) {
     joined.append(static_cast<const char*>(parts[i].iov_base), parts[i].iov_len);
   }
-  return watched_write(fd, joined.data(), joined.size(), offset);
+  return simulate_write(fd, joined.data(), joined.size(), offset);
 }
 
-std::optional<int> watched_sync(int fd) {
+std::optional<int> simulate_sync(int fd) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
@@ -286,7 +286,7 @@ std::optional<int> watched_sync(int fd) {
   return 0;
 }
 
-std::optional<int> watched_truncate(int fd, off_t length) {
+std::optional<int> simulate_truncate(int fd, off_t length) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
@@ -297,7 +297,7 @@ std::optional<int> watched_truncate(int fd, off_t length) {
   return status;
 }
 
-std::optional<int> watched_allocate(int fd, off_t offset, off_t length) {
+std::optional<int> simulate_allocate(int fd, off_t offset, off_t length) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
@@ -317,11 +317,11 @@ std::optional<int> watched_allocate(int fd, off_t offset, off_t length) {
   if (::fstat(fd, &info) == 0 && info.st_size < offset + length && ::syscall(SYS_ftruncate, fd, offset + length) != 0) {
     return -1;
   }
-  file->file->allocate(from + size, !disk.is_sparse());
+  file->file->allocate(from + size, /*takes_blocks=*/!disk.is_sparse());
   return 0;
 }
 
-std::optional<int> watched_rename(const char* from, const char* to) {
+std::optional<int> simulate_rename(const char* from, const char* to) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   const auto old_name = disk.name_of(from);
@@ -333,7 +333,7 @@ std::optional<int> watched_rename(const char* from, const char* to) {
   return status;
 }
 
-std::optional<int> watched_unlink(const char* path) {
+std::optional<int> simulate_unlink(const char* path) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   const auto name = disk.name_of(path);
@@ -355,7 +355,7 @@ void limit_free_space(int fd, Stat* out) {
   }
 }
 
-/// The argument `mode` exists only if the call may create a file.
+/// open(2) has the argument `mode` only if the call may create a file.
 unsigned mode_of(int flags, va_list arguments) {
   return (flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(arguments, unsigned) : 0U;
 }
@@ -403,12 +403,12 @@ int close(int fd) {
 }
 
 ssize_t write(int fd, const void* content, size_t length) {
-  const auto handled = watched_write(fd, content, length, std::nullopt);
+  const auto handled = simulate_write(fd, content, length, std::nullopt);
   return handled ? *handled : ::syscall(SYS_write, fd, content, length);
 }
 
 ssize_t pwrite(int fd, const void* content, size_t length, off_t offset) {
-  const auto handled = watched_write(fd, content, length, offset);
+  const auto handled = simulate_write(fd, content, length, offset);
   return handled ? *handled : ::syscall(SYS_pwrite64, fd, content, length, offset);
 }
 
@@ -417,53 +417,53 @@ ssize_t pwrite64(int fd, const void* content, size_t length, off64_t offset) {
 }
 
 ssize_t writev(int fd, const iovec* parts, int count) {
-  const auto handled = watched_writev(fd, parts, count, std::nullopt);
+  const auto handled = simulate_writev(fd, parts, count, std::nullopt);
   return handled ? *handled : ::syscall(SYS_writev, fd, parts, count);
 }
 
 ssize_t pwritev(int fd, const iovec* parts, int count, off_t offset) {
-  const auto handled = watched_writev(fd, parts, count, offset);
+  const auto handled = simulate_writev(fd, parts, count, offset);
   return handled ? *handled : ::syscall(SYS_pwritev, fd, parts, count, offset, 0);
 }
 
 ssize_t pwritev64(int fd, const iovec* parts, int count, off64_t offset) { return ::pwritev(fd, parts, count, offset); }
 
 int fsync(int fd) {
-  const auto handled = watched_sync(fd);
+  const auto handled = simulate_sync(fd);
   return handled ? *handled : static_cast<int>(::syscall(SYS_fsync, fd));
 }
 
 int fdatasync(int fd) {
-  const auto handled = watched_sync(fd);
+  const auto handled = simulate_sync(fd);
   return handled ? *handled : static_cast<int>(::syscall(SYS_fdatasync, fd));
 }
 
 int ftruncate(int fd, off_t length) noexcept {
-  const auto handled = watched_truncate(fd, length);
+  const auto handled = simulate_truncate(fd, length);
   return handled ? *handled : static_cast<int>(::syscall(SYS_ftruncate, fd, length));
 }
 
 int ftruncate64(int fd, off64_t length) noexcept { return ::ftruncate(fd, length); }
 
 int fallocate(int fd, int mode, off_t offset, off_t length) {
-  const auto handled = mode == 0 ? watched_allocate(fd, offset, length) : std::nullopt;
+  const auto handled = mode == 0 ? simulate_allocate(fd, offset, length) : std::nullopt;
   return handled ? *handled : static_cast<int>(::syscall(SYS_fallocate, fd, mode, offset, length));
 }
 
 int fallocate64(int fd, int mode, off64_t offset, off64_t length) { return ::fallocate(fd, mode, offset, length); }
 
 int rename(const char* from, const char* to) noexcept {
-  const auto handled = watched_rename(from, to);
+  const auto handled = simulate_rename(from, to);
   return handled ? *handled : static_cast<int>(::syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to));
 }
 
 int unlink(const char* path) noexcept {
-  const auto handled = watched_unlink(path);
+  const auto handled = simulate_unlink(path);
   return handled ? *handled : static_cast<int>(::syscall(SYS_unlinkat, AT_FDCWD, path, 0));
 }
 
 int fstatvfs(int fd, struct statvfs* out) noexcept {
-  // Linux has no system call `fstatvfs`, so this calls `statvfs` with the descriptor's path.
+  // Linux has no system call `fstatvfs`, so this calls `statvfs` with the path of `fd` in /proc.
   struct stat info {};
   std::array<char, 64> path{};
   std::snprintf(path.data(), path.size(), "/proc/self/fd/%d", fd);

@@ -91,16 +91,17 @@ class isolated_transport final : public registry::transport {
   registry::service* service_{nullptr};
 };
 
-class no_tail_files final : public registry::tail_files {
+/// Pretends to save a diverged tail, and writes no file.
+class no_tail_files final : public registry::diverged_tail_files {
  public:
   result<std::string> save(const replication::save_tail& tail) override { return tail.suggested_name; }
 };
 
 /// A complete replica in this process, on free loopback ports, without other replicas and without a disk. Discovery by
-/// multicast is off unless `extra` enables it.
+/// multicast is off unless the properties in `extra` enable it.
 class running_replica {
  public:
-  using servants = std::vector<std::function<result<void>(const ice::open_adapters&)>>;
+  using servants = std::vector<std::function<result<void>(const ice::servant_context&)>>;
 
   explicit running_replica(const config::property_map& extra = {}, servants extra_servants = {},
                            std::shared_ptr<store_content> content = std::make_shared<store_content>())
@@ -141,7 +142,7 @@ class running_replica {
   running_replica& operator=(const running_replica&) = delete;
   ~running_replica() { stop(); }
 
-  /// Waits until the adapters for clients are open and the well-known objects have their endpoints.
+  /// Waits until the adapters for clients are open and the registry's own Locator proxy has endpoints.
   void wait_until_ready() {
     if (ready_future_.wait_for(wait_timeout) != std::future_status::ready) {
       throw std::runtime_error{"the replica was not ready in time"};

@@ -17,8 +17,8 @@
 
 namespace muster::tests {
 
-/// Whether this is a build with a sanitizer. Such a build is many times slower, and the sanitizer finds its errors
-/// within a few runs, so randomized tests make fewer runs. For property tests, cmake/testing.cmake sets how many.
+/// Whether this is a build with a sanitizer. Such a build is many times slower, and a few runs are enough for the
+/// sanitizer, so randomized tests make fewer runs. For property tests, cmake/testing.cmake sets how many.
 inline constexpr bool sanitized = MUSTER_SANITIZED;
 
 /// Whether the sanitizer is ThreadSanitizer, which is the slowest. The protocol state machines are single-threaded, so

@@ -121,7 +121,7 @@ result<app_command_line> parse_app_verb(const app_verb_row& row, std::span<const
   add_verb_options(parser, row, line);
   add_connection_options(parser, line);
   if (std::ranges::any_of(arguments, asks_for_help)) {
-    return app_command_line{.help = help_text(parser, line.program, 30, app_verb_footer(row))};
+    return app_command_line{.help = help_text(parser, line.program, /*column_width=*/30, app_verb_footer(row))};
   }
   const auto properties = parse_arguments(parser, line.program, arguments, "this verb takes only options");
   if (!properties) return fail(properties.error());

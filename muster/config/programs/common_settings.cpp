@@ -166,7 +166,7 @@ std::vector<endpoint_text> resolved_endpoints(const property_map& properties, st
 }
 
 void warn_if_log_is_lost(const start_options& start, const log_settings& log, std::vector<std::string>& warnings) {
-  if (start.closes_descriptors && log.target == log_target::standard_error && log.error_file.empty()) {
+  if (start.closes_file_descriptors && log.target == log_target::standard_error && log.error_file.empty()) {
     warnings.emplace_back(
         "the log is lost, because a daemon closes standard error; set Ice.LogFile, Ice.UseSyslog or "
         "Ice.UseSystemdJournal, or use --noclose");

@@ -22,7 +22,7 @@ enum class daemon_kind { registry, node };
 [[nodiscard]] result<void> check_properties(const property_map& properties, daemon_kind program,
                                             std::vector<std::string>& warnings);
 
-/// Refuses an empty value.
+/// Refuses an empty `value` for the property `name`.
 [[nodiscard]] result<void> require(std::string_view name, std::string_view value);
 
 /// The properties `Ice.Plugin.*` that load IceLocatorDiscovery.
@@ -30,11 +30,11 @@ enum class daemon_kind { registry, node };
 
 [[nodiscard]] locator_settings read_locator(const property_map& properties);
 
-/// Checks the syntax of Ice.Default.Locator. Call it only if that property is set.
+/// Checks that Ice.Default.Locator is a proxy with the name of a replica's locator. The property must be set.
 [[nodiscard]] result<void> check_default_locator(const locator_settings& locator, bool needs_endpoints);
 
-/// Returns the first name that is not empty: `configured`, IceLocatorDiscovery.InstanceName, the category of the
-/// locator, `IceGrid`.
+/// Returns the first name that is not empty: `configured`, IceLocatorDiscovery.InstanceName, the identity category
+/// of the default locator, `IceGrid`.
 [[nodiscard]] std::string instance_name_of(const std::string& configured, const locator_settings& locator);
 
 /// Refuses an instance name that differs from the identity category of the default locator. `role` is "slave" or

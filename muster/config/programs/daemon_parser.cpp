@@ -7,10 +7,10 @@ namespace {
 
 result<void> check_daemon(const daemon_request& daemon) {
   if (daemon.is_enabled) return {};
-  const char* option = !daemon.pid_file.empty()   ? "--pidfile"
-                       : daemon.keeps_descriptors ? "--noclose"
-                       : daemon.keeps_directory   ? "--nochdir"
-                                                  : nullptr;
+  const char* option = !daemon.pid_file.empty()        ? "--pidfile"
+                       : daemon.keeps_file_descriptors ? "--noclose"
+                       : daemon.keeps_directory        ? "--nochdir"
+                                                       : nullptr;
   if (option == nullptr) return {};
   return fail(errc::invalid_argument, "{}: this option needs --daemon", option);
 }
@@ -55,7 +55,7 @@ daemon_parser::daemon_parser(std::string_view program, const std::string& summar
       "Run as a daemon. The command exits with status 0 when the daemon is ready, or with 1 if the start fails.");
   app_.add_option("--pidfile", line_.daemon.pid_file, "With --daemon: write the process id into FILE.")
       ->type_name("FILE");
-  app_.add_flag("--noclose", line_.daemon.keeps_descriptors, "With --daemon: leave file descriptors open.");
+  app_.add_flag("--noclose", line_.daemon.keeps_file_descriptors, "With --daemon: leave file descriptors open.");
   app_.add_flag("--nochdir", line_.daemon.keeps_directory,
                 "With --daemon: stay in the current directory. By default the daemon changes to /, so relative paths "
                 "start there.");
@@ -77,10 +77,12 @@ result<registry_command_line> daemon_parser::parse(std::span<const std::string> 
   if (auto status = check_daemon(line_.daemon); !status) return fail(status.error());
   line_.start.warns_of_security = !no_warnings_;
   line_.start.changes_directory = line_.daemon.is_enabled && !line_.daemon.keeps_directory;
-  line_.start.closes_descriptors = line_.daemon.is_enabled && !line_.daemon.keeps_descriptors;
+  line_.start.closes_file_descriptors = line_.daemon.is_enabled && !line_.daemon.keeps_file_descriptors;
   return line_;
 }
 
-std::string daemon_parser::help(std::string footer) { return help_text(app_, app_.get_name(), 36, std::move(footer)); }
+std::string daemon_parser::help(std::string footer) {
+  return help_text(app_, app_.get_name(), /*column_width=*/36, std::move(footer));
+}
 
 }  // namespace muster::config

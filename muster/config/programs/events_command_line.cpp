@@ -19,7 +19,7 @@ EXIT STATUS
   0 success; 1 the log could not be read (standard error says why); 2 wrong usage.
 )";
 
-/// Whether the text is a date, optionally with a time of day in minutes, seconds or milliseconds.
+/// Whether the text is a date, optionally with a time of day to the minute, second or millisecond.
 bool is_utc_time(std::string_view text) {
   constexpr std::string_view pattern = "0000-00-00T00:00:00.000";
   if (text.size() != 10 && text.size() != 16 && text.size() != 19 && text.size() != pattern.size()) return false;
@@ -66,7 +66,7 @@ result<events_command_line> parse_events_command_line(std::span<const std::strin
       ->type_name("WHEN");
   parser.add_flag("--json", line.writes_json, "Write one JSON object per line.");
   if (std::ranges::any_of(arguments, asks_for_help)) {
-    return events_command_line{.help = help_text(parser, program, 20, events_footer)};
+    return events_command_line{.help = help_text(parser, program, /*column_width=*/20, events_footer)};
   }
   auto properties = parse_arguments(parser, program, arguments, "this verb takes one directory");
   if (!properties) return fail(properties.error());

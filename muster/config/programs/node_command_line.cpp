@@ -94,6 +94,7 @@ result<node_command_line> parse_node_command_line(std::string_view program, std:
 
 std::string node_help(std::string_view program) {
   daemon_parser parser{program, node_description, registry_options_heading};
+  // Only for the help text; `parse_node_command_line` reads --deploy itself.
   parser.app()
       .add_option("--deploy")
       ->description(

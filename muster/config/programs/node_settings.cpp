@@ -11,7 +11,7 @@ property_map discovery_for_servers(const property_map& properties, const std::st
   property_map out = discovery_plugin_properties(properties);
   if (out.empty()) return out;
   out["IceLocatorDiscovery.InstanceName"] = instance_name;
-  // Servers do not inherit IceLocatorDiscovery.Reply.Endpoints, because two processes cannot share them.
+  // Servers do not inherit IceLocatorDiscovery.Reply.Endpoints, because two processes cannot listen on the same port.
   for (const char* suffix : {"Address", "Port", "Interface", "Lookup"}) {
     const auto found = properties.find(fmt::format("IceLocatorDiscovery.{}", suffix));
     if (found != properties.end() && !found->second.empty()) out.insert(*found);

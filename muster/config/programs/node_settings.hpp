@@ -24,7 +24,7 @@ struct node_trace_settings {
 struct node_settings {
   std::string name;
   std::string instance_name;
-  std::string endpoints;  ///< never opened; if all are ssl or wss, the node connects to replicas only with TLS
+  std::string endpoints;  ///< not listened on; if all are ssl or wss, the node connects to replicas only with TLS
   std::string data_directory;
   std::string output_directory;  ///< empty: servers share the node's standard output and error
   bool redirects_error_to_output{};
@@ -39,7 +39,7 @@ struct node_settings {
   std::string user_account_mapper;   ///< a proxy; may be empty
   std::string user_accounts;         ///< a file with lines `account user`; empty if there is a `user_account_mapper`
   std::string servers_ready_token;   ///< PrintServersReady: if not empty, the node prints "<token> ready"
-  locator_settings locator;          ///< a default locator or the plug-in, unless `registry` is set
+  locator_settings locator;          ///< how to find the replicas; may be empty only if `registry` is set
   /// The IceLocatorDiscovery properties that servers inherit, so that they find the same replicas as the node.
   property_map discovery;
   node_trace_settings trace;

@@ -102,7 +102,8 @@ TEST(node_settings, include_a_registry_only_if_it_is_collocated) {
 }
 
 TEST(node_settings, warn_about_relative_paths_and_a_lost_log_in_a_daemon) {
-  const auto parsed = node_with({{"IceGrid.Node.Data", "db"}}, {.changes_directory = true, .closes_descriptors = true});
+  const auto parsed =
+      node_with({{"IceGrid.Node.Data", "db"}}, {.changes_directory = true, .closes_file_descriptors = true});
   EXPECT_THAT(parsed.value().warnings, ElementsAre(HasSubstr("the directory is /db"), HasSubstr("the log is lost")));
 }
 

@@ -14,7 +14,7 @@ namespace muster::config {
 /// The Ice properties that set where a daemon's log and output go, and as which user it runs.
 [[nodiscard]] std::span<const property_spec> process_properties();
 
-/// Returns the number of a syslog facility such as `LOG_LOCAL0`, or nullopt for an unknown name.
+/// Returns the number of a syslog facility, such as 16 for "LOG_LOCAL0", or nullopt for an unknown name.
 [[nodiscard]] std::optional<int> parse_syslog_facility(std::string_view name);
 
 /// Checks that the process properties are consistent, and adds a warning for each one that has no effect.

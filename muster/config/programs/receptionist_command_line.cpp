@@ -135,7 +135,7 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
 
 std::string receptionist_help(std::string_view program) {
   receptionist_parser parser{program};
-  return help_text(parser.app, program, 24, receptionist_footer);
+  return help_text(parser.app, program, /*column_width=*/24, receptionist_footer);
 }
 
 }  // namespace muster::config

@@ -54,11 +54,11 @@ EXIT STATUS
 
 result<registry_command_line> parse_registry_command_line(std::string_view program,
                                                           std::span<const std::string> arguments) {
-  return daemon_parser{program, registry_description, "Options"}.parse(arguments);
+  return daemon_parser{program, registry_description, /*registry_heading=*/"Options"}.parse(arguments);
 }
 
 std::string registry_help(std::string_view program) {
-  return daemon_parser{program, registry_description, "Options"}.help(registry_footer);
+  return daemon_parser{program, registry_description, /*registry_heading=*/"Options"}.help(registry_footer);
 }
 
 }  // namespace muster::config

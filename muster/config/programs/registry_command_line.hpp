@@ -13,10 +13,10 @@ namespace muster::config {
 
 /// The options for running as a daemon. They are the same as those of icegridregistry.
 struct daemon_request {
-  bool is_enabled{};         ///< --daemon
-  std::string pid_file;      ///< --pidfile; relative to the directory in which the command was started
-  bool keeps_descriptors{};  ///< --noclose
-  bool keeps_directory{};    ///< --nochdir
+  bool is_enabled{};              ///< --daemon
+  std::string pid_file;           ///< --pidfile; relative to the directory in which the command was started
+  bool keeps_file_descriptors{};  ///< --noclose
+  bool keeps_directory{};         ///< --nochdir
 };
 
 /// The parsed command line of `muster registry` and of `icegridregistry`.

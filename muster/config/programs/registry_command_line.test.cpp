@@ -38,8 +38,8 @@ TEST(registry_command_line, takes_the_options_of_icegridregistry) {
   EXPECT_TRUE(line->start.force);
   EXPECT_TRUE(line->daemon.is_enabled);
   EXPECT_EQ(line->daemon.pid_file, "/run/x.pid");
-  EXPECT_TRUE(line->daemon.keeps_descriptors);
-  EXPECT_FALSE(line->start.closes_descriptors);
+  EXPECT_TRUE(line->daemon.keeps_file_descriptors);
+  EXPECT_FALSE(line->start.closes_file_descriptors);
   EXPECT_FALSE(line->start.changes_directory);
 }
 
@@ -52,7 +52,7 @@ TEST(registry_command_line, takes_the_replica_to_copy_from_in_both_forms) {
 
 TEST(registry_command_line, daemon_options_need_the_daemon_flag) {
   EXPECT_TRUE(parse({"--daemon"})->start.changes_directory);
-  EXPECT_TRUE(parse({"--daemon"})->start.closes_descriptors);
+  EXPECT_TRUE(parse({"--daemon"})->start.closes_file_descriptors);
   EXPECT_EQ(refusal_of({"--pidfile", "x"}), "--pidfile: this option needs --daemon");
   EXPECT_EQ(refusal_of({"--noclose"}), "--noclose: this option needs --daemon");
   EXPECT_EQ(refusal_of({"--nochdir"}), "--nochdir: this option needs --daemon");

@@ -31,7 +31,7 @@ struct database_settings {
   std::string path;  ///< as configured: it may be relative, and the directory may not exist yet
   std::uint64_t map_bytes{};
   std::uint64_t map_bytes_max{};        ///< the map grows automatically up to this size; at least `map_bytes`
-  unsigned map_warn_percent{};          ///< warn when this share of `map_bytes_max` or of the disk is used
+  unsigned map_warn_percent{};          ///< warn when the map (at its largest size) or the disk is this full
   std::uint64_t event_log_bytes_max{};  ///< zero: no event log
   friend bool operator==(const database_settings&, const database_settings&) = default;
 };
@@ -140,8 +140,8 @@ struct start_options {
   bool read_only{};
   bool force{};  ///< start as master even if another replica has a higher term or more changes
   std::optional<std::string> initialise_from_replica{};
-  bool changes_directory{};   ///< a daemon whose working directory becomes /
-  bool closes_descriptors{};  ///< a daemon that closes standard error
+  bool changes_directory{};        ///< the process is a daemon, and its working directory becomes /
+  bool closes_file_descriptors{};  ///< the process is a daemon, and closes standard error
   friend bool operator==(const start_options&, const start_options&) = default;
 };
 
@@ -189,7 +189,7 @@ struct settings_with_warnings {
 /// - An invalid value: `invalid_argument`, with one line that names the property, its value and the allowed values.
 /// - An unknown name below `IceGrid.` or `Muster.`: `invalid_argument`, with the most similar known name.
 ///   A warning would not be enough, because the misspelt property may be a security setting.
-/// - A property of a node, or one of Ice 3.7 that has no effect in Muster: a warning.
+/// - A property of a node, or an IceGrid property that has no effect in Muster: a warning.
 /// - Properties of other subsystems (`Ice.`, `IceSSL.` …) are ignored unless the registry needs them.
 [[nodiscard]] result<settings_with_warnings> read_registry_settings(const property_map& properties,
                                                                     const start_options& start = {});

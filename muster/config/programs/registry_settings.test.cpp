@@ -386,7 +386,7 @@ TEST(registry_settings, select_the_log_target) {
 
 TEST(registry_settings, warn_about_relative_paths_and_a_lost_log_in_a_daemon) {
   const auto warnings = warnings_of(master_with("IceGrid.Registry.LMDB.Path=db/master"),
-                                    {.changes_directory = true, .closes_descriptors = true});
+                                    {.changes_directory = true, .closes_file_descriptors = true});
   EXPECT_THAT(warnings, ElementsAre(HasSubstr("so the database is /db/master"), HasSubstr("the log is lost")));
 }
 

@@ -27,7 +27,7 @@ result<void> check_locator(const registry_settings& settings) {
   const locator_settings& locator = settings.locator;
   const bool has_locator = !locator.default_locator.empty();
   if (has_locator) {
-    if (auto status = check_default_locator(locator, !settings.is_master()); !status) return status;
+    if (auto status = check_default_locator(locator, /*needs_endpoints=*/!settings.is_master()); !status) return status;
   }
   if (settings.is_master() || has_locator || locator.uses_discovery_plugin) return {};
   return fail(errc::invalid_argument,
@@ -147,7 +147,7 @@ bool is_exposed_without_tls(const std::vector<endpoint_text>& endpoints) {
                      [](const endpoint_text& endpoint) { return !endpoint.is_loopback() && !endpoint.is_encrypted(); });
 }
 
-/// Refuses two endpoints with the same port, because only one of them could be opened.
+/// Refuses two endpoints with the same port, unless they name different hosts: only one could be opened.
 result<void> check_ports(const property_map& properties, const endpoint_settings& endpoints) {
   struct used_port {
     std::string_view adapter;

@@ -40,6 +40,7 @@ bool remove_crypt_plugin(property_map& properties) {
 }  // namespace
 
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings) {
+  // `kind` is "" for client sessions, or "Admin".
   const auto verifier_property = [](const char* kind) {
     return fmt::format("IceGrid.Registry.{}PermissionsVerifier", kind);
   };
@@ -71,7 +72,7 @@ void replace_crypt_plugin(property_map& properties, std::vector<std::string>& wa
 std::optional<std::string> name_suggested_by_locator(const property_map& properties) {
   const std::string replica = value_of(properties, "IceGrid.Registry.ReplicaName");
   const locator_settings locator = read_locator(properties);
-  // `discovery_instance` also covers IceGrid.InstanceName.
+  // `discovery_instance` is empty only if neither IceLocatorDiscovery.InstanceName nor IceGrid.InstanceName is set.
   if ((!replica.empty() && replica != master_replica_name) || !locator.discovery_instance.empty()) return std::nullopt;
   std::string name = instance_name_of("", locator);
   if (name == default_instance_name) return std::nullopt;

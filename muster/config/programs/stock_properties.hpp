@@ -19,8 +19,8 @@ void replace_crypt_plugin(property_map& properties, std::vector<std::string>& wa
 /// caller reads the database to choose between the suggested name and the default name.
 [[nodiscard]] std::optional<std::string> name_suggested_by_locator(const property_map& properties);
 
-/// Sets the instance name. Also rewrites proxies of the form `IceGrid/Null…Verifier` to the built-in verifiers of this
-/// instance.
+/// Sets the instance name. Also changes each verifier proxy `IceGrid/Null…Verifier` to `<name>/Null…Verifier`, so that
+/// it still refers to the built-in verifier.
 void set_instance_name(property_map& properties, const std::string& name);
 
 }  // namespace muster::config

@@ -8,7 +8,7 @@
 
 namespace muster::config {
 
-/// Whether the text has at least one endpoint, and all of its endpoints use TLS.
+/// Whether `endpoints` lists at least one endpoint, and all of them use TLS.
 [[nodiscard]] bool has_only_tls(const property_map& properties, std::string_view endpoints);
 
 /// Checks whether a registry has TLS endpoints on which no handshake can succeed, for example because it has no

@@ -52,8 +52,8 @@ EXIT STATUS
   0 success; 1 failure (one line on standard error says why); 2 wrong usage.
 )";
 
-/// The parser of one verb (subcommand), with the variables for its values. CLI11 writes the help text. This class
-/// extends CLI11's error messages with the verb's name and the advice to use `--help`.
+/// The parser of one verb (subcommand). CLI11 writes the help text. This class extends CLI11's error messages with
+/// the verb's name and the advice to use `--help`.
 class verb_parser {
  public:
   verb_parser(std::string name, const char* description) : app_{description, "muster " + name}, name_{std::move(name)} {
@@ -84,6 +84,7 @@ class verb_parser {
     return make_command(*this);
   }
 
+  // Each verb binds its arguments to some of these variables, and its `make_command` reads them.
   std::string first;
   std::string second;
   bool flag{};

@@ -28,9 +28,9 @@ std::shared_ptr<IceGrid::LoadBalancingPolicy> read_policy(element_reader& reader
 void application(element_reader& reader, scope context) {
   context.application = reader.current_traversal().begin_application();
   if (!context.application) return reader.refuse("this is a second <application>; give each its own file");
-  reader.current_traversal().record_position(reader.start(), {});
+  reader.current_traversal().record_position(reader.start(), /*part=*/{});  // the application itself
   const options& read_options = reader.current_traversal().read_options();
-  if (reader.boolean("import-default-templates", false) && read_options.default_templates) {
+  if (reader.boolean("import-default-templates", /*fallback=*/false) && read_options.default_templates) {
     auto defaults = read_options.default_templates();
     if (!defaults) return reader.refuse("the default templates cannot be imported: {}", defaults.error().message);
     *context.application = *std::move(defaults);
@@ -74,7 +74,7 @@ void replica_group(element_reader& reader, scope context) {
   group.id = reader.required("id");
   group.proxyOptions = reader.optional("proxy-options");
   group.filter = reader.optional("filter");
-  // Without <load-balancing> a client gets all members.
+  // Without <load-balancing>, a client gets the endpoints of all adapters in the group: "0" replicas means all.
   group.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");
   context.replica_group = &group;
   context.description = &group.description;

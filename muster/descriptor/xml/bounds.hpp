@@ -14,8 +14,8 @@ inline constexpr std::size_t tree_bytes_max = 128 * mebibyte;
 /// The nesting of elements, counted through includes.
 inline constexpr std::size_t depth_max = 64;
 inline constexpr std::size_t includes_max = 10'000;
-/// The total size of the `targets` attributes of the includes that lead to one file. It is bounded because each
-/// `<target>` element is compared with every name in these attributes.
+/// The total size of the `targets` attributes along one chain of nested `<include>` elements. It is bounded because
+/// each `<target>` element is compared with every name in these attributes.
 inline constexpr std::size_t target_bytes_max = 2'000;
 /// The number of warnings about elements. Further ones are dropped.
 inline constexpr std::size_t element_warnings_max = 100;

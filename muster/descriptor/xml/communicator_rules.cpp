@@ -62,8 +62,8 @@ void adapter(element_reader& reader, scope context) {
   new_adapter.id = reader.has("id") ? reader.required("id") : id_prefix + new_adapter.name;
   new_adapter.replicaGroupId = reader.optional("replica-group");
   new_adapter.priority = reader.optional("priority");
-  new_adapter.registerProcess = reader.boolean("register-process", false);
-  new_adapter.serverLifetime = reader.boolean("server-lifetime", true);
+  new_adapter.registerProcess = reader.boolean("register-process", /*fallback=*/false);
+  new_adapter.serverLifetime = reader.boolean("server-lifetime", /*fallback=*/true);
   context.implied_properties->push_back({new_adapter.name + ".Endpoints", reader.optional("endpoints", "default")});
   if (reader.has("proxy-options")) {
     context.implied_properties->push_back({new_adapter.name + ".ProxyOptions", reader.optional("proxy-options")});
@@ -101,8 +101,8 @@ void property(element_reader& reader, scope context) {
 void property_set(element_reader& reader, scope context) {
   if (context.property_set) return read_reference(reader, context);
   auto& destination = destination_set(reader, context);
-  // `read_reference` refuses a reference that follows a property. That rule applies within one element only, so collect
-  // this element's content in a separate set.
+  // `read_reference` refuses a reference if the set already has a property. Properties that earlier elements added to
+  // `destination` must not count, so collect this element's content in a separate set.
   IceGrid::PropertySetDescriptor element_set;
   context.property_set = &element_set;
   reader.read_children(context);

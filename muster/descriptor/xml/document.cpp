@@ -69,7 +69,7 @@ class tree_builder {
  private:
   static tree_builder& builder_of(void* self) { return *static_cast<tree_builder*>(self); }
 
-  /// Expat's lines include `standalone_declaration`, and its columns begin at 0.
+  /// Expat counts `standalone_declaration` as a line, and counts columns from 0.
   [[nodiscard]] position current_position() const {
     return {XML_GetCurrentLineNumber(parser_.get()) - 1, XML_GetCurrentColumnNumber(parser_.get()) + 1};
   }
@@ -144,7 +144,7 @@ class tree_builder {
   std::string_view file_;
   std::string_view text_;
   const std::unique_ptr<XML_ParserStruct, void (*)(XML_Parser)> parser_{XML_ParserCreate("UTF-8"), XML_ParserFree};
-  std::vector<element> open_elements_{element{}};  ///< a parent for the root, then the unclosed elements
+  std::vector<element> open_elements_{element{}};  ///< a dummy parent of the root, then the unclosed elements
   std::size_t tree_bytes_{};
   std::size_t declaration_count_{};
   std::optional<std::string> error_message_;

@@ -26,7 +26,8 @@ struct document {
 };
 
 /// Parses the result of `decode_text`. Internal entities are replaced; external entities and DTDs are never read.
-/// `invalid_argument` if the text is not well formed or exceeds a bound; the message begins with `file:line:column`.
+/// Fails with `invalid_argument` if the text is not well formed or exceeds a bound. The error's message begins with
+/// `file:line:column`.
 [[nodiscard]] result<document> parse_document(std::string_view file, std::string_view text);
 
 }  // namespace muster::descriptor::xml

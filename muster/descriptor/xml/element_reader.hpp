@@ -12,8 +12,8 @@ namespace muster::descriptor::xml {
 
 /// Gives access to the attributes and the content of one XML element. Its user is a *rule*: the function in grammar.hpp
 /// that handles this kind of element. A rule first asks for every attribute that it knows, and then reads the content
-/// once. At that point, any attribute that it has not asked for is an error. A member function that finds an error
-/// reports it to the `traversal` and returns an empty value.
+/// once. Reading the content refuses any attribute that the rule has not asked for. A member function that finds an
+/// error reports it to the `traversal` and returns an empty value.
 class element_reader {
  public:
   element_reader(traversal& owner, const element& source) : traversal_{owner}, element_{source} {}
@@ -27,7 +27,7 @@ class element_reader {
   [[nodiscard]] std::string required(const char* attribute);
   [[nodiscard]] std::string optional(const char* attribute, std::string_view fallback = {});
   [[nodiscard]] bool boolean(const char* attribute, bool fallback);
-  /// All attributes that were not asked for so far.
+  /// Returns all attributes that were not asked for so far. After this call, `check_attributes` refuses none.
   [[nodiscard]] std::map<std::string, std::string> other_attributes();
   /// Refuses attributes that were not asked for. `read_children` and `read_text` call this function.
   void check_attributes();

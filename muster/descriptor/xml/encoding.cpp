@@ -44,7 +44,7 @@ std::string_view find_declaration(std::string_view text) {
   return tag.ends_with("?>") ? tag : std::string_view{};
 }
 
-/// The encoding of a file whose declaration can be read as ASCII.
+/// The encoding that the XML declaration names, or else UTF-8. Reads the declaration as ASCII.
 std::string declared_encoding(std::string_view content) {
   const std::string_view declaration = find_declaration(content);
   const std::size_t quote = declaration.find_first_of("\"'", declaration.find("encoding"));

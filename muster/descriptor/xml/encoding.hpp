@@ -12,8 +12,8 @@ namespace muster::descriptor::xml {
 /// first bytes, because editors do not change the XML declaration when they save in another encoding. For other files
 /// the declaration names the encoding. Comments and empty lines may come before the declaration. The default is UTF-8.
 ///
-/// In the result, spaces replace the declaration, so lines and columns stay as they were. `invalid_argument` gives the
-/// position of the first byte that is not valid in the encoding.
+/// In the result, spaces replace the declaration, so lines and columns stay as they were. Fails with `invalid_argument`
+/// for an unknown encoding, or with the position of the first byte that is not valid in the encoding.
 [[nodiscard]] result<std::string> decode_text(std::string_view file, std::string_view content,
                                               std::vector<std::string>& warnings);
 

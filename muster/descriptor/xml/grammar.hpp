@@ -9,8 +9,8 @@ namespace muster::descriptor::xml {
 void read_element(element_reader& reader, const scope& context);
 
 /// A rule adds one element, with its content, to the descriptors of the scope. A rule may assume that the element is
-/// inside an ancestor that `element_kinds` in grammar.cpp allows for it. It gets a copy of the scope, which it extends
-/// for its children.
+/// in a place that the table `element_kinds` in grammar.cpp allows. Each rule gets a copy of the scope, and extends the
+/// copy for the element's children.
 namespace rules {
 
 // application_rules.cpp

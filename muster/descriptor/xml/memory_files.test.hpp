@@ -10,7 +10,7 @@ namespace muster::descriptor::xml {
 
 using memory_files = std::map<std::string, std::string>;
 
-/// Reads "a.xml".
+/// Reads the application whose main file is "a.xml".
 inline result<loaded_application> read_from(const memory_files& files, const options& read_options = {}) {
   const auto source = [&](const std::string& path, std::size_t) -> result<source_file> {
     if (!files.contains(path)) return fail(errc::not_found, "cannot read '{}'", path);

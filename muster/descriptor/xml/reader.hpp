@@ -19,11 +19,11 @@ struct source_file {
   std::string content;
 };
 
-/// Reads a file of at most `bytes_max`. The message of an error names the path.
+/// Reads a file, which must not be larger than `bytes_max`. An error's message must name the path.
 using file_source = std::function<result<source_file>(const std::string& path, std::size_t bytes_max)>;
 
 struct options {
-  /// The `<target>` elements to read, by `name` or by `application[.node[.server[.service]]].name`.
+  /// The `<target>` elements to read, each given as `name` or as `application[.node[.server[.service]]].name`.
   std::vector<std::string> targets{};
   /// These become variables of the application. A `<variable>` with the same name is ignored, even inside a `<node>`.
   std::map<std::string, std::string> variables{};

@@ -114,7 +114,7 @@ TEST(xml_reader, names_a_cycle_of_includes) {
             "c.xml:2:1: the includes form a cycle: b.xml -> c.xml -> b.xml (included from b.xml:2:3)");
 }
 
-/// Each of `length` files includes the next one `times` times.
+/// Each of `length` files includes the next one `times` times. One more file ends the chain; `last` is its content.
 memory_files chain_of_includes(std::size_t length, std::size_t times, std::string last) {
   memory_files files{{"a.xml", in_app("<include file='0'/>")}, {std::to_string(length), std::move(last)}};
   for (std::size_t i = 0; i < length; ++i) {

@@ -27,8 +27,8 @@ void read_server_attributes(element_reader& reader, IceGrid::ServerDescriptor& o
   out.activation = reader.optional("activation", "manual");
   out.activationTimeout = reader.optional("activation-timeout");
   out.deactivationTimeout = reader.optional("deactivation-timeout");
-  out.allocatable = reader.boolean("allocatable", false);
-  out.applicationDistrib = reader.boolean("application-distrib", true);
+  out.allocatable = reader.boolean("allocatable", /*fallback=*/false);
+  out.applicationDistrib = reader.boolean("application-distrib", /*fallback=*/true);
   out.iceVersion = reader.optional("ice-version");
 }
 

@@ -11,8 +11,8 @@
 namespace muster::descriptor::xml {
 namespace {
 
-/// A selected target may have a qualifier, as in `Shop.node1.debug`. Returns whether `qualifier` is a prefix of
-/// `application.node.server.service.`, written with the names of the elements that enclose `context`.
+/// A selected target may have a qualifier, such as `Shop.node1.` in `Shop.node1.debug`. Returns whether `qualifier` is
+/// a prefix of `application.node.server.service.`, written with the names that these four have in `context`.
 bool matches_qualifier(std::string_view qualifier, const scope& context) {
   constexpr std::string_view none;
   for (const std::string_view name :
@@ -141,7 +141,7 @@ void traversal::visit_element(const element& child, const scope& context) {
                   excerpt(child.name));
   } else if (child.name == "include") {
     include(reader, context);
-    visit_children(child, context);
+    visit_children(child, context);  // the <include> element's own children follow those of the file
   } else {
     read_element(reader, context);
   }

@@ -22,7 +22,7 @@ class traversal {
  public:
   traversal(const file_source& files, const options& read_options) : files_{files}, read_options_{read_options} {}
 
-  /// Call it once.
+  /// Call this function only once per object.
   [[nodiscard]] result<loaded_application> read(const std::string& path);
 
   void visit_children(const element& parent, const scope& context);
@@ -56,7 +56,7 @@ class traversal {
 
   const file_source& files_;
   const options& read_options_;
-  std::vector<open_file> open_files_;          ///< each includes the next
+  std::vector<open_file> open_files_;          ///< each file includes the next
   std::map<std::string, document> documents_;  ///< by `source_file::identity`, so that a file is parsed once
   std::set<std::string> used_targets_;
   std::size_t file_bytes_{};

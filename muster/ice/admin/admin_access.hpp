@@ -18,8 +18,8 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
  public:
   using file_reply = std::function<void(const std::shared_ptr<IceGrid::FileIteratorPrx>&)>;
 
-  /// `category` is the identity category of the file iterators. It belongs to this session alone, so a Glacier2 filter
-  /// can name it. `on_request` is called for each request to an iterator.
+  /// `category` is the identity category of the file iterators. No other session uses it, so a Glacier2 filter can
+  /// allow the whole category. `on_request` is called for each request to an iterator.
   admin_access(std::shared_ptr<session_host> host, const registry::requester& session,
                const session_host::open_request& request, std::string category,
                owned_object::request_callback on_request);
@@ -29,7 +29,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
   /// The proxy for `AdminSession::getAdminCallbackTemplate`: servers reach the administrator's own objects through it.
   /// Null for a session through Glacier2, because Glacier2 routes such callbacks.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> callback_template();
-  /// Finds where `request.last_lines` begin, and responds with an iterator that reads from there.
+  /// Responds with an iterator that begins `request.last_lines` lines before the end of the file.
   void open_file(const registry::process_name& process, const node_protocol::file_read& request, file_reply response,
                  session_host::exception_callback exception);
   void close();

@@ -24,7 +24,7 @@ class admin_applications : public ::testing::Test {
 
 TEST_F(admin_applications, are_added_as_icegridadmin_adds_them) {
   admin_->addApplication(app_);
-  EXPECT_NO_THROW(admin_->patchApplication("app", true)) << "there is nothing to patch";
+  EXPECT_NO_THROW(admin_->patchApplication("app", /*shutdown=*/true)) << "there is nothing to patch";
   EXPECT_THAT(admin_->getAllApplicationNames(), ElementsAre("app"));
   const auto info = admin_->getApplicationInfo("app");
   EXPECT_EQ(info.revision, 1);
@@ -79,7 +79,7 @@ TEST_F(admin_applications, that_do_not_exist_are_named_in_the_exception) {
       [&] { admin_->updateApplication(update); },
       [&] { admin_->updateApplicationWithoutRestart(update); },
       [&] { admin_->removeApplication("zz"); },
-      [&] { admin_->patchApplication("zz", false); },
+      [&] { admin_->patchApplication("zz", /*shutdown=*/false); },
       [&] { admin_->instantiateServer("zz", "node1", {}); },
       [&] { (void)admin_->getApplicationInfo("zz"); },
   };
@@ -146,7 +146,7 @@ TEST_F(admin_applications, list_their_servers_but_refuse_commands_while_the_node
   EXPECT_EQ(info.revision, 1);
   EXPECT_EQ(info.descriptor->adapters.size(), 2U);
   EXPECT_EQ(admin_->getServerAdminCategory(), "T-RegistryServerAdminRouter");
-  EXPECT_NO_THROW(admin_->patchServer("app-server1", true)) << "there is nothing to patch";
+  EXPECT_NO_THROW(admin_->patchServer("app-server1", /*shutdown=*/true)) << "there is nothing to patch";
 
   const auto calls_for_server = [&](const std::string& id) -> std::vector<std::function<void()>> {
     return {[=, this] { (void)admin_->getServerState(id); },
@@ -163,7 +163,7 @@ TEST_F(admin_applications, list_their_servers_but_refuse_commands_while_the_node
   }
   auto unknown_server_calls = calls_for_server("zz");
   unknown_server_calls.push_back([&] { (void)admin_->getServerInfo("zz"); });
-  unknown_server_calls.push_back([&] { admin_->patchServer("zz", true); });
+  unknown_server_calls.push_back([&] { admin_->patchServer("zz", /*shutdown=*/true); });
   for (const auto& call : unknown_server_calls) EXPECT_THROW(call(), IceGrid::ServerNotExistException);
 
   const auto calls_for_node = [&](const std::string& name) -> std::vector<std::function<void()>> {
@@ -186,8 +186,8 @@ TEST_F(admin_applications, with_files_to_distribute_cannot_be_patched) {
   distributed.nodes.at("node1").servers.at(0)->applicationDistrib = true;
   admin_->addApplication(distributed);
   EXPECT_TRUE(master_.replica.log.wait_for("application_warning", "application=app", "distrib"));
-  EXPECT_THROW(admin_->patchApplication("app", true), IceGrid::PatchException);
-  EXPECT_THROW(admin_->patchServer("app-server1", true), IceGrid::PatchException);
+  EXPECT_THROW(admin_->patchApplication("app", /*shutdown=*/true), IceGrid::PatchException);
+  EXPECT_THROW(admin_->patchServer("app-server1", /*shutdown=*/true), IceGrid::PatchException);
 }
 
 TEST_F(admin_applications, have_no_default_templates_unless_a_file_is_configured) {

@@ -77,7 +77,7 @@ std::shared_ptr<IceGrid::RegistryPrx> find_master_or_any(IceGrid::LocatorPrx& lo
   try {
     if (auto master = find_registry_object(locator, "")) return master;
   } catch (const Ice::LocalException&) {
-    // If the locator itself has failed, the next call reports it.
+    // If the locator itself has failed, `getLocalRegistry` below throws too.
   }
   return locator.getLocalRegistry();
 }
@@ -95,7 +95,7 @@ std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const IceGrid::Re
           ? registry->createAdminSessionFromSecureConnection()
           : registry->createAdminSession(properties.getPropertyWithDefault("IceGridAdmin.Username", "muster"),
                                          properties.getPropertyWithDefault("IceGridAdmin.Password", "none"));
-  // Requests may not be enough to keep a session alive, so the connection sends heartbeats within the session's
+  // Requests alone might not keep the session alive, so the connection sends heartbeats within the session's
   // timeout. The connection is null if the registry runs in the same communicator.
   const auto connection = registry->ice_getCachedConnection();
   if (!connection) return session->ice_invocationTimeout(admin_request_timeout_ms);

@@ -30,7 +30,7 @@ template <typename Response>
   };
 }
 
-/// The same for a response that takes only a part of the result. `select` is a member pointer or a function.
+/// Like `reply_callback`, but responds with `select(value)`. `select` is a member pointer or a function.
 template <typename Select, typename Response>
 [[nodiscard]] auto reply_callback_selecting(Select select, Response response,
                                             std::function<void(std::exception_ptr)> exception) {

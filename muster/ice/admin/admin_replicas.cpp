@@ -6,8 +6,8 @@
 #include "muster/ice/admin/admin_exceptions.hpp"
 #include "muster/ice/admin/admin_servant.hpp"
 
-// The operations of `IceGrid::Admin` on this replica and the other active ones. A slave learns about the other replicas
-// from its master.
+// The operations of `IceGrid::Admin` that concern replicas: this one and the other active ones. A slave learns about
+// the other replicas from its master.
 namespace muster::ice {
 namespace {
 

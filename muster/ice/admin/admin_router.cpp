@@ -42,7 +42,7 @@ void admin_router::waiting_calls::remove(const Ice::Identity& target) {
   --total_;
 }
 
-admin_router::admin_router(const open_adapters& adapters, std::shared_ptr<registry::administration> administration)
+admin_router::admin_router(const servant_context& adapters, std::shared_ptr<registry::administration> administration)
     : settings_{adapters.settings},
       log_{adapters.log},
       administration_{std::move(administration)},
@@ -53,7 +53,7 @@ admin_router::admin_router(const open_adapters& adapters, std::shared_ptr<regist
   }
 }
 
-std::shared_ptr<admin_router> admin_router::serve(const open_adapters& adapters,
+std::shared_ptr<admin_router> admin_router::serve(const servant_context& adapters,
                                                   std::shared_ptr<registry::administration> administration) {
   auto router = std::make_shared<admin_router>(adapters, std::move(administration));
   for (const auto& [category, kind] : router->kind_by_category_) {

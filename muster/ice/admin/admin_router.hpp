@@ -18,15 +18,15 @@ namespace muster::ice {
 [[nodiscard]] std::string admin_category(const std::string& instance, registry::process_kind kind);
 
 /// Passes requests on to the `Ice.Admin` objects of servers, nodes and replicas, for the owners of administrative
-/// sessions. As in IceGrid, every failure is an `Ice::ObjectNotExistException`. Any thread may call it, and it never
-/// blocks.
+/// sessions. As in IceGrid, a request that cannot be passed on fails with `Ice::ObjectNotExistException` (but see
+/// `waiting_calls::add`). Any thread may call the router, and it never blocks.
 class admin_router final : public Ice::BlobjectArrayAsync {
  public:
   using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
 
-  admin_router(const open_adapters& adapters, std::shared_ptr<registry::administration> administration);
+  admin_router(const servant_context& adapters, std::shared_ptr<registry::administration> administration);
   /// Makes a router and adds it to the adapters that serve administrative sessions.
-  [[nodiscard]] static std::shared_ptr<admin_router> serve(const open_adapters& adapters,
+  [[nodiscard]] static std::shared_ptr<admin_router> serve(const servant_context& adapters,
                                                            std::shared_ptr<registry::administration> administration);
 
   /// The owner may send requests through this `admin_router` until all its sessions are removed.
@@ -57,8 +57,8 @@ class admin_router final : public Ice::BlobjectArrayAsync {
   /// Identifies a caller: a client by its connection, a Glacier2 router by its certificate.
   using owner_key = std::pair<Ice::ConnectionPtr, std::string>;
 
-  /// The caller and its session; only an address if it has several. Throws `Ice::ObjectNotExistException` if it has
-  /// none.
+  /// The caller and its session. If the caller has several sessions, the `requester` holds only the caller's address.
+  /// Throws `Ice::ObjectNotExistException` if the caller has no session.
   [[nodiscard]] std::pair<std::shared_ptr<caller>, registry::requester> identify(const Ice::Current& current) const;
 
   const config::registry_settings& settings_;

@@ -23,7 +23,7 @@ void admin_servant::in_background(task work, const exception_callback& exception
 void admin_servant::answer_names(const session_host& host, const Ice::StringSeq& names, std::string_view operation,
                                  const reply<Ice::StringSeq>& response) {
   std::size_t reply_bytes = 0;
-  for (const auto& name : names) reply_bytes += name.size() + (name.size() < 255 ? 1 : 5);
+  for (const auto& name : names) reply_bytes += name.size() + (name.size() < 255 ? 1 : 5);  // with its size prefix
   log_if_large_reply(host.communicator(), operation, reply_bytes);
   response(names);
 }

@@ -140,7 +140,7 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
   [[nodiscard]] registry::administration& administration() const noexcept { return host_->administration(); }
 
   /// Calls `response` with the proxy of the `Ice.Admin` object of `process`, or `exception` if no such process is
-  /// known. It does so before it returns.
+  /// known. The callback runs before this function returns.
   void answer_admin_proxy(const registry::process_name& process, const proxy_reply& response,
                           const exception_callback& exception) const;
   /// Runs slow work on the background thread, so that other requests need not wait for it. Calls `exception`

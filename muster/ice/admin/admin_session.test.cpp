@@ -111,7 +111,7 @@ TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions
   (void)session->getReplicaName();  // Requests are dispatched in order, so `startUpdate` has arrived.
   lock_requested.set_value();
   lock_acquired.get_future().wait();
-  (void)session->getReplicaName();
+  (void)session->getReplicaName();  // This round trip gives a premature answer time to arrive.
   EXPECT_EQ(lock.wait_for(std::chrono::seconds{0}), std::future_status::timeout) << "the answer came too early";
   change_proposed.set_value();
   (void)lock.get();
@@ -199,7 +199,7 @@ TEST_F(admin_session, leaks_no_memory_over_thousands_of_sessions_on_one_connecti
   const auto before = bytes_after(500, cycle);
   const auto lines_before = master_.replica.log.lines().size();
   const auto after = bytes_after(2000, cycle);
-  // The test's log keeps two lines in memory for each session. A line takes about 100 bytes with its allocations.
+  // The test's log keeps two lines in memory for each session. Allow 160 bytes for a line, which takes about 100.
   const auto log_bytes = (master_.replica.log.lines().size() - lines_before) * 160;
   EXPECT_LT(after, before + log_bytes + 64UL * 1024) << "bytes in use grew with the number of past sessions";
 }
@@ -264,7 +264,7 @@ TEST(admin_session_with_a_2_s_timeout, lives_while_it_is_kept_alive_or_pinged) {
 }
 
 TEST(registry_without_verifiers, names_the_missing_property) {
-  administered_replica master{{}};
+  administered_replica master{/*properties=*/{}};
   const administrator joe{master};
   auto& registry = *joe.registry();
   EXPECT_EQ(reason_of<PermissionDeniedException>([&] { (void)registry.createSession("joe", ""); }),

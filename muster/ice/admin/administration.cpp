@@ -31,7 +31,7 @@ class missing_object_watch final : public Ice::ServantLocator {
 
 // Wraps the objects that all clients share, such as the locator, so that a request to one of them keeps alive the
 // sessions of the connection on which it arrives.
-void watch_shared_objects(const open_adapters& adapters, const session_host& host) {
+void watch_shared_objects(const servant_context& adapters, const session_host& host) {
   const auto add_keep_alive = [&](const Ice::ObjectAdapterPtr& adapter, const Ice::Identity& id) {
     adapter->add(host.with_keep_alive(adapter->remove(id)), id);
   };
@@ -51,7 +51,7 @@ void watch_shared_objects(const open_adapters& adapters, const session_host& hos
 
 }  // namespace
 
-result<void> add_administration(const open_adapters& adapters, verifier_sources sources,
+result<void> add_administration(const servant_context& adapters, verifier_sources sources,
                                 registry::template_reader read_templates) {
   sources.locator = adapters.locator;
   auto verifiers = make_verifiers(adapters.communicator, adapters.settings, sources);

@@ -29,7 +29,7 @@ class administered_replica {
       const config::property_map& properties = open_access_properties(),
       std::shared_ptr<tests::store_content> content = std::make_shared<tests::store_content>())
       : replica{properties,
-                {[this](const open_adapters& adapters) {
+                {[this](const servant_context& adapters) {
                   client_adapter = adapters.client;
                   session_manager = adapters.session_manager;
                   admin_session_manager = adapters.admin_session_manager;
@@ -85,8 +85,8 @@ class administrator {
   std::shared_ptr<IceGrid::RegistryPrx> registry_;
 };
 
-/// The reason in the exception of type `Refusal` that `call` throws, or "nothing was thrown". Passes on other
-/// exceptions.
+/// The reason in the exception of type `Refusal` that `call` throws, or "nothing was thrown". For an
+/// `AccessDeniedException` it is the user who holds the update lock. Other exceptions propagate.
 template <typename Refusal, typename Call>
 std::string reason_of(Call&& call) {
   try {

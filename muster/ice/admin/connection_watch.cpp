@@ -31,7 +31,7 @@ void connection_watch::add_client(const Ice::ConnectionPtr& connection, session:
   connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff,
                      is_default_heartbeat ? Ice::ACMHeartbeat::HeartbeatOff : original_acm.heartbeat);
   const std::lock_guard lock{mutex_};
-  connections_.at(connection).configured_acm = original_acm;
+  connections_.at(connection).original_acm = original_acm;
 }
 
 void connection_watch::add_router(const Ice::ConnectionPtr& connection, session::session_id id,
@@ -48,7 +48,7 @@ bool connection_watch::add(const Ice::ConnectionPtr& connection, session::sessio
     is_first = callbacks.empty();
     callbacks.emplace(id, std::move(on_closed));
   }
-  // Ice also calls this if the connection is closed already, so no session misses the close.
+  // Ice calls this callback even if the connection is closed already, so no session misses the close.
   connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed_connection) {
     if (const auto self = weak.lock()) self->handle_closed(closed_connection);
   });
@@ -63,7 +63,7 @@ void connection_watch::remove(const Ice::ConnectionPtr& connection, session::ses
     if (found == connections_.end()) return;
     found->second.on_closed.erase(id);
     if (!found->second.on_closed.empty()) return;
-    original_acm = found->second.configured_acm;
+    original_acm = found->second.original_acm;
     connections_.erase(found);
   }
   if (original_acm) connection->setACM(Ice::nullopt, original_acm->close, original_acm->heartbeat);
@@ -71,7 +71,7 @@ void connection_watch::remove(const Ice::ConnectionPtr& connection, session::ses
 
 void connection_watch::handle_request(const Ice::Current& current) {
   if (!current.con) return;
-  // An Ice 3.8 client expects signs of life even without a session, so begin at the connection's first request.
+  // An Ice 3.8 client expects signs of life even without a session, so answer heartbeats from the first request on.
   if (current.requestId == 1) answer_heartbeats(current.con);
   // The client cannot rely on the reply as a sign of life: the request may be oneway, or the reply may be slow.
   if (renew(current.con)) send_heartbeat(current.con);

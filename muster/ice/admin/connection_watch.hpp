@@ -18,7 +18,7 @@ namespace muster::ice {
 ///
 /// Each request or heartbeat on a client's connection keeps all of its sessions alive, and the replica answers with
 /// heartbeats. The replica must not send heartbeats on a timer: a client with `HeartbeatOnIdle` would then never find
-/// the connection idle, and so never send its own.
+/// the connection idle, and so never send a heartbeat itself.
 class connection_watch : public std::enable_shared_from_this<connection_watch> {
  public:
   /// `sessions` must live until Ice's run time has made its last callback. A zero `timeout` means that sessions do not
@@ -28,7 +28,7 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
   // Only the strand adds and removes sessions.
   /// The session ends when the connection closes.
   void add_client(const Ice::ConnectionPtr& connection, session::session_id id);
-  /// `on_closed` is called on one of Ice's threads, and must not block.
+  /// For a Glacier2 router's connection. `on_closed` is called on one of Ice's threads, and must not block.
   void add_router(const Ice::ConnectionPtr& connection, session::session_id id, std::function<void()> on_closed);
   void remove(const Ice::ConnectionPtr& connection, session::session_id id);
 
@@ -41,7 +41,7 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
  private:
   struct connection_state {
     std::map<session::session_id, std::function<void()>> on_closed;
-    std::optional<Ice::ACM> configured_acm;  ///< the original settings, while this class overrides them
+    std::optional<Ice::ACM> original_acm;  ///< set while this class overrides the connection's ACM settings
     instant next_renewal{};
   };
 

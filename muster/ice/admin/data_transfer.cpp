@@ -58,8 +58,8 @@ void add_registrations(transfer::registry_data& out, const IceGrid::ObjectInfoSe
   }
 }
 
-/// icegridregistry stores its own well-known objects, such as its locator, together with the users' objects. An object
-/// is one of its own if the category of the identity is the instance name.
+/// icegridregistry stores its own well-known objects, such as its locator, together with the users' objects. The
+/// category of its own objects is the instance name, which is read here from its `InternalRegistry` objects.
 void remove_own_objects(IceGrid::ObjectInfoSeq& objects) {
   std::set<std::string> instances;
   for (const auto& [proxy, type] : objects) {

@@ -9,7 +9,7 @@ namespace muster::ice {
 
 /// Converts proxies to and from text. A proxy is written in Ice's notation, or as `bytes:HEX` if reading that notation
 /// back would change the proxy. The communicator must have no `Ice.Default.*` settings that change proxies, and must
-/// know the transport ssl.
+/// support `ssl` endpoints.
 [[nodiscard]] transfer::proxy_text_codec make_proxy_text_codec(const Ice::CommunicatorPtr& communicator);
 
 /// Reads the data of a running registry, without the registry's own objects.

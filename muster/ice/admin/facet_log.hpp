@@ -15,8 +15,8 @@ class facet_log final : public event_log {
  public:
   explicit facet_log(event_log& log) : log_{log} {}
 
-  /// Sets the communicator's logger, through which events reach the facet. That logger writes its messages back to this
-  /// log, but `write` ignores the echo of an event. Pass null before the communicator is destroyed.
+  /// Sets the communicator's logger, through which events reach the facet. That logger also writes each event back to
+  /// this log; `write` ignores this echo. Pass null before the communicator is destroyed.
   void attach_logger(std::shared_ptr<Ice::Logger> logger);
 
   [[nodiscard]] bool wants(severity level) const noexcept override { return log_.wants(level); }

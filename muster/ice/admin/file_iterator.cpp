@@ -20,7 +20,7 @@ Ice::StringSeq to_chunk_lines(std::string_view text) {
 }
 
 /// Clients ask for as many bytes as their Ice.MessageSizeMax allows, so the registry returns a little less, to leave
-/// room for the headers of the reply. That limit is at least 1 KB, so a smaller size does not stem from it and is kept.
+/// room for the headers of the reply. Ice.MessageSizeMax is at least 1 KB, so a smaller `size` is not reduced.
 std::uint32_t chunk_bytes_for(int size) {
   constexpr std::uint32_t smallest_message_limit = 1024;
   constexpr std::uint32_t header_bytes = 64;
@@ -30,10 +30,10 @@ std::uint32_t chunk_bytes_for(int size) {
 
 }  // namespace
 
-file_iterator::file_iterator(std::shared_ptr<session_host> host, registry::process_name owner,
+file_iterator::file_iterator(std::shared_ptr<session_host> host, registry::process_name process,
                              node_protocol::file_read next_read, std::function<void()> on_destroy)
     : host_{std::move(host)},
-      owner_{std::move(owner)},
+      process_{std::move(process)},
       on_destroy_{std::move(on_destroy)},
       next_read_{std::move(next_read)} {}
 
@@ -54,7 +54,7 @@ void file_iterator::readAsync(int size, std::function<void(bool, const Ice::Stri
     self->is_reading_ = false;
     chunk ? response(chunk->is_at_end, to_chunk_lines(chunk->text)) : refuse(chunk.error().cause.message);
   };
-  host_->administration().read_file(owner_, next_read_, std::move(answer));
+  host_->administration().read_file(process_, next_read_, std::move(answer));
 }
 
 void file_iterator::destroyAsync(std::function<void()> response, session_host::exception_callback,

@@ -16,7 +16,7 @@ namespace muster::ice {
 class file_iterator final : public IceGrid::FileIterator, public std::enable_shared_from_this<file_iterator> {
  public:
   /// `next_read` names the file and the offset at which the first read begins.
-  file_iterator(std::shared_ptr<session_host> host, registry::process_name owner, node_protocol::file_read next_read,
+  file_iterator(std::shared_ptr<session_host> host, registry::process_name process, node_protocol::file_read next_read,
                 std::function<void()> on_destroy);
 
   void readAsync(int size, std::function<void(bool, const Ice::StringSeq&)> response,
@@ -26,7 +26,7 @@ class file_iterator final : public IceGrid::FileIterator, public std::enable_sha
 
  private:
   const std::shared_ptr<session_host> host_;
-  const registry::process_name owner_;
+  const registry::process_name process_;
   const std::function<void()> on_destroy_;
   std::atomic<bool> is_reading_{false};
   node_protocol::file_read next_read_;  ///< only the read in progress uses it

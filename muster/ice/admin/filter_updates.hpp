@@ -47,9 +47,9 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
   session::router_filter filter_;
   std::map<session::filter_kind, std::shared_ptr<Ice::ObjectPrx>> sets_;  ///< the router's filters, fetched on demand
   std::vector<session::filter_call> calls_;  ///< the rest of this round; the first call is in progress
-  std::vector<update_done> this_round_;
+  std::vector<update_done> this_round_;      ///< called when this round ends
   std::vector<update_done> next_round_;
-  bool is_outdated_{false};
+  bool is_outdated_{false};  ///< `update` was called after this round began
   result<void> status_;
 };
 

@@ -51,7 +51,7 @@ struct observer_parameters {
       const auto node = by_name.find(server.node);
       if (node == by_name.end() || observation::is_gone(server.status)) return;
       const auto summary = observation::summary_of(server.status);
-      // Observers assume the default summary for a server that is left out.
+      // Observers assume that an unlisted server is inactive and enabled, as in a default `server_summary`.
       if (summary != observation::server_summary{}) node->second.servers.push_back(info_of(server.status.id, summary));
       for (const auto& adapter : server.status.adapters) node->second.adapters.push_back(info_of(adapter));
     };

@@ -10,7 +10,7 @@
 
 namespace muster::ice {
 
-/// Starts the call to an IceGrid observer that corresponds to a notification. Converting an `initial_state` (the whole
+/// Starts to send a notification to an IceGrid observer, by the matching call. Converting an `initial_state` (the whole
 /// state, which a new observer gets first) to Ice's types may take a while, but this function never waits for the
 /// observer. Exactly one of the two callbacks is called.
 void call_observer(const std::shared_ptr<Ice::ObjectPrx>& observer, const observation::notification& notification,

@@ -14,9 +14,9 @@ namespace muster::ice {
 
 /// Identifies the caller that may use the objects of a session.
 ///
-/// A session made by `Registry` belongs to the connection that asked for it. One made by a session manager belongs to
-/// the Glacier2 router that asked. A router closes idle connections and opens others, perhaps from another address, so
-/// it is recognised by its certificate.
+/// A session made by `Registry` belongs to the connection that asked for it. A session made by a session manager
+/// belongs to the Glacier2 router that asked. A router closes idle connections and opens others, perhaps from another
+/// address, so it is recognised by its certificate.
 ///
 /// If the router sent no certificate, the session's objects answer every caller that knows their identity and reaches
 /// the session manager's endpoints. This grants no extra access: such a caller could ask the manager for a session

@@ -20,8 +20,8 @@ class process_facet final : public Ice::Process {
 
   void shutdown(const Ice::Current&) override { on_shutdown_(); }
 
-  void writeMessage(std::string message, int descriptor, const Ice::Current& current) override {
-    if (original_) original_->writeMessage(std::move(message), descriptor, current);
+  void writeMessage(std::string message, int file_descriptor, const Ice::Current& current) override {
+    if (original_) original_->writeMessage(std::move(message), file_descriptor, current);
   }
 
  private:

@@ -31,10 +31,10 @@ class change_applier {
                  std::shared_ptr<Ice::LocatorRegistryPrx> registry)
       : communicator_{std::move(communicator)}, admin_{std::move(admin)}, registry_{std::move(registry)} {}
 
-  /// Applies the change. Returns the content that it replaced or removed, for people to read; empty if there was none.
+  /// Applies the change. Returns the proxy that it replaced or removed, as text; empty if there was none.
   result<std::string> apply(const catalog::change& change) const {
     try {
-      std::string before = replaced_content(change);
+      std::string before = replaced_proxy(change);
       std::visit(
           overloaded{
               [&](const catalog::add_object& entry) { admin_->addObjectWithType(proxy_of(entry.proxy), entry.type); },
@@ -59,7 +59,7 @@ class change_applier {
   }
 
  private:
-  [[nodiscard]] std::string replaced_content(const catalog::change& change) const {
+  [[nodiscard]] std::string replaced_proxy(const catalog::change& change) const {
     return std::visit(
         overloaded{[&](const catalog::update_object& entry) {
                      return replaced_object(proxy_of(entry.proxy)->ice_getIdentity(), proxy_of(entry.proxy));

@@ -73,7 +73,7 @@ void registry_servant::open_by_password(session::session_kind kind,
                                         const std::string& password, open_done on_opened, exception_callback on_failed,
                                         const Ice::Current& current) {
   if (!verifier) {
-    on_failed(to_permission_denied(no_verifier_message(kind, false)));
+    on_failed(to_permission_denied(no_verifier_message(kind, /*is_ssl=*/false)));
     return;
   }
   if (user.empty()) {
@@ -93,7 +93,7 @@ void registry_servant::open_by_connection(session::session_kind kind,
                                           open_done on_opened, exception_callback on_failed,
                                           const Ice::Current& current) {
   if (!verifier) {
-    on_failed(to_permission_denied(no_verifier_message(kind, true)));
+    on_failed(to_permission_denied(no_verifier_message(kind, /*is_ssl=*/true)));
     return;
   }
   auto info = ssl_info_of(current.con);

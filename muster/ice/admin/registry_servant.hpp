@@ -10,8 +10,8 @@
 
 namespace muster::ice {
 
-/// Serves `IceGrid::Registry`, which makes sessions. On the master its name is `Registry`, on a slave
-/// `Registry-<replica>`.
+/// Serves `IceGrid::Registry`, which makes sessions. The name in the object's identity is `Registry` on the master, and
+/// `Registry-<replica>` on a slave.
 class registry_servant final : public IceGrid::Registry, public std::enable_shared_from_this<registry_servant> {
  public:
   registry_servant(std::shared_ptr<session_host> host, permissions_verifiers verifiers, Ice::ObjectAdapterPtr adapter)

@@ -101,7 +101,7 @@ void routed_session::handle_ping_outcome(const std::string& failure) {
   is_pinging_ = false;
   const bool has_missed_before = std::exchange(has_missed_ping_, !failure.empty());
   if (failure.empty() || has_ended_) return;
-  // The first failure may only mean that an old connection has broken.
+  // Try once more: perhaps the first ping failed just because it used an old connection that had broken.
   if (!has_missed_before) return ping();
   give_up(event{severity::warning, "router_lost"}, "the router does not confirm the session: " + failure);
 }
@@ -116,8 +116,8 @@ void routed_session::give_up(event warning, const std::string& reason) {
 void routed_session::handle_ended() {
   has_ended_ = true;
   ports_.watch->remove(std::exchange(connection_, nullptr), id_);
-  // A client can destroy this session but keep its session with the router. It must then lose access to the objects
-  // that it had allocated.
+  // A client can destroy this session but keep its session with the router. The router must then stop letting it
+  // call the objects that it had allocated.
   update_filters(/*done=*/{});
 }
 

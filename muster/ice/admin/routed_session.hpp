@@ -24,7 +24,7 @@ struct session_router {
 /// - Without a control, the session ends if the router's connection closes and no request comes on another connection
 ///   in time: within `check_interval`, or within 24 hours after a graceful close.
 ///
-/// Only the strand uses this object, except for `handle_request`. It never waits for the router.
+/// All member functions but `handle_request` must be called on the strand. None of them waits for the router.
 class routed_session : public std::enable_shared_from_this<routed_session> {
  public:
   /// `service` and `log` must live until Ice's run time has made its last callback.
@@ -53,6 +53,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
  private:
   void handle_closed(const Ice::ConnectionPtr& connection);
   void ping();
+  /// `failure` is empty if the ping has succeeded.
   void handle_ping_outcome(const std::string& failure);
   void give_up(event warning, const std::string& reason);
   [[nodiscard]] executor& strand() const noexcept { return ports_.service.sessions().strand(); }

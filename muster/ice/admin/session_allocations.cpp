@@ -21,13 +21,13 @@ std::exception_ptr to_allocation_exception(const error& cause, const Ice::Identi
 void client_session_servant::allocateObjectByIdAsync(Ice::Identity id, object_reply response,
                                                      exception_callback exception, const Ice::Current&) {
   host_->service().allocator().allocate(session_.id, id, allocation_timeout_,
-                                        answer_allocation(id, std::move(response), std::move(exception)));
+                                        allocation_callback(id, std::move(response), std::move(exception)));
 }
 
 void client_session_servant::allocateObjectByTypeAsync(std::string type, object_reply response,
                                                        exception_callback exception, const Ice::Current&) {
   host_->service().allocator().allocate(session_.id, std::move(type), allocation_timeout_,
-                                        answer_allocation({}, std::move(response), std::move(exception)));
+                                        allocation_callback(/*id=*/{}, std::move(response), std::move(exception)));
 }
 
 void client_session_servant::releaseObjectAsync(Ice::Identity id, done response, exception_callback exception,
@@ -47,9 +47,9 @@ void client_session_servant::setAllocationTimeoutAsync(int timeout, done respons
   response();
 }
 
-std::function<void(const result<bytes>&)> client_session_servant::answer_allocation(const Ice::Identity& id,
-                                                                                    object_reply response,
-                                                                                    exception_callback exception) {
+std::function<void(const result<bytes>&)> client_session_servant::allocation_callback(const Ice::Identity& id,
+                                                                                      object_reply response,
+                                                                                      exception_callback exception) {
   return [self = shared_from_this(), id, response = std::move(response),
           exception = std::move(exception)](const result<bytes>& encoded) {
     if (!encoded) return exception(to_allocation_exception(encoded.error(), id));

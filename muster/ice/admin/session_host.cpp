@@ -19,7 +19,7 @@ Ice::Identity new_identity(const std::string& instance) { return {Ice::generateU
 
 }  // namespace
 
-// The objects that a session serves.
+// The Ice objects of one session.
 struct session_host::session_objects {
   session_objects(Ice::ObjectAdapterPtr serving_adapter, Ice::Identity session_identity)
       : adapter{std::move(serving_adapter)}, session{std::move(session_identity)} {}
@@ -38,7 +38,7 @@ struct session_host::session_objects {
                                     {filter_kind::identity, session.name, session.category}};
     if (!admin) return entries;
     entries.insert({filter_kind::identity, admin->name, admin->category});
-    entries.insert({filter_kind::category, session.name});  // the session's file iterators
+    entries.insert({filter_kind::category, session.name});  // the category of the session's file iterators
     for (const auto kind : {process_kind::server, process_kind::node, process_kind::replica}) {
       entries.insert({filter_kind::category, admin_category(instance, kind)});
     }
@@ -68,7 +68,7 @@ struct session_host::session_state {
   session_objects objects;
 };
 
-session_host::session_host(const open_adapters& adapters, std::shared_ptr<registry::administration> administration)
+session_host::session_host(const servant_context& adapters, std::shared_ptr<registry::administration> administration)
     : settings_{adapters.settings},
       communicator_{adapters.communicator},
       service_{adapters.service},
@@ -190,7 +190,7 @@ std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::reques
   const auto add = [&](const std::shared_ptr<Ice::Object>& object, const Ice::Identity& id) {
     const auto proxy = request.adapter->add(std::make_shared<owned_object>(request.owner, object, on_request), id);
     // A Glacier2 router that owns a session is recognised by its certificate, if it has sent one. It can send that
-    // certificate only over TLS, so its proxies must have no other endpoints.
+    // certificate only over TLS, so the proxies that the router gets must have only TLS endpoints.
     return request.owner.certificate.empty() ? proxy : with_secure_endpoints_only(proxy);
   };
   const auto self = shared_from_this();

@@ -24,7 +24,7 @@ class admin_router;
 /// thread may call it, and it never blocks.
 class session_host : public std::enable_shared_from_this<session_host> {
  public:
-  session_host(const open_adapters& adapters, std::shared_ptr<registry::administration> administration);
+  session_host(const servant_context& adapters, std::shared_ptr<registry::administration> administration);
 
   struct open_request {
     session::session_kind kind{};

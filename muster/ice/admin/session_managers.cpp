@@ -25,7 +25,7 @@ session_owner router_as_owner(const Ice::Current& current) {
   if (host != current.ctx.end() && port != current.ctx.end()) {
     route = fmt::format("{}:{} via {}", host->second, port->second, route);
   }
-  return {nullptr, peer_certificate(current.con), std::move(route)};
+  return {/*connection=*/nullptr, peer_certificate(current.con), std::move(route)};
 }
 
 std::exception_ptr cannot_create(const std::string& reason) {

@@ -62,6 +62,7 @@ class session_managers : public ::testing::Test {
     return Ice::checkedCast<Proxy>(router_->stringToProxy(direct->ice_toString()));
   }
 
+  // The verifier timeout also limits how long the registry waits for a router to report its session timeout.
   administered_replica master_{with_managers({{"Muster.Registry.VerifierTimeout", "1000"}})};
   administrator joe_{master_};
   const Ice::CommunicatorHolder router_{Ice::InitializationData{}};
@@ -146,7 +147,7 @@ TEST_F(session_managers, refuse_a_certificate_that_cannot_be_read) {
 
 TEST(session_managers_of_a_slave, serve_administrators_only) {
   auto content = std::make_shared<tests::store_content>();
-  { administered_replica master{open_access_properties(), content}; }
+  { administered_replica master{open_access_properties(), content}; }  // leaves data for the slave to start with
   administered_replica slave{with_managers({{"IceGrid.Registry.ReplicaName", "S1"},
                                             {"Ice.Default.Locator", "T/Locator:tcp -h 127.0.0.1 -p 1"}}),
                              content};

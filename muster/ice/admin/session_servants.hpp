@@ -89,9 +89,9 @@ class client_session_servant final : public IceGrid::Session,
                                  const Ice::Current& current) override;
 
  private:
-  [[nodiscard]] std::function<void(const result<bytes>&)> answer_allocation(const Ice::Identity& id,
-                                                                            object_reply response,
-                                                                            exception_callback exception);
+  [[nodiscard]] std::function<void(const result<bytes>&)> allocation_callback(const Ice::Identity& id,
+                                                                              object_reply response,
+                                                                              exception_callback exception);
   /// Answers a call that has allocated or released the object `id`. If the session has a router, it first waits until
   /// the router's filters are updated. Called on the strand.
   void confirm(event trace, const Ice::Identity& id, const done& response, const exception_callback& exception) const;

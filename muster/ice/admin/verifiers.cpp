@@ -119,7 +119,7 @@ class verifier_factory {
     if (!object) return fail(std::move(object).error());
     if (is_null_verifier(*object, "NullPermissionsVerifier")) return std::make_shared<allow_all_users>();
     return std::make_shared<remote_verifier>(
-        Ice::uncheckedCast<Glacier2::PermissionsVerifierPrx>(with_timeout(*object, property)));
+        Ice::uncheckedCast<Glacier2::PermissionsVerifierPrx>(with_timeout_and_locator(*object, property)));
   }
 
   [[nodiscard]] result<std::shared_ptr<ssl_permissions_verifier>> make_ssl_verifier(
@@ -129,7 +129,7 @@ class verifier_factory {
     if (!object) return fail(std::move(object).error());
     if (is_null_verifier(*object, "NullSSLPermissionsVerifier")) return std::make_shared<allow_all_connections>();
     return std::make_shared<remote_ssl_verifier>(
-        Ice::uncheckedCast<Glacier2::SSLPermissionsVerifierPrx>(with_timeout(*object, property)));
+        Ice::uncheckedCast<Glacier2::SSLPermissionsVerifierPrx>(with_timeout_and_locator(*object, property)));
   }
 
  private:
@@ -155,8 +155,8 @@ class verifier_factory {
     return id.category == settings_.instance_name && id.name == name;
   }
 
-  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> with_timeout(const std::shared_ptr<Ice::ObjectPrx>& proxy,
-                                                             const std::string& property) const {
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> with_timeout_and_locator(const std::shared_ptr<Ice::ObjectPrx>& proxy,
+                                                                         const std::string& property) const {
     const int property_timeout_ms = communicator_->getProperties()->getPropertyAsInt(property + ".InvocationTimeout");
     const auto timeout_ms =
         property_timeout_ms > 0 ? property_timeout_ms : static_cast<int>(settings_.requests.verifier_timeout.count());

@@ -13,8 +13,8 @@
 
 namespace muster::ice {
 
-/// Checks a user against a password file. It does not block, and calls `done` once, on any thread. The function is
-/// empty if no file is configured.
+/// Checks a user against a password file. It does not block, and calls `done` once, on any thread. The
+/// `std::function` is empty if no file is configured.
 using password_check =
     std::function<void(std::string user, std::string password, std::function<void(result<bool> accepted)> done)>;
 
@@ -33,7 +33,7 @@ struct verifier_sources {
                                                            const config::registry_settings& settings,
                                                            const verifier_sources& sources);
 
-/// The description of a connection for a verifier. `unsupported` for a connection without TLS.
+/// The description of a connection for a verifier. Fails with `unsupported` for a connection without TLS.
 [[nodiscard]] result<Glacier2::SSLInfo> ssl_info_of(const Ice::ConnectionPtr& connection);
 
 /// The subject of the peer's certificate as a distinguished name; empty without TLS or certificate.

@@ -81,6 +81,7 @@ class verifiers : public ::testing::Test {
     return all_verifiers ? *all_verifiers : permissions_verifiers{};
   }
 
+  /// An error (false as a bool) means that the verifier gave no verdict. A denial is a verdict.
   static result<verdict> ask(permissions_verifier& verifier, const std::string& user, const std::string& password) {
     std::promise<result<verdict>> promise;
     verifier.check(user, password, {{"tenant", "blue"}},

@@ -13,8 +13,8 @@ namespace muster::ice {
 /// certificate, or is closed.
 [[nodiscard]] result<IceSSL::CertificatePtr> received_certificate(const Ice::ConnectionPtr& connection);
 
-/// The common name (CN) in the certificate that the peer has sent. `permission_denied` for a connection without TLS, a
-/// peer without a certificate, and a certificate without a CN.
+/// The common name (CN) in the certificate that the peer has sent. Fails with `permission_denied` if
+/// `received_certificate` fails, or if the certificate has no CN.
 [[nodiscard]] result<std::string> peer_common_name(const Ice::ConnectionPtr& connection);
 
 /// Whether the peer uses TLS and has sent no certificate. Also true once the connection is closed.
@@ -25,7 +25,7 @@ namespace muster::ice {
 [[nodiscard]] std::string peer_certificate(const Ice::ConnectionPtr& connection);
 
 /// Reads the CN of a distinguished name in the form of RFC 2253, which IceSSL uses. Empty if it has no CN. Understands
-/// escaped characters and quotes, so another attribute cannot contain a forged CN.
+/// escaped characters and quotes, so "CN=" inside the value of another attribute is not taken for the CN.
 [[nodiscard]] std::string common_name_of(const std::string& distinguished_name);
 
 }  // namespace muster::ice

@@ -15,7 +15,7 @@ result<Ice::CommunicatorPtr> make_client_communicator(config::property_map prope
   properties.erase("Ice.PrintProcessId");
   try {
     // The plug-in is linked into the program, and loaded only if a property names it.
-    Ice::registerIceSSL(false);
+    Ice::registerIceSSL(/*loadOnInitialize=*/false);
     Ice::InitializationData init_data;
     init_data.properties = Ice::createProperties();
     for (const auto& [name, value] : properties) init_data.properties->setProperty(name, value);

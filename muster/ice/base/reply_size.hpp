@@ -9,7 +9,8 @@
 
 namespace muster::ice {
 
-/// Whether a result of this size may exceed the default `Ice.MessageSizeMax`. The client then closes its connection.
+/// Whether the reply for a result of this size may exceed the default `Ice.MessageSizeMax`. A client with that default
+/// closes its connection when it gets such a reply.
 [[nodiscard]] constexpr bool is_large_reply(std::size_t result_bytes) noexcept {
   constexpr std::size_t header_bytes = 64;
   return result_bytes + header_bytes > std::size_t{1024} * 1024;

@@ -15,8 +15,8 @@
 namespace muster::ice {
 namespace {
 
-// The messages of the TLS plug-in name at most a file, never a property. A `tls_cause` maps a phrase in such a message
-// to the properties at fault.
+// An error message from the TLS plug-in may mention a file, but never a property. A `tls_cause` maps a phrase in such a
+// message to the properties at fault.
 struct tls_cause {
   std::string_view phrase;
   std::array<std::string_view, 4> properties;

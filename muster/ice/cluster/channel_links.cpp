@@ -15,7 +15,7 @@ channel_links::channel_links(std::shared_ptr<link_context> context, Ice::Communi
 send_outcome channel_links::send(const std::string& address, const cluster::shared_frame& frame) {
   while (true) {
     const auto link = find_or_make(address);
-    if (!link) return send_outcome::accepted;  // dropped; a retry would not help
+    if (!link) return send_outcome::accepted;  // unusable address: drop the frame, as a retry would not help
     switch (link->send(frame)) {
       case cluster_link::send_result::accepted: return send_outcome::accepted;
       case cluster_link::send_result::refused: ++context_->counters.refused; return send_outcome::refused;

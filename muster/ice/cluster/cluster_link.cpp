@@ -124,8 +124,8 @@ void cluster_link::transmit(Muster::ClusterNodePrx& proxy, const cluster::shared
   const std::size_t size = frame->size();
   try {
     proxy.deliverAsync(
-        to_range(*frame), nullptr,
-        // `handle_closed` reports the loss of the connection.
+        to_range(*frame), /*response=*/nullptr,
+        // A failure reports only the lost frame. `handle_closed` reports the lost connection.
         [self, frame](const std::exception_ptr&) { self->report_lost(frame); },
         [self, size](bool) { self->release_in_flight(size); });
   } catch (const Ice::LocalException&) {
@@ -153,7 +153,8 @@ bool cluster_link::leads_to_self(const Ice::ConnectionPtr& connection) const {
   const auto ip = std::dynamic_pointer_cast<Ice::IPConnectionInfo>(info);
   if (!ip) return false;
   // Only one process can listen on a given address and port. If this process listens on all interfaces or by a host
-  // name, assume that it has the port on each address of this host, where remote and local address are equal.
+  // name, assume that it has the port on every address of this host. A connection leads to this host if its remote
+  // address equals its local address.
   return std::ranges::any_of(context_->listeners, [&](const link_context::listener& listener) {
     return listener.port == ip->remotePort &&
            ip->remoteAddress == (is_specific_address(listener.host) ? listener.host : ip->localAddress);
@@ -285,7 +286,7 @@ void cluster_link::handle_not_connected(const std::exception_ptr& exception) {
   } else {
     context_->receiver.handle_connection_lost(address_);
   }
-  finish_connection(is_closing);
+  handle_connection_ended(is_closing);
 }
 
 void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
@@ -314,7 +315,7 @@ void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
   if (should_connect) {
     connect();
   } else {
-    finish_connection(is_closing);
+    handle_connection_ended(is_closing);
   }
 }
 
@@ -331,7 +332,7 @@ void cluster_link::disconnect() {
 
 // --- shutdown ---
 
-void cluster_link::finish_connection(bool is_closing) {
+void cluster_link::handle_connection_ended(bool is_closing) {
   if (!is_closing) on_idle_(shared_from_this());
   context_->remove_connection();
 }

@@ -45,8 +45,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 
-  /// Call this when the node name that is expected at the address has changed. It closes the connection if that
-  /// leads back to this process, or if the peer's certificate does not have the expected name.
+  /// Call this when the node name that is expected at the address has changed. It closes the connection if the
+  /// address leads back to this process, or if the peer's certificate does not have the expected name.
   void check_name();
   /// Retires the link if it has no connection and no queued frames. A retired link accepts no frames.
   [[nodiscard]] bool try_retire();
@@ -83,7 +83,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   /// Logs the reason and closes the connection.
   void reject(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,
               const std::string& expected_name);
-  void finish_connection(bool is_closing);
+  void handle_connection_ended(bool is_closing);
   [[nodiscard]] bool is_silent() const;
 
   const std::shared_ptr<link_context> context_;

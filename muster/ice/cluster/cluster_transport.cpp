@@ -25,7 +25,7 @@ constexpr std::size_t address_bytes_max = 256;  // the limit in membership messa
 
 result<Ice::CommunicatorPtr> make_communicator(const config::property_map& properties, event_log& log) {
   try {
-    Ice::registerIceSSL(false);
+    Ice::registerIceSSL(/*loadOnInitialize=*/false);
     Ice::InitializationData init_data;
     init_data.properties = Ice::createProperties();
     init_data.logger = std::make_shared<event_logger>(log);

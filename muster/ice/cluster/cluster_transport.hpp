@@ -30,7 +30,7 @@ struct cluster_transport_options {
   std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};
   std::chrono::milliseconds connect_timeout{3000};
   /// A connection without a heartbeat for this long is replaced at its next use, because TCP can take minutes to
-  /// recover from a partition. Peers send at least four heartbeats in this time, or two if it is 1 s, the minimum.
+  /// recover from a partition. Peers send at least four heartbeats in this time (only two at the minimum of 1 s).
   std::chrono::seconds silence_timeout{8};
   /// How long a shutdown waits for queued frames to be sent and connections to close.
   std::chrono::milliseconds stop_timeout{1000};
@@ -53,7 +53,7 @@ struct cluster_transport_counters {
 ///
 /// A connection carries frames in one direction only. Each node opens its own connections to a peer, one for each
 /// `cluster::channel` (a kind of traffic). Each channel has its own communicator and thread. All frames arrive at one
-/// listening endpoint, whose thread never blocks.
+/// object adapter, whose thread never blocks.
 ///
 /// With ssl, a node's name is in its certificate (node_certificate.hpp), and the receiver gets it with each frame.
 /// After `expect`, a connection is used only if the peer's certificate has the expected name.

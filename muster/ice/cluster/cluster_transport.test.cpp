@@ -100,11 +100,11 @@ TEST(cluster_transport, drops_oversized_frames_in_both_directions) {
 
 TEST(cluster_transport, limits_the_bytes_queued_while_connecting) {
   const test_node a{with_room_for(64 * 1024)};
-  const raw_peer silent;
+  const raw_peer silent;  // never accepts, so `a` stays connecting
   EXPECT_TRUE(a.transport->has_room(silent.address(), channel::actors, 8000));
   std::size_t accepted = 0;
   while (a.send(silent.address(), std::string(8000, 'x'), channel::actors) == send_outcome::accepted) ++accepted;
-  EXPECT_EQ(accepted, 7U);  // 64 KiB, including the overhead per frame
+  EXPECT_EQ(accepted, 7U);  // eight frames and their `flight_overhead_bytes` would exceed 64 KiB
   EXPECT_FALSE(a.transport->has_room(silent.address(), channel::actors, 8000));
   EXPECT_EQ(a.transport->counters().refused, 1U);
   // Other peers and other channels still have room.
@@ -264,7 +264,7 @@ TEST(cluster_transport, keeps_an_idle_connection) {
   const test_node a{settings};
   const test_node b{settings};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
-  // There are four heartbeats per silence timeout.
+  // There are four heartbeats per silence timeout, so after six the connection has been idle for longer than that.
   ASSERT_TRUE(eventually([&] { return a.transport->counters().heartbeats >= 6; }));
   ASSERT_EQ(a.send(b.address, "y"), send_outcome::accepted);
   ASSERT_TRUE(b.receiver->wait_for_frames(2));
@@ -281,7 +281,7 @@ TEST(cluster_transport, replaces_a_connection_without_heartbeats_at_its_next_use
   ASSERT_EQ(a.send(cut_off.address(), "x"), send_outcome::accepted);
   ASSERT_NO_FATAL_FAILURE(cut_off.accept());
   ASSERT_TRUE(eventually([&] { return a.transport->counters().connections == 1; }));
-  *clock_offset_s = 9;
+  *clock_offset_s = 9;  // beyond the default `silence_timeout`
   ASSERT_EQ(a.send(cut_off.address(), "y"), send_outcome::accepted);
   EXPECT_TRUE(a.receiver->wait_for_loss(cut_off.address()));
   ASSERT_NO_FATAL_FAILURE(cut_off.accept());

@@ -73,7 +73,7 @@ TEST_F(cluster_trust, no_frames_are_exchanged_with_a_node_of_another_authority) 
 
 TEST_F(cluster_trust, a_peer_without_a_certificate_or_without_tls_is_refused) {
   const test_node a{tls_options(authority().issue("/O=Test/CN=a"))};
-  Ice::registerIceSSL(false);
+  Ice::registerIceSSL(/*loadOnInitialize=*/false);
   Ice::InitializationData init_data;
   init_data.properties = Ice::createProperties();
   init_data.properties->setProperty("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");

@@ -63,7 +63,8 @@ struct link_context {
   /// The name of the node that should answer at this address, as set by `expect`; empty if none is set.
   [[nodiscard]] std::string expected_name_at(const std::string& address) const;
   void expect(const std::string& address, std::string_view name);
-  /// Whether `expect` has cleared the name at this address. A refused connection is then not worth logging.
+  /// Whether `expect` has cleared the name at this address, which means that the node has left the cluster or was
+  /// removed. A refused connection is then not worth logging.
   [[nodiscard]] bool has_departed(const std::string& address) const;
 
   /// Logs a failure once per address, until `clear_failure` is called for it.

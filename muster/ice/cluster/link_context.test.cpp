@@ -56,7 +56,7 @@ TEST(receiver_gate, allows_nested_calls_and_does_not_block_them_while_closing) {
   const auto receiver = std::make_shared<gate_receiver>([&] {
     gate.handle_connection_lost("first");
     closed = std::async(std::launch::async, [&] { gate.close(); });
-    // Eventually the gate drops new calls.
+    // Repeats a nested call until `close` has begun, and the gate drops the call.
     while (closed.wait_for(std::chrono::seconds{0}) != std::future_status::ready) {
       const int before = receiver_ptr->losses;
       gate.handle_connection_lost("again");

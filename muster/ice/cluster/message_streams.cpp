@@ -84,7 +84,7 @@ class message_streams::parts {
  private:
   [[nodiscard]] Ice::CommunicatorPtr start_ice() const {
     try {
-      Ice::registerIceSSL(false);
+      Ice::registerIceSSL(/*loadOnInitialize=*/false);
       Ice::InitializationData init_data;
       init_data.properties = Ice::createProperties();
       init_data.logger = {log_, &log_->logger};  // shares ownership of `log_`

@@ -79,7 +79,7 @@ bytes content_with_block(const bytes& block) {
   return out.written();
 }
 
-/// A sender with its own communicator, and a reader.
+/// `communicator_` makes the sender's proxies. `streams_` decodes messages, with another communicator.
 class messages_with_ice_types : public ::testing::Test {
  protected:
   messages_with_ice_types() : communicator_{Ice::initialize()} {}
@@ -279,6 +279,7 @@ TEST_F(messages_with_ice_types, reject_instances_that_are_nested_too_deeply) {
   EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(nested(4)), nullptr, &shallow));
 }
 
+/// How a slice gives its type id.
 enum class naming { by_name, by_number, by_empty_name, by_nothing };
 
 /// Nested instances, each with one slice whose indirection table holds the next. Padding follows, so that decoding does
@@ -290,6 +291,7 @@ bytes unknown_instances(std::size_t levels, naming mode) {
   for (std::size_t left = levels + 1; left != 0; --left) {
     const bool is_first = left == levels + 1;
     const unsigned flags = has_size_and_is_last | (left == 1 ? 0 : has_table);
+    // Ice's kinds of type id: 0 none, 1 a string, 2 the index of an earlier string, 3 a compact id.
     const auto write_flags = [&](unsigned type_id_kind) { block.u8(static_cast<std::uint8_t>(flags | type_id_kind)); };
     block.u8(1);  // an instance
     if (mode == naming::by_nothing) {
@@ -304,7 +306,7 @@ bytes unknown_instances(std::size_t levels, naming mode) {
       write_flags(2);
       block.size(1);  // the same type as the first instance
     }
-    block.u32(4);  // nothing in the slice
+    block.u32(4);  // the size of an empty slice, which includes these four bytes
     if (left != 1) block.size(1);
   }
   block.raw(bytes(levels * 16));
@@ -332,7 +334,7 @@ bytes row_of(std::size_t count) {
     block.u8(1);
     block.u8(left == count ? 0x21 : 0x22);
     if (left == count) block.string("::MusterTest::Wide");
-    if (left != count) block.size(2);  // the second type
+    if (left != count) block.size(2);  // the index of the second type name, `Wide`
   }
   return content_with_block(block.written());
 }
@@ -370,7 +372,7 @@ bytes chain_of(std::size_t count) {
 }
 
 TEST_F(messages_with_ice_types, reject_chains_too_long_to_destroy_recursively) {
-  const auto decoded = read<room_ptr>(chain_of(4'999));
+  const auto decoded = read<room_ptr>(chain_of(4'999));  // with "top", the limit of 5,000 instances
   ASSERT_TRUE(decoded);
   EXPECT_EQ((*decoded)->next.at(4'998)->next.at(0), (*decoded)->next.at(4'997));
   EXPECT_FALSE(read<room_ptr>(chain_of(5'000)));

@@ -35,7 +35,8 @@ class property_setter {
   void force(const std::string& name, std::string_view value) { properties_[name] = value; }
   [[nodiscard]] bool has(const std::string& name) const { return !value(name).empty(); }
   [[nodiscard]] std::string value(const std::string& name) const { return config::value_of(properties_, name); }
-  // "1" loads a plug-in in Ice's scripting languages, which have it built in. C++ needs an entry point.
+  // Replaces the value "1" by `entry_point`. "1" is enough only in Ice's scripting languages, which have the plug-in
+  // built in.
   void set_entry_point(const std::string& plugin, std::string_view entry_point) {
     if (has(plugin) && properties_[plugin] == "1") properties_[plugin] = entry_point;
   }
@@ -51,9 +52,9 @@ bool needs_tls(const config::registry_settings& settings) {
          has_secure_endpoint(endpoints.admin_session_manager) || has_secure_endpoint(settings.locator.default_locator);
 }
 
-// Replicas exchange messages of up to 320 KB. Slaves also forward registrations that they accepted under their own size
-// limit, which may be higher than this replica's. Some limit is needed: Ice allocates as much memory as the
-// first bytes of a message ask for, even if the sender is unknown.
+// Returns `general_limit`, but at least 64 MB. Replicas exchange messages of up to 320 KB, but slaves also forward
+// registrations that they accepted under their own size limit, which may be higher than this replica's. Some limit is
+// needed: Ice allocates as much memory as the first bytes of a message ask for, even if the sender is unknown.
 std::string internal_message_size_max(const std::string& general_limit) {
   constexpr std::int64_t min_kb = 65536;
   const auto kb = config::parse_integer(general_limit).value_or(0);
@@ -85,9 +86,9 @@ void set_adapter_properties(const config::registry_settings& settings, property_
   if (sessions.session_timeout) {
     setter.set_default("IceGrid.Registry.Client.ACM.Timeout", fmt::to_string(sessions.session_timeout->count()));
   }
-  // Heartbeats keep a router's connection open, so a closed connection means that the router has stopped.
+  // Heartbeats keep a Glacier2 router's connection open, so a closed connection means that the router has stopped.
   for (const std::string_view name : {"SessionManager", "AdminSessionManager"}) {
-    setter.set_default(fmt::format("IceGrid.Registry.{}.ACM.Heartbeat", name), "3");
+    setter.set_default(fmt::format("IceGrid.Registry.{}.ACM.Heartbeat", name), "3");  // HeartbeatAlways
   }
   setter.set_default("IceGrid.Registry.Server.ACM.Timeout", "30");
   setter.set_default("IceGrid.Registry.Internal.ACM.Timeout", fmt::to_string(sessions.replica_session_timeout.count()));
@@ -133,13 +134,13 @@ config::property_map with_node_defaults(const config::node_settings& settings, c
   return properties;
 }
 
-// An error message names the `configured` values, not the `completed` ones, because the operator knows only the
-// configured values.
+// Ice gets `completed`, which is `configured` with this program's defaults and overrides. An error message names the
+// `configured` values, because the operator knows only those.
 result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, const config::property_map& completed,
                                         event_log& log) {
   try {
-    // The plug-in is linked into the program, and loaded only if a property names it.
-    Ice::registerIceSSL(false);
+    // The TLS plug-in is linked into the program, and loaded only if a property names it.
+    Ice::registerIceSSL(/*loadOnInitialize=*/false);
     Ice::InitializationData init_data;
     init_data.properties = to_ice_properties(completed);
     init_data.logger = std::make_shared<event_logger>(log);

@@ -12,10 +12,10 @@
 
 namespace muster::ice {
 
-/// Adds a registry's defaults, and overrides the properties that it depends on. Each adapter gets one dispatch thread,
-/// because dispatch never blocks and Ice 3.7 is slower with more threads. The timeouts for idle connections and for
-/// closing are those of Ice 3.7's registry. Adapter ids are removed, because a registry does not register its adapters
-/// with another registry.
+/// Adds a registry's defaults, and overrides the properties that the registry depends on. Each adapter gets one
+/// dispatch thread, because dispatch never blocks and Ice 3.7 is slower with more threads. The timeouts for idle
+/// connections and for closing are those of Ice 3.7's registry. Adapter ids are removed, because a registry does not
+/// register its adapters with another registry.
 [[nodiscard]] config::property_map with_registry_defaults(const config::registry_settings& settings,
                                                           config::property_map properties);
 

@@ -10,7 +10,7 @@ namespace muster::ice {
 
 byte_servant::reply_kind discovery_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
   if (operation != "findLocator") return reply_kind::not_handled;
-  // The parameters look like those of an adapter's registration: a string and a proxy.
+  // The parameters are encoded like an adapter's registration, so `adapter_id` receives the instance name.
   const auto request = unwrap(locator::read_adapter_registration(params));
   find_locator(request.params.adapter_id, request.params.proxy);
   locator::append(reply, locator::void_reply(request.version));

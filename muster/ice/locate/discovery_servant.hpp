@@ -9,7 +9,7 @@
 namespace muster::ice {
 
 /// Serves `IceLocatorDiscovery/Lookup`, by which clients with the plug-in IceLocatorDiscovery find a locator. A client
-/// calls it by multicast and names an object of its own. The answer is a request to that object.
+/// sends its request by multicast and names an object of its own. The servant answers by calling that object.
 ///
 /// The answer is always a datagram. Unlike Ice's own registry, this servant never connects to a stream endpoint that a
 /// client names, because any host on the network could then make it open connections to other hosts.

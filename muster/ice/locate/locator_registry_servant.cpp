@@ -32,7 +32,7 @@ void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const
     return;
   }
   if (current.operation == "setServerProcessProxy") {
-    // The parameters look like those of an adapter's registration: an id and a proxy.
+    // The parameters, a server's id and a proxy, are encoded like an adapter's registration.
     set_process(unwrap(locator::read_adapter_registration(params)), std::move(response), std::move(error));
     return;
   }

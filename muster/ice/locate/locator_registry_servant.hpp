@@ -13,8 +13,9 @@
 namespace muster::ice {
 
 /// Serves `<instance>/LocatorRegistry` (`Ice::LocatorRegistry`), where servers register their adapters. The registry's
-/// strand handles the registrations one at a time. That of a deployed adapter goes to its node. A dynamic adapter's is
-/// answered once it is durable and every active replica has it. A refused one is answered with the reason.
+/// strand handles the registrations one at a time. The registration of a deployed adapter goes to the adapter's node.
+/// The registration of a dynamic adapter is answered once it is durable and every active replica has it. If a
+/// registration is refused, the answer gives the reason.
 class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  public:
   /// `logs_registrations`: whether to log successful registrations of adapters. The service always logs refused ones.
@@ -22,6 +23,7 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
                            bool logs_registrations)
       : service_{service}, metrics_{metrics}, log_{log}, logs_registrations_{logs_registrations} {}
 
+  /// The `bool` is true for a normal reply, and false for a user exception.
   using response_callback = std::function<void(bool, const std::pair<const Ice::Byte*, const Ice::Byte*>&)>;
   using exception_callback = std::function<void(std::exception_ptr)>;
 
@@ -31,6 +33,7 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  private:
   void set_adapter(const locator::request<locator::adapter_registration>& request, metrics::registration_kind kind,
                    const Ice::Current& current, response_callback response, exception_callback error);
+  /// `request.params.adapter_id` holds the server's id.
   void set_process(const locator::request<locator::adapter_registration>& request, response_callback response,
                    exception_callback error);
   /// A callback that logs a successful registration, and then calls `done`.

@@ -70,7 +70,7 @@ byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& r
   const auto request = unwrap(locator::read_identity(params));
   const auto state = service_.current();
   auto lookup = locator::resolver::find_object(state->view, request.params);
-  // `<instance>/MusterReplica` is not in the view.
+  // `<instance>/MusterReplica` is not in the view; its proxy comes from the options.
   if (!lookup.is_found() && request.params.name == replica_object_name &&
       state->view.builtins->is_reserved(request.params)) {
     lookup = {locate_result::status_code::found, options_.replica.content()};
@@ -113,9 +113,9 @@ void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapte
   auto on_done = [this, id, version = request.version, current,
                   pending = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
     try {
-      // The wait fails if this replica is stopping or has too many requests. After this exception the client's Ice
-      // sends the request again; after a null proxy it would not. A stopping replica has closed its endpoints by then,
-      // so the second request goes to another replica.
+      // The wait fails if this replica is stopping or has too many requests. The answer is then an exception, which
+      // makes the client's Ice send the request again; a null proxy would not. A stopping replica has closed its
+      // endpoints by then, so the second request goes to another replica.
       if (!outcome) throw Ice::UnknownException{__FILE__, __LINE__, outcome.error().cause.message};
       const auto state = service_.current();
       auto& buffers = scratch_of_this_thread();

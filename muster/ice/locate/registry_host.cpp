@@ -68,7 +68,7 @@ result<Ice::ObjectAdapterPtr> registry_host::make_adapter(const std::string& nam
 }
 
 result<void> registry_host::make_internal_adapter() {
-  auto adapter = make_adapter(adapter_name("Internal"), true);
+  auto adapter = make_adapter(adapter_name("Internal"), /*is_enabled=*/true);
   if (!adapter) return fail(std::move(adapter).error());
   internal_ = *std::move(adapter);
   const auto& settings = options_.settings;
@@ -134,8 +134,8 @@ void registry_host::open() {
     const auto& settings = options_.settings;
     const auto locator =
         Ice::uncheckedCast<Ice::LocatorPrx>(client_->createDirectProxy({"Locator", settings.instance_name}));
-    const open_adapters adapters{settings,         communicator_,          *service_, client_,     server_, internal_,
-                                 session_manager_, admin_session_manager_, locator,   background_, log_};
+    const servant_context adapters{settings,         communicator_,          *service_, client_,     server_, internal_,
+                                   session_manager_, admin_session_manager_, locator,   background_, log_};
     for (const auto& add : callbacks_.add_servants) {
       if (const auto added = add(adapters); !added) {
         on_exit_required(added.error().message);
@@ -179,9 +179,9 @@ void registry_host::activate_adapters() {
 
 result<void> registry_host::make_adapters() {
   const auto& configured = options_.settings.endpoints;
-  auto client = make_adapter(adapter_name("Client"), true);
+  auto client = make_adapter(adapter_name("Client"), /*is_enabled=*/true);
   if (!client) return fail(std::move(client).error());
-  auto server = make_adapter(adapter_name("Server"), true);
+  auto server = make_adapter(adapter_name("Server"), /*is_enabled=*/true);
   if (!server) return fail(std::move(server).error());
   auto sessions = make_adapter(adapter_name("SessionManager"), !configured.session_manager.empty());
   if (!sessions) return fail(std::move(sessions).error());

@@ -29,9 +29,9 @@ struct registry_host_options {
   std::optional<std::map<std::string, std::string, std::less<>>> user_accounts;
 };
 
-/// The adapters of a replica that is about to serve clients, for code that adds servants of its own, such as
-/// administration. Everything here outlives those servants.
-struct open_adapters {
+/// What `callbacks::add_servants` gets to add further servants, such as those for administration. Only the `internal`
+/// adapter takes requests at that time. Everything here outlives the servants.
+struct servant_context {
   const config::registry_settings& settings;
   Ice::CommunicatorPtr communicator;
   registry::service& service;
@@ -57,8 +57,9 @@ struct open_adapters {
 /// resolves names and binds ports, so it happens on the background thread.
 class registry_host final : public registry::listener {
  public:
+  /// The host's dependencies (not network ports).
   struct ports {
-    /// Makes the adapters, which is too slow for the service's strand.
+    /// The adapters are made on this executor, because making them is too slow for the service's strand.
     executor& background;
     event_log& log;
     metrics::registry_metrics& metrics;
@@ -67,7 +68,7 @@ class registry_host final : public registry::listener {
   struct callbacks {
     /// These functions add more servants before the adapters take requests. An error ends the process. Called on the
     /// background thread.
-    std::vector<std::function<result<void>(const open_adapters&)>> add_servants;
+    std::vector<std::function<result<void>(const servant_context&)>> add_servants;
     /// Called on the background thread once the replica serves clients.
     std::function<void()> on_ready;
     /// Called when the process must end. `message` describes the failure, and is empty for a clean shutdown. The

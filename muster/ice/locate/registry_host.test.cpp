@@ -29,7 +29,7 @@ std::shared_ptr<IceGrid::ApplicationDescriptor> application_with_group(const std
   return application;
 }
 
-/// A client with a communicator of its own.
+/// A running replica, and a client with a communicator of its own.
 class registry_host : public ::testing::Test {
  protected:
   static Ice::InitializationData with_locator(const std::string& locator) {

@@ -38,7 +38,7 @@ struct link_table::link {
   std::atomic<bool> is_closing{false};
   std::string close_reason;  ///< guarded by the table's mutex
 
-  // Only the connection's requests use these two members, and Ice dispatches those one at a time.
+  // Only `receive` uses these two members, and Ice dispatches the requests of a connection one at a time.
   bytes incoming;
   std::size_t incoming_bytes_max{first_message_bytes_max};
 };
@@ -90,7 +90,7 @@ void link_table::send(link_id id, byte_view message) {
       message = message.subspan(fragment.size());
       target->unsent_bytes += fragment.size();
       target->peer->deliverAsync(
-          to_range(fragment), message.empty(), nullptr,
+          to_range(fragment), /*isLast=*/message.empty(), nullptr,
           [this, id](const std::exception_ptr& failure) { close(id, to_text(failure)); },
           [target, size = fragment.size()](bool) { target->unsent_bytes -= size; });
     }

@@ -38,7 +38,8 @@ class link_table {
   void add(link_id id, const Ice::ConnectionPtr& connection);
   /// Sends a message. If too many bytes are still queued because the peer does not read, closes the link instead.
   void send(link_id id, byte_view message);
-  /// Closes the link after the queued messages have been sent. Later messages of the peer are dropped.
+  /// Closes the link after the queued messages have been sent, or at once if more than 1 MB is queued. Later messages
+  /// of the peer are dropped.
   void close(link_id id, std::string reason = {});
 
  private:

@@ -21,7 +21,7 @@ replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, 
     : instance_name_{std::move(instance_name)}, log_{log}, on_found_{std::move(on_found)} {
   const auto endpoints = locator->ice_getEndpoints();
   if (endpoints.empty()) {
-    // The discovery plug-in's locator is an object in this process.
+    // The discovery plug-in's locator is an object in this process, and has no endpoints.
     sources_.emplace("IceLocatorDiscovery", source{locator->ice_invocationTimeout(search_timeout_ms)});
     return;
   }

@@ -59,7 +59,7 @@ void server_calls::start(const grid_node::set_properties& call, const answer_cal
 void server_calls::start(const grid_node::map_user& call, const answer_callback& finish) {
   const auto& user = call.user.empty() ? accounts_.default_user : call.user;
   if (user.empty()) return finish({});
-  result<std::string> without_account;  // success for the default user
+  result<std::string> without_account;  // the outcome if the user has no account; no error for the default user
   if (!call.user.empty()) {
     without_account = fail(errc::not_found, "IceGrid.Node.{} has no account for user '{}'",
                            accounts_.mapper ? "UserAccountMapper" : "UserAccounts", user);

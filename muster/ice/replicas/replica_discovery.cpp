@@ -39,12 +39,13 @@ class replica_transport::discovery_round {
   enum class source { configured, recorded, reported };
 
   /// At each endpoint of `locator`, looks up the replica that runs there, and then asks that replica to describe
-  /// itself. Also asks the locator for the other locators that it knows, unless another locator reported this one. So
-  /// the search finds the master through any running replica, even through a slave.
+  /// itself. Unless `origin` is `reported`, also gets the other locators that `locator` knows, and asks them in the
+  /// same way. So the search finds the master through any running replica, even through a slave.
   static void ask_locator(const std::shared_ptr<discovery_round>& self, const std::shared_ptr<Ice::ObjectPrx>& locator,
                           source origin) {
     const Ice::Identity locator_id{"Locator", self->transport_->options_.instance_name};
     for (const auto& endpoint : locator->ice_getEndpoints()) {
+      // A configured endpoint may be trusted, so it is asked even if it was already asked under another `origin`.
       if (!self->mark_as_asked(fmt::format("{} {}", origin == source::configured, endpoint->toString()))) continue;
       const bool is_trusted = origin == source::configured && is_secure(endpoint);
       auto endpoint_locator = Ice::uncheckedCast<Ice::LocatorPrx>(locator->ice_endpoints({endpoint})
@@ -130,7 +131,7 @@ class replica_transport::discovery_round {
     try_send([&] {
       locator->findObjectByIdAsync(id, on_found, [=](const std::exception_ptr& exception) {
         if (!is_retry && is_connection_loss(exception)) {
-          find_object(locator, id, on_found, on_failed, true);
+          find_object(locator, id, on_found, on_failed, /*is_retry=*/true);
         } else {
           on_failed(exception);
         }
@@ -319,7 +320,7 @@ void replica_transport::discover(replication::discover request) {
 }
 
 void replica_transport::repeat_question(const pending_question& unanswered) {
-  discovery_round::connect_and_ask(unanswered.round, unanswered.retry_target, true);
+  discovery_round::connect_and_ask(unanswered.round, unanswered.retry_target, /*is_retry=*/true);
 }
 
 }  // namespace muster::ice

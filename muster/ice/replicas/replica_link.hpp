@@ -24,7 +24,7 @@ namespace muster::ice {
 class replica_link : public std::enable_shared_from_this<replica_link> {
  public:
   /// Heartbeats keep `connection` open, and it is never closed for being idle. Ice counts its own writes as activity,
-  /// so it does not notice a connection that no longer works; `try_begin_question` detects such a connection.
+  /// so its idle timeout would not detect a dead connection anyway; `try_begin_question` does.
   replica_link(replication::peer_id id, Ice::ConnectionPtr connection, const Ice::Identity& remote,
                std::size_t in_flight_bytes_max);
 

@@ -30,7 +30,7 @@ class replica_servant final : public Muster::Replica {
                      const Ice::Current& current) override;
 
  private:
-  /// Decodes the proxy, and passes the registration that `make_registration` returns for it to the service.
+  /// Decodes the proxy, calls `make_registration` with it, and passes the result to the service.
   template <typename MakeRegistration>
   void handle_registration(const byte_range& encoded, const MakeRegistration& make_registration,
                            std::function<void()> response, std::function<void(std::exception_ptr)> exception,

@@ -193,8 +193,8 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
 std::optional<std::string> replica_transport::certificate_problem(const Ice::ConnectionPtr& connection,
                                                                   const replication::self_description& sender) const {
   if (!options_.requires_certificate_name) {
-    // An operator sets `IceSSL.VerifyPeer=1` to admit clients without a certificate, but it applies to all endpoints of
-    // the process. Replicas must still have a certificate, so check that here.
+    // An operator sets `IceSSL.VerifyPeer=1` to admit clients without a certificate, but the property applies to all
+    // endpoints of the process. Replicas must still have a certificate, so check that here.
     if (!verifies_peers_ || !is_anonymous(connection)) return std::nullopt;
     return "the peer has sent no certificate; over TLS, replicas accept only peers that have one";
   }

@@ -26,7 +26,7 @@ constexpr duration send_pause_min{std::chrono::microseconds{15}};
 thread_local instant last_send_time{};
 
 /// Records a send, and returns whether this thread had paused for `send_pause_min` before it.
-bool has_paused() noexcept {
+bool record_send_and_check_pause() noexcept {
   const instant now = os::now();
   return std::exchange(last_send_time, now) <= now - send_pause_min;
 }
@@ -95,7 +95,7 @@ void actor_pool::execute(runnable& turn) {
 
 void actor_pool::execute_here(runnable& turn) {
   // Never run inline during a turn, so that turns do not nest on the stack.
-  if (!tellers_help_ || turn_chain::is_running() || !has_paused()) return execute(turn);
+  if (!tellers_help_ || turn_chain::is_running() || !record_send_and_check_pause()) return execute(turn);
   int chain_length = 0;
   runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
   if (successor != nullptr) submit(*successor);
@@ -126,7 +126,7 @@ bool actor_pool::wait(const std::atomic<bool>& flag, instant deadline) {
 }
 
 void actor_pool::notify() {
-  // Take the lock, so that a waiter cannot miss this between checking the flag and sleeping.
+  // Take the lock, so that a waiter cannot miss this notification between checking the flag and sleeping.
   { const std::lock_guard lock{parts_->wait_mutex}; }
   parts_->notified.notify_all();
 }

@@ -17,11 +17,11 @@ namespace muster::os {
 /// ms. Then the pool adds a thread, up to 256 extra threads. So an actor can safely block until another actor answers.
 /// A *turn* is one call of `runnable::run`, in which an actor handles queued messages.
 ///
-/// One more thread, the monitor, queues the turns of `wake_at` when they are due, detects blocked threads and starts
-/// new ones.
+/// One more thread, the monitor, queues the turns that were passed to `wake_at` when they are due, detects blocked
+/// threads and starts new ones.
 ///
-/// All these threads block signals (signals.hpp). The destructor runs the queued turns and joins the threads. It must
-/// run after the systems have stopped, and not on one of the pool's threads.
+/// Signals are masked in all these threads (signals.hpp). The destructor runs the queued turns and joins the threads.
+/// It must run after the systems have stopped, and not on one of the pool's threads.
 class actor_pool final : public actor_executor {
  public:
   struct options {

@@ -53,9 +53,9 @@ TEST(actor_pool, reuses_the_thread_of_a_brief_turn_for_the_first_turn_that_it_sc
   std::thread::id brief_thread;
   std::promise<std::thread::id> first_thread;
   std::promise<void> second_done;
-  function_turn first{false, [&] { first_thread.set_value(std::this_thread::get_id()); }};
-  function_turn second{false, [&] { second_done.set_value(); }};
-  function_turn brief{true, [&] {
+  function_turn first{/*is_brief=*/false, [&] { first_thread.set_value(std::this_thread::get_id()); }};
+  function_turn second{/*is_brief=*/false, [&] { second_done.set_value(); }};
+  function_turn brief{/*is_brief=*/true, [&] {
                         brief_thread = std::this_thread::get_id();
                         pool->execute(first);
                         pool->execute(second);
@@ -69,10 +69,10 @@ TEST(actor_pool, reuses_the_thread_of_a_brief_turn_for_the_first_turn_that_it_sc
 TEST(actor_pool, runs_a_scheduled_turn_on_another_thread_when_the_brief_turn_calls_hand_over) {
   const auto pool = pool_of(2);
   std::promise<void> receiver_done;
-  function_turn receiver{false, [&] { receiver_done.set_value(); }};
+  function_turn receiver{/*is_brief=*/false, [&] { receiver_done.set_value(); }};
   std::promise<bool> was_done_meanwhile;
   function_turn brief{
-      true, [&] {
+      /*is_brief=*/true, [&] {
         pool->execute(receiver);
         pool->hand_over();
         was_done_meanwhile.set_value(receiver_done.get_future().wait_for(test_timeout) == std::future_status::ready);
@@ -103,10 +103,10 @@ TEST(actor_pool, runs_other_turns_while_brief_turns_schedule_each_other_endlessl
   std::atomic<bool> other_ran{false};
   std::promise<void> ended;
   function_turn* ping_pointer = nullptr;
-  function_turn pong{true, [&] { other_ran.load() ? ended.set_value() : pool->execute(*ping_pointer); }};
-  function_turn ping{true, [&] { pool->execute(pong); }};
+  function_turn pong{/*is_brief=*/true, [&] { other_ran.load() ? ended.set_value() : pool->execute(*ping_pointer); }};
+  function_turn ping{/*is_brief=*/true, [&] { pool->execute(pong); }};
   ping_pointer = &ping;
-  function_turn other{false, [&] { other_ran = true; }};
+  function_turn other{/*is_brief=*/false, [&] { other_ran = true; }};
   pool->execute(ping);
   pool->execute(other);
   EXPECT_EQ(ended.get_future().wait_for(test_timeout), std::future_status::ready);
@@ -200,6 +200,7 @@ TEST(actor_pool, keeps_message_order_when_an_actor_moves_from_the_senders_thread
       self.self().tell(heavy_message{&reports[1]});
       self.self().tell(light_message{&reports[2]});
     }
+    // Do not record the messages that `is_eventually_handled_by_sender` sends below.
     if (report >= reports.data() && report < reports.data() + reports.size()) {
       order.push_back(static_cast<int>(report - reports.data()));
     }
@@ -417,7 +418,7 @@ TEST(actor_pool, never_delivers_a_cancelled_timer_even_if_it_has_expired) {
   constexpr int actors = 50;
   constexpr int rounds = 100;
   constexpr int next_round = 0;
-  constexpr int cancelled = 1;
+  constexpr int timer_message = 1;
   actor_system system{"pool", {.runs_on = pool_of(4)}};
   std::atomic<int> cancel_failures{0};
   std::atomic<int> done_count{0};
@@ -426,15 +427,15 @@ TEST(actor_pool, never_delivers_a_cancelled_timer_even_if_it_has_expired) {
     system
         .spawn<int>("",
                     [&, rounds_left = rounds, last_timer = timer_id{}](actor_context<int>& self, int message) mutable {
-                      if (message == cancelled) cancel_failures.fetch_add(1);
-                      // The timer's message may already be in the mailbox.
+                      if (message == timer_message) cancel_failures.fetch_add(1);
+                      // Cancel the previous round's timer, whose message may already be in the mailbox.
                       if (rounds_left != rounds && !self.cancel(last_timer)) cancel_failures.fetch_add(1);
                       if (--rounds_left == 0) {
                         if (done_count.fetch_add(1) + 1 == actors) all_done.set_value();
                         return self.stop();
                       }
                       self.self().tell(next_round);
-                      last_timer = self.after(duration{0}, cancelled);
+                      last_timer = self.after(duration{0}, timer_message);
                     })
         .tell(next_round);
   }

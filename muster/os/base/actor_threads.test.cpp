@@ -140,7 +140,7 @@ TEST(actor_threads, of_all_kinds_lose_no_message_from_concurrent_senders) {
   constexpr int per_sender = 3'000;
   constexpr int forward_every = 64;
   constexpr std::array kinds{actor_threads::shared, actor_threads::blocking, actor_threads::own};
-  constexpr std::size_t actor_count = 4 * kinds.size() + 1;
+  constexpr std::size_t actor_count = 4 * kinds.size() + 1;  // four of each kind, and one system actor
   constexpr int expected = static_cast<int>(actor_count) * senders * (per_sender + per_sender / forward_every);
 
   std::vector<std::atomic<bool>> in_turn_flags(actor_count);

@@ -19,6 +19,7 @@ namespace {
 using namespace std::chrono_literals;
 using tests::eventually;
 
+/// Sends a request with the number 7, and blocks until the answer or the timeout.
 result<int> ask_and_wait(actor_system& system, const actor_ref<request>& target, duration timeout) {
   return system
       .ask<int>(
@@ -66,19 +67,19 @@ class blocked_actors {
 
 TEST(blocking_actors, never_delay_system_actors_or_timers) {
   constexpr int threads = 8;
-  constexpr int user_threads = threads + static_cast<int>(turn_schedule::lent_max);
+  constexpr int user_threads_max = threads + static_cast<int>(turn_schedule::lent_max);
   actor_system system{"pool", {.runs_on = pool_of(threads)}};
   const auto system_actor = system.spawn_system<request>({.name = "echo", .is_brief = true}, echo);
   const auto user_actor = system.spawn<request>("echo", echo);
-  blocked_actors blockers{system, user_threads + 20};
+  blocked_actors blockers{system, user_threads_max + 20};
   // Wait until the pool has started all the threads that it may, and all are blocked. Then no other user actor can run.
-  ASSERT_TRUE(eventually([&] { return blockers.blocked() == user_threads; }));
+  ASSERT_TRUE(eventually([&] { return blockers.blocked() == user_threads_max; }));
 
   EXPECT_EQ(ask_and_wait(system, system_actor, test_timeout), 7);
   const auto unanswered = ask_and_wait(system, user_actor, 10ms);
   ASSERT_FALSE(unanswered);
   EXPECT_EQ(unanswered.error().code, errc::timed_out);
-  EXPECT_EQ(blockers.blocked(), user_threads);
+  EXPECT_EQ(blockers.blocked(), user_threads_max);
 
   blockers.release();
   EXPECT_EQ(ask_and_wait(system, user_actor, test_timeout), 7);

@@ -8,14 +8,14 @@
 namespace muster::os {
 
 /// 64 random bits from the kernel (getrandom(2)), to seed a `prng`. Thread-safe. It blocks only before the kernel's
-/// pool is ready, early at boot.
+/// entropy pool is ready, early at boot.
 [[nodiscard]] std::uint64_t entropy_seed() noexcept;
 
 /// A generator with a random seed.
 [[nodiscard]] inline prng seeded_prng() noexcept { return prng{entropy_seed()}; }
 
-/// A version 4 UUID with all 122 bits from the kernel, for ids that must never collide, such as the id of a database or
-/// of a master's term of office. A UUID from a `prng` has only the 64 bits of its seed.
+/// A version 4 UUID with all 122 bits from the kernel, for ids that must never collide, such as a node's incarnation.
+/// A UUID from a `prng` has only the 64 bits of its seed.
 [[nodiscard]] uuid random_uuid() noexcept;
 
 }  // namespace muster::os

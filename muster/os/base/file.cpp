@@ -73,7 +73,7 @@ result<void> sync_file(const std::filesystem::path& file) { return sync_path(fil
 result<void> save_file(const std::filesystem::path& file, byte_view content) {
   std::filesystem::path temporary = file;
   temporary += ".new";
-  // Callers unwrap a `storage_failure` with `value()`, which returns the error.
+  // `storage_failure(...).value()` below is the `error` inside the `tl::unexpected`.
   const auto discard_and_fail = [&temporary](error cause) {
     ::unlink(temporary.c_str());
     return fail(std::move(cause));

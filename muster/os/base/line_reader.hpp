@@ -21,7 +21,7 @@ class line_reader {
     std::size_t number{0};  ///< counts from 1
     std::string text;       ///< empty when it was too long
     bool is_too_long{false};
-    std::shared_ptr<const void> permit{};  ///< release it when the line has been processed
+    std::shared_ptr<const void> permit{};  ///< the line counts as held until the consumer releases this
   };
   struct options {
     int fd{0};  ///< the caller keeps ownership
@@ -41,6 +41,7 @@ class line_reader {
  private:
   line_reader(options settings, file_descriptor stop_fd);
   void run();
+  /// Returns false if the reader is stopping.
   [[nodiscard]] bool deliver(std::string text, bool is_too_long);
 
   /// Counts the lines that the consumer still holds. It is shared, because lines may outlive the reader.

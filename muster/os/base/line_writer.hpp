@@ -14,9 +14,9 @@
 
 namespace muster::os {
 
-/// Writes lines to a descriptor on its own thread, so that the caller never waits for a slow reader. The buffer is
-/// bounded, and a line that does not fit is refused whole. The writer does not make the descriptor non-blocking,
-/// because another process, such as a shell, may share the descriptor.
+/// Writes lines to a file descriptor on its own thread, so that the caller never waits for a slow reader. The buffer is
+/// bounded, and a line that does not fit is refused whole. The writer does not make the file descriptor non-blocking,
+/// because another process, such as a shell, may share it.
 class line_writer {
  public:
   struct options {

@@ -83,11 +83,11 @@ TEST(line_writer, refuses_whole_lines_while_the_reader_stalls_and_then_resumes) 
   constexpr std::size_t capacity = 1'000'000;
   const auto writer = line_writer::start({.fd = pipe.write.get(), .bytes_max = capacity}).value();
   const std::string line(999, 'x');
-  std::size_t written = 0;
-  while (writer->write(line)) ++written;
-  EXPECT_GE(written, capacity / 1000);
-  const std::string received = pipe.get(written * 1000);
-  ASSERT_EQ(received.size(), written * 1000);
+  std::size_t lines_accepted = 0;
+  while (writer->write(line)) ++lines_accepted;
+  EXPECT_GE(lines_accepted, capacity / 1000);
+  const std::string received = pipe.get(lines_accepted * 1000);
+  ASSERT_EQ(received.size(), lines_accepted * 1000);
   EXPECT_TRUE(received.ends_with("xx\n"));
   EXPECT_TRUE(writer->drain(wait_timeout));
   EXPECT_TRUE(writer->write(line));
@@ -109,7 +109,7 @@ TEST(line_writer, reports_a_closed_reader_once) {
       line_writer::start(
           {.fd = pipe.write.get(), .on_broken = [&](int errno_value) { errors.add(system_message(errno_value)); }})
           .value();
-  pipe.read = {};
+  pipe.read = {};  // closes this end
   (void)writer->write("one");
   EXPECT_THAT(errors.wait_for(1), ElementsAre(system_message(EPIPE)));
   EXPECT_FALSE(writer->write("two"));

@@ -26,7 +26,7 @@ void own_threads::dismiss(const runnable& owner) {
   if (found == states_.end()) return;
   found->second->is_dismissed = true;
   found->second->changed.notify_one();
-  // Erase it now, because a new runnable may reuse the address.
+  // Erase the entry now, because a new runnable may reuse the address of `owner`.
   states_.erase(found);
 }
 

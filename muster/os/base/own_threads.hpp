@@ -21,7 +21,7 @@ class own_threads {
   own_threads& operator=(const own_threads&) = delete;
   ~own_threads() { join(); }
 
-  /// Starts the thread, or fails with `limit_exceeded`.
+  /// Starts the thread of `owner`, or fails with `limit_exceeded`.
   [[nodiscard]] result<void> admit(const runnable& owner);
   /// Ends the thread of `owner`. A call of `owner.run()` that is in progress or scheduled finishes first.
   void dismiss(const runnable& owner);
@@ -39,7 +39,8 @@ class own_threads {
 
   const void* const pool_;
   std::mutex mutex_;
-  // Guarded by the mutex. Each thread shares ownership of its state, because it may outlive its entry here.
+  // Guarded by the mutex. Each thread shares ownership of its state, because `dismiss` erases the entry before the
+  // thread has ended.
   std::unordered_map<const runnable*, std::shared_ptr<thread_state>> states_;
   thread_group threads_;
 };

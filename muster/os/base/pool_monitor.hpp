@@ -19,7 +19,7 @@ class turn_threads;
 /// new ones. Thread-safe.
 class pool_monitor {
  public:
-  /// Starts the thread. `threads` must live until `stop` returns.
+  /// Starts the housekeeping thread. `threads` must live until `stop` returns.
   void start(turn_threads& threads, const std::string& name);
   /// Joins the thread. Alarms that are not yet due never run.
   void stop();
@@ -36,7 +36,7 @@ class pool_monitor {
   std::condition_variable changed_;
   // Guarded by `mutex_`.
   std::multimap<instant, std::shared_ptr<runnable>> alarms_;
-  bool needs_check_{true};  // true at first, in case some threads failed to start
+  bool needs_check_{true};  // true at first, to retry any of the pool's threads that failed to start
   bool is_stopping_{false};
 
   std::thread thread_;

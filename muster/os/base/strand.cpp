@@ -45,7 +45,7 @@ bool strand::push(task& function, bool is_bounded, bool& is_full) {
 
 result<void> strand::try_post(task function) {
   bool is_full = false;
-  if (push(function, true, is_full)) return {};
+  if (push(function, /*is_bounded=*/true, is_full)) return {};
   if (is_full) {
     return fail(errc::limit_exceeded, "{} requests are already waiting for '{}', which is the limit",
                 options_.queue_max, options_.name);
@@ -55,7 +55,7 @@ result<void> strand::try_post(task function) {
 
 bool strand::post(task function) {
   bool is_full = false;
-  return push(function, false, is_full);
+  return push(function, /*is_bounded=*/false, is_full);
 }
 
 strand::timer strand::at(instant deadline, task function) {
@@ -74,7 +74,7 @@ strand::timer strand::at(instant deadline, task function) {
 }
 
 bool strand::cancel(const timer& id) {
-  // Destroy the function outside the lock, because its destructor may post.
+  // Declared before the lock, so that the function is destroyed after the unlock: its destructor may post.
   task cancelled;
   const std::lock_guard lock{mutex_};
   const auto found = timers_.find(id);

@@ -27,7 +27,8 @@ namespace muster::os {
 /// `turn_tasks_max`), then the `at_turn_end` hook. Work that arrives while a turn waits for the disk is handled
 /// together in the next turn. This gives group commit without delaying a change that arrives alone.
 ///
-/// Functions must not throw (the process would end) and must not block on anything but the replica's database.
+/// Functions must not throw (the process would end). A function that blocks delays all others, so the strand that owns
+/// a replica's state must wait for nothing but the database.
 class strand final : public executor {
  public:
   struct options {
@@ -61,8 +62,8 @@ class strand final : public executor {
   /// Calls `stop`.
   ~strand() override;
 
-  /// Posts new work from outside. Fails with `limit_exceeded` if the queue is full, or `unavailable` after `stop`; the
-  /// function is then destroyed. Thread-safe.
+  /// Posts new work, such as a request. Fails with `limit_exceeded` if the queue is full, or `unavailable` after
+  /// `stop`; the function is then destroyed. Thread-safe.
   [[nodiscard]] result<void> try_post(task function) override;
 
   /// Posts a continuation of accepted work, such as a peer's answer, ignoring `queue_max`. After `stop` it returns
@@ -73,13 +74,13 @@ class strand final : public executor {
   /// deadlines. Timers that are still pending when the strand stops never run. Thread-safe.
   timer at(instant deadline, task function);
 
-  /// Returns true if the timer was still pending. On another thread, false can also mean that it is running right now.
+  /// Returns true if the timer was still pending. Off the strand, false can also mean that the timer is running now.
   bool cancel(const timer& id);
 
   /// Replaces the hook that runs at the end of each turn. Call it on the strand or before the first `post`.
   void at_turn_end(task hook) override;
 
-  /// Schedules a turn no later than `deadline`. It replaces the previous call of `wake_at`. Call it on the strand.
+  /// Schedules a turn no later than `deadline`. It replaces the previous `wake_at` deadline. Call it on the strand.
   void wake_at(instant deadline) override;
 
   /// Refuses new functions, runs the queued ones and the hook, drops the timers and joins the thread. It may be called

@@ -44,7 +44,8 @@ void thread_group::on_thread_exit() noexcept {
   {
     const std::lock_guard lock{mutex_};
     previous = std::exchange(last_ended_, pthread_self());
-    // Notify under the lock: after the unlock, a caller of `join` that does not join this thread may destroy the group.
+    // Notify under the lock: of several callers of `join`, only one joins the last thread. Another may return and
+    // destroy the group right after the unlock.
     if (--alive_count_ == 0) all_ended_.notify_all();
   }
   if (previous) pthread_join(*previous, nullptr);

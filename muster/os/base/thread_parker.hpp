@@ -17,8 +17,8 @@
 namespace muster::os {
 
 /// Parks a thread on a futex(2). Unlike with a condition variable, `wake` uses only the object's address, so it is safe
-/// even if the thread has already exited. The waker can therefore release its lock first, and the woken thread does not
-/// block on that lock.
+/// even if the thread has already exited and destroyed its parker. The waker can therefore unlock its mutex before it
+/// calls `wake`, and the woken thread does not block on that mutex.
 class thread_parker {
  public:
   /// Call `prepare` and `release` under the lock that guards the condition for which the thread waits.

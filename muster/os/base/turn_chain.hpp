@@ -17,7 +17,7 @@ class turn_chain {
   enum class thread_kind : std::uint8_t {
     system_slot,  ///< a pool thread without a user slot: system turns only
     user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
-    sender,       ///< a sender's thread, inside `tell`: system turns only
+    sender,       ///< the thread of a *teller* (a caller of `tell`): system turns only
   };
   /// The maximum length of a chain. After that many turns, the next successor goes to the back of the pool's queue.
   static constexpr int length_max = 8;

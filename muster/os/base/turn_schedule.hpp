@@ -57,7 +57,7 @@ class turn_schedule {
       : shared_{.slots = shared_slots}, blocking_{.slots = blocking_slots} {}
 
   void push(runnable& turn) noexcept { queue_of(turn).push_back(turn); }
-  /// Queues the turn at the front if it can start now, and at the back otherwise.
+  /// Queues the turn at the front. But if it needs a shared slot and cannot start now, it goes to the back.
   void push_next(runnable& turn) noexcept;
 
   /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
@@ -104,7 +104,7 @@ class turn_schedule {
     return shared_.waiting_with_slot() + blocking_.waiting_with_slot();
   }
   [[nodiscard]] std::size_t threads_min() const noexcept { return shared_.slots + 1; }
-  /// Threads that are idle or run a system turn, which is short.
+  /// The number of threads that are idle or run a system turn. System turns are short, so their threads count as free.
   [[nodiscard]] std::size_t free_threads() const noexcept {
     return threads_ - shared_.running - lent_slots_ - blocking_.running;
   }

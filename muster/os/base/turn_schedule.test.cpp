@@ -34,7 +34,7 @@ struct schedule_fixture {
 };
 
 TEST(turn_schedule, starts_system_turns_first_and_other_turns_in_order) {
-  schedule_fixture pool{3, 1, 4};
+  schedule_fixture pool{/*shared=*/3, /*blocking=*/1, /*threads=*/4};
   pool.push(turn_kind::plain, 1);
   pool.push(turn_kind::brief, 2);
   pool.push(turn_kind::system, 3);

@@ -17,11 +17,11 @@ namespace {
 
 using slot = turn_schedule::slot;
 
-/// A turn of a user actor needs one of a fixed number of *slots* (see `turn_schedule`). If it blocks for longer than
-/// this while other turns wait, it *lends* its slot: a waiting turn starts on another thread.
+/// A turn of a user actor needs one of a fixed number of *slots* (see `turn_schedule`). If the turn blocks for longer
+/// than this while other turns wait, it *lends* its slot: a waiting turn starts on another thread.
 constexpr duration check_interval{std::chrono::milliseconds{10}};
-/// Blocked turns tend to come in bursts, so the monitor, the thread that calls `check_threads`, checks more often after
-/// it finds one.
+/// Blocked turns tend to come in bursts, so after a slot was lent, `check_threads` uses this shorter interval for the
+/// next `quick_checks` checks.
 constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
 constexpr int quick_checks = 20;
 /// A long turn that computes instead of blocking lends its slot only if no user turn has begun during this many checks,
@@ -32,7 +32,7 @@ constexpr std::size_t checks_without_turn_max = 10;
 constexpr std::size_t checked_threads_max = 32;
 
 /// True if the thread is blocked, for example on a lock, a socket or a disk (proc(5), /proc/pid/stat).
-bool is_asleep(pid_t thread) {
+bool is_thread_blocked(pid_t thread) {
   std::ifstream file{fmt::format("/proc/self/task/{}/stat", thread)};
   std::string text;
   std::getline(file, text);
@@ -88,7 +88,7 @@ const thread_parker* turn_threads::release_idle_thread() {
 }
 
 const thread_parker* turn_threads::on_schedule_changed() {
-  // Waking one thread is enough, because that thread calls this function again when it takes its turn.
+  // Waking one thread is enough, because that thread calls this function again when it starts a turn.
   const thread_parker* const to_wake =
       idle_workers_ != nullptr && waking_ < schedule_.startable() ? release_idle_thread() : nullptr;
   const monitor_state needed = schedule_.lacks_threads() ? monitor_state::wake_requested
@@ -114,7 +114,7 @@ void turn_threads::work() noexcept {
       if (sleep(self, lock)) continue;
       break;
     }
-    // A successor that this thread queued and now takes back continues its chain.
+    // The count of the `turn_chain` continues only if this is the successor that this thread has just queued.
     if (turn != successor) chain_length = 0;
     ++self.turn_count;
     if (self.current_slot == slot::shared) ++user_turns_;
@@ -200,7 +200,7 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
   for (worker* const candidate : workers_) {
     if (candidate->current_slot != slot::shared || long_turns.size() == checked_threads_max) continue;
     if (std::exchange(candidate->turns_at_last_check, candidate->turn_count) == candidate->turn_count) {
-      long_turns.push_back({candidate->thread, candidate->turn_count, false});
+      long_turns.push_back({candidate->thread, candidate->turn_count, /*is_blocked=*/false});
     }
   }
   const bool no_turn_started = std::exchange(user_turns_at_last_check_, user_turns_) == user_turns_;
@@ -208,7 +208,7 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
   if (long_turns.empty()) return false;
 
   lock.unlock();
-  for (auto& entry : long_turns) entry.is_blocked = is_asleep(entry.thread);
+  for (auto& entry : long_turns) entry.is_blocked = is_thread_blocked(entry.thread);
   lock.lock();
 
   bool has_lent = false;

@@ -39,7 +39,7 @@ class turn_threads {
   turn_threads(options settings, const void* pool, std::function<void()> wake_monitor);
   turn_threads(const turn_threads&) = delete;
   turn_threads& operator=(const turn_threads&) = delete;
-  /// Call `drain` and stop the monitor first.
+  /// Before destruction, call `drain` and then stop the monitor.
   ~turn_threads();
 
   void execute(runnable& turn);
@@ -55,7 +55,7 @@ class turn_threads {
     turn_schedule::slot current_slot{turn_schedule::slot::none};
     std::uint64_t turn_count{0};
     std::uint64_t turns_at_last_check{0};
-    bool lent_while_computing{false};  // `lend_slots` took the current turn's slot while it was not blocked
+    bool lent_while_computing{false};  // the current turn lent its slot although this thread was not blocked
     worker* next_idle{nullptr};
     thread_parker parker{};
   };

@@ -33,7 +33,7 @@ TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   std::atomic<bool> is_released{false};
   std::deque<function_turn> turns;
   for (int i = 0; i < blocked_turns; ++i) {
-    threads.execute(turns.emplace_back(false, [&] {
+    threads.execute(turns.emplace_back(/*is_brief=*/false, [&] {
       counted_thread.count_me();
       is_released.wait(false);
     }));
@@ -54,7 +54,7 @@ TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
 /// Runs one turn and returns the id of its thread.
 pid_t thread_of_a_turn(turn_threads& threads) {
   pid_t thread = 0;
-  function_turn turn{false, [&] { thread = gettid(); }};
+  function_turn turn{/*is_brief=*/false, [&] { thread = gettid(); }};
   threads.execute(turn);
   threads.drain();
   return thread;
@@ -73,7 +73,7 @@ std::string state_of(pid_t thread) {
 TEST(turn_threads, spin_after_a_turn_and_still_run_the_next_turn_and_exit) {
   turn_threads threads{{.name = "test", .spin = std::chrono::hours{1}}, nullptr, [] {}};
   const pid_t thread = thread_of_a_turn(threads);
-  // The thread may sleep briefly on a lock, but then it must be seen running many times in a row.
+  // The thread may sleep briefly on a lock. After that it spins, so it is seen running many times in a row.
   int running_in_a_row = 0;
   EXPECT_TRUE(eventually([&] {
     running_in_a_row = state_of(thread) == "R" ? running_in_a_row + 1 : 0;

@@ -16,8 +16,8 @@
 namespace muster::os {
 namespace {
 
-/// Whether the address belongs to this machine. To find out, binds a socket to it on any port. Any socket error but
-/// EADDRNOTAVAIL counts as yes.
+/// Whether the address belongs to this machine. To find out, binds a socket to it on any port. Only the error
+/// EADDRNOTAVAIL means no; any other socket error counts as yes.
 bool is_local_address(const std::string& numeric_host) {
   addrinfo hints{};
   hints.ai_flags = AI_NUMERICHOST;

@@ -12,8 +12,8 @@ namespace muster::os {
 namespace {
 
 /// An unknown user's password is checked against another user's hash, so that the response time does not reveal whether
-/// the user exists. If the file has no users, this hash is used instead. It selects crypt's SHA-512 and matches no
-/// password.
+/// the user exists. If the file has no users, this placeholder is used instead. It selects crypt's SHA-512 and matches
+/// no password.
 constexpr const char* placeholder_hash = "$6$muster$";
 
 std::vector<std::string_view> split_at_blanks(std::string_view line) {

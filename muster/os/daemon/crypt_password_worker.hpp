@@ -19,8 +19,8 @@ class crypt_password_worker {
  public:
   static constexpr std::size_t waiting_max = 256;
 
-  /// Called on the worker's thread, or on the caller's thread with `limit_exceeded` if the queue is full. The
-  /// destructor answers the checks that still wait with `unavailable`.
+  /// Called on the worker's thread. If the queue is full, it is called on the caller's thread, with `limit_exceeded`.
+  /// The destructor gives `unavailable` to the checks that are still queued.
   using answer = std::function<void(result<bool> accepted)>;
 
   explicit crypt_password_worker(crypt_password_file passwords);

@@ -65,9 +65,9 @@ void redirect_to_null(std::initializer_list<int> descriptors) {
   for (const int descriptor : descriptors) (void)::dup2(null_device.get(), descriptor);
 }
 
-// Opens /dev/null for each closed standard stream. Otherwise the next opened file would get that stream's descriptor,
-// and be mistaken for it.
-void open_standard_streams() {
+// Opens /dev/null for each closed standard stream. Otherwise the next opened file would get that stream's file
+// descriptor, and be mistaken for the stream.
+void open_missing_standard_streams() {
   int fd = -1;
   do {
     fd = ::open("/dev/null", O_RDWR);  // NOLINT(android-cloexec-open): it replaces an inherited stream
@@ -75,7 +75,7 @@ void open_standard_streams() {
   if (fd >= 0) (void)::close(fd);
 }
 
-// Closes all inherited descriptors except the three standard streams and `kept_fd`.
+// Closes all inherited file descriptors except the three standard streams and `kept_fd`.
 void close_inherited(int kept_fd) {
   constexpr unsigned first = STDERR_FILENO + 1;
   const auto kept = static_cast<unsigned>(kept_fd);
@@ -118,7 +118,7 @@ result<daemon_link> daemonise(const daemon_options& options) {
     return fail(errc::invalid_argument, "--pidfile {}: {}", options.pid_file.string(), path_error.message());
   }
 
-  open_standard_streams();
+  open_missing_standard_streams();
   int ends[2] = {-1, -1};
   if (::pipe2(ends, O_CLOEXEC) != 0) {
     return fail(errc::unavailable, "--daemon: cannot create a pipe: {}", system_message(errno));
@@ -146,7 +146,7 @@ result<daemon_link> daemonise(const daemon_options& options) {
   if (!options.keeps_directory && ::chdir("/") != 0) {
     start.abort(fmt::format("--daemon: cannot change to the directory /: {}", system_message(errno)));
   }
-  if (!options.keeps_descriptors) {
+  if (!options.keeps_file_descriptors) {
     close_inherited(start.to_command.get());
     redirect_to_null({STDIN_FILENO});
   }
@@ -158,13 +158,13 @@ result<daemon_link> daemonise(const daemon_options& options) {
   }
   link.to_command_ = std::move(start.to_command);
   link.pid_file_ = pid_file;
-  link.keeps_output_ = options.keeps_descriptors || options.redirects_output;
-  link.keeps_error_ = options.keeps_descriptors || options.redirects_error;
+  link.keeps_output_ = options.keeps_file_descriptors || options.redirects_output;
+  link.keeps_error_ = options.keeps_file_descriptors || options.redirects_error;
   return link;
 }
 
 result<void> redirect_standard_streams(const std::string& output_file, const std::string& error_file) {
-  open_standard_streams();
+  open_missing_standard_streams();
   if (auto redirected = redirect_stream(STDOUT_FILENO, "Ice.StdOut", output_file); !redirected) return redirected;
   return redirect_stream(STDERR_FILENO, "Ice.StdErr", error_file);
 }
@@ -206,7 +206,7 @@ daemon_link::~daemon_link() {
   if (!open_pid_file_) return;
   std::error_code ignored;
   if (pid_in(pid_file_) != ::getpid() && std::filesystem::file_size(pid_file_, ignored) != 0) return;
-  // After Ice.ChangeUser the daemon may lack the right to remove the file.
+  // After Ice.ChangeUser the daemon may lack the right to remove the file. It then empties the file.
   if (!std::filesystem::remove(pid_file_, ignored)) (void)!::ftruncate(open_pid_file_.get(), 0);
 }
 

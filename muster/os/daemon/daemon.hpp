@@ -11,7 +11,7 @@ namespace muster::os {
 struct daemon_options {
   std::string program{"muster"};   ///< the program's name in error messages
   std::filesystem::path pid_file;  ///< empty if there is none; relative to where the program was started
-  bool keeps_descriptors{};        ///< --noclose
+  bool keeps_file_descriptors{};   ///< --noclose
   bool keeps_directory{};          ///< --nochdir
   bool redirects_output{};         ///< standard output will go to a file, and stays open
   bool redirects_error{};
@@ -28,11 +28,11 @@ class daemon_link {
   ~daemon_link();
 
   /// Writes this process's id to the pid file. If the file names a running process, the write is deferred until
-  /// `ready`: if this daemon fails to start, the file must still name that process.
+  /// `ready`, so that the file still names that process if this daemon fails to start.
   [[nodiscard]] result<void> write_pid();
 
   /// Reports that the daemon has started successfully, so the command exits with status 0. From then on standard output
-  /// and error are discarded, except with `keeps_descriptors` or if they are redirected to a file.
+  /// and error are discarded, except with `keeps_file_descriptors` or if they are redirected to a file.
   void ready();
 
   /// Reports that the start has failed and that the daemon has printed the reason. The command exits with status 1, and
@@ -46,20 +46,20 @@ class daemon_link {
 
   file_descriptor to_command_;
   std::filesystem::path pid_file_;
-  file_descriptor open_pid_file_;  ///< stays writable after Ice.ChangeUser
+  file_descriptor open_pid_file_;  ///< kept open, so that it is writable after the user switch of Ice.ChangeUser
   bool keeps_output_{};
   bool keeps_error_{};
 };
 
 /// Turns this process into a daemon, in the same way as icegridregistry: it gets a new session without a terminal, the
-/// working directory /, and no inherited descriptors. Must be called before any thread is started or any file is
+/// working directory /, and no inherited file descriptors. Must be called before any thread is started or any file is
 /// opened.
 ///
 /// On success, returns only in the daemon. The calling process waits: it exits with status 0 when the daemon is ready,
 /// or with status 1 if the daemon ends before that. Errors in a forked process are printed, not returned.
 [[nodiscard]] result<daemon_link> daemonise(const daemon_options& options);
 
-/// Appends standard output and error to the files of Ice.StdOut and Ice.StdErr. An empty name changes nothing.
+/// Redirects standard output and error to the end of these files (Ice.StdOut, Ice.StdErr). An empty name is ignored.
 [[nodiscard]] result<void> redirect_standard_streams(const std::string& output_file, const std::string& error_file);
 
 }  // namespace muster::os

@@ -40,8 +40,8 @@ class daemon_start : public ::testing::Test {
     std::string error_output;
   };
 
-  /// If the daemon keeps its descriptors, this function returns only when the daemon has ended, because the daemon then
-  /// holds the write end of the `error_pipe`.
+  /// With `keeps_file_descriptors`, this function returns only when the daemon has ended, because the daemon then holds
+  /// the write end of the `error_pipe`.
   outcome run(const daemon_options& options, const std::function<void(daemon_link&)>& daemon_body) {
     int error_pipe[2];
     EXPECT_EQ(::pipe(error_pipe), 0);
@@ -94,9 +94,9 @@ TEST_F(daemon_start, ends_the_command_with_success_once_the_daemon_is_ready) {
 TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_file) {
   int exit_pipe[2];
   ASSERT_EQ(::pipe(exit_pipe), 0);
-  // With `keeps_descriptors` the daemon keeps the pipe open, so the test can wait for the daemon's end.
+  // With `keeps_file_descriptors` the daemon keeps the pipe open, so the test can wait for the daemon's end.
   const outcome finished =
-      run({.pid_file = "x.pid", .keeps_descriptors = true, .keeps_directory = false}, [&](daemon_link& link) {
+      run({.pid_file = "x.pid", .keeps_file_descriptors = true, .keeps_directory = false}, [&](daemon_link& link) {
         write("in_file_before", content("x.pid"));
         write("pid_written", link.write_pid() ? "yes" : "no");
         write("pid_in_file", content("x.pid"));
@@ -121,7 +121,7 @@ TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_fi
 
 TEST_F(daemon_start, stays_in_its_directory_when_asked_to) {
   const outcome finished =
-      run({.pid_file = {}, .keeps_descriptors = true, .keeps_directory = true}, [&](daemon_link& link) {
+      run({.pid_file = {}, .keeps_file_descriptors = true, .keeps_directory = true}, [&](daemon_link& link) {
         std::fprintf(stderr, "%s", std::filesystem::current_path().c_str());
         link.ready();
       });
@@ -158,14 +158,14 @@ TEST_F(daemon_start, prints_nothing_more_when_the_daemon_has_reported_a_failure)
 
 TEST_F(daemon_start, keeps_the_pid_file_of_another_daemon_when_it_fails) {
   write("x.pid", "4711\n");
-  const outcome finished = run({.pid_file = "x.pid", .keeps_descriptors = false, .keeps_directory = false},
+  const outcome finished = run({.pid_file = "x.pid", .keeps_file_descriptors = false, .keeps_directory = false},
                                [](daemon_link& link) { link.report_failed_start(); });
   EXPECT_EQ(finished.status, 1);
   EXPECT_EQ(content("x.pid"), "4711");
 }
 
 TEST_F(daemon_start, fails_when_the_pid_file_cannot_be_written) {
-  const outcome finished = run({.pid_file = "nowhere/x.pid", .keeps_descriptors = false, .keeps_directory = false},
+  const outcome finished = run({.pid_file = "nowhere/x.pid", .keeps_file_descriptors = false, .keeps_directory = false},
                                [](daemon_link& link) { link.ready(); });
   EXPECT_EQ(finished.status, 1);
   EXPECT_THAT(finished.error_output, StartsWith("muster: error: --pidfile " + (directory_ / "nowhere/x.pid").string() +

@@ -22,8 +22,7 @@ bool has_terminal() {
   return static_cast<bool>(terminal);
 }
 
-// Looks for the markers of an encrypted key: that of RFC 7468, section 11, and the older one of RFC 1421, section
-// 4.6.1.1.
+// The first marker is from RFC 7468, section 11. The second, older marker is from RFC 1421, section 4.6.1.1.
 bool is_encrypted(std::string_view pem) {
   return pem.find("-----BEGIN ENCRYPTED PRIVATE KEY-----") != std::string_view::npos ||
          pem.find("Proc-Type: 4,ENCRYPTED") != std::string_view::npos;
@@ -38,7 +37,7 @@ result<void> check_encrypted_key(const config::property_map& properties) {
   const auto file = value_of(properties, name);
   if (file.empty()) return {};
   constexpr std::size_t file_bytes_max = std::size_t{1} << 20U;
-  // An absolute path replaces the default directory.
+  // If `file` is absolute, operator/ ignores the default directory.
   const auto content =
       read_file(std::filesystem::path{value_of(properties, "IceSSL.DefaultDir")} / file, file_bytes_max);
   if (!content || !is_encrypted({reinterpret_cast<const char*>(content->data()), content->size()})) return {};

@@ -67,7 +67,7 @@ class log_file_sink final : public spdlog::sinks::base_sink<std::mutex> {
   }
 
   log_file file_;
-  bool had_room_{true};  ///< so that only the first of successive failures is logged
+  bool had_room_{true};  ///< the last `make_room` succeeded; only the first of successive failures is logged
 };
 
 result<spdlog::sink_ptr> file_sink(const std::string& file, log_file::limits bounds) {

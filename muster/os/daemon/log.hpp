@@ -13,15 +13,15 @@ class logger;
 namespace muster::os {
 
 /// The process's log. Each event is one line, `time=… level=… event=… key=value …`, with the time in UTC, to the
-/// millisecond. Syslog and the journal get time and level in their own formats. Standard error has colours only if it
-/// is a terminal and NO_COLOR is not set.
+/// millisecond. Syslog and the journal record time and level themselves. Standard error has colours only if it is a
+/// terminal and NO_COLOR is not set.
 ///
 /// Any thread may write; lines do not mix. A line that cannot be written, for example on a full disk, is lost without
 /// an error for the caller.
 class log final : public event_log {
  public:
-  /// `unavailable` if the file cannot be opened. `unsupported` if the settings name the journal and this program was
-  /// built without systemd.
+  /// Fails with `unavailable` if the file cannot be opened, or `unsupported` if the settings ask for the journal and
+  /// this program was built without systemd.
   [[nodiscard]] static result<std::unique_ptr<log>> open(const config::log_settings& settings);
   ~log() override;
 

@@ -18,7 +18,7 @@
 namespace muster::os {
 namespace {
 
-/// The archives of a log by their time and their number within that second, so the oldest comes first.
+/// A log's archives, oldest first. The key is the time stamp and the archive's number within that second.
 using archive_map = std::map<std::pair<std::string, std::int64_t>, std::filesystem::path>;
 
 archive_map archives_of(const std::filesystem::path& path) {

@@ -9,7 +9,7 @@
 
 namespace muster::os {
 
-/// The file of Ice.LogFile. When it is full, `name.log` becomes the archive `name-YYYYMMDD-HHMMSS[-N].log`, as in Ice.
+/// The file of Ice.LogFile. A full `name.log` is renamed to the archive `name-YYYYMMDD-HHMMSS[-N].log`, as in Ice.
 /// Only one thread may use it at a time.
 class log_file {
  public:

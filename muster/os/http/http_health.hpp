@@ -15,8 +15,8 @@ struct health {
   std::string phase;    ///< for example serving, searching, catching_up, active, refused
   std::string master;   ///< name of the master that it follows; empty if there is none now
   std::uint64_t term{};
-  std::uint64_t serial{};
-  std::string trouble;  ///< a problem that needs an operator, in one sentence; empty if there is none
+  std::uint64_t serial{};  ///< the number of its last change
+  std::string trouble;     ///< a problem that needs an operator, in one sentence; empty if there is none
 };
 
 /// The response for load balancers: status 200 while the replica serves, else 503. The body is the same JSON object in

@@ -80,11 +80,12 @@ class connection : public std::enable_shared_from_this<connection> {
 
   void on_read(error_code ec) {
     if (ec == http::error::header_limit || ec == http::error::buffer_overflow) {
-      write(text_response(http::status::request_header_fields_too_large, "the request's header is too large"), false);
+      write(text_response(http::status::request_header_fields_too_large, "the request's header is too large"),
+            /*keeps_open=*/false);
     } else if (ec && ec.category() == make_error_code(http::error::bad_method).category() &&
                ec != http::error::end_of_stream && ec != http::error::partial_message) {
       // Any other error of the HTTP parser; `bad_method` only supplies the category.
-      write(text_response(http::status::bad_request, "this is not an HTTP request"), false);
+      write(text_response(http::status::bad_request, "this is not an HTTP request"), /*keeps_open=*/false);
     } else if (!ec) {
       respond();
     }
@@ -142,7 +143,7 @@ class connection : public std::enable_shared_from_this<connection> {
   }
 
   /// Reads and discards up to `bytes_left` bytes until the client closes the connection. Closing with unread bytes
-  /// would reset it, and the client might lose the response.
+  /// would cause a TCP reset, and the client might lose the response.
   void drain(std::size_t bytes_left) {
     stream_.async_read_some(asio::buffer(discarded_),
                             [self = shared_from_this(), bytes_left](error_code ec, std::size_t bytes_read) {
@@ -217,10 +218,10 @@ class http_server::loop {
   }
 
   void on_accepted(error_code ec, tcp::socket socket) {
-    // `stop` cannot cancel an accept or a retry that has already completed, so `ec` may not show the stop.
+    // `ec` may not show that `stop` was called, because `stop` cannot cancel an already completed accept or retry.
     if (!acceptor_.is_open()) return;
     if (ec) {
-      // Most likely the process has no free descriptors. An immediate retry would only waste processor time.
+      // Most likely the process has no free file descriptors. An immediate retry would only waste processor time.
       constexpr std::chrono::milliseconds pause{100};
       retry_timer_.expires_after(pause);
       retry_timer_.async_wait([this](error_code wait_error) {

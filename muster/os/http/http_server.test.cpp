@@ -94,7 +94,7 @@ TEST_F(http, answers_metrics) {
 }
 
 TEST_F(http, answers_health_with_a_status_for_load_balancers) {
-  health_ = {true, "Replica \"1\"", "slave", "active", "Master", 3, 42, ""};
+  health_ = {/*is_serving=*/true, "Replica \"1\"", "slave", "active", "Master", 3, 42, ""};
   start();
   const std::string healthy = get("/health");
   EXPECT_THAT(healthy, StartsWith("HTTP/1.1 200 OK\r\n"));
@@ -107,7 +107,7 @@ TEST_F(http, answers_health_with_a_status_for_load_balancers) {
 }
 
 TEST_F(http, answers_503_while_the_replica_does_not_serve) {
-  health_ = {false, "Replica1", "slave", "searching", "", 0, 0, "no master answers"};
+  health_ = {/*is_serving=*/false, "Replica1", "slave", "searching", "", 0, 0, "no master answers"};
   start();
   const std::string response = get("/health");
   EXPECT_THAT(response, StartsWith("HTTP/1.1 503 Service Unavailable\r\n"));
@@ -203,8 +203,8 @@ TEST_F(http, does_not_hang_when_it_stops_while_connections_wait_to_be_accepted) 
   http_options options;
   options.host = "127.0.0.1";
   for (int attempt = 0; attempt < 20; ++attempt) {
-    // The first request blocks the server's thread, so that the later connections queue up. The second one blocks it
-    // again, after it has accepted some of them.
+    // The first request blocks the server's thread, so that the later connections queue up. The second request
+    // blocks the thread again, after the server has accepted some of those connections.
     std::array<std::promise<void>, 2> entered;
     std::array<std::promise<void>, 2> released;
     std::size_t requests = 0;

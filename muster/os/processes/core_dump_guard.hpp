@@ -6,9 +6,9 @@
 
 namespace muster::os {
 
-/// When a thread, or a child that shares the memory, switches its user, the kernel makes the process undumpable. Keep
-/// one of these objects alive during such a switch. When the last one is destroyed, it enables core dumps again if they
-/// were enabled before.
+/// When a thread, or a child process that shares this process's memory, switches its user, the kernel disables core
+/// dumps of this process. Keep a guard alive during such a switch. When the last guard is destroyed, it enables core
+/// dumps again if they were enabled before.
 class core_dump_guard {
  public:
   core_dump_guard() {

@@ -24,7 +24,7 @@ class directory {
   static constexpr mode_t public_mode = 0755;
   static constexpr mode_t private_mode = 0700;
 
-  /// Opens a path that the operator chose, which may contain links. Makes the directory if its parent exists.
+  /// Opens a path that the operator chose, which may contain links. Makes a missing directory, but not its parent.
   [[nodiscard]] static result<directory> open_or_make(const std::filesystem::path& location, mode_t mode = public_mode);
 
   [[nodiscard]] int fd() const { return fd_.get(); }

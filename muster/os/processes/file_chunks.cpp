@@ -29,7 +29,8 @@ bool is_unfinished_character(std::string_view text) {
 }
 
 /// Cuts the text to the whole characters that fit in `bytes_max` bytes, and replaces bytes that are not UTF-8 with '?'.
-/// Each line costs `line_overhead_bytes` instead of its line break. Returns true if `bytes_max` was too small.
+/// A line counts as its length without the line break, plus `line_overhead_bytes`. Returns true if `bytes_max` was too
+/// small for the whole text.
 bool fit_text(std::string& text, std::size_t bytes_max) {
   std::size_t used = node_protocol::line_overhead_bytes;
   std::size_t end = 0;
@@ -56,10 +57,10 @@ class text_file {
     file.path_ = path;
     // The type is checked first, because opening a pipe or a device has side effects.
     struct stat status {};
-    if (::stat(path.c_str(), &status) != 0) return file.last_failure();
+    if (::stat(path.c_str(), &status) != 0) return file.errno_failure();
     if (!S_ISREG(status.st_mode)) return fail(errc::unavailable, "'{}' is not a regular file", path.string());
     file.fd_ = file_descriptor{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
-    if (!file.fd_ || ::fstat(file.fd_.get(), &status) != 0) return file.last_failure();
+    if (!file.fd_ || ::fstat(file.fd_.get(), &status) != 0) return file.errno_failure();
     file.size_ = static_cast<std::uint64_t>(status.st_size);
     return file;
   }
@@ -96,11 +97,11 @@ class text_file {
     const bool is_full = fit_text(*text, bytes_max);
     auto next = position_at(offset + text->size());
     if (!next) return fail(next.error());
-    return file_chunk{*std::move(text), *std::move(next), !is_full};
+    return file_chunk{*std::move(text), *std::move(next), /*is_at_end=*/!is_full};
   }
 
  private:
-  [[nodiscard]] tl::unexpected<error> last_failure() const {
+  [[nodiscard]] tl::unexpected<error> errno_failure() const {
     const auto reason = system_message(errno);
     return fail(errc::unavailable, "cannot read '{}': {}", path_, reason);
   }
@@ -108,7 +109,7 @@ class text_file {
   [[nodiscard]] result<std::string> read(std::uint64_t offset, std::uint64_t count) const {
     std::string text(count, '\0');
     const auto bytes_read = ::pread(fd_.get(), text.data(), text.size(), static_cast<off_t>(offset));
-    if (bytes_read < 0) return last_failure();
+    if (bytes_read < 0) return errno_failure();
     text.resize(static_cast<std::size_t>(bytes_read));
     return text;
   }

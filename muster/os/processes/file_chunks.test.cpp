@@ -56,7 +56,7 @@ TEST_F(followed_file, is_read_from_the_requested_last_lines_however_long_they_ar
 TEST_F(followed_file, never_splits_a_character_between_chunks) {
   append(path_, "aä€😀\n\n😀😀\xff\xe4 z\n");
   for (auto size = node_protocol::chunk_bytes_min; size < 50; ++size) {
-    open(-1);
+    open(/*last_lines=*/-1);
     EXPECT_EQ(read_rest(size), "aä€😀\n\n😀😀?? z\n") << size;
   }
   append(path_, "\xe2\x82");
@@ -67,7 +67,7 @@ TEST_F(followed_file, never_splits_a_character_between_chunks) {
 
 TEST_F(followed_file, begins_again_after_a_truncation_even_if_it_has_grown_since) {
   append(path_, "first\n");
-  open(0);
+  open(/*last_lines=*/0);
   for (const auto* text : {"2\n", "longer than before\n"}) {
     std::ofstream{path_} << text;
     EXPECT_EQ(read_rest(), text);
@@ -76,7 +76,7 @@ TEST_F(followed_file, begins_again_after_a_truncation_even_if_it_has_grown_since
 
 TEST_F(followed_file, loses_no_line_in_a_rotation) {
   append(path_, "1\n");
-  open(-1);
+  open(/*last_lines=*/-1);
   std::filesystem::rename(path_, rotated_);
   EXPECT_EQ(read_rest(), "1\n");
   append(path_, "");
@@ -88,7 +88,7 @@ TEST_F(followed_file, loses_no_line_in_a_rotation) {
 
 TEST_F(followed_file, fails_while_it_is_deleted_and_continues_with_the_new_file) {
   append(path_, "1\n");
-  open(0);
+  open(/*last_lines=*/0);
   std::filesystem::remove(path_);
   EXPECT_FALSE(read_chunk(path_, {.from = position_}));
   append(path_, "2\n");

@@ -42,11 +42,12 @@ class job_queues {
   using queue_map = std::map<std::string, std::list<job>>;
   struct lane_state {
     std::size_t admitted{0};  ///< jobs that are runnable or running
+    /// The queues whose first job waits for room in this lane.
     std::list<queue_map::iterator> waiting;
   };
 
   void run_jobs();
-  // The caller of these functions must hold the mutex.
+  // The caller of the following functions must hold the mutex.
   bool add_thread();
   void enter_lane(queue_map::iterator queue);
   void make_runnable(queue_map::iterator queue);

@@ -64,9 +64,9 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
 
   auto servers_dir = directory::open_or_make(top->path_of("servers"));
   auto distrib_dir = directory::open_or_make(top->path_of("distrib"));  // ${application.distrib} points here
-  auto disabled_dir = state_dir->open_or_make_child("disabled", std::nullopt);
-  auto processes_dir = state_dir->open_or_make_child("processes", std::nullopt);
-  auto trash_dir = state_dir->open_or_make_child("trash", std::nullopt);
+  auto disabled_dir = state_dir->open_or_make_child("disabled", /*owner=*/std::nullopt);
+  auto processes_dir = state_dir->open_or_make_child("processes", /*owner=*/std::nullopt);
+  auto trash_dir = state_dir->open_or_make_child("trash", /*owner=*/std::nullopt);
   for (const auto* opened : {&servers_dir, &distrib_dir, &disabled_dir, &processes_dir, &trash_dir}) {
     if (!*opened) return fail(opened->error());
   }

@@ -41,7 +41,7 @@ process_exit process::reap() const {
   if (::waitid(P_PIDFD, static_cast<id_t>(fd()), &info, WEXITED) != 0) return {false, "an unknown exit status"};
   const int status = info.si_status;
   if (info.si_code == CLD_EXITED) return {status != 0, fmt::format("exit code {}", status)};
-  // icegridnode counts the same signals as failures.
+  // Like icegridnode, count only these signals as failures.
   const bool is_crash =
       status == SIGABRT || status == SIGBUS || status == SIGFPE || status == SIGILL || status == SIGSEGV;
   return {is_crash, "signal " + signal_name(status)};

@@ -23,7 +23,7 @@ class process {
   [[nodiscard]] static result<process> open(pid_t pid);
 
   [[nodiscard]] pid_t pid() const { return pid_; }
-  /// This descriptor becomes readable when the process has ended.
+  /// The pidfd. It becomes readable when the process has ended.
   [[nodiscard]] int fd() const { return fd_.get(); }
   [[nodiscard]] bool has_ended() const;
 

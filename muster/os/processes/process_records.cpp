@@ -47,8 +47,8 @@ result<surviving_process> process_records::find(const std::string& server) const
   pid_t pid = 0;
   if (!(std::istringstream{record} >> boot_id >> timeout_s >> pid) || boot_id != boot_id_) return ended_error();
 
-  // Open the process, read its status, and then check that it still runs. This proves that the pid was not reused in
-  // between.
+  // Open the process, read its status, and then check that it still runs. If it does, its pid was not reused in
+  // between, so the status belongs to the opened process.
   auto running = process::open(pid);
   if (!running) return fail(running.error());
   const auto status = read_file(fmt::format("/proc/{}/stat", pid), record_bytes_max);

@@ -15,7 +15,7 @@ namespace muster::os {
 /// concurrently.
 class process_table {
  public:
-  /// The thread calls this once for each process that ends. The process stays in the table until `reap`.
+  /// The table's thread calls this once for each process that ends. The process stays in the table until `reap`.
   using end_handler = std::function<void(const std::string& server)>;
 
   process_table() = default;
@@ -36,9 +36,10 @@ class process_table {
   [[nodiscard]] std::size_t size() const;
   /// Does nothing if the server has no process.
   [[nodiscard]] result<void> signal(const std::string& server, int number);
-  /// Removes a process whose end was reported. SIGTERM ends a wrapper script without reaching the program that it runs.
-  /// So if the ended process had received SIGTERM and its process group has another process, that other process gets
-  /// SIGTERM too and takes its place in the table. In that case the function returns nothing.
+  /// Removes a process whose end was reported, and returns how it ended.
+  /// SIGTERM ends a wrapper script without reaching the program that the script runs. So if the ended process had
+  /// received SIGTERM and its process group has another process, that other process gets SIGTERM too and becomes the
+  /// server's process in the table. In that case the function returns nothing.
   [[nodiscard]] std::optional<process_exit> reap(const std::string& server);
 
  private:
@@ -46,7 +47,7 @@ class process_table {
     process running;
     std::string failure_hint;
     bool was_sent_sigterm{false};
-    /// Set if `running` has replaced the server's original process in `reap`: how that original process ended.
+    /// How the server's original process ended. Set only if `reap` has replaced that process with `running`.
     std::optional<process_exit> original_exit{};
   };
   using entry_map = std::map<std::string, entry>;

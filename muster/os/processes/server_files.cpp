@@ -67,8 +67,8 @@ result<void> install_database(const directory& server_dir, const descriptor::dat
   return database_dir->write("DB_CONFIG", grid_node::configuration_text(database), owner);
 }
 
-/// Returns the owner of the directory if this process runs as root, because new files must then be assigned to that
-/// owner.
+/// The account to which new files in the directory are given: the directory's owner. Returns nothing unless this
+/// process runs as root.
 std::optional<account> inherited_owner(const directory& server_dir) {
   struct stat status {};
   if (::geteuid() != 0 || ::fstat(server_dir.fd(), &status) != 0) return std::nullopt;
@@ -119,9 +119,9 @@ result<void> server_files::discard(const directory& parent, const std::string& n
   }
   // Use the inode number as the name, because it is unique in the trash.
   if (::renameat(parent.fd(), name.c_str(), trash_.fd(), std::to_string(status.st_ino).c_str()) == 0) return {};
-  // The trash may be on another file system. Then delete in place. This must not be cancelled, because a restarted node
-  // would not finish the deletion.
-  return remove_tree(parent, name, std::atomic<bool>{false});
+  // The move fails if the trash is on another file system. Then delete in place. This must not be cancelled, because a
+  // restarted node finishes only the deletions in the trash.
+  return remove_tree(parent, name, /*is_cancelled=*/std::atomic<bool>{false});
 }
 
 result<void> server_files::empty_trash() const {

@@ -16,7 +16,7 @@ descriptor::server_plan icebox_plan() {
 
 TEST_F(hosted_files, are_laid_out_like_those_of_icegridnode_and_belong_to_the_server) {
   ASSERT_EQ(install(icebox_plan()), "");
-  const uid_t owner = is_root ? account_for("nobody", false).value()->user : ::geteuid();
+  const uid_t owner = is_root ? account_for("nobody", /*allows_root=*/false).value()->user : ::geteuid();
   for (const char* name : {".", "config", "config/config", "config/config_b", "data", "data_a", "dbs/db", "distrib"}) {
     EXPECT_EQ(status_of(server_dir / name).st_uid, owner) << name;
   }

@@ -109,14 +109,14 @@ class server_host::parts {
   result<void> run(const std::string& server, const grid_node::install_server& action) const {
     MUSTER_INVARIANT(action.plan->id == server, "an action carries the plan of its own server");
     // Install the server even if its account is unusable, because an operator may still create the account before the
-    // start.
+    // server is started.
     return files_.install(*action.plan, account_for(action.plan->user, allows_root_).value_or(std::nullopt));
   }
 
   result<void> run(const std::string& server, const grid_node::erase_data& action) {
     if (auto erased = files_.erase(server, action.service); !erased) return erased;
     empty_trash();
-    // Erasing the whole server also removes its mark as disabled.
+    // Erasing the whole server also removes the file that marks it as disabled.
     return action.service.empty() ? node_.store_enabled(server, /*is_enabled=*/true) : result<void>{};
   }
 

@@ -16,7 +16,7 @@ class server_host {
  public:
   struct options {
     std::filesystem::path data_directory{};    ///< IceGrid.Node.Data; made if its parent exists
-    std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; made in the same way; may be empty
+    std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; optional; made if its parent exists
     bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
   };
 
@@ -42,7 +42,7 @@ class server_host {
 
   /// The absolute path, for `machine_facts`.
   [[nodiscard]] const std::filesystem::path& data_directory() const;
-  /// The absolute path or an empty one, for `grid_node::configuration`.
+  /// The absolute path, or empty if none is configured; for `grid_node::configuration`.
   [[nodiscard]] const std::filesystem::path& output_directory() const;
   /// The servers as `open` found them, sorted by id.
   [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
@@ -51,7 +51,7 @@ class server_host {
   void perform(grid_node::host_action action);
 
   /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers keep
-  /// running, and the next host finds them. The destructor calls it, too; a callback must not.
+  /// running, and the next host finds them. The destructor calls `stop`, too; a callback must not.
   void stop();
 
  private:

@@ -73,6 +73,7 @@ TEST_F(hosted_process, inherits_no_files_signal_handling_or_process_group) {
   const file_descriptor low_fd{::open("/dev/null", O_RDONLY)};
   const file_descriptor high_fd{::fcntl(low_fd.get(), F_DUPFD, 200)};
   ignore_write_signals();
+  // Without `true`, the shell might replace itself with `ls`, which opens one more file.
   EXPECT_EQ(run(shell("ls /proc/$$/fd; true")), "0\n1\n2\n");
   // A shell would clear the signal mask itself, so `cat` runs without a shell.
   EXPECT_THAT(run({.id = "s", .executable = "cat", .options = {"--", "/proc/self/status"}, .communicators = {{}}}),
@@ -175,6 +176,7 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
   const pid_t node = ::fork();
   ASSERT_GE(node, 0);
   if (node == 0) {
+    // The node kills itself as soon as the first of its four spawn actions is done.
     host = server_host::open({data, logs}, {[](const auto&) { ::kill(::getpid(), SIGKILL); }, {}}).value();
     for (const char* id : {"a", "b", "c", "d"}) {
       post(id, grid_node::spawn_process{configured(shell("exec sleep 300", id))});

@@ -47,7 +47,7 @@ class host_fixture : public ::testing::Test {
   }
 
   ~host_fixture() override {
-    for (const auto& [id, count] : std::map{unreaped_}) {
+    for (const auto& [id, count] : std::map{pending_ends_}) {
       if (count > 0) signal_and_wait("KILL", id);
     }
     host.reset();
@@ -68,7 +68,7 @@ class host_fixture : public ::testing::Test {
 
   grid_node::action_done outcome(std::uint64_t ticket) {
     auto done = take_event(done_, ticket);
-    if (done.pid != 0) ++unreaped_[done.server];
+    if (done.pid != 0) ++pending_ends_[done.server];
     return done;
   }
 
@@ -89,7 +89,7 @@ class host_fixture : public ::testing::Test {
   }
 
   grid_node::process_ended wait_for_end(const std::string& id = "s") {
-    --unreaped_[id];
+    --pending_ends_[id];
     return take_event(ended_, id);
   }
 
@@ -98,7 +98,7 @@ class host_fixture : public ::testing::Test {
     return wait_for_end(id);
   }
 
-  /// A server that runs a shell command, in which `$0` is the option --Ice.Config.
+  /// A server that runs a shell command, in which `$0` expands to the server's --Ice.Config option.
   static descriptor::server_plan shell(const std::string& command, const std::string& id = "s") {
     return {.id = id, .executable = "sh", .options = {"-c", command}, .working_directory = "/", .communicators = {{}}};
   }
@@ -129,7 +129,7 @@ class host_fixture : public ::testing::Test {
   }
 
   std::uint64_t last_ticket_{0};
-  std::map<std::string, int> unreaped_;
+  std::map<std::string, int> pending_ends_;  ///< by server: successful starts minus calls of `wait_for_end`
   std::mutex mutex_;
   std::condition_variable arrived_;
   std::map<std::uint64_t, grid_node::action_done> done_;

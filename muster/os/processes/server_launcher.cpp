@@ -13,7 +13,7 @@ namespace muster::os {
 
 server_launcher::server_launcher(std::string output_directory) : output_directory_{std::move(output_directory)} {
   // The node raises its own limit of open files. Its servers get the original limit, because select(2) fails with high
-  // descriptor numbers.
+  // file descriptor numbers.
   ::getrlimit(RLIMIT_NOFILE, &server_file_limit_);
   const rlimit raised{server_file_limit_.rlim_max, server_file_limit_.rlim_max};
   node_file_limit_ = ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : server_file_limit_.rlim_cur;
@@ -51,7 +51,7 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
     return file_descriptor{};
   }
   ::fcntl(out.get(), F_SETFL, O_APPEND);  // clears the O_NONBLOCK that `open_file` sets
-  // Ice opens the file again, as the server's user.
+  // Ice opens the file again as the server's user, so give the file to that user.
   if (user && status.st_uid != user->user && ::fchown(out.get(), user->user, user->group) != 0) {
     return logs->failure("change the owner of", name);
   }

@@ -24,14 +24,14 @@ class server_launcher {
   /// Fails if one more server would leave the node too few open files for its own work.
   [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
 
-  /// `configuration` is the path for --Ice.Config; `record` is as in `spawn_request`.
+  /// `configuration` is the path for --Ice.Config; `record` becomes `spawn_request::record`.
   [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
                                                const std::string& configuration, file_descriptor record) const;
 
  private:
-  /// Opens the file that Ice.StdOut or Ice.StdErr names, if it is the server's file in the output directory. This way
-  /// the file also receives the output that is written before Ice starts, such as the loader's errors. Any other file
-  /// is left to the server, which opens it with its own rights.
+  /// Opens the file named by Ice.StdOut or Ice.StdErr, if it is `<id>.out` or `<id>.err` in the output directory. This
+  /// way the file also receives the output that is written before Ice starts, such as the loader's errors. Any other
+  /// file is left to the server, which opens it with its own rights.
   [[nodiscard]] result<file_descriptor> open_output(const descriptor::server_plan& plan, std::string_view property,
                                                     const std::optional<account>& user) const;
 

@@ -19,7 +19,8 @@ namespace {
 
 enum class spawn_step { record, streams, user, working_directory, configuration, execute };
 
-/// The child sends this through a pipe. Shared memory would not work, because ThreadSanitizer turns vfork into fork.
+/// The child sends this through a pipe. It cannot use the memory that vfork shares with the parent, because
+/// ThreadSanitizer turns vfork into fork.
 struct failed_step {
   spawn_step step{};
   int errno_value{};
@@ -54,7 +55,7 @@ class child_setup {
  private:
   [[noreturn, gnu::noinline]] void run() const {
     ::syscall(SYS_setpgid, 0, 0);
-    // This frees a descriptor for the next two steps, even if the parent has none left.
+    // This frees a file descriptor for the next two steps, even if the parent has none left.
     ::syscall(SYS_close, STDIN_FILENO);
     if (!write_record()) give_up(spawn_step::record);
     if (!set_streams()) give_up(spawn_step::streams);

@@ -23,10 +23,10 @@ struct spawn_request {
   std::vector<gid_t> groups{};        ///< the supplementary groups; used only if `user` is set
   file_descriptor standard_output{};  ///< if not open, it is inherited from this process
   file_descriptor standard_error{};   ///< likewise
-  rlimit open_files{};
-  /// The file from which a restarted node daemon learns of the process. The child appends its /proc/self/stat to it
-  /// before it closes the inherited files, which hold the parent's file locks. So if the parent (the node daemon) is
-  /// killed, a restarted node gets those locks only after the child has written this file.
+  rlimit open_files{};                ///< the child's RLIMIT_NOFILE
+  /// The file from which a restarted node daemon learns of the process. The child appends its /proc/self/stat to this
+  /// file, and only then closes its inherited files, which hold the parent's file locks. So if the parent (the node
+  /// daemon) is killed, a restarted node gets those locks only after the child has written this file.
   file_descriptor record{};
   std::string configuration{};  ///< the program's configuration file; the child tests if it can read it
 };

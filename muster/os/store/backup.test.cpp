@@ -178,6 +178,7 @@ TEST(check, survives_damaged_pages_and_reports_them) {
   const std::uint64_t pages = std::filesystem::file_size(file) / report->page_bytes;
   std::vector<char> page(report->page_bytes);
   std::uint64_t detected_pages = 0;
+  // Pages 0 and 1 are LMDB's meta pages.
   for (std::uint64_t number = 2; number < pages; ++number) {
     const auto offset = static_cast<std::streamoff>(number * page.size());
     std::fstream data{file, std::ios::in | std::ios::out | std::ios::binary};

@@ -117,8 +117,8 @@ result<data_directory> data_directory::acquire(const std::filesystem::path& dire
   if (path.empty()) return fail(errc::invalid_argument, "the database directory has no name");
   auto existed = make_directory(path);
   if (!existed) return fail(std::move(existed).error());
-  // A directory without our lock file may belong to another program. It is examined before a lock file is created in
-  // it. A directory of ours is examined only under the lock, because its owner may be writing to the database.
+  // A directory without `muster.lock` may belong to another program, so it is examined before lock files are created.
+  // A directory with that file is examined only under the lock, because another replica may be writing to the database.
   const bool is_ours = *existed && ::access((path / lock_name).c_str(), F_OK) == 0;
   if (*existed && !is_ours) {
     if (auto checked = check_not_foreign(path); !checked) return fail(std::move(checked).error());

@@ -11,8 +11,8 @@ namespace muster::os {
 /// The directory that holds one replica's database, owned by at most one process.
 ///
 /// It contains `data.mdb` and `lock.mdb` (LMDB's), `muster.lock` with the owner's process id, and saved files such as
-/// `diverged-*`. The kernel releases the lock (flock(2)) when its process ends, so a killed owner leaves nothing to
-/// clean up.
+/// `diverged-*`. The owner locks `muster.lock` with flock(2). The kernel releases that lock when the owner ends, so a
+/// killed owner leaves nothing to clean up.
 class data_directory {
  public:
   /// Locks the directory, and creates it first if only its parent exists. An error leaves its content unchanged,

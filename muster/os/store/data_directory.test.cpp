@@ -118,7 +118,7 @@ TEST(data_directory, of_a_later_version_is_refused_and_the_error_names_both_form
     ASSERT_EQ(env->begin_write(txn), 0);
     byte_writer format_record;
     format_record.string("muster registry");
-    format_record.size(2);
+    format_record.size(2);  // the format's version
     format_record.string("what only the later version knows");
     ASSERT_EQ(lmdb::put_meta(txn.get(), "format", std::move(format_record).take()), 0);
     ASSERT_EQ(txn.commit(), 0);

@@ -75,8 +75,8 @@ result<database_probe> examine(MDB_txn* txn, const std::filesystem::path& direct
   return database_probe{database_kind::muster, {}};
 }
 
-/// LMDB reads the file through a memory map. If the file is too short, reading ends the process with SIGBUS instead of
-/// an error. So the length is checked first.
+/// LMDB reads the file through a memory map. If the file is too short, a read kills the process with SIGBUS instead of
+/// returning an error. So the length is checked first.
 result<void> check_length(const lmdb::environment& env, const std::filesystem::path& directory) {
   struct stat file_status {};
   if (::fstat(env.file(), &file_status) != 0) {

@@ -11,7 +11,7 @@
 /// The format of a replica's LMDB file. It has these tables:
 ///
 /// - `meta`, keyed by name:
-///   - `format`: the text "muster registry" and the format's `version` (`byte_writer::size`)
+///   - `format`: the text "muster registry" and the format's `version` (encoded by `byte_writer::size`)
 ///   - `generation` (u64): the generation of the current rows
 ///   - `state`: the `replication::durable_meta`, written with each commit; the store does not interpret it
 ///   - `home`: the `file_identity` of the original database file. A file with another identity is a copy, until
@@ -29,7 +29,7 @@ namespace muster::os::database_format {
 /// Increased when a release of Muster writes something that the previous release cannot read.
 inline constexpr std::uint64_t version = 1;
 
-/// The limit on tables that LMDB is given. It leaves room for `meta`, `log`, and the row tables of two generations.
+/// For LMDB: the maximum number of tables. It leaves room for `meta`, `log`, and the row tables of two generations.
 inline constexpr unsigned tables_max = 600;
 
 inline constexpr const char* meta_table = "meta";
@@ -38,7 +38,7 @@ inline constexpr const char* log_table = "log";
 inline constexpr std::string_view format_key = "format";
 inline constexpr std::string_view generation_key = "generation";
 inline constexpr std::string_view state_key = "state";
-inline constexpr std::string_view home_key = "home";
+inline constexpr std::string_view original_file_key = "home";
 inline constexpr std::string_view instance_key = "instance";
 
 [[nodiscard]] bytes encode_format();

@@ -140,7 +140,7 @@ result<void> make_target_directory(const std::filesystem::path& directory) {
               system_message(errno));
 }
 
-/// Makes LMDB write a copy into an open file, from its start.
+/// Replaces the content of the open file `fd` with a copy of the database.
 int copy_to(lmdb::environment& env, int fd, unsigned flags) {
   int status = 0;
   for (int attempt = 0; attempt < copy_attempts; ++attempt) {
@@ -152,7 +152,7 @@ int copy_to(lmdb::environment& env, int fd, unsigned flags) {
   return status;
 }
 
-/// Copies into an existing directory without a database. The copy gets its final name only when it is complete and
+/// Copies into an existing directory that has no database. The copy gets its final name only when it is complete and
 /// durable.
 result<std::uint64_t> copy_database(lmdb::environment& env, const std::filesystem::path& to) {
   const std::filesystem::path final_name = to / "data.mdb";
@@ -163,7 +163,7 @@ result<std::uint64_t> copy_database(lmdb::environment& env, const std::filesyste
   int status = copy_to(env, out.get(), MDB_CP_COMPACT);
   if (status == MDB_INCOMPATIBLE) {
     // LMDB cannot compact a database with lost pages (neither in use nor listed as free), so this copies page by page.
-    status = copy_to(env, out.get(), 0);
+    status = copy_to(env, out.get(), /*flags=*/0);
   }
   struct stat file_status {};
   if (status == 0 && (::fsync(out.get()) != 0 || ::fstat(out.get(), &file_status) != 0 ||

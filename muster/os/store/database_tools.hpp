@@ -11,8 +11,8 @@
 #include "muster/replication/store.hpp"
 
 /// The functions behind `muster db …`. They run in a process of their own, even while a replica uses the database:
-/// LMDB's readers and its writer do not wait for each other. None of them changes the database that it reads. But LMDB
-/// reuses no freed pages during a read, so the database may grow.
+/// LMDB's readers and its writer do not wait for each other. No function changes the database that it reads. But LMDB
+/// reuses no freed pages during a read, so the replica's writes may make the file grow meanwhile.
 namespace muster::os {
 
 struct table_statistics {
@@ -67,8 +67,8 @@ struct file_owner {
   gid_t group{};
 };
 
-/// The owner of the directory, or of its parent if it does not exist yet. For a database that root creates for a
-/// service, this is the service's user.
+/// The owner of the directory, or of its parent if the directory does not exist yet. For a database that root creates
+/// for a system service, this is the service's user.
 [[nodiscard]] file_owner owner_for(const std::filesystem::path& directory);
 
 /// Changes the owner of the directory and of its database. Does nothing unless the caller is root, and ignores

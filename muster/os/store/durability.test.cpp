@@ -34,6 +34,7 @@ class faulty_disk {
   faulty_disk() : root_{std::filesystem::canonical(scratch_.path())} { std::filesystem::create_directory(data()); }
 
   [[nodiscard]] std::filesystem::path data() const { return root_ / "data"; }
+  /// A copy of `data()` with only the writes that survive a power cut.
   [[nodiscard]] std::filesystem::path surviving_data() const { return root_ / "survivors"; }
   [[nodiscard]] std::filesystem::path file(const std::string& name) const { return root_ / name; }
 
@@ -88,8 +89,8 @@ std::uint64_t last_acknowledged(const std::vector<std::string>& lines) {
   return last;
 }
 
-/// Expects the content after the last acknowledged step, or after the next one, which may have been in progress. `next`
-/// becomes the number of the step that the check itself committed.
+/// Expects the content after the last acknowledged step, or after the next one, which may have been in progress.
+/// `content_of` then commits one more step, whose number is stored in `next`.
 void expect_intact(const std::filesystem::path& directory, std::uint64_t acknowledged, const std::string& context,
                    std::uint64_t* next = nullptr) {
   const auto content = content_of(directory);
@@ -131,10 +132,12 @@ void cut_at_every_event(std::uint64_t seed_factor) {
   EXPECT_GT(cut_event, 4U * steps_until_cut) << "a commit has several writes and syncs, but the shim saw fewer";
 }
 
-TEST(a_power_cut_at_any_event, loses_no_acknowledged_step_when_only_synced_writes_survive) { cut_at_every_event(0); }
+TEST(a_power_cut_at_any_event, loses_no_acknowledged_step_when_only_synced_writes_survive) {
+  cut_at_every_event(/*seed_factor=*/0);
+}
 
 TEST(a_power_cut_at_any_event, loses_no_acknowledged_step_when_some_unsynced_writes_survive_too) {
-  cut_at_every_event(0x51ed2701);
+  cut_at_every_event(/*seed_factor=*/0x51ed2701);
 }
 
 TEST(a_power_cut, of_a_disk_whose_syncs_do_nothing_loses_steps) {

@@ -100,9 +100,9 @@ result<std::optional<std::string>> event_file_reader::next_line() {
     const auto numbers = event_file_numbers(directory_);
     if (!numbers) return fail(numbers.error());
     const auto restart =
-        std::ranges::find_if(*numbers, [this](std::uint64_t number) { return has_restarted_at(number); });
+        std::ranges::find_if(*numbers, [this](std::uint64_t number) { return has_log_restarted_in(number); });
     if (restart != numbers->end()) {
-      number_ = *restart - 1;
+      number_ = *restart - 1;  // so that `*restart` is the next file
       file_ = {};
     }
     const auto next = numbers->upper_bound(number_);
@@ -126,9 +126,7 @@ result<std::optional<std::string>> event_file_reader::next_line() {
   }
 }
 
-// Whether the log starts anew in the file with this number. That happens if an operator truncates the open file, or
-// deletes all files and then restarts the replica.
-bool event_file_reader::has_restarted_at(std::uint64_t number) {
+bool event_file_reader::has_log_restarted_in(std::uint64_t number) {
   if (!file_.is_open() || number == 0 || number > number_) return false;
   std::error_code ignored;
   if (number < number_) {

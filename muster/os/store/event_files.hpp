@@ -57,7 +57,9 @@ class event_file_reader {
 
  private:
   [[nodiscard]] std::optional<std::string> read_line();
-  [[nodiscard]] bool has_restarted_at(std::uint64_t number);
+  /// Whether the log starts anew in the file with this number. That happens if an operator truncates the open file, or
+  /// deletes all files and then restarts the replica.
+  [[nodiscard]] bool has_log_restarted_in(std::uint64_t number);
 
   std::filesystem::path directory_;
   std::uint64_t number_{0};

@@ -76,7 +76,7 @@ result<environment> environment::open(const std::filesystem::path& path, const o
       return failure(status, describe());
     }
   }
-  // With MDB_NOTLS a read transaction belongs to its object, not to its thread. MDB_WRITEMAP and MDB_NOSYNC must never
+  // With MDB_NOTLS a read transaction is not bound to the thread that began it. MDB_WRITEMAP and MDB_NOSYNC must never
   // be set: a commit has to be durable when it returns.
   unsigned flags = MDB_NOTLS;
   flags |= settings.read_only ? MDB_RDONLY : 0U;

@@ -101,13 +101,14 @@ class environment {
   [[nodiscard]] std::uint64_t map_bytes() const noexcept;
   /// The number of pages from the start of the file to the last one ever used, as of the last commit.
   [[nodiscard]] std::uint64_t high_water_pages() const noexcept;
-  /// Serial number of the last committed transaction.
+  /// LMDB's id of the last committed transaction.
   [[nodiscard]] std::uint64_t last_transaction() const noexcept;
   /// 0 adopts the size that the file records. No transaction may be open.
   [[nodiscard]] int set_map_bytes(std::uint64_t map_bytes) noexcept;
   /// The file descriptor of the data file.
   [[nodiscard]] int file() const noexcept;
-  /// Removes the entries of readers whose process was killed, so that their pages can be reused. Returns how many.
+  /// Removes the entries of readers whose process was killed, so that the pages they held can be reused. Returns the
+  /// number of removed entries.
   int clear_stale_readers() noexcept;
 
   /// Lists the names of all tables.

@@ -128,7 +128,7 @@ int drop_rows(MDB_txn* txn, generations selection, std::uint64_t generation) {
     if (!parsed || (parsed->generation == generation) != (selection == generations::only)) continue;
     MDB_dbi table = 0;
     if (const int status = mdb_dbi_open(txn, name.c_str(), MDB_INTEGERKEY, &table); status != 0) return status;
-    if (const int status = mdb_drop(txn, table, 1); status != 0) return status;
+    if (const int status = mdb_drop(txn, table, /*del=*/1); status != 0) return status;
   }
   return 0;
 }
@@ -160,7 +160,7 @@ int shorten_log(MDB_txn* txn, std::uint64_t bytes_to_free, replication::serial k
 int clear_log(MDB_txn* txn) {
   MDB_dbi table = 0;
   const int status = mdb_dbi_open(txn, format::log_table, MDB_CREATE | MDB_INTEGERKEY, &table);
-  return status != 0 ? status : mdb_drop(txn, table, 0);
+  return status != 0 ? status : mdb_drop(txn, table, /*del=*/0);
 }
 
 int put_meta(MDB_txn* txn, std::string_view key, byte_view value) {
@@ -179,8 +179,8 @@ std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page
   std::uint64_t pages_copied = 0;
   std::uint64_t new_bytes = 0;
   for (const auto& row : step.rows) {
-    // The key of a new row is the serial of its change, so the row is appended. Thousands of small new rows share a few
-    // pages, for example in a burst or when a slave catches up.
+    // The key of a new row is the serial of its change, which is above all earlier keys, so the row is appended.
+    // Thousands of small new rows then share a few pages, for example in a burst or when a slave catches up.
     if (row.value && !step.log_append.empty() && row.key >= step.log_append.front().number.value()) {
       new_bytes += stored_bytes(row.value->size());
     } else {

@@ -40,8 +40,7 @@ constexpr std::uint64_t file_growth_max_bytes = 64 * mebibyte;
 constexpr std::uint64_t file_slack_bytes = mebibyte;
 /// How much of the unused end of the file is filled with zeros in advance. The first write to a page costs a commit of
 /// the file system's journal, which all replicas on a disk share. Writing zeros pays that cost once for many pages.
-/// More zeros are written only if the zeroed space that remains is less than a quarter of this amount and may be too
-/// small for the next step.
+/// No more zeros are written while a quarter of this amount remains, or while enough remains for the next step.
 constexpr std::uint64_t file_prefilled_bytes = mebibyte;
 /// A *replacement* writes a snapshot from another replica in place of all rows. Its transaction is committed when it
 /// reaches this size, because its pages stay in anonymous memory until then. Each such commit is costly, since the next
@@ -113,19 +112,19 @@ result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& direc
   if (auto recorded = out->record_instance_name(); !recorded) return fail(std::move(recorded).error());
   out->own_last_transaction_ = out->env_.last_transaction();
   out->warn_if_shared_or_on_network();
-  out->refresh_usage(0);
+  out->refresh_usage(/*pages_written=*/0);
   return out;
 }
 
 result<void> lmdb_store::detect_copy() {
-  auto original = read_meta_record(env_, directory_, format::home_key);
+  auto original = read_meta_record(env_, directory_, format::original_file_key);
   if (!original) return fail(std::move(original).error());
   const bytes identity = file_identity(env_.file());
   if (*original) {
     is_copy_ = **original != identity;
     return {};
   }
-  return write_meta_record(format::home_key, identity);
+  return write_meta_record(format::original_file_key, identity);
 }
 
 result<void> lmdb_store::record_instance_name() {
@@ -145,7 +144,7 @@ void lmdb_store::warn_if_shared_or_on_network() {
   if (const auto names = foreign_tables(env_); !names.empty()) {
     warn(event{severity::warning, "database_shared"}.with("tables", fmt::format("{}", fmt::join(names, ","))),
          "another program, such as a stock icegridregistry, has put its tables into this database; muster ignores "
-         "them, so it does not have the changes that were made there");
+         "them, so the registry lacks the changes that were made with that program");
   }
   if (const auto message = network_warning(file_system_type(env_.file()))) {
     warn(event{severity::warning, "database_on_network"}, *message);
@@ -240,14 +239,14 @@ result<void> lmdb_store::commit_changes(const replication::commit& step) {
   while (true) {
     const int status = try_changes(step, uses_reserve);
     if (status == 0) return {};
-    if (status != MDB_MAP_FULL || !grow_map(0)) return refuse(diagnose_write(status, pages_needed));
+    if (status != MDB_MAP_FULL || !grow_map(/*pages_end=*/0)) return refuse(diagnose_write(status, pages_needed));
   }
 }
 
 int lmdb_store::try_changes(const replication::commit& step, bool uses_reserve) {
   lmdb::transaction txn;
   int status = env_.begin_write(txn);
-  if (status == 0) status = lmdb::write_rows(txn.get(), generation_, step.rows, nullptr);
+  if (status == 0) status = lmdb::write_rows(txn.get(), generation_, step.rows, /*tree_pages=*/nullptr);
   if (status == 0) status = lmdb::append_log(txn.get(), step.log_append);
   if (status == 0) status = lmdb::trim_log(txn.get(), step.log_trim_below);
   if (status == 0 && uses_reserve && !step.log_append.empty()) {
@@ -259,7 +258,9 @@ int lmdb_store::try_changes(const replication::commit& step, bool uses_reserve) 
                                std::min(step.log_needed_from, step.log_append.front().number));
   }
   if (status == 0) status = lmdb::put_meta(txn.get(), format::state_key, step.meta);
-  if (status == 0 && is_adopting_) status = lmdb::put_meta(txn.get(), format::home_key, file_identity(env_.file()));
+  if (status == 0 && is_adopting_) {
+    status = lmdb::put_meta(txn.get(), format::original_file_key, file_identity(env_.file()));
+  }
   return status == 0 ? txn.commit() : status;
 }
 
@@ -313,7 +314,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
                                      lmdb::step_overhead_pages;
   if (env_.high_water_pages() + pages_needed > env_.map_bytes() / page_bytes_) {
     if (const int status = commit_open_replacement(); status != 0) return status;
-    // The new transaction may rewrite all pages of the previous one, and those stay in use until it ends.
+    // The next transaction may copy every page of the replacement, and the originals stay in use until it ends.
     static_cast<void>(grow_map(env_.high_water_pages() + pages_needed));
   }
   if (!replacement_.txn) {
@@ -525,7 +526,8 @@ storage_usage lmdb_store::measure() const {
 // ------------------------------------------------------------------------------------------------------------- load
 
 result<void> lmdb_store::load(replication::load_visitor& visitor) {
-  // LMDB does not allow two transactions to open table handles at the same time.
+  // LMDB lets only one transaction at a time open table handles. `read_database` opens them in its own transaction, so
+  // the transaction of a replacement must end first.
   if (const int status = commit_open_replacement(); status != 0) {
     is_replacement_lost_ = true;
     return refuse(diagnose_write(status, replacement_.pages()));

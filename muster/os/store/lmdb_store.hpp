@@ -105,7 +105,8 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_needed);
   [[nodiscard]] int check_if_shrinking(const replication::commit& step, bool& out);
   [[nodiscard]] int count_free_pages(std::uint64_t& out);
-  /// A `pages_end` of 0 asks for any extra room; then clearing stale readers counts as success.
+  /// Grows the map, within its limit, to hold `pages_end` pages. A `pages_end` of 0 asks for any extra room. In that
+  /// case it is enough to remove readers whose process was killed, because their pages can then be reused.
   [[nodiscard]] bool grow_map(std::uint64_t pages_end);
   [[nodiscard]] int preallocate_file(std::uint64_t pages_end);
   /// Writes zeros to the pages after `high_water_pages`, which no table uses. No transaction may be open.
@@ -113,7 +114,7 @@ class lmdb_store final : public replication::store {
   /// Returns ENOSPC if a full disk caused the failure. LMDB reports the short write of a full disk as EIO.
   [[nodiscard]] int diagnose_write(int status, std::uint64_t pages_needed);
   [[nodiscard]] std::uint64_t disk_free_bytes() const noexcept;
-  /// Returns the error for `status`. Unless that is `storage_full`, the store accepts no more commits.
+  /// Returns the error for `status`. After any error but `storage_full`, the store accepts no more commits.
   [[nodiscard]] result<void> refuse(int status);
   [[nodiscard]] result<void> reopen();
   void refresh_usage(std::uint64_t pages_written);

@@ -142,15 +142,15 @@ TEST(lmdb_store, shows_a_replacement_only_after_the_swap) {
   database db;
   ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}, {9, 1, bytes_of("old")}})));
   const store_content before = db.content();
-  ASSERT_TRUE(db->commit(
-      replacement(commit::kind::replacement_rows, true, {{1, 5, bytes_of("new")}, {1, 3, bytes_of("new")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, false, {{2, 1, bytes_of("new")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true,
+                                     {{1, 5, bytes_of("new")}, {1, 3, bytes_of("new")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/false, {{2, 1, bytes_of("new")}})));
   store_content expected;
   expected.rows = {
       {{1, 3}, bytes_of("new")}, {{1, 5}, bytes_of("new")}, {{2, 1}, bytes_of("new")}, {{4, 4}, bytes_of("last")}};
   expected.meta = bytes_of("after the swap");
   EXPECT_EQ(db.content(), before);
-  commit swap = replacement(commit::kind::replacement_swap, false, {{4, 4, bytes_of("last")}});
+  commit swap = replacement(commit::kind::replacement_swap, /*is_first=*/false, {{4, 4, bytes_of("last")}});
   swap.log_append = {{serial{900}, shared_bytes{bytes_of("recent")}}};
   expected.log = {{900, bytes_of("recent")}};
   ASSERT_TRUE(db->commit(std::move(swap)));
@@ -162,13 +162,14 @@ TEST(lmdb_store, shows_a_replacement_only_after_the_swap) {
 TEST(lmdb_store, drops_an_unfinished_replacement_when_it_is_opened) {
   database db;
   ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, bytes_of("new")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, bytes_of("new")}})));
   // An ordinary change makes the rows written so far for the replacement durable, but not visible.
   ASSERT_TRUE(db->commit(change(2, {{1, 2, bytes_of("between")}})));
   const store_content before = db.content();
   db.reopen();
   EXPECT_EQ(db.content(), before);
-  const auto swapped = db->commit(replacement(commit::kind::replacement_swap, false, {{1, 6, bytes_of("new")}}));
+  const auto swapped =
+      db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/false, {{1, 6, bytes_of("new")}}));
   ASSERT_FALSE(swapped) << "the copy would lack the rows that were dropped";
   EXPECT_EQ(swapped.error().code, errc::conflict);
   EXPECT_EQ(db.content(), before);
@@ -176,9 +177,9 @@ TEST(lmdb_store, drops_an_unfinished_replacement_when_it_is_opened) {
 
 TEST(lmdb_store, keeps_the_rows_of_a_replacement_if_an_ordinary_change_comes_between_its_steps) {
   database db;
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, bytes_of("new")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, bytes_of("new")}})));
   ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("between")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, false, {{1, 6, bytes_of("new")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/false, {{1, 6, bytes_of("new")}})));
   const store_content content = db.content();
   EXPECT_EQ(content.rows.size(), 2U);
   EXPECT_TRUE(content.log.empty());
@@ -186,12 +187,14 @@ TEST(lmdb_store, keeps_the_rows_of_a_replacement_if_an_ordinary_change_comes_bet
 
 TEST(lmdb_store, drops_the_rows_of_the_first_attempt_when_a_replacement_begins_again) {
   database db;
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, bytes_of("first try")}})));
+  ASSERT_TRUE(
+      db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, bytes_of("first try")}})));
   ASSERT_TRUE(db->commit(change(1, {})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 6, bytes_of("second try")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, false, {})));
+  ASSERT_TRUE(
+      db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true, {{1, 6, bytes_of("second try")}})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/false, {})));
   EXPECT_EQ(db.content().rows.size(), 1U);
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, true, {})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/true, {})));
   EXPECT_TRUE(db.content().rows.empty()) << "a replacement may be empty";
 }
 
@@ -212,7 +215,7 @@ TEST(lmdb_store, accepts_a_large_replacement_with_keys_in_any_order) {
     ASSERT_TRUE(
         db->commit(replacement(commit::kind::replacement_rows, std::exchange(is_first, false), std::move(part))));
   }
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, false, {})));
+  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/false, {})));
   const store_content content = db.content();
   ASSERT_EQ(content.rows.size(), rows);
   EXPECT_EQ(content.rows.at({1, 12'345}), filled(150, 12'345));
@@ -319,7 +322,7 @@ TEST(lmdb_store, keeps_the_needed_log_entries_when_it_trims_the_log_to_delete_ro
     committed = db->commit(change(number, {{1, number, filled(150, number)}}));
   }
   ASSERT_EQ(committed.error().code, errc::storage_full);
-  const std::uint64_t needed_from = --number;
+  const std::uint64_t needed_from = --number;  // the last change that was accepted
   for (std::uint64_t row = 1; row <= 200; ++row) {
     commit step = change(++number, {{1, row, std::nullopt}});
     step.log_needed_from = serial{needed_from};
@@ -344,7 +347,8 @@ TEST(lmdb_store, refuses_a_replacement_that_does_not_fit_and_keeps_the_old_copy)
   EXPECT_EQ(committed.error().code, errc::storage_full);
   EXPECT_EQ(db.content(), before);
   EXPECT_EQ(outcome(db->commit(change(2, {{1, 2, bytes_of("goes on")}}))), "done");
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, true, {{1, 9, bytes_of("a smaller copy")}})));
+  ASSERT_TRUE(
+      db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/true, {{1, 9, bytes_of("a smaller copy")}})));
   EXPECT_EQ(db.content().rows.size(), 1U);
 }
 
@@ -352,7 +356,7 @@ TEST(lmdb_store, warns_before_it_refuses_even_if_a_small_map_fills_quickly) {
   for (const std::uint64_t limit : {mebibyte, 3 * mebibyte, 12 * mebibyte}) {
     std::vector<event> warnings;
     database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = limit, .report = [&](const event& warning) {
-                   if (warning.fields.at(1).value == "map") warnings.push_back(warning);
+                   if (warning.fields.at(1).value == "map") warnings.push_back(warning);  // not about the disk
                  }}};
     std::uint64_t number = 0;
     result<void> committed;

@@ -12,13 +12,13 @@ namespace muster::os {
 
 /// How full a database and its disk are. The *map* is LMDB's memory map, whose size limits the database.
 struct storage_usage {
-  std::uint64_t used_bytes = 0;       ///< pages in use
-  std::uint64_t map_bytes = 0;        ///< the current size of the map
-  std::uint64_t map_limit_bytes = 0;  ///< the size up to which the map grows
-  std::uint64_t reserved_bytes = 0;   ///< the part of that limit that is kept for deletions
-  std::uint64_t file_bytes = 0;       ///< the length of the data file, which never shrinks (a backup is compact)
-  std::uint64_t disk_free_bytes = 0;  ///< free space for this process's user
-  std::uint64_t commits = 0;          ///< since the start of the process
+  std::uint64_t used_bytes = 0;               ///< the total size of the pages in use
+  std::uint64_t map_bytes = 0;                ///< the current size of the map
+  std::uint64_t map_limit_bytes = 0;          ///< the size up to which the map grows
+  std::uint64_t reserved_bytes = 0;           ///< the part of that limit that is kept for deletions
+  std::uint64_t file_bytes = 0;               ///< the data file's length; it never shrinks, but backups omit free pages
+  std::uint64_t disk_free_bytes = 0;          ///< free space for this process's user
+  std::uint64_t commits = 0;                  ///< since the start of the process
   std::uint64_t commits_refused_as_full = 0;  ///< commits refused because map or disk was full, since the start
 };
 

@@ -30,7 +30,7 @@ namespace {
 void serve(const std::vector<std::string>& arguments) {
   cluster::join_options options;
   // A leaving node stops serving after `drain_quiet` without messages. On a busy machine, a sender may pause for longer
-  // than the default.
+  // than the default `drain_quiet`.
   options.more.drain_quiet = std::chrono::seconds{1};
   config::property_map& properties = options.properties;
   for (const std::string& argument : arguments) {

@@ -15,7 +15,8 @@ struct placed_job {
   actor_ref<std::string> reply_to;
 };
 
-/// Appends "KEY ACTOR" to a file that all members share, then answers with its kind and node.
+/// For each job, appends "KEY ACTOR" to a file that all members share, and answers "KIND on NODE". The kind is
+/// "singleton" or "entity".
 class journal_writer final : public actor<placed_job> {
  public:
   journal_writer(std::string key, std::string kind) : key_{std::move(key)}, kind_{std::move(kind)} {}
@@ -37,7 +38,7 @@ class journal_writer final : public actor<placed_job> {
 }  // namespace
 
 void add_placement_commands(member& self) {
-  // Hosts a singleton and entities. Afterwards, "load placed" sends requests to both, with this timeout.
+  // Hosts a singleton and entities. Afterwards, "load placed" sends requests to both, each with `timeout_ms`.
   self.commands["host"] = [&self](const std::string& timeout_ms) {
     const placement_options options{.members_min = 3};
     const cluster::singleton leader{self.system, self.node, self.services, service_key<placed_job>{"leader"}, options};

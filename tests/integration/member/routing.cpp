@@ -32,7 +32,7 @@ void add_router_commands(member& self) {
     };
     const auto request = [&self, workers](duration timeout) {
       const auto make_job = [](const actor_ref<std::string>& reply_to) { return routed_job{reply_to}; };
-      return self.system.ask<std::string>(workers.pick({}), make_job, timeout).get();
+      return self.system.ask<std::string>(workers.pick(/*message=*/{}), make_job, timeout).get();
     };
     self.requests["jobs"] = std::bind_front(request, std::chrono::seconds{20});
     // The short timeout is for tests with faults, where a lost answer must not delay the following requests for long.
@@ -47,8 +47,8 @@ void add_topic_commands(member& self) {
     const auto reader = self.system.spawn<std::string>("reader", [](const std::string& json) { report("news", json); });
     return fmt::to_string(news.subscribe(reader).has_value());
   };
-  // Each subscriber of "subscribe-stuck" blocks its thread until this promise is destroyed, which happens when
-  // `self.commands` is destroyed.
+  // Each actor that "subscribe-stuck" spawns blocks its thread until this promise is destroyed. The command captures
+  // the promise, to keep it alive as long as `self.commands`.
   const auto release = std::make_shared<std::promise<void>>();
   self.commands["subscribe-stuck"] = [&self, news, release,
                                       released = release->get_future().share()](const std::string&) {

@@ -42,7 +42,7 @@ class AllocationTest(NodeTest):
         """Starts to allocate an object by identity or by type, and returns once the registry has queued the request."""
         allocate = session.allocateObjectByTypeAsync if isinstance(target, str) else session.allocateObjectByIdAsync
         call = allocate(target)
-        session.keepAlive()  # The registry handles the requests of a connection in order.
+        session.keepAlive()  # When this returns, the earlier request on the same connection has been handled too.
         self.assertFalse(call.done())
         return call
 

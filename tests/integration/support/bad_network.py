@@ -15,7 +15,7 @@ from support.grid import PATIENCE_S
 from support.ports import free_port
 
 HEADER_BYTES = 14
-REQUEST = 0
+REQUEST = 0  # a message type, in byte 8 of Ice's header
 
 
 def _read_size(data, offset):
@@ -108,8 +108,8 @@ class BadNetwork:
             writer.close()
             return
         connection = {"from": None, "to": node.name}
-        directions = [asyncio.ensure_future(self._relay(connection, reader, node_writer, True)),
-                      asyncio.ensure_future(self._relay(connection, node_reader, writer, False))]
+        directions = [asyncio.ensure_future(self._relay(connection, reader, node_writer, is_forward=True)),
+                      asyncio.ensure_future(self._relay(connection, node_reader, writer, is_forward=False))]
         try:
             await asyncio.wait(directions, return_when=asyncio.FIRST_COMPLETED)
         finally:

@@ -38,7 +38,7 @@ class Authority:
 
     @staticmethod
     def encrypt(key_file, password):
-        """Makes a copy of a key that is encrypted with the password, and returns its path."""
+        """Encrypts a copy of the key with the password, and returns the path of the copy."""
         encrypted = f"{key_file}.encrypted"
         _openssl("pkey", "-in", key_file, "-aes256", "-passout", f"pass:{password}", "-out", encrypted)
         return encrypted

@@ -47,7 +47,7 @@ class Sender:
         """Stops sending. Afterwards the test may end the node."""
         self.is_stopped.set()
         self.thread.join()
-        with self.lock:  # waits for a send by `_on_event`
+        with self.lock:  # waits until `_on_event` has finished a send that is in progress
             pass
 
     def sent_counts(self):

@@ -1,6 +1,6 @@
 """Application descriptors for the programs in servers/. Extra keyword arguments set members of the descriptor.
 
-Paths are relative to `${node.data}`, so one descriptor fits any `NodeGrid`.
+Paths are relative to `${node.data}`, so a descriptor does not depend on the temporary directory of a `NodeGrid`.
 """
 
 from collections.abc import Mapping, Sequence

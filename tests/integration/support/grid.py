@@ -44,7 +44,7 @@ CRASH_MARKERS = ("ERROR: AddressSanitizer", "runtime error: ", "invariant broken
 
 
 def suspend(process):
-    """Sends SIGSTOP, and returns when all threads of the process have stopped. It must not be stopped already."""
+    """Sends SIGSTOP, and returns when all threads have stopped. The process must not be stopped already."""
     process.send_signal(signal.SIGSTOP)
     os.waitid(os.P_PID, process.pid, os.WSTOPPED)
 

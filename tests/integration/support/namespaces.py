@@ -15,9 +15,9 @@ def _ip(*arguments):
 
 
 class Namespaces:
-    """A network that can be partitioned. A partition drops frames silently, so connections stay open."""
+    """A network that can be partitioned. A partition drops packets silently, so connections stay open."""
 
-    # States of a port of the bridge: 0 drops all frames, 3 forwards them.
+    # States of a port of the bridge: 0 drops all packets, 3 forwards them.
     DISABLED, FORWARDING = "0", "3"
 
     def __init__(self):
@@ -64,7 +64,7 @@ class Namespaces:
                            check=True)
 
     def cut(self, name):
-        """Drops all frames between this node and the others from now on."""
+        """Drops all packets between this node and the others from now on."""
         self._isolated = (name,)
         self._set_state(self._isolated, self.DISABLED)
 

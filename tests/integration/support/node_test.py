@@ -29,7 +29,8 @@ class NodeTest(unittest.TestCase):
     _logs = ""
 
     def setUp(self) -> None:
-        self.grid = self.enterContext(NodeGrid(bool(os.environ.get("MUSTER_TEST_STOCK")), protocol=self.protocol))
+        self.grid = self.enterContext(
+            NodeGrid(is_stock=bool(os.environ.get("MUSTER_TEST_STOCK")), protocol=self.protocol))
         self.addCleanup(self._keep_logs)
 
     def _keep_logs(self) -> None:
@@ -64,7 +65,7 @@ class NodeTest(unittest.TestCase):
         return self.grid.client(*replicas).getDefaultLocator()
 
     def ask(self, adapter: str, *replicas: Replica, property_name: str = "Ice.ProgramName") -> str:
-        """Locates an adapter or a group, and returns a property of its test server: by default, the server's name."""
+        """Calls an adapter or a replica group. Returns a property of the server that answers, by default its name."""
         proxy = self.grid.client(*replicas).stringToProxy(f'any@"{adapter}"')
         return Ice.PropertiesAdminPrx.uncheckedCast(proxy).getProperty(property_name)
 

@@ -44,7 +44,7 @@ def _dotted(properties: Mapping[str, Any]) -> dict[str, Any]:
 
 def _stop_stock(member: Member) -> int:
     """Repeats SIGTERM every 2 s, because a stock program drops signals during its first moments of serving."""
-    # `terminate` returns None, and `wait` raises on a timeout.
+    # `terminate` returns None, so `wait` always runs. After 2 s it raises, and `wait_until` tries again.
     wait_until(lambda: member.process.terminate() or member.process.wait(2) is not None, f"{member.name} ends")
     return member.wait_end()
 

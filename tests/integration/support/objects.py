@@ -12,14 +12,14 @@ TYPE = "::Test::Object"
 IN_FLIGHT = 16
 
 
-def target(client, name):
+def dummy_proxy(client, name):
     """A proxy with this identity, and with an endpoint at which no server listens."""
     return client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000").ice_identity(Ice.Identity(name=name))
 
 
 def add(replica, name):
     with administration(replica) as (client, admin):
-        admin.addObjectWithType(target(client, name), TYPE)
+        admin.addObjectWithType(dummy_proxy(client, name), TYPE)
 
 
 def object_names(replica):
@@ -53,13 +53,13 @@ def wait_active_slaves(master, count):
 
 
 class Stream:
-    """Adds objects, many at a time, until the `with` block ends or a call fails. Records which calls succeeded."""
+    """Adds objects, many at a time, until the `with` block ends or a call fails."""
 
     def __init__(self, replica, prefix):
         self.replica = replica
         self.prefix = prefix
         self.attempted = set()
-        self.acknowledged = set()
+        self.acknowledged = set()  # the names of the objects whose call has succeeded
         self.lock = threading.Lock()
         self.is_stopped = threading.Event()
         self.free_slots = threading.Semaphore(IN_FLIGHT)
@@ -86,7 +86,7 @@ class Stream:
             while not self.is_stopped.is_set():
                 self.free_slots.acquire()
                 self._start_add(client, admin)
-            for _ in range(IN_FLIGHT):
+            for _ in range(IN_FLIGHT):  # waits for the calls in flight
                 self.free_slots.acquire()
 
     def _start_add(self, client, admin):
@@ -102,7 +102,7 @@ class Stream:
             self.free_slots.release()
 
         try:
-            admin.addObjectWithTypeAsync(target(client, name), TYPE).add_done_callback(on_done)
+            admin.addObjectWithTypeAsync(dummy_proxy(client, name), TYPE).add_done_callback(on_done)
         except Ice.Exception:
             self.is_stopped.set()
             self.free_slots.release()

@@ -14,8 +14,8 @@ atexit.register(_reservations.close)
 def free_ports(count):
     """Reserves `count` consecutive ports that are free for TCP and UDP on loopback, and returns the first.
 
-    No other test gets these ports while this process lives, because the process holds an abstract socket (unix(7)) for
-    each port. tests/support/free_port.hpp uses the same socket names.
+    To reserve a port, a process binds an abstract socket (unix(7)) named after the port, and holds it until it ends.
+    Only one process can bind a name. tests/support/free_port.hpp uses the same socket names.
     """
     while True:
         first = random.randrange(_FIRST_PORT, _END_PORT - count)

@@ -1,4 +1,4 @@
-"""Real nodes for the integration tests: processes of `muster receptionist --json`, driven by console commands.
+"""Cluster nodes for the integration tests: processes of `muster receptionist --json`, driven by console commands.
 
 A test sends commands, kills or suspends processes, disturbs the network, and waits for events instead of fixed times.
 """
@@ -237,7 +237,7 @@ def wait_met(*nodes, timeout_s=PATIENCE_S):
 
 
 def wait_equal(key, nodes, refs, all_refs=None, timeout_s=PATIENCE_S):
-    """Waits until all nodes return the same listing for the key, including the incarnations and the order.
+    """Waits until all nodes return the same listing for the key: the same refs and incarnations, in the same order.
 
     The listing's reachable actors must be `refs`. Its reachable and unreachable actors together must be `all_refs`,
     which defaults to `refs`.
