@@ -30,7 +30,7 @@ result<user_accounts> parse_user_accounts(std::string_view text, std::string_vie
   user_accounts out;
   for (std::size_t line_number = 1; !text.empty(); ++line_number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = trimmed(text.substr(0, std::min(end, text.find('#'))));
+    const std::string_view line = trimmed(text.substr(0, std::min(text.find_first_of("#\n"), end)));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty()) continue;
     const std::size_t gap = line.find_first_of(blanks);

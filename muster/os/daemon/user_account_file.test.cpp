@@ -31,6 +31,12 @@ TEST(user_account_file, has_an_account_and_a_user_in_each_line) {
                                       {"dave", "new"}}));
 }
 
+TEST(user_account_file, with_millions_of_lines_and_no_comment_does_not_hang_the_start) {
+  const auto accounts = parse_user_accounts(std::string(user_account_file_bytes_max / 2, '\n') + "web alice", "file");
+  ASSERT_TRUE(accounts);
+  EXPECT_EQ(accounts->at("alice"), "web");
+}
+
 TEST(user_account_file, names_the_invalid_line) {
   const auto accounts = parse_user_accounts("web alice\n\njobs # bob\n", "/etc/accounts");
   ASSERT_FALSE(accounts);
