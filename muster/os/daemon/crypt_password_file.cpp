@@ -11,9 +11,7 @@
 namespace muster::os {
 namespace {
 
-/// An unknown user's password is checked against another user's hash, so that the response time does not reveal whether
-/// the user exists. If the file has no users, this placeholder is used instead. It selects crypt's SHA-512 and matches
-/// no password.
+/// The decoy if the file has no hash. It selects crypt's SHA-512 and matches no password.
 constexpr const char* placeholder_hash = "$6$muster$";
 
 std::vector<std::string_view> split_at_blanks(std::string_view line) {
@@ -37,9 +35,11 @@ bool are_equal(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-/// Whether the word is a hash in a format of crypt(5), or a marker that locks the account.
-bool is_hash_or_lock(const std::string& word) {
-  if (word.front() == '*' || word.front() == '!') return true;
+/// Whether the word is a marker that locks the account.
+bool is_lock(std::string_view word) { return word.front() == '*' || word.front() == '!'; }
+
+/// Whether the word is a hash in a format of crypt(5).
+bool is_hash(const std::string& word) {
   if (::crypt_checksalt(word.c_str()) == CRYPT_SALT_INVALID) return false;
   constexpr std::size_t des_length = 13;
   constexpr std::size_t extended_des_length = 20;
@@ -75,26 +75,34 @@ result<crypt_password_file> crypt_password_file::parse(std::string_view text, st
       return fail(errc::invalid_argument, "{} line {}: user {} appears twice; keep only one line for each user",
                   file_name, line_number, words[0]);
     }
-    if (!is_hash_or_lock(std::string{words[1]})) {
+    if (is_lock(words[1])) continue;
+    if (is_hash(std::string{words[1]})) {
+      if (out.decoy_hash_.empty()) out.decoy_hash_ = words[1];
+    } else {
       out.warnings_.push_back(fmt::format(
           "{} line {}: user {} cannot log in, because the line has a plain-text password or an unknown kind of "
           "hash; make a hash with 'openssl passwd -6'",
           file_name, line_number, words[0]));
     }
   }
+  if (out.decoy_hash_.empty()) out.decoy_hash_ = placeholder_hash;
   return out;
 }
 
-bool crypt_password_file::accepts(std::string_view user, std::string_view password) const {
+const std::string& crypt_password_file::hash_to_compute(std::string_view user) const {
   const auto found = hashes_.find(std::string{user});
-  const bool is_known = found != hashes_.end();
-  const std::string& hash = is_known ? found->second : hashes_.empty() ? placeholder_hash : hashes_.begin()->second;
+  return found == hashes_.end() || is_lock(found->second) ? decoy_hash_ : found->second;
+}
+
+bool crypt_password_file::accepts(std::string_view user, std::string_view password) const {
+  const std::string& hash = hash_to_compute(user);
+  const bool is_decoy = &hash == &decoy_hash_;
   // crypt works on C strings, so it would ignore everything after a zero byte.
   if (password.find('\0') != std::string_view::npos) return false;
   const auto scratch = std::make_unique<crypt_data>();
   const char* computed = ::crypt_r(std::string{password}.c_str(), hash.c_str(), scratch.get());
   // On failure, crypt returns null or a text that starts with '*'.
-  return computed != nullptr && computed[0] != '*' && are_equal(computed, hash) && is_known;
+  return computed != nullptr && computed[0] != '*' && are_equal(computed, hash) && !is_decoy;
 }
 
 }  // namespace muster::os

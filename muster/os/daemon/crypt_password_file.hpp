@@ -27,6 +27,10 @@ class crypt_password_file {
   /// user. Never call it on a thread that serves requests; see `crypt_password_worker`.
   [[nodiscard]] bool accepts(std::string_view user, std::string_view password) const;
 
+  /// The hash that `accepts` computes. For an unknown or locked user it is a decoy, the file's first hash, so that the
+  /// denial takes as long as for a wrong password of that first user.
+  [[nodiscard]] const std::string& hash_to_compute(std::string_view user) const;
+
   [[nodiscard]] std::size_t user_count() const noexcept { return hashes_.size(); }
   /// One warning for each line with a plain-text password or an unknown kind of hash. Such a user cannot log in.
   [[nodiscard]] const std::vector<std::string>& warnings() const noexcept { return warnings_; }
@@ -34,6 +38,7 @@ class crypt_password_file {
  private:
   std::vector<std::string> warnings_;
   std::unordered_map<std::string, std::string> hashes_;
+  std::string decoy_hash_;
 };
 
 }  // namespace muster::os

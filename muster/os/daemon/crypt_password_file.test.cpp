@@ -51,6 +51,15 @@ TEST(crypt_password_file, denies_wrong_passwords_and_unknown_or_locked_users) {
   EXPECT_FALSE(file_of("").accepts("anna", "secret"));
 }
 
+TEST(crypt_password_file, with_locked_users_does_not_reveal_by_a_quick_denial_which_users_exist) {
+  const std::string hash = hash_of("secret", "$6$saltsalt$");
+  const crypt_password_file file = file_of("locked *\nanna " + hash + "\nlocked2 !\n");
+  for (const char* user : {"unknown", "locked", "locked2"}) {
+    EXPECT_EQ(file.hash_to_compute(user), hash) << user;
+    EXPECT_FALSE(file.accepts(user, "secret")) << user;
+  }
+}
+
 TEST(crypt_password_file, names_the_invalid_line) {
   const auto refusal = [](const char* text) {
     const auto parsed = crypt_password_file::parse(text, "/etc/passwords");
