@@ -184,7 +184,7 @@ TEST(actor, with_a_backlog_yields_to_others_after_each_batch) {
   modest.tell(1);
   env.run();
   EXPECT_EQ(std::string(order.begin(), order.end()).find('m'), 1U)
-      << "creating the instance used up one step of greedy's first batch";
+      << "constructing greedy counts as one message of its first batch";
   EXPECT_EQ(order.size(), 6U);
 }
 

@@ -94,7 +94,8 @@ class replicator::state {
   [[nodiscard]] bool is_trusted_source(const origin_id& from, const origin_id& origin) const {
     return options_.taken_from == news_source::any_member || from == origin;
   }
-  /// `mentioned` has this node's name. Reports `forgotten_self` if the current incarnation can no longer be used.
+  /// Call it when a peer's message is about an origin with this node's name. Reports `forgotten_self` if the peer has
+  /// forgotten this node's incarnation, knows a higher one, or knows operations that this node never made.
   void check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version, bool is_forgotten);
   void supersede(const origin_id& older, const origin_id& newer, instant now);
   /// Sends `forgotten` again to `refused_members_`. Accepts a member once `options::forgotten_horizon` has passed.

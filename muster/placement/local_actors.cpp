@@ -21,7 +21,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   auto& actors = by_slot_[to.slot()];
   auto found = actors.find(to.key());
   if (found == actors.end()) {
-    if (setup_.kind == layout::singleton) return std::nullopt;  // only the region's actor starts a singleton
+    if (setup_.kind == layout::singleton) return std::nullopt;  // `region_actor` starts a singleton, not a message
     if (size_ >= setup_.options.entities_max) return actor_kernel::tell_outcome::full;
     if (!start(to.slot(), to.key())) return actor_kernel::tell_outcome::stopped;
     found = actors.find(to.key());

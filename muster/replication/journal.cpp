@@ -38,6 +38,7 @@ void journal::remember_replica(const replica_info& replica, instant now) {
 }
 
 void journal::mark_term_followed(instant now) {
+  // `terms_before` allows undoing a promotion. A term that has had a slave cannot be undone.
   if (!std::exchange(meta_.terms_before, std::nullopt)) return;
   if (pending_) pending_->after.terms_before.reset();
   mark_dirty(now);
@@ -72,7 +73,7 @@ commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_wr
   // `diverged_tail`). The log keeps those changes, so that they can be saved to a file first. It does not keep them
   // if no other replica has ever held any change of this database.
   const serial replicated = after.history.replicated;
-  const bool may_have_tail = replicated > serial{0};
+  const bool was_ever_replicated = replicated > serial{0};
   commit out;
   out.operation = commit::kind::changes;
   out.rows = std::move(rows);
@@ -80,7 +81,7 @@ commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_wr
       log_.trim_point({.entries_max = options_.log_entries_max,
                        .bytes_max = options_.log_bytes_max,
                        .bytes_hard_max = options_.log_bytes_hard_max,
-                       .keep_after = may_have_tail ? std::min(slaves_need_after, replicated) : slaves_need_after,
+                       .keep_after = was_ever_replicated ? std::min(slaves_need_after, replicated) : slaves_need_after,
                        .always_keep_after = after.history.acknowledged},
                       entries);
   out.log_needed_from = next(after.history.acknowledged);

@@ -20,8 +20,8 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"IceGrid.InstanceName", identity, "", 0, 0, supported,
      "The category in the identities of the registry's own objects, such as the locator. The default is "
      "IceLocatorDiscovery.InstanceName, else the category of Ice.Default.Locator, else IceGrid. On a slave it must "
-     "equal the category of Ice.Default.Locator. A master that creates a new database ignores "
-     "Ice.Default.Locator when it chooses the default.",
+     "equal the category of Ice.Default.Locator. A master with a new database does not take its name from "
+     "Ice.Default.Locator.",
      ""},
     {"IceGrid.Registry.ReplicaName", identity, "Master", 0, 0, supported,
      "Name of this replica. Each replica needs a different name. The replica named exactly Master is the master.", ""},

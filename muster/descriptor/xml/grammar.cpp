@@ -115,7 +115,7 @@ void read_element(element_reader& reader, const scope& context) {
     if (kind.place.allows(context)) return kind.rule(reader, context);
     return reader.refuse("<{}> is not allowed in <{}>; it belongs in {}{}", kind.name, context.parent,
                          kind.place.parents,
-                         context.application ? "" : ", unless this file is meant to be included by another");
+                         context.application ? "" : ". If another file includes this one, load that file instead");
   }
   std::vector<std::string_view> allowed;
   for (const element_kind& kind : element_kinds) {

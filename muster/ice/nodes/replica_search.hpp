@@ -14,9 +14,9 @@
 namespace muster::ice {
 
 /// Finds the internal endpoints of replicas for a node. It asks each endpoint of the default locator separately, so a
-/// stopped replica does not hide the others. It also asks the locator endpoints that replicas have reported. That way
-/// it finds a replica that restarts with other internal endpoints while all replicas in the default locator are down.
-/// Any thread may call it. It must outlive the communicator.
+/// stopped replica does not hide the others. It also asks the locators of all replicas that it has heard of. So it can
+/// find a replica that `Ice.Default.Locator` does not list, even while all listed replicas are down. Any thread may
+/// call it. It must outlive the communicator.
 class replica_search {
  public:
   using found_handler = std::function<void(catalog::encoded_proxy internal)>;
