@@ -210,10 +210,10 @@ void measure_failover(context& env) {
     for (std::size_t n = 0; n < threads; ++n) {
       resolvers.push_back(std::make_unique<resolver>(connect_locator(client.communicator(), proxy_text), 0us));
     }
-    std::this_thread::sleep_for(200ms);  // tidy: allow, because the resolvers need time to run
+    std::this_thread::sleep_for(200ms);  // tidy: allow, because this is the warm-up, which the measurement leaves out
     for (const auto& worker : resolvers) worker->reset();
     grid.master->child().kill();
-    std::this_thread::sleep_for(1s);  // tidy: allow, because the resolvers need time to run
+    std::this_thread::sleep_for(1s);  // tidy: allow, because this is the period that is measured
     double failure_count = 0;
     clock::duration longest{};
     for (const auto& worker : resolvers) {

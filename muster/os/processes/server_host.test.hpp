@@ -36,7 +36,7 @@ inline struct stat status_of(const std::filesystem::path& file) {
   return status;
 }
 
-/// A host on a scratch directory. Its servers run as the test's user, or as `nobody` if that user is root.
+/// A host on a scratch directory. Its servers run as the test's user, or, if that is root, as the user `nobody`.
 class host_fixture : public ::testing::Test {
  public:
   using action = decltype(grid_node::host_action::content);
