@@ -224,6 +224,7 @@ void participant::protocol::handle_connection_lost(std::string_view address, ins
     const slot index = table_.find_address(address);
     if (index != none && index != member_table::self && table_.at(index).state != claim_state::unreachable) {
       const auto found = probe_by_target_.find(table_.at(index).member.get());
+      // A dying process may accept the connection of a probe and then break it.
       if (found != probe_by_target_.end()) repeat_probe(found->second);
       start_probe(index, /*is_urgent=*/true);
     }

@@ -10,7 +10,8 @@
 namespace muster::sim::placement {
 
 /// Checks the promises of singletons and entities. Each entity has a key, and the singleton is checked like an entity
-/// with a key of its own.
+/// with a key of its own. No message may be handled twice. Without a fault, none may be lost or reordered, even during
+/// graceful restarts.
 class checker {
  public:
   /// With `is_exclusive`, a key must have at most one running actor even during faults.
