@@ -172,7 +172,8 @@ TEST_F(bounds, a_copy_of_an_origin_with_a_wrong_checksum_is_reported_and_fetched
   net_.start_all(2);
   net_.add("A", "right");
   net_.settle();
-  // Inject an operation that the origin never made, with a wrong `mark` (the count and checksum of its registrations).
+  // Inject an operation that the origin never made, with a wrong `summary` (the count and checksum of its
+  // registrations).
   net_.inject("B", net_.at("A").id,
               update{0,
                      {{net_.at("A").id,
@@ -211,11 +212,11 @@ TEST_F(bounds, an_origin_whose_checksums_never_match_is_requested_again_only_rar
 TEST_F(bounds, events_of_one_kind_about_one_member_are_rate_limited) {
   net_.start_all(2);
   for (int i = 0; i < 1000; ++i) {
-    net_.inject("B", net_.at("A").id, digest{place{5}, place{4}, {}});  // malformed: first > last
+    net_.inject("B", net_.at("A").id, digest{node_hash{5}, node_hash{4}, {}});  // malformed: first > last
   }
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
   net_.run(minutes{2});
-  net_.inject("B", net_.at("A").id, digest{place{5}, place{4}, {}});
+  net_.inject("B", net_.at("A").id, digest{node_hash{5}, node_hash{4}, {}});
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 2U);
 }
 
@@ -238,7 +239,7 @@ TEST_F(bounds, all_origins_arrive_although_concurrent_transfers_are_limited) {
 TEST_F(bounds, a_request_for_many_origins_with_long_names_does_not_exceed_the_message_size) {
   net_.settings.message_bytes_max = 8192;
   net_.start_all(2);
-  digest offered{place{0}, place{~std::uint64_t{0}}, {}};
+  digest offered{node_hash{0}, node_hash{~std::uint64_t{0}}, {}};
   for (int i = 0; i < 100; ++i) {
     const origin_id origin = make_origin(fmt::format("{:0>128}", i), 1);
     net_.gossip("B").handle_member_up(origin, net_.now());

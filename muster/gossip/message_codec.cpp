@@ -45,14 +45,14 @@ origin_id get_origin(byte_reader& in) {
   return {node_id{std::move(node)}, incarnation{in.size()}};
 }
 
-void put(byte_writer& out, const mark& mark) {
-  out.size(mark.version.value());
-  out.size(mark.count);
-  out.u64(mark.checksum);
+void put(byte_writer& out, const summary& summary) {
+  out.size(summary.version.value());
+  out.size(summary.count);
+  out.u64(summary.checksum);
 }
 
-mark get_mark(byte_reader& in) {
-  mark out;
+summary get_summary(byte_reader& in) {
+  summary out;
   out.version = version{in.size()};
   out.count = in.size();
   out.checksum = in.u64();
@@ -191,8 +191,8 @@ void put(byte_writer& out, const digest& digest) {
 }
 
 void get(byte_reader& in, digest& out) {
-  out.first = place{in.u64()};
-  out.last = place{in.u64()};
+  out.first = node_hash{in.u64()};
+  out.last = node_hash{in.u64()};
   const std::size_t count = in.count(origin_bytes_min + 1);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     digest_line line;
@@ -209,7 +209,7 @@ void put(byte_writer& out, const greeting& message) {
 }
 
 void get(byte_reader& in, greeting& out) {
-  out.own = get_mark(in);
+  out.own = get_summary(in);
   out.wants_reply = get_bool(in);
 }
 
@@ -233,7 +233,7 @@ void get(byte_reader& in, want& out) {
 
 void put(byte_writer& out, const chunk& chunk) {
   put(out, chunk.origin);
-  put(out, chunk.mark);
+  put(out, chunk.summary);
   out.size(chunk.index);
   out.size(chunk.count);
   out.size(chunk.content.size());
@@ -245,7 +245,7 @@ void put(byte_writer& out, const chunk& chunk) {
 
 void get(byte_reader& in, chunk& out) {
   out.origin = get_origin(in);
-  out.mark = get_mark(in);
+  out.summary = get_summary(in);
   const std::uint64_t index = in.size();
   const std::uint64_t total = in.size();
   if (index >= total || total > wire_chunks_max) {

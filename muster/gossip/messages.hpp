@@ -15,13 +15,13 @@
 namespace muster::gossip {
 
 /// A summary of an origin at one version: it has `count` registrations, whose hashes add up to `checksum`. A copy that
-/// does not match the mark is wrong or incomplete.
-struct mark {
+/// does not match the summary is wrong or incomplete.
+struct summary {
   gossip::version version;
   std::uint64_t count{0};
   std::uint64_t checksum{0};
 
-  friend bool operator==(const mark&, const mark&) = default;
+  friend bool operator==(const summary&, const summary&) = default;
 };
 
 struct operation {
@@ -37,7 +37,7 @@ struct origin_update {
   bool is_snapshot{false};  ///< the operations are additions that replace the origin's content; `base` is 0
   version base;
   std::vector<operation> operations;
-  mark after;
+  summary after;
   std::uint64_t remaining{0};  ///< how many later operations the sender left out for size; the receiver requests them
 
   friend bool operator==(const origin_update&, const origin_update&) = default;
@@ -72,18 +72,18 @@ struct digest_line {
   friend bool operator==(const digest_line&, const digest_line&) = default;
 };
 
-/// Lists each origin that the sender knows, if its `place` (the hash of the node's name) is between `first` and `last`,
+/// Lists each origin that the sender knows, if the hash of its node's name is between `first` and `last`,
 /// inclusive.
 struct digest {
-  place first;
-  place last;
+  node_hash first;
+  node_hash last;
   std::vector<digest_line> lines;
   friend bool operator==(const digest&, const digest&) = default;
 };
 
-/// Gives a new peer the sender's own mark.
+/// Gives a new peer the sender's own summary.
 struct greeting {
-  mark own;
+  summary own;
   bool wants_reply{false};  ///< requests a greeting in return
   friend bool operator==(const greeting&, const greeting&) = default;
 };
@@ -104,7 +104,7 @@ struct want {
 /// One piece of a snapshot of an origin.
 struct chunk {
   origin_id origin;
-  gossip::mark mark;
+  gossip::summary summary;
   std::uint32_t index{0};
   std::uint32_t count{0};  ///< the total number of chunks
   std::vector<registration> content;

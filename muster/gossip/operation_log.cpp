@@ -11,7 +11,7 @@ std::size_t operation_log::bytes_of(const operation& operation) noexcept {
          operation.registration.entry.type.size();
 }
 
-operation_log::position operation_log::append(operation operation, const mark& after, position previous) {
+operation_log::position operation_log::append(operation operation, const summary& after, position previous) {
   bytes_ += bytes_of(operation);
   records_.push_back({std::move(operation), after, previous});
   const position new_position = first_ + records_.size() - 1;

@@ -17,7 +17,7 @@ class operation_log {
  public:
   struct record {
     gossip::operation operation;
-    mark after;
+    summary after;
     std::uint64_t previous;  ///< position of the origin's previous operation, or 0
   };
   /// A position in the log; 0 means none.
@@ -27,7 +27,7 @@ class operation_log {
       : operations_max_{operations_max}, bytes_max_{bytes_max} {}
 
   /// Returns the new operation's position. `previous` is the position of the origin's previous operation, or 0.
-  position append(operation operation, const mark& after, position previous);
+  position append(operation operation, const summary& after, position previous);
 
   /// Returns an origin's operations after version `base`, oldest first. `last` is the position of its latest operation.
   /// Returns `nullopt` if there are none, or if the log does not reach back to `base`. The pointers are valid until the

@@ -14,10 +14,10 @@ namespace muster::gossip {
 origin_table::origin_table(const options& options)
     : options_{options}, log_{options.log_operations_max, options.log_bytes_max} {}
 
-std::vector<origin_table::place_entry>::const_iterator origin_table::position_of(place name_hash,
-                                                                                 const node_id& node) const {
-  return std::lower_bound(by_place_.begin(), by_place_.end(), std::tie(name_hash, node),
-                          [this](const place_entry& entry, auto& key) {
+std::vector<origin_table::hash_entry>::const_iterator origin_table::position_of(node_hash name_hash,
+                                                                                const node_id& node) const {
+  return std::lower_bound(by_name_hash_.begin(), by_name_hash_.end(), std::tie(name_hash, node),
+                          [this](const hash_entry& entry, auto& key) {
                             return std::tie(entry.name_hash, records_[entry.number]->id.node) < key;
                           });
 }
@@ -27,8 +27,8 @@ origin_record* origin_table::find(const node_id& node) {
 }
 
 const origin_record* origin_table::find(const node_id& node) const {
-  const auto found = position_of(place_of(node), node);
-  if (found == by_place_.end() || records_[found->number]->id.node != node) return nullptr;
+  const auto found = position_of(hash_of_name(node), node);
+  if (found == by_name_hash_.end() || records_[found->number]->id.node != node) return nullptr;
   return records_[found->number].get();
 }
 
@@ -39,12 +39,12 @@ origin_record& origin_table::open(const origin_id& origin) {
   }
   const auto number = free_numbers_.back();
   free_numbers_.pop_back();
-  const place name_hash = place_of(origin.node);
-  by_place_.insert(position_of(name_hash, origin.node), place_entry{name_hash, number});
+  const node_hash name_hash = hash_of_name(origin.node);
+  by_name_hash_.insert(position_of(name_hash, origin.node), hash_entry{name_hash, number});
   records_[number] = std::make_unique<origin_record>();
   origin_record& out = *records_[number];
   out.id = origin;
-  out.place = name_hash;
+  out.name_hash = name_hash;
   out.number = number;
   return out;
 }
@@ -54,7 +54,7 @@ void origin_table::drop(const node_id& node) {
   if (origin == nullptr) return;
   remove_all(*origin);
   toggle_hash(*origin);
-  by_place_.erase(position_of(origin->place, node));
+  by_name_hash_.erase(position_of(origin->name_hash, node));
   free_numbers_.push_back(origin->number);
   records_[origin->number].reset();
   registrations_.shrink();
@@ -62,15 +62,15 @@ void origin_table::drop(const node_id& node) {
 
 void origin_table::toggle_hash(const origin_record& origin) {
   // Adds the origin's hash to the root and bucket hashes, or removes it if it is in them: XOR is its own inverse.
-  const std::uint64_t hash = origin_hash(origin.place, origin.id.incarnation, origin.current.version);
+  const std::uint64_t hash = origin_hash(origin.name_hash, origin.id.incarnation, origin.current.version);
   root_ ^= hash;
-  buckets_[bucket_of(origin.place)] ^= hash;
+  buckets_[bucket_of(origin.name_hash)] ^= hash;
 }
 
-void origin_table::set_current(origin_record& origin, const mark& new_mark) {
-  MUSTER_INVARIANT(new_mark.version >= origin.current.version, "the version of an origin never decreases");
+void origin_table::set_current(origin_record& origin, const summary& new_summary) {
+  MUSTER_INVARIANT(new_summary.version >= origin.current.version, "the version of an origin never decreases");
   toggle_hash(origin);
-  origin.current = new_mark;
+  origin.current = new_summary;
   toggle_hash(origin);
 }
 
@@ -140,7 +140,7 @@ bool origin_table::contains(const origin_record& origin, std::string_view key, c
   return registrations_.find(origin.number, key, entry, hash_of(key, entry)) != registration_table::none;
 }
 
-const mark& origin_table::apply_local(origin_record& own, operation operation) {
+const summary& origin_table::apply_local(origin_record& own, operation operation) {
   const std::uint64_t hash = hash_of(operation.registration.key.view(), operation.registration.entry);
   if (operation.removes) {
     remove_slot(own,
@@ -156,10 +156,10 @@ const mark& origin_table::apply_local(origin_record& own, operation operation) {
 }
 
 origin_table::outcome origin_table::apply(origin_record& origin, std::span<const operation> operations,
-                                          const mark& after) {
+                                          const summary& after) {
   const bool was_complete = origin.complete;
   const std::uint64_t left_out_before = left_out_total_;
-  mark running_mark = origin.current;
+  summary running_summary = origin.current;
   for (const operation& operation : operations) {
     const std::uint64_t hash = hash_of(operation.registration.key.view(), operation.registration.entry);
     const auto index =
@@ -169,16 +169,16 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
     } else if (!operation.removes && index == registration_table::none) {
       (void)try_add(origin, operation.registration, hash);
     }
-    running_mark = {version{running_mark.version.value() + 1}, origin.stored.count, origin.checksum};
+    running_summary = {version{running_summary.version.value() + 1}, origin.stored.count, origin.checksum};
     // Each log entry holds the count and checksum of the origin's registrations after the operation. If this node lacks
     // some of the registrations, it cannot compute these values, so it logs nothing for peers.
-    if (origin.complete) origin.last_logged = log_.append(operation, running_mark, origin.last_logged);
+    if (origin.complete) origin.last_logged = log_.append(operation, running_summary, origin.last_logged);
   }
   set_current(origin, after);
   auto out = outcome::done;
   if (left_out_total_ != left_out_before) {
     out = outcome::left_out;
-  } else if (was_complete && running_mark != after) {
+  } else if (was_complete && running_summary != after) {
     origin.complete = false;
     origin.is_repairable = true;
     out = outcome::diverged;
@@ -191,7 +191,7 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
 }
 
 origin_table::outcome origin_table::install(origin_record& origin, std::span<const registration> content,
-                                            const mark& snapshot_mark) {
+                                            const summary& snapshot_summary) {
   remove_all(origin);
   const bool was_complete = origin.complete;
   const std::uint64_t left_out_before = left_out_total_;
@@ -205,9 +205,9 @@ origin_table::outcome origin_table::install(origin_record& origin, std::span<con
       (void)try_add(origin, registration, hash);
     }
   }
-  set_current(origin, snapshot_mark);
+  set_current(origin, snapshot_summary);
   if (left_out_total_ != left_out_before) return outcome::left_out;
-  if (origin.stored.count != snapshot_mark.count || origin.checksum != snapshot_mark.checksum) {
+  if (origin.stored.count != snapshot_summary.count || origin.checksum != snapshot_summary.checksum) {
     origin.complete = false;
     origin.is_repairable = true;
     return outcome::diverged;
@@ -215,9 +215,9 @@ origin_table::outcome origin_table::install(origin_record& origin, std::span<con
   return was_complete ? outcome::done : outcome::complete_again;
 }
 
-std::vector<const origin_record*> origin_table::between(place first, place last) const {
-  const auto begin = std::ranges::lower_bound(by_place_, first, {}, &place_entry::name_hash);
-  const auto end = std::ranges::upper_bound(by_place_, last, {}, &place_entry::name_hash);
+std::vector<const origin_record*> origin_table::between(node_hash first, node_hash last) const {
+  const auto begin = std::ranges::lower_bound(by_name_hash_, first, {}, &hash_entry::name_hash);
+  const auto end = std::ranges::upper_bound(by_name_hash_, last, {}, &hash_entry::name_hash);
   std::vector<const origin_record*> out;
   for (auto i = begin; i != end; ++i) {
     out.push_back(records_[i->number].get());

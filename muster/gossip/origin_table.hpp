@@ -21,10 +21,10 @@ namespace muster::gossip {
 /// This node's copy of the registrations of one *origin*: the incarnation of a node that made them.
 struct origin_record {
   origin_id id;
-  gossip::place place;  ///< the hash of the node's name
+  node_hash name_hash;
   /// The version of this copy, with the count and checksum of the registrations that the origin had at that version.
   /// If `complete` is set, the stored registrations have this count and checksum.
-  mark current;
+  summary current;
   std::uint64_t checksum{0};  ///< of the stored registrations
   registration_table::chain stored;
   operation_log::position last_logged{0};  ///< the origin's latest operation in the log; 0 if there is none to send
@@ -67,12 +67,12 @@ class origin_table {
 
   /// Applies the operations that follow the origin's current version. `after` has the origin's version, count and
   /// checksum after the last one.
-  [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const mark& after);
+  [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const summary& after);
   /// Applies a local operation. An addition must have no `rejection_reason`. Returns the updated `own.current`.
-  const mark& apply_local(origin_record& own, operation operation);
+  const summary& apply_local(origin_record& own, operation operation);
   /// Replaces the origin's registrations with a snapshot.
   [[nodiscard]] outcome install(origin_record& origin, std::span<const registration> content,
-                                const mark& snapshot_mark);
+                                const summary& snapshot_summary);
 
   [[nodiscard]] bool contains(const origin_record& origin, std::string_view key, const entry& entry) const;
   /// The reason for the last `left_out`.
@@ -81,9 +81,9 @@ class origin_table {
 
   [[nodiscard]] std::uint64_t root_hash() const noexcept { return root_; }
   [[nodiscard]] const std::array<std::uint64_t, bucket_count>& bucket_hashes() const noexcept { return buckets_; }
-  /// The records whose `place` (the hash of the node's name) is in this range, sorted by place and then by name.
-  [[nodiscard]] std::vector<const origin_record*> between(place first, place last) const;
-  [[nodiscard]] std::size_t origin_count() const noexcept { return by_place_.size(); }
+  /// The records whose `name_hash` is in this range, sorted by that hash and then by name.
+  [[nodiscard]] std::vector<const origin_record*> between(node_hash first, node_hash last) const;
+  [[nodiscard]] std::size_t origin_count() const noexcept { return by_name_hash_.size(); }
 
   [[nodiscard]] const registration_table& registrations() const noexcept { return registrations_; }
   [[nodiscard]] const operation_log& log() const noexcept { return log_; }
@@ -93,17 +93,17 @@ class origin_table {
   [[nodiscard]] change_set& changes() noexcept { return changes_; }
 
  private:
-  struct place_entry {
-    place name_hash;
+  struct hash_entry {
+    node_hash name_hash;
     registration_table::owner number;
   };
 
-  [[nodiscard]] std::vector<place_entry>::const_iterator position_of(place name_hash, const node_id& node) const;
+  [[nodiscard]] std::vector<hash_entry>::const_iterator position_of(node_hash name_hash, const node_id& node) const;
   /// Returns false if the registration exceeds a bound and was left out.
   bool try_add(origin_record& origin, const registration& registration, std::uint64_t hash);
   void remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
   void remove_all(origin_record& origin);
-  void set_current(origin_record& origin, const mark& new_mark);
+  void set_current(origin_record& origin, const summary& new_summary);
   void toggle_hash(const origin_record& origin);
 
   const options& options_;
@@ -112,7 +112,7 @@ class origin_table {
   change_set changes_;
   std::vector<std::unique_ptr<origin_record>> records_;  ///< indexed by origin number; null if unused
   std::vector<registration_table::owner> free_numbers_;
-  std::vector<place_entry> by_place_;
+  std::vector<hash_entry> by_name_hash_;
   std::uint64_t root_{0};
   std::array<std::uint64_t, bucket_count> buckets_{};
   std::string last_rejection_;

@@ -22,12 +22,12 @@ constexpr std::size_t origins_without_buckets_max = 64;
 /// yet.
 constexpr duration forgotten_listing_period{std::chrono::minutes{1}};
 
-constexpr place last_place{~std::uint64_t{0}};
+constexpr node_hash last_hash{~std::uint64_t{0}};
 
-place first_of_bucket(std::size_t bucket) { return place{static_cast<std::uint64_t>(bucket) << 56U}; }
+node_hash first_of_bucket(std::size_t bucket) { return node_hash{static_cast<std::uint64_t>(bucket) << 56U}; }
 
-place last_of_bucket(std::size_t bucket) {
-  return bucket + 1 == bucket_count ? last_place : place{first_of_bucket(bucket + 1).value() - 1};
+node_hash last_of_bucket(std::size_t bucket) {
+  return bucket + 1 == bucket_count ? last_hash : node_hash{first_of_bucket(bucket + 1).value() - 1};
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ void replicator::state::handle(const origin_id& from, const root& message, insta
   if (table_.origin_count() > origins_without_buckets_max) {
     send(from, buckets{table_.bucket_hashes()});
   } else {
-    send_digests(from, place{0}, last_place, now);
+    send_digests(from, node_hash{0}, last_hash, now);
   }
 }
 
@@ -61,15 +61,15 @@ void replicator::state::handle(const origin_id& from, const buckets& message, in
   }
 }
 
-void replicator::state::send_digests(const origin_id& to, place first, place last, instant now) {
-  std::vector<std::pair<place, digest_line>> lines;
+void replicator::state::send_digests(const origin_id& to, node_hash first, node_hash last, instant now) {
+  std::vector<std::pair<node_hash, digest_line>> lines;
   for (const origin_record* record : table_.between(first, last)) {
     if (record->current.version > version{0}) {
-      lines.push_back({record->place, {record->id, record->current.version, /*is_forgotten=*/false}});
+      lines.push_back({record->name_hash, {record->id, record->current.version, /*is_forgotten=*/false}});
     }
   }
   members_.for_each_forgotten(now - forgotten_listing_period, [&](const origin_id& origin) {
-    const place name_hash = place_of(origin.node);
+    const node_hash name_hash = hash_of_name(origin.node);
     if (first <= name_hash && name_hash <= last && !members_.incarnation_of(origin.node)) {
       lines.push_back({name_hash, {origin, version{0}, /*is_forgotten=*/true}});
     }
@@ -81,10 +81,10 @@ void replicator::state::send_digests(const origin_id& to, place first, place las
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const auto& [name_hash, line] = lines[i];
     used_bytes += encoded_bytes_max(line.origin) + 10;  // 10 for the version
-    // Never split the digest between two origins with the same `place` (the hash of the node's name). Both parts would
-    // cover that place, and each would seem to lack one of the origins.
+    // Never split the digest between two origins with the same `name_hash`. Both parts would
+    // cover that hash, and each would seem to lack one of the origins.
     if (used_bytes > options_.message_bytes_max && i > 0 && name_hash != lines[i - 1].first) {
-      part.last = place{name_hash.value() - 1};
+      part.last = node_hash{name_hash.value() - 1};
       send(to, std::exchange(part, digest{name_hash, last, {}}));
       used_bytes = message_overhead_bytes + encoded_bytes_max(line.origin) + 10;
     }
@@ -101,7 +101,7 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
   std::size_t budget_bytes = options_.reply_bytes_max;
   boost::unordered_flat_map<node_id, incarnation, text_hash> listed_incarnations;
   for (const digest_line& line : digest.lines) {
-    const place name_hash = place_of(line.origin.node);
+    const node_hash name_hash = hash_of_name(line.origin.node);
     if (name_hash < digest.first || name_hash > digest.last) {
       report_malformed(from, "a digest line outside the digest's range", now);
       continue;
@@ -139,7 +139,7 @@ void replicator::state::handle(const origin_id& from, const greeting& message, i
   }
   if (message.wants_reply) {
     const origin_record* const own = table_.find(self_.node);
-    send(from, greeting{own == nullptr ? mark{} : own->current, /*wants_reply=*/false});
+    send(from, greeting{own == nullptr ? summary{} : own->current, /*wants_reply=*/false});
   }
 }
 
@@ -270,7 +270,7 @@ void replicator::state::heal(instant now) {
       continue;
     }
     // Prefer to ask the origin itself. `retry_delay` limits the traffic if the registrations of an origin never match
-    // its `mark`, the count and checksum that it announces.
+    // its `summary`, the count and checksum that it announces.
     const auto others = members_.pick(1, random_, self_, record->id);
     if (members_.is_up(record->id) || (!others.empty() && is_trusted_source(others.front(), record->id))) {
       not_before = now + retry_delay;

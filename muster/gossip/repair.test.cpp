@@ -252,7 +252,7 @@ TEST_F(in_chunks, one_snapshot_serves_all_receivers) {
   add_silently("A", 0, 3000);
   std::set<std::uint64_t> versions;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
-    if (const auto* const item = std::get_if<chunk>(&content)) versions.insert(item->mark.version.value());
+    if (const auto* const item = std::get_if<chunk>(&content)) versions.insert(item->summary.version.value());
   };
   for (const char* const name : {"B", "C", "D"}) {
     net_.start(name);
@@ -412,20 +412,21 @@ TEST_F(repair, a_digest_is_answered_with_missing_updates_and_a_request_for_newer
       answers.emplace_back(false, request->lines.at(0).origin);
     }
   };
-  const place last{~std::uint64_t{0}};
-  net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("B").id, version{1}, /*is_forgotten=*/false}}});
+  const node_hash last{~std::uint64_t{0}};
+  net_.inject("A", net_.at("B").id,
+              digest{node_hash{0}, last, {{net_.at("B").id, version{1}, /*is_forgotten=*/false}}});
   EXPECT_EQ(answers, (std::vector{std::pair{true, net_.at("A").id}, std::pair{false, net_.at("B").id}}));
   answers.clear();
   // A does not send an origin's registrations if the digest lists that origin as forgotten, or if the hash of the
-  // origin's name (its `place`) is outside the digest's range.
-  net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("A").id, version{}, /*is_forgotten=*/true}}});
-  net_.inject("A", net_.at("B").id, digest{place{0}, place{0}, {}});
+  // origin's name (its `name_hash`) is outside the digest's range.
+  net_.inject("A", net_.at("B").id, digest{node_hash{0}, last, {{net_.at("A").id, version{}, /*is_forgotten=*/true}}});
+  net_.inject("A", net_.at("B").id, digest{node_hash{0}, node_hash{0}, {}});
   EXPECT_TRUE(answers.empty());
 }
 
 TEST_F(repair, a_digest_with_an_empty_range_is_dropped_and_reported) {
   net_.start_all(2);
-  net_.inject("B", net_.at("A").id, digest{place{5}, place{4}, {}});
+  net_.inject("B", net_.at("A").id, digest{node_hash{5}, node_hash{4}, {}});
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
   EXPECT_NE(net_.at("B").events.back().message.find("A#1 sent a digest with an empty range"), std::string::npos);
   EXPECT_EQ(net_.gossip("B").counters().messages_dropped, 1U);

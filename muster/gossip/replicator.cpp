@@ -37,7 +37,7 @@ result<bool> replicator::state::add(const shared_text& key, const entry& entry) 
     return fail(errc::limit_exceeded, "{}", reason);
   }
   operation local_operation{{key, entry}, /*removes=*/false};
-  const mark& after = table_.apply_local(own, local_operation);
+  const summary& after = table_.apply_local(own, local_operation);
   to_push_.push_back({std::move(local_operation), after});
   return true;
 }
@@ -46,7 +46,7 @@ bool replicator::state::remove(const shared_text& key, const entry& entry) {
   origin_record& own = *table_.find(self_.node);
   if (!table_.contains(own, key.view(), entry)) return false;
   operation local_operation{{key, entry}, /*removes=*/true};
-  const mark& after = table_.apply_local(own, local_operation);
+  const summary& after = table_.apply_local(own, local_operation);
   to_push_.push_back({std::move(local_operation), after});
   return true;
 }
@@ -81,7 +81,7 @@ result<void> replicator::state::reincarnate(incarnation next) {
   origin_record& own = table_.open(self_);
   for (registration& registration : own_registrations) {
     operation local_operation{std::move(registration), /*removes=*/false};
-    const mark& after = table_.apply_local(own, local_operation);
+    const summary& after = table_.apply_local(own, local_operation);
     to_push_.push_back({std::move(local_operation), after});
   }
   return {};
@@ -324,7 +324,7 @@ std::optional<origin_status> replicator::status_of(const node_id& node) const {
 }
 
 void replicator::for_each_origin(const std::function<void(const origin_status&)>& visit) const {
-  for (const origin_record* const record : state_->table().between(place{0}, place{~std::uint64_t{0}})) {
+  for (const origin_record* const record : state_->table().between(node_hash{0}, node_hash{~std::uint64_t{0}})) {
     if (record->current.version > version{0}) {
       visit({record->id, record->current.version, record->stored.count, record->complete});
     }

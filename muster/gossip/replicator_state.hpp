@@ -52,7 +52,7 @@ class replicator::state {
   void handle(const origin_id& from, const chunk& chunk, instant now);
   void handle(const origin_id& from, const want_chunks& message, instant now);
   void handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
-  void install_snapshot(const origin_id& from, const origin_id& origin, const mark& snapshot_mark,
+  void install_snapshot(const origin_id& from, const origin_id& origin, const summary& snapshot_summary,
                         const std::vector<registration>& content, instant now);
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
@@ -69,7 +69,7 @@ class replicator::state {
   void handle(const origin_id& from, const want& message, instant now);
   void handle(const origin_id& from, const forgotten& message, instant now);
   void compare_with(const origin_id& peer);
-  void send_digests(const origin_id& to, place first, place last, instant now);
+  void send_digests(const origin_id& to, node_hash first, node_hash last, instant now);
   /// Requests the origin's operations after `local_version`, unless a recent request is pending.
   void request_operations(const origin_id& source, const origin_id& origin, version local_version, instant now);
   /// `from` knows this version of the origin. If it is newer than ours, requests it from a trusted source.
@@ -136,7 +136,7 @@ class replicator::state {
   // Output for the next `poll_ready`.
   struct own_operation {
     gossip::operation operation;
-    mark after;
+    summary after;
   };
   struct pending_relay {
     origin_update part;

@@ -14,10 +14,10 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
   if (is_new && transfers_.size() >= options_.transfers_max) return {};
   if (!is_new) {
     const incoming_transfer& existing = found->second;
-    const bool is_same = existing.source == from && existing.origin == chunk.origin && existing.mark == chunk.mark &&
-                         existing.chunk_count == chunk.count;
-    const bool is_newer = existing.source == from && std::pair{existing.origin.incarnation, existing.mark.version} <
-                                                         std::pair{chunk.origin.incarnation, chunk.mark.version};
+    const bool is_same = existing.source == from && existing.origin == chunk.origin &&
+                         existing.summary == chunk.summary && existing.chunk_count == chunk.count;
+    const bool is_newer = existing.source == from && std::pair{existing.origin.incarnation, existing.summary.version} <
+                                                         std::pair{chunk.origin.incarnation, chunk.summary.version};
     if (!is_same && !is_newer) return {};
     if (is_newer) transfers_.erase(found);
   }
@@ -26,7 +26,7 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
   if (transfer.chunk_count == 0) {  // just created
     transfer.origin = chunk.origin;
     transfer.source = from;
-    transfer.mark = chunk.mark;
+    transfer.summary = chunk.summary;
     transfer.chunk_count = chunk.count;
     transfer.deadline = now + options_.transfer_timeout;
     transfer.next_to_request = chunk.index == 0 ? 1 : 0;
@@ -54,7 +54,7 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
   }
   // After the first chunk, request a full window. After each later chunk, request one more.
   const std::size_t request_count = transfer.chunks.size() == 1 ? options_.transfer_window_chunks : 1;
-  want_chunks next{transfer.origin, transfer.mark.version, {}};
+  want_chunks next{transfer.origin, transfer.summary.version, {}};
   while (next.indexes.size() < request_count && transfer.next_to_request < transfer.chunk_count) {
     next.indexes.push_back(transfer.next_to_request++);
   }
@@ -63,10 +63,11 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
 }
 
 snapshot_receiver::completed_transfer snapshot_receiver::assemble(incoming_transfer&& transfer) {
-  completed_transfer out{transfer.origin,
-                         transfer.mark,
-                         {},
-                         transfer.received_count == transfer.mark.count && transfer.checksum == transfer.mark.checksum};
+  completed_transfer out{
+      transfer.origin,
+      transfer.summary,
+      {},
+      transfer.received_count == transfer.summary.count && transfer.checksum == transfer.summary.checksum};
   out.content.reserve(transfer.stored_count);
   for (auto& [index, content] : transfer.chunks) {
     std::ranges::move(content, std::back_inserter(out.content));
@@ -93,7 +94,7 @@ std::vector<snapshot_receiver::request> snapshot_receiver::retry_stalled(instant
       continue;
     }
     transfer.deadline = now + options_.transfer_timeout;
-    want_chunks missing{transfer.origin, transfer.mark.version, {}};
+    want_chunks missing{transfer.origin, transfer.summary.version, {}};
     for (std::uint32_t index = 0;
          index < transfer.chunk_count && missing.indexes.size() < options_.transfer_window_chunks; ++index) {
       if (!transfer.chunks.contains(index)) {

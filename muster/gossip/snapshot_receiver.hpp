@@ -20,13 +20,13 @@ class snapshot_receiver {
  public:
   explicit snapshot_receiver(const options& options) noexcept : options_{options} {}
 
-  /// A completed transfer. `matches_mark` says whether the received registrations have the count and checksum that
-  /// `mark` states.
+  /// A completed transfer. `matches_summary` says whether the received registrations have the count and checksum that
+  /// `summary` states.
   struct completed_transfer {
     origin_id origin;
-    gossip::mark mark;
+    gossip::summary summary;
     std::vector<registration> content;  ///< at most registrations_per_origin_max + 1
-    bool matches_mark{true};
+    bool matches_summary{true};
   };
   /// Chunks to ask a member for.
   struct request {
@@ -64,7 +64,7 @@ class snapshot_receiver {
   struct incoming_transfer {
     origin_id origin;
     origin_id source;
-    gossip::mark mark;
+    gossip::summary summary;
     std::uint32_t chunk_count{0};
     std::map<std::uint32_t, std::vector<registration>> chunks;
     std::uint32_t next_to_request{0};

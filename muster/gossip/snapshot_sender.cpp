@@ -20,8 +20,9 @@ std::size_t snapshot_bytes(const origin_table& table, const origin_record& origi
 chunk snapshot_sender::first_chunk(const origin_table& table, const origin_record& origin, version version_min,
                                    instant now) {
   auto found = std::ranges::find(snapshots_, origin.id, &stored_snapshot::origin);
-  if (found != snapshots_.end() && found->mark.version >= std::min(version_min, origin.current.version) &&
-      (found->mark.version == origin.current.version || table.log().since(origin.last_logged, found->mark.version))) {
+  if (found != snapshots_.end() && found->summary.version >= std::min(version_min, origin.current.version) &&
+      (found->summary.version == origin.current.version ||
+       table.log().since(origin.last_logged, found->summary.version))) {
     found->last_used = now;
     return make_chunk(*found, 0);
   }
@@ -52,7 +53,7 @@ chunk snapshot_sender::first_chunk(const origin_table& table, const origin_recor
 std::optional<chunk> snapshot_sender::chunk_of(const origin_id& origin, version snapshot_version, std::uint32_t index,
                                                instant now) {
   const auto found = std::ranges::find(snapshots_, origin, &stored_snapshot::origin);
-  if (found == snapshots_.end() || found->mark.version != snapshot_version || index >= found->chunk_starts.size()) {
+  if (found == snapshots_.end() || found->summary.version != snapshot_version || index >= found->chunk_starts.size()) {
     return std::nullopt;
   }
   found->last_used = now;
@@ -65,7 +66,7 @@ chunk snapshot_sender::make_chunk(const stored_snapshot& snapshot, std::uint32_t
                        ? snapshot.registrations.begin() + static_cast<std::ptrdiff_t>(snapshot.chunk_starts[index + 1])
                        : snapshot.registrations.end();
   return {
-      snapshot.origin, snapshot.mark, index, static_cast<std::uint32_t>(snapshot.chunk_starts.size()), {begin, end}};
+      snapshot.origin, snapshot.summary, index, static_cast<std::uint32_t>(snapshot.chunk_starts.size()), {begin, end}};
 }
 
 void snapshot_sender::drop(const node_id& node) {

@@ -38,7 +38,7 @@ class snapshot_sender {
  private:
   struct stored_snapshot {
     origin_id origin;
-    gossip::mark mark;
+    gossip::summary summary;
     std::vector<registration> registrations;
     std::vector<std::size_t> chunk_starts;  ///< the index in `registrations` at which each chunk starts
     instant last_used;

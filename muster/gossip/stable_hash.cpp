@@ -38,9 +38,9 @@ std::uint64_t hash_of(std::string_view key, const entry& entry) noexcept {
   return hash_text(entry.type.view(), out);
 }
 
-place place_of(const node_id& node) noexcept { return place{hash_text(node.view())}; }
+node_hash hash_of_name(const node_id& node) noexcept { return node_hash{hash_text(node.view())}; }
 
-std::uint64_t origin_hash(place name_hash, incarnation origin_incarnation, version origin_version) noexcept {
+std::uint64_t origin_hash(node_hash name_hash, incarnation origin_incarnation, version origin_version) noexcept {
   if (origin_version == version{0}) return 0;
   return mixed(mixed(name_hash.value() + step * origin_incarnation.value()) + step * origin_version.value());
 }

@@ -12,9 +12,9 @@
 namespace muster::gossip {
 
 /// The stable hash of a node's name. Each `digest` message covers the nodes in one range of these hashes.
-using place = strong<struct place_tag, std::uint64_t>;
+using node_hash = strong<struct node_hash_tag, std::uint64_t>;
 
-/// The top bits of a node's place select one of these buckets.
+/// The top bits of a `node_hash` select one of these buckets.
 inline constexpr std::size_t bucket_count = 256;
 
 /// The finalizer of splitmix64 (Steele, Lea, Flood, "Fast splittable pseudorandom number generators", 2014, figure 16):
@@ -31,14 +31,14 @@ inline constexpr std::size_t bucket_count = 256;
 
 [[nodiscard]] std::uint64_t hash_of(std::string_view key, const entry& entry) noexcept;
 
-[[nodiscard]] place place_of(const node_id& node) noexcept;
+[[nodiscard]] node_hash hash_of_name(const node_id& node) noexcept;
 
 /// What one incarnation of a node, at this version, contributes to the hash of its bucket and to the hash over all
 /// nodes (docs/protocols/gossip.md). Zero at version 0.
-[[nodiscard]] std::uint64_t origin_hash(place name_hash, incarnation origin_incarnation,
+[[nodiscard]] std::uint64_t origin_hash(node_hash name_hash, incarnation origin_incarnation,
                                         version origin_version) noexcept;
 
-[[nodiscard]] constexpr std::size_t bucket_of(place name_hash) noexcept {
+[[nodiscard]] constexpr std::size_t bucket_of(node_hash name_hash) noexcept {
   static_assert(bucket_count == 256);
   return static_cast<std::size_t>(name_hash.value() >> 56U);
 }

@@ -45,8 +45,9 @@ TEST(stable_hash, is_the_same_on_every_machine) {
   EXPECT_NE(hash_text("a"), hash_text(std::string_view{"a\0", 2}));
   EXPECT_NE(hash_text("12345678"), hash_text("123456789"));
   EXPECT_NE(hash_of("ab", {shared_text{"c"}, 1, {}}), hash_of("a", {shared_text{"bc"}, 1, {}}));
-  EXPECT_EQ(origin_hash(place{5}, incarnation{1}, version{0}), 0U);
-  EXPECT_NE(origin_hash(place{5}, incarnation{1}, version{2}), origin_hash(place{5}, incarnation{2}, version{1}));
+  EXPECT_EQ(origin_hash(node_hash{5}, incarnation{1}, version{0}), 0U);
+  EXPECT_NE(origin_hash(node_hash{5}, incarnation{1}, version{2}),
+            origin_hash(node_hash{5}, incarnation{2}, version{1}));
 }
 
 RC_GTEST_PROP(registration_table, agrees_with_a_simple_model, ()) {

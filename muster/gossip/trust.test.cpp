@@ -67,7 +67,7 @@ TEST_F(trust, forged_registrations_are_not_shown) {
   net_.inject("B", c, update{0, {{a, false, version{1}, {{genuine, true}}, {version{2}, 0, 0}, 0}}});
   net_.inject("B", c, update{0, {{a, true, version{0}, {{forged, false}}, {version{9}, 1, forged_hash}, 0}}});
   net_.inject("B", c, chunk{a, {version{9}, 1, forged_hash}, 0, 1, {forged}});
-  net_.inject("B", c, digest{place{0}, place{~std::uint64_t{0}}, {{a, version{9}, false}}});
+  net_.inject("B", c, digest{node_hash{0}, node_hash{~std::uint64_t{0}}, {{a, version{9}, false}}});
   EXPECT_EQ(net_.view("B"), before);
   net_.run(seconds{5});
   EXPECT_EQ(net_.view("B"), before);

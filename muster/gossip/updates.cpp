@@ -61,16 +61,17 @@ void replicator::state::handle_part(const origin_id& from, const origin_update& 
   if (hops > 0) to_relay_.push_back({part, static_cast<std::uint8_t>(hops - 1), from});
 }
 
-void replicator::state::install_snapshot(const origin_id& from, const origin_id& origin, const mark& snapshot_mark,
-                                         const std::vector<registration>& content, instant now) {
+void replicator::state::install_snapshot(const origin_id& from, const origin_id& origin,
+                                         const summary& snapshot_summary, const std::vector<registration>& content,
+                                         instant now) {
   origin_record* record = table_.find(origin.node);
   const version local_version = record == nullptr ? version{0} : record->current.version;
-  const bool is_repair = record != nullptr && !record->complete && snapshot_mark.version == local_version;
-  if (snapshot_mark.version <= local_version && !is_repair) return;
+  const bool is_repair = record != nullptr && !record->complete && snapshot_summary.version == local_version;
+  if (snapshot_summary.version <= local_version && !is_repair) return;
   if (record == nullptr) record = &table_.open(origin);
   snapshot_receiver_.drop(origin.node);
   ++counters_.full_copies_installed;
-  report_outcome(from, *record, table_.install(*record, content, snapshot_mark), now);
+  report_outcome(from, *record, table_.install(*record, content, snapshot_summary), now);
 }
 
 void replicator::state::report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome,
@@ -97,15 +98,15 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
 }
 
 void replicator::state::handle(const origin_id& from, const chunk& chunk, instant now) {
-  if (!admits(from, chunk.origin, chunk.mark.version)) return;
+  if (!admits(from, chunk.origin, chunk.summary.version)) return;
   const origin_record* const record = table_.find(chunk.origin.node);
   const version local_version = record == nullptr ? version{0} : record->current.version;
   if (!is_trusted_source(from, chunk.origin)) {
-    request_if_newer(from, chunk.origin, chunk.mark.version, now);
+    request_if_newer(from, chunk.origin, chunk.summary.version, now);
     return;
   }
-  if (chunk.mark.version < local_version ||
-      (chunk.mark.version == local_version && (record == nullptr || record->complete))) {
+  if (chunk.summary.version < local_version ||
+      (chunk.summary.version == local_version && (record == nullptr || record->complete))) {
     snapshot_receiver_.drop(chunk.origin.node);
     return;
   }
@@ -113,14 +114,14 @@ void replicator::state::handle(const origin_id& from, const chunk& chunk, instan
   if (progress.next) send(progress.next->to, std::move(progress.next->message));
   if (!progress.completed) return;
   snapshot_receiver::completed_transfer& transfer = *progress.completed;
-  if (!transfer.matches_mark) {
+  if (!transfer.matches_summary) {
     report_malformed(from, fmt::format("all chunks of {}, which do not match its checksum", transfer.origin), now);
     return;
   }
-  install_snapshot(from, transfer.origin, transfer.mark, transfer.content, now);
+  install_snapshot(from, transfer.origin, transfer.summary, transfer.content, now);
   // The origin's registrations have probably changed since the snapshot, so ask for the later operations.
   request_deadlines_.erase(transfer.origin.node);
-  request_operations(from, transfer.origin, transfer.mark.version, now);
+  request_operations(from, transfer.origin, transfer.summary.version, now);
 }
 
 void replicator::state::handle(const origin_id& from, const want_chunks& message, instant now) {

@@ -15,7 +15,7 @@ shared_text some_text() { return shared_text{*rc::gen::arbitrary<std::string>()}
 
 origin_id some_origin() { return {node_id{some_text()}, incarnation{some_number()}}; }
 
-mark some_mark() { return {version{some_number()}, some_number(), some_number()}; }
+summary some_summary() { return {version{some_number()}, some_number(), some_number()}; }
 
 /// Draws from few values, so that consecutive registrations often have equal fields.
 registration some_registration() {
@@ -32,7 +32,7 @@ origin_update some_part() {
   for (int i = *rc::gen::inRange(0, 6); i > 0; --i) {
     out.operations.push_back({some_registration(), !out.is_snapshot && *rc::gen::arbitrary<bool>()});
   }
-  out.after = some_mark();
+  out.after = some_summary();
   if (!out.is_snapshot) {
     out.base = version{some_number() / 2};
     out.after.version = version{out.base.value() + out.operations.size()};
@@ -61,14 +61,14 @@ message some_message() {
       return out;
     }
     case 3: {
-      digest out{place{some_number()}, place{some_number()}, {}};
+      digest out{node_hash{some_number()}, node_hash{some_number()}, {}};
       for (int i = small_count(); i > 0; --i) {
         const bool is_forgotten = *rc::gen::arbitrary<bool>();
         out.lines.push_back({some_origin(), version{is_forgotten ? 0 : some_number() / 2 + 1}, is_forgotten});
       }
       return out;
     }
-    case 4: return greeting{some_mark(), *rc::gen::arbitrary<bool>()};
+    case 4: return greeting{some_summary(), *rc::gen::arbitrary<bool>()};
     case 5: {
       want out;
       for (int i = small_count(); i > 0; --i) {
@@ -78,7 +78,7 @@ message some_message() {
     }
     case 6: {
       const auto count = static_cast<std::uint32_t>(1 + small_count());
-      chunk out{some_origin(), some_mark(), static_cast<std::uint32_t>(some_number() % count), count, {}};
+      chunk out{some_origin(), some_summary(), static_cast<std::uint32_t>(some_number() % count), count, {}};
       for (int i = small_count(); i > 0; --i) {
         out.content.push_back(some_registration());
       }
@@ -173,7 +173,7 @@ TEST(gossip_codec, shares_the_text_of_consecutive_operations) {
 TEST(gossip_golden_file, holds_every_kind_of_message) {
   const registration first{shared_text{"api"}, {shared_text{"/user/a"}, 7, shared_text{"t"}}};
   const registration second{shared_text{"db"}, {shared_text{"/user/a"}, 7, shared_text{"u"}}};
-  const mark after{version{300}, 2, 0x0102030405060708};
+  const summary after{version{300}, 2, 0x0102030405060708};
   const origin_id a = make_origin("A", 5);
   buckets hashes;
   hashes.hashes[255] = 1;
@@ -184,7 +184,7 @@ TEST(gossip_golden_file, holds_every_kind_of_message) {
        {"update_hint", update{0, {{a, false, version{300}, {}, after, 0}}}},
        {"root", root{0x1122334455667788}},
        {"buckets", hashes},
-       {"digest", digest{place{1}, place{2}, {{a, version{9}, false}, {make_origin("B", 6), {}, true}}}},
+       {"digest", digest{node_hash{1}, node_hash{2}, {{a, version{9}, false}, {make_origin("B", 6), {}, true}}}},
        {"greeting", greeting{after, true}},
        {"want", want{{{a, version{300}}}}},
        {"chunk", chunk{a, after, 1, 2, {first, second}}},
