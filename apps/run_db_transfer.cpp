@@ -103,14 +103,14 @@ result<transfer::registry_data> read_source(const config::import_database& comma
 /// fetch a snapshot instead.
 replication::commit make_replacement_commit(replication::durable_meta meta, const transfer::validated_data& imported) {
   auto& history = meta.history;
-  if (!history.has_copy()) history.database = os::random_uuid();
+  if (!history.has_database()) history.database = os::random_uuid();
   const auto first = replication::next(history.last);
   history.terms.begin({history.terms.current().number + 1, os::random_uuid()}, first);
   // A change that adds a row uses its serial number as the row's key. So later serial numbers must be above the keys of
   // the imported rows.
   history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
   meta.last_role = replication::role::master;
-  meta.terms_before.reset();
+  meta.previous_terms.reset();
 
   replication::commit commit;
   commit.operation = replication::commit::kind::replacement_swap;

@@ -25,7 +25,7 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
   }
   const bool has_started = shared_.is_master_now() || shared_.phase == phase::stepped_down || self.role == role::slave;
   if (received.purpose == open_purpose::copy) {
-    if (!self.history.has_copy() || !has_started) {
+    if (!self.history.has_database() || !has_started) {
       return objection{refusal::not_ready, fmt::format("replica '{}' has no database to copy yet", self.name)};
     }
   } else {
@@ -121,7 +121,7 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
   // The log may hold more than `log_entries_max` changes. If the slave missed more than that number, a snapshot is
   // faster, even if the log has all of them.
   const std::uint64_t missed = shared_.history().last.value() - verdict.fork.value();
-  const bool uses_log = received.purpose == open_purpose::follow && received.from.history.has_copy() &&
+  const bool uses_log = received.purpose == open_purpose::follow && received.from.history.has_database() &&
                         !received.wants_snapshot && !verdict.has_tail && missed <= shared_.options.log_entries_max &&
                         shared_.journal.log().reaches_back_to(verdict.fork);
   slave.plan = uses_log ? catch_up_plan::log : catch_up_plan::snapshot;

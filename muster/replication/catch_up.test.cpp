@@ -44,11 +44,11 @@ TEST_F(catch_up, a_fresh_slave_has_no_data_to_serve_before_its_snapshot_is_compl
   start_master();
   write("M", 0, 1000);
   start_slave("A");
-  EXPECT_FALSE(cluster_.at("A").replica->has_copy());
+  EXPECT_FALSE(cluster_.at("A").replica->has_database());
   cluster_.run_until([&] { return cluster_.is("A", phase::catching_up); }, seconds{5});
-  EXPECT_FALSE(cluster_.at("A").replica->has_copy());
+  EXPECT_FALSE(cluster_.at("A").replica->has_database());
   ASSERT_TRUE(becomes_active("A"));
-  EXPECT_TRUE(cluster_.at("A").replica->has_copy());
+  EXPECT_TRUE(cluster_.at("A").replica->has_database());
   expect_equal("A", "M");
 }
 
@@ -93,7 +93,7 @@ TEST_F(catch_up, a_slave_learns_new_endpoints_of_its_master_from_a_describe_mess
 TEST_F(catch_up, a_slave_with_neither_a_master_nor_a_copy_reports_that_it_has_no_data) {
   start_slave("A");
   cluster_.run(seconds{10});
-  EXPECT_FALSE(cluster_.at("A").replica->has_copy());
+  EXPECT_FALSE(cluster_.at("A").replica->has_database());
   EXPECT_NE(cluster_.last_event_message("A", event_kind::no_master).find("has no data yet"), std::string::npos);
 }
 
@@ -101,7 +101,7 @@ TEST_F(catch_up, a_slave_that_has_copied_an_empty_database_may_serve) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(becomes_active("A"));
-  EXPECT_TRUE(cluster_.at("A").replica->has_copy());
+  EXPECT_TRUE(cluster_.at("A").replica->has_database());
   EXPECT_EQ(cluster_.at("A").replica->history().last, serial{0});
 }
 
@@ -212,7 +212,7 @@ TEST_F(catch_up, a_crash_midway_leaves_the_old_copy_serving) {
   cluster_.cut("A", "M");
   start_slave("A");
   cluster_.run(seconds{3});
-  EXPECT_TRUE(cluster_.at("A").replica->has_copy());
+  EXPECT_TRUE(cluster_.at("A").replica->has_database());
   EXPECT_EQ(cluster_.at("A").machine->published.size(), 10U);
   cluster_.heal_all();
   ASSERT_TRUE(becomes_active("A"));

@@ -9,7 +9,7 @@ namespace muster::replication {
 
 namespace {
 
-// Version 2 adds `terms_before` and `abandoned` at the end. If neither is set, `encode` writes version 1.
+// Version 2 adds `previous_terms` and `abandoned` at the end. If neither is set, `encode` writes version 1.
 constexpr std::uint8_t meta_version = 2;
 
 enum class role_byte : std::uint8_t { none = 0, master = 1, slave = 2 };
@@ -23,7 +23,7 @@ role_byte to_byte(const std::optional<role>& value) {
 
 bytes encode(const durable_meta& meta) {
   byte_writer out;
-  const bool needs_version_2 = meta.terms_before || meta.abandoned;
+  const bool needs_version_2 = meta.previous_terms || meta.abandoned;
   out.u8(needs_version_2 ? meta_version : 1);
   encode(out, meta.history);
   out.u8(static_cast<std::uint8_t>(to_byte(meta.last_role)));
@@ -33,7 +33,7 @@ bytes encode(const durable_meta& meta) {
     out.blob(replica.endpoints);
   }
   if (needs_version_2) {
-    encode(out, meta.terms_before.value_or(lineage{}));
+    encode(out, meta.previous_terms.value_or(lineage{}));
     const auto abandoned = meta.abandoned.value_or(abandoned_history{});
     out.size(abandoned.term);
     out.size(abandoned.last.value());
@@ -67,7 +67,7 @@ result<durable_meta> decode_meta(byte_view input) {
     out.known_replicas.push_back(std::move(replica));
   }
   if (version > 1) {
-    if (auto before = decode_lineage(in); !before.empty()) out.terms_before = std::move(before);
+    if (auto before = decode_lineage(in); !before.empty()) out.previous_terms = std::move(before);
     const abandoned_history abandoned{.term = in.size(), .last = serial{in.size()}};
     if (abandoned.term != 0) out.abandoned = abandoned;
   }

@@ -31,7 +31,7 @@ struct durable_meta {
   std::vector<replica_info> known_replicas;
   /// `history.terms` as it was before this master began its term. It is kept until the term has a change or a slave.
   /// Until then no other replica depends on the term, so this value is restored if the replica restarts as a slave.
-  std::optional<lineage> terms_before{};
+  std::optional<lineage> previous_terms{};
   /// The changes that the present term's master gave up with --force. After a restart it does not need --force again to
   /// ignore them.
   std::optional<abandoned_history> abandoned{};

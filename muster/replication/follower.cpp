@@ -51,7 +51,8 @@ void follower::handle_description(peer_id from, const description& received, ins
 
 bool follower::is_suitable(const self_description& master) const {
   const history& own_history = shared_.history();
-  return is_serving_master(master) && (!own_history.has_copy() || master.history.database == own_history.database) &&
+  return is_serving_master(master) &&
+         (!own_history.has_database() || master.history.database == own_history.database) &&
          master.history.terms.current().number >= own_history.terms.current().number;
 }
 
@@ -79,7 +80,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   if (masters.empty()) {
     set_replicas_from_answers();
     const std::string text =
-        self.history.has_copy()
+        self.history.has_database()
             ? fmt::format("no master answers; '{}' serves its own copy with {} changes", self.name, self.history.last)
             : fmt::format(
                   "no master answers, and '{}' has no data yet: it serves clients after it has copied the data from a "
@@ -94,7 +95,8 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   // Among the masters of this replica's database, choose the one with the highest term. A master with a lower term has
   // been replaced. A master of another database has rank 0.
   const auto rank = [&](const discovery::answer& answer) {
-    const bool is_same_database = !self.history.has_copy() || answer.replica.history.database == self.history.database;
+    const bool is_same_database =
+        !self.history.has_database() || answer.replica.history.database == self.history.database;
     return is_same_database ? answer.replica.history.terms.current().number : 0;
   };
   std::ranges::stable_sort(masters, std::greater{}, rank);
@@ -142,7 +144,7 @@ std::optional<discovery::answer> follower::choose_source(instant now) {
 void follower::set_replicas_from_answers() {
   std::vector<replica_info> serving{{shared_.options.name, shared_.options.endpoints}};
   for (const auto& answer : discovery_.answers()) {
-    if (answer.replica.history.has_copy() && answer.replica.history.database == shared_.history().database) {
+    if (answer.replica.history.has_database() && answer.replica.history.database == shared_.history().database) {
       serving.push_back({answer.replica.name, answer.replica.endpoints});
     }
   }
@@ -235,10 +237,10 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
     reason = refusal::no_common_version;
     text = no_common_version_message(self, received.from);
   } else if (!copy_from_.empty()) {
-    if (received.plan == catch_up_plan::snapshot && received.from.history.has_copy()) {
+    if (received.plan == catch_up_plan::snapshot && received.from.history.has_database()) {
       // The operator has ordered a copy, which replaces this replica's data. If both replicas have the same database,
       // the changes that only this one has (its *tail*) are saved first, as far as its log holds them.
-      verdict.has_tail = self.history.has_copy() && self.history.database == received.from.history.database &&
+      verdict.has_tail = self.history.has_database() && self.history.database == received.from.history.database &&
                          self.history.last > fork_point(self.history, received.from.history);
       verdict.fork = fork_point(self.history, received.from.history);
       return true;
@@ -247,7 +249,8 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
   } else if (verdict.refused) {
     reason = *verdict.refused;
     text = verdict.message;
-  } else if (received.plan == catch_up_plan::log && (!self.history.has_copy() || verdict.fork != self.history.last)) {
+  } else if (received.plan == catch_up_plan::log &&
+             (!self.history.has_database() || verdict.fork != self.history.last)) {
     text = fmt::format("master '{}' would continue after {}, but '{}' ends at {}", received.from.name, verdict.fork,
                        self.name, self.history.last);
   } else if (verdict.has_tail && !shared_.journal.log().reaches_back_to(verdict.fork)) {

@@ -194,7 +194,7 @@ void follower::finish_snapshot(const snapshot_chunk& last, instant now) {
   durable_meta after = shared_.journal.meta();
   after.last_role = role::slave;
   after.history = last.history;
-  after.terms_before.reset();  // `terms_before` and `abandoned` describe the database that is being replaced
+  after.previous_terms.reset();  // `previous_terms` and `abandoned` describe the database that is being replaced
   after.abandoned.reset();
   begin_write(write_kind::snapshot,
               shared_.journal.begin_replacement_swap(last.index == 0, std::move(after), last.recent));

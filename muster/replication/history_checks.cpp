@@ -31,16 +31,17 @@ std::string running_master_message(const self_description& master) {
 
 /// Why `self` must not start as master while `other` runs; empty if it may.
 std::string reason_not_to_start(const self_description& self, const durable_meta& meta, const self_description& other) {
-  if (!self.history.has_copy()) {
-    if (!other.history.has_copy() && !is_live_master(other)) return {};
+  if (!self.history.has_database()) {
+    if (!other.history.has_database() && !is_live_master(other)) return {};
     return fmt::format(
         "this replica has no database, but {} '{}' has {}. To copy its data, start once with --initdb-from-replica {}. "
         "To begin an empty database instead, start with --force",
         to_string(other.role), other.name,
-        other.history.has_copy() ? fmt::format("one with {} changes", other.history.last) : std::string{"created one"},
+        other.history.has_database() ? fmt::format("one with {} changes", other.history.last)
+                                     : std::string{"created one"},
         other.name);
   }
-  if (other.history.has_copy() && other.history.database != self.history.database) {
+  if (other.history.has_database() && other.history.database != self.history.database) {
     if (!is_live_master(other)) {
       return {};  // A slave with another database will be refused later. It must not prevent this start.
     }
@@ -49,7 +50,7 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
         "Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force",
         other.name, other.history.database, self.history.database);
   }
-  if (!other.history.has_copy()) return {};
+  if (!other.history.has_database()) return {};
 
   const term own_term = self.history.terms.current();
   const term other_term = other.history.terms.current();
@@ -64,9 +65,9 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
     if (other_term == own_term) return running_master_message(other);
   }
   const bool other_is_older = other_term.number < own_term.number;
-  // This replica can undo its takeover from the master of the older term while `terms_before` is set: until the new
-  // term has a change or a slave.
-  const bool is_takeover_final = other_is_older && !meta.terms_before;
+  // This replica can undo its takeover from the master of the older term while `previous_terms` is set: until
+  // the new term has a change or a slave.
+  const bool is_takeover_final = other_is_older && !meta.previous_terms;
   if (other_is_older && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
   if (other_is_older && meta.last_role == role::master && meta.abandoned && other_term.number <= meta.abandoned->term &&
       other.history.last <= meta.abandoned->last) {
@@ -91,7 +92,7 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
 
 /// Whether `other` is a master that `self` has replaced. Such a master steps down as soon as it meets `self`.
 bool is_predecessor(const self_description& other, const self_description& self) {
-  return other.role == role::master && self.history.has_copy() && other.history.database == self.history.database &&
+  return other.role == role::master && self.history.has_database() && other.history.database == self.history.database &&
          other.history.terms.current().number < self.history.terms.current().number;
 }
 
@@ -114,7 +115,7 @@ std::string duplicate_name_message(std::string_view name) {
 
 follow_verdict check_follow(const self_description& slave, const self_description& master) {
   follow_verdict out;
-  if (!slave.history.has_copy()) return out;
+  if (!slave.history.has_database()) return out;
   if (slave.history.database != master.history.database) {
     out.refused = refusal::other_database;
     out.message = fmt::format(
@@ -162,7 +163,9 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
 start_verdict check_start(const self_description& self, const durable_meta& meta,
                           const std::vector<self_description>& others, const options& options) {
   start_verdict out;
-  if (self.history.has_copy()) out.kind = meta.last_role == role::master ? start_kind::restart : start_kind::promotion;
+  if (self.history.has_database()) {
+    out.kind = meta.last_role == role::master ? start_kind::restart : start_kind::promotion;
+  }
   std::uint64_t highest_term = self.history.terms.current().number;
   serial last_of_others{0};
   // Running masters come first, because their objections are more helpful than those of their slaves.
@@ -188,7 +191,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
       out.conflicting_replica = &other;
       return out;
     }
-    if (!self.history.has_copy() || other.history.database == self.history.database) {
+    if (!self.history.has_database() || other.history.database == self.history.database) {
       highest_term = std::max(highest_term, other.history.terms.current().number);
       last_of_others = std::max(last_of_others, other.history.last);
     }
@@ -213,7 +216,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
 }
 
 std::optional<std::string> reason_to_step_down(const self_description& self, const self_description& other) {
-  if (!other.history.has_copy() || other.history.database != self.history.database ||
+  if (!other.history.has_database() || other.history.database != self.history.database ||
       other.incarnation == self.incarnation) {
     return std::nullopt;
   }

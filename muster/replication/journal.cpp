@@ -38,14 +38,14 @@ void journal::remember_replica(const replica_info& replica, instant now) {
 }
 
 void journal::mark_term_followed(instant now) {
-  // `terms_before` allows undoing a promotion. A term that has had a slave cannot be undone.
-  if (!std::exchange(meta_.terms_before, std::nullopt)) return;
-  if (pending_) pending_->after.terms_before.reset();
+  // `previous_terms` allows undoing a promotion. A term that has had a slave cannot be undone.
+  if (!std::exchange(meta_.previous_terms, std::nullopt)) return;
+  if (pending_) pending_->after.previous_terms.reset();
   mark_dirty(now);
 }
 
 instant journal::flush_due() const noexcept {
-  if (!flush_at_ || busy() || !meta_.history.has_copy()) return instant_never;
+  if (!flush_at_ || busy() || !meta_.history.has_database()) return instant_never;
   return *flush_at_;
 }
 

@@ -45,7 +45,8 @@ class journal {
   /// because the next start needs it and it rarely changes.
   void remember_replica(const replica_info& replica, instant now);
   /// Records that a slave follows this master in its present term. That slave depends on the term, so the term must
-  /// stay in this replica's history, even if this replica restarts as a slave (see `durable_meta::terms_before`).
+  /// stay in this replica's history, even if this replica restarts as a slave (see
+  /// `durable_meta::previous_terms`).
   void mark_term_followed(instant now);
   /// When to begin a step that stores the values recorded above; `instant_never` if all are stored.
   [[nodiscard]] instant flush_due() const noexcept;

@@ -91,7 +91,7 @@ void leader::begin_batch(instant now) {
     batch_start_time_ = now;
     durable_meta after = shared_.journal.meta();
     after.history.last = batch.entries.back().number;
-    after.terms_before.reset();  // a term with a change cannot be undone
+    after.previous_terms.reset();  // a term with a change cannot be undone
     if (!slaves_.answers_wait_for_slaves() && shared_.options.active_slaves_min == 0) {
       // Callers are answered as soon as the commit is durable, so the commit itself must mark its changes acknowledged.
       after.history.acknowledged = after.history.last;
@@ -176,7 +176,7 @@ void leader::observe(const self_description& other, instant now) {
     step_down(other, *reason + shared_.location_suffix(other), now);
     return;
   }
-  if (other.role != role::master || other.phase != phase::serving || !other.history.has_copy()) return;
+  if (other.role != role::master || other.phase != phase::serving || !other.history.has_database()) return;
   if (other.history.database != self.history.database) {
     report_other_master(
         other.name,

@@ -101,7 +101,8 @@ history decode_history(byte_reader& in) {
   out.acknowledged = serial{in.size()};
   out.replicated = serial{in.size()};
   const bool is_empty = out.terms.empty() && out.last == serial{0};
-  if (out.acknowledged > out.last || out.replicated > out.last || (out.has_copy() ? out.terms.empty() : !is_empty)) {
+  if (out.acknowledged > out.last || out.replicated > out.last ||
+      (out.has_database() ? out.terms.empty() : !is_empty)) {
     in.set_failed();
   }
   return in.failed() ? history{} : out;

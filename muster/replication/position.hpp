@@ -75,7 +75,7 @@ struct history {
   serial replicated;
 
   /// Whether the replica has a database at all.
-  [[nodiscard]] bool has_copy() const noexcept { return !database.is_none(); }
+  [[nodiscard]] bool has_database() const noexcept { return !database.is_none(); }
   friend bool operator==(const history&, const history&) = default;
 };
 

@@ -442,7 +442,7 @@ instant replica::next_deadline() const { return state_->next_deadline(); }
 role replica::own_role() const noexcept { return state_->shared().options.role; }
 phase replica::current_phase() const noexcept { return state_->shared().phase; }
 const history& replica::history() const noexcept { return state_->shared().history(); }
-bool replica::has_copy() const noexcept { return history().has_copy(); }
+bool replica::has_database() const noexcept { return history().has_database(); }
 bool replica::accepts_changes() const noexcept { return current_phase() == phase::serving; }
 bool replica::has_queued_proposals() const noexcept { return state_->has_queued_proposals(); }
 std::optional<replica_info> replica::current_master() const { return state_->current_master(); }

@@ -95,7 +95,7 @@ class replica {
   /// The terms and the last serial of the durable and published state.
   [[nodiscard]] const replication::history& history() const noexcept;
   /// This replica has data to serve. A slave opens its client endpoints only then. A serving master always has data.
-  [[nodiscard]] bool has_copy() const noexcept;
+  [[nodiscard]] bool has_database() const noexcept;
   /// This replica is a master and accepts changes.
   [[nodiscard]] bool accepts_changes() const noexcept;
   /// Whether there are queued proposals, whose effects the published state does not show yet.

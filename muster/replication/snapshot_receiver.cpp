@@ -29,7 +29,7 @@ result<std::vector<row_write>> snapshot_receiver::add_to_state(const snapshot_ch
 
 result<void> snapshot_receiver::finish(const snapshot_chunk& last) {
   const history& position = last.history;
-  if (!position.has_copy() || position.last.value() - position.acknowledged.value() != last.recent.size()) {
+  if (!position.has_database() || position.last.value() - position.acknowledged.value() != last.recent.size()) {
     return fail(errc::corrupt, "the snapshot at {} is inconsistent: it includes {} changes after {}", position.last,
                 last.recent.size(), position.acknowledged);
   }

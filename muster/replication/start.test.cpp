@@ -64,7 +64,7 @@ class start : public ::testing::Test {
 TEST_F(start, of_a_fresh_master_begins_a_database_and_term_1) {
   start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
-  EXPECT_TRUE(cluster_.at("M").replica->has_copy());
+  EXPECT_TRUE(cluster_.at("M").replica->has_database());
   EXPECT_EQ(term_of("M").number, 1U);
   EXPECT_TRUE(cluster_.reported("M", event_kind::term_begun));
 }
@@ -181,7 +181,7 @@ TEST_F(start, of_a_slave_asks_no_other_replica_and_serves_its_copy_without_the_m
   cluster_.crash("M");
   cluster_.crash("A");
   start_replica("A", role::slave);
-  EXPECT_TRUE(cluster_.at("A").replica->has_copy());
+  EXPECT_TRUE(cluster_.at("A").replica->has_database());
   EXPECT_EQ(cluster_.at("A").machine->published.size(), 2U);
   cluster_.run(seconds{30});
   EXPECT_TRUE(cluster_.is("A", phase::searching));

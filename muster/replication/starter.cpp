@@ -21,13 +21,13 @@ void starter::start(instant now) {
   shared_.phase = phase::storing_role;
   // From now on this is a slave's database, so a later start as master must begin a new term. A slave that has no data
   // yet stores no role.
-  if (new_meta_.history.has_copy()) {
-    if (new_meta_.last_role == role::master && new_meta_.terms_before) {
-      // This replica began a term as master. `terms_before` is still set, so that term has had no change and no slave.
-      // Remove the term, or the master of the earlier term would see a higher term and step down.
-      new_meta_.history.terms = *std::move(new_meta_.terms_before);
+  if (new_meta_.history.has_database()) {
+    if (new_meta_.last_role == role::master && new_meta_.previous_terms) {
+      // This replica began a term as master. `previous_terms` is still set, so that term has had no change and
+      // no slave. Remove the term, or the master of the earlier term would see a higher term and step down.
+      new_meta_.history.terms = *std::move(new_meta_.previous_terms);
     }
-    new_meta_.terms_before.reset();
+    new_meta_.previous_terms.reset();
     new_meta_.abandoned.reset();
     new_meta_.last_role = role::slave;
   }
@@ -94,7 +94,9 @@ void starter::decide() {
     new_meta_.history.database = uuid::random(shared_.random);
   }
   if (verdict.new_term_number) {
-    if (!new_meta_.terms_before && verdict.kind != start_kind::fresh) new_meta_.terms_before = new_meta_.history.terms;
+    if (!new_meta_.previous_terms && verdict.kind != start_kind::fresh) {
+      new_meta_.previous_terms = new_meta_.history.terms;
+    }
     const term new_term{.number = *verdict.new_term_number, .id = uuid::random(shared_.random)};
     new_meta_.history.terms.begin(new_term, next(new_meta_.history.last));
     new_meta_.abandoned = verdict.abandoned;

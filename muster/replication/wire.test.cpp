@@ -261,10 +261,10 @@ TEST(durable_meta, round_trips_and_rejects_a_later_format) {
   meta.known_replicas = {{"Master", {1, 2}}, {"odd / name ☃", {}}};
   EXPECT_EQ(*decode_meta(encode(meta)), meta);
   bytes later_format = encode(meta);
-  meta.terms_before = a_slave().history.terms;
+  meta.previous_terms = a_slave().history.terms;
   EXPECT_EQ(*decode_meta(encode(meta)), meta);
   meta.abandoned = abandoned_history{.term = 7, .last = serial{300}};
-  meta.terms_before.reset();
+  meta.previous_terms.reset();
   EXPECT_EQ(*decode_meta(encode(meta)), meta);
   later_format[0] = 9;
   EXPECT_EQ(decode_meta(later_format).error().code, errc::incompatible);

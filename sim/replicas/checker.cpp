@@ -93,7 +93,7 @@ void checker::on_durable(node_index index, const durable_step& step) {
 }
 
 void checker::check_extension(node_index index, const history& before, const history& after, const durable_step& step) {
-  if (before.has_copy()) {
+  if (before.has_database()) {
     require(before.database == after.database, index, "takes another database id without a replacement");
     require(fork_point(before, after) == before.last, index, "rewrites its history from {} on without a replacement",
             next(fork_point(before, after)));
@@ -125,14 +125,14 @@ void checker::check_extension(node_index index, const history& before, const his
 
 void checker::check_replacement(node_index index, const history& before, const history& after,
                                 const durable_step& step) {
-  require(after.has_copy(), index, "replaces its copy with an empty one");
+  require(after.has_database(), index, "replaces its copy with an empty one");
   std::uint64_t number = after.last.value() - step.appended.size();
   for (const auto& entry : step.appended) {
     const auto* record = ledger_.find(ledger::position_of(after, ++number));
     require(entry.number.value() == number && record != nullptr && record->change == entry.change, index,
             "begins the log of its copy with a change {} that differs from its history", number);
   }
-  if (!before.has_copy() || views_[index].copy_ordered) {
+  if (!before.has_database() || views_[index].copy_ordered) {
     views_[index].copy_ordered = false;
     views_[index].is_overwritten = true;
     return;
@@ -362,7 +362,7 @@ bool checker::holds_all_confirmed_changes(node_index index) const {
 bool checker::may_be_refused(node_index slave, node_index master) const {
   const history& slave_history = views_[slave].history;
   const history& master_history = views_[master].history;
-  if (!slave_history.has_copy() || !master_history.has_copy()) return false;
+  if (!slave_history.has_database() || !master_history.has_database()) return false;
   if (slave_history.database != master_history.database) return true;
   const serial fork = fork_point(slave_history, master_history);
   if (slave_history.replicated > fork) return true;

@@ -122,7 +122,7 @@ void fault_injector::promote_carefully() {
   cluster_.at(old_master).kill();
   std::vector<node_index> candidates;
   for (node_index i = 0; i < cluster_.size(); ++i) {
-    if (i != old_master && cluster_.checks().durable_history(i).has_copy() &&
+    if (i != old_master && cluster_.checks().durable_history(i).has_database() &&
         cluster_.checks().holds_all_confirmed_changes(i)) {
       candidates.push_back(i);
     }
@@ -234,7 +234,7 @@ void fault_injector::back_up_or_restore() {
   const node_index index = random_node();
   auto& backup = backups_[index];
   if (!backup) {
-    if (!cluster_.checks().durable_history(index).has_copy()) return;
+    if (!cluster_.checks().durable_history(index).has_database()) return;
     log_fault(index, "is backed up");
     backup = cluster_.at(index).storage().durable();
     return;

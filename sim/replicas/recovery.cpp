@@ -56,7 +56,7 @@ node_index recovery::choose_master() {
   const auto rank = [this](node_index i) {
     const auto& history = cluster_.checks().durable_history(i);
     const bool is_serving = cluster_.at(i).is_running() && cluster_.at(i).replica()->accepts_changes();
-    return std::tuple{history.has_copy() && cluster_.checks().holds_all_confirmed_changes(i),
+    return std::tuple{history.has_database() && cluster_.checks().holds_all_confirmed_changes(i),
                       history.terms.current().number, is_serving, history.acknowledged, history.last};
   };
   node_index best = 0;
