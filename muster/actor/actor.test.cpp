@@ -235,12 +235,12 @@ TEST(actor, immediate_stop_turns_queued_messages_into_dead_letters) {
 }
 
 struct internal_message {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 };
 
-// Without `dies_with_actor`, internal messages would become dead letters, and every shutdown would log warnings about
+// Without `skips_dead_letter`, internal messages would become dead letters, and every shutdown would log warnings about
 // them.
-TEST(actor, makes_no_dead_letters_of_messages_marked_dies_with_actor) {
+TEST(actor, makes_no_dead_letters_of_messages_marked_skips_dead_letter) {
   test_system env;
   probe<std::variant<int, internal_message>> receiver{env.system};
   env.run();
@@ -250,6 +250,18 @@ TEST(actor, makes_no_dead_letters_of_messages_marked_dies_with_actor) {
   env.run();
   receiver.ref().tell(internal_message{});
   EXPECT_EQ(env.system.dead_letters().count(), 1U) << "only the int becomes a dead letter";
+}
+
+struct message_with_aliases {
+  static constexpr bool dies_with_actor = true;
+  static constexpr bool teller_may_handle = true;
+};
+
+TEST(message_type, accepts_the_aliases_of_its_flags) {
+  EXPECT_TRUE(actor_kernel::type_of<message_with_aliases>.skips_dead_letter);
+  EXPECT_TRUE(actor_kernel::type_of<message_with_aliases>.may_run_inline);
+  EXPECT_FALSE(actor_kernel::type_of<int>.skips_dead_letter);
+  EXPECT_FALSE(actor_kernel::type_of<int>.may_run_inline);
 }
 
 TEST(actor, passes_an_immediate_stop_on_to_draining_children) {

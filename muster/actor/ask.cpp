@@ -4,7 +4,7 @@
 
 namespace muster::actor_kernel {
 
-std::uint64_t next_number(kernel_state& kernel) { return kernel.next_number(); }
+std::uint64_t next_unique_number(kernel_state& kernel) { return kernel.next_unique_number(); }
 
 pending_ask::pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target,
                          duration timeout)

@@ -130,8 +130,8 @@ class reply_endpoint final : public endpoint {
   const boost::intrusive_ptr<Ask> ask_;
 };
 
-/// Wraps `kernel.next_number()`, which this header cannot call because `kernel_state` is incomplete here.
-[[nodiscard]] std::uint64_t next_number(kernel_state& kernel);
+/// Wraps `kernel.next_unique_number()`, which this header cannot call because `kernel_state` is incomplete here.
+[[nodiscard]] std::uint64_t next_unique_number(kernel_state& kernel);
 
 /// Asks `target`, and calls `complete(result<Reply>)` exactly once. That call can come from any thread, and before
 /// this function returns.
@@ -139,8 +139,8 @@ template <typename Reply, typename Request, typename MakeRequest, typename Compl
 void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& target, MakeRequest&& make_request,
          duration timeout, Complete&& complete) {
   using ask_type = typed_ask<Reply, std::decay_t<Complete>>;
-  const boost::intrusive_ptr<ask_type> pending{
-      new ask_type{kernel, next_number(*kernel), refs::target(target), timeout, std::forward<Complete>(complete)}};
+  const boost::intrusive_ptr<ask_type> pending{new ask_type{kernel, next_unique_number(*kernel), refs::target(target),
+                                                            timeout, std::forward<Complete>(complete)}};
   pending->begin();
   if (pending->is_stopped()) return;
   using reply_target = reply_endpoint<Reply, ask_type>;

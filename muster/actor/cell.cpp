@@ -11,7 +11,7 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// Some actors may run on the sender's thread (the *teller*), inside `tell`; see `spawn_options::is_brief`. Such an
+/// Some actors may run on the sender's thread, inside `tell`; see `spawn_options::is_brief`. Such an
 /// actor handles at most this many messages before `tell` returns.
 constexpr std::size_t inline_batch_max = 8;
 
@@ -283,7 +283,7 @@ void cell::handle_failure(std::string_view operation, std::string_view cause) {
   drain_budget_ = 0;
   phase_ = phase::starting;
   if (supervision_.backoff > duration{0}) {
-    backoff_timer_ = {deadline_after(executor_.now(), supervision_.backoff), kernel_->next_number()};
+    backoff_timer_ = {deadline_after(executor_.now(), supervision_.backoff), kernel_->next_unique_number()};
     kernel_->timers().add(backoff_timer_, this);
   }
 }
@@ -372,7 +372,7 @@ void cell::deliver_terminated(const endpoint_ptr& stopped) {
 }
 
 timer_id cell::set_timer(duration delay, duration period, std::unique_ptr<envelope> item) {
-  const timer_key key{deadline_after(executor_.now(), delay), kernel_->next_number()};
+  const timer_key key{deadline_after(executor_.now(), delay), kernel_->next_unique_number()};
   ensure_activities().timers.emplace(key.number, activities::timer{key, period, std::move(item)});
   kernel_->timers().add(key, this);
   return timer_id{key.number};

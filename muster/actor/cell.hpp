@@ -128,7 +128,7 @@ class cell : public endpoint, public runnable {
     }
     auto item = make_envelope<Envelope>(std::forward<Args>(args)...);
     // Read this before the push: afterwards another thread may own the envelope.
-    const bool may_run_inline = suits_tellers() && item->type()->teller_may_handle;
+    const bool may_run_inline = suits_tellers() && item->type()->may_run_inline;
     switch (mailbox_.push(*item)) {
       case mailbox::push_result::queued: (void)item.release(); return tell_outcome::accepted;
       case mailbox::push_result::wake:
@@ -179,7 +179,7 @@ class cell : public endpoint, public runnable {
   /// True if the next step may run on a sender's thread.
   [[nodiscard]] bool may_run_on_sender() const noexcept {
     return phase_ == phase::running && !stop_requested_ && !stop_now_.load(std::memory_order_relaxed) &&
-           (inbox_ == nullptr || (inbox_->type() != nullptr && inbox_->type()->teller_may_handle));
+           (inbox_ == nullptr || (inbox_->type() != nullptr && inbox_->type()->may_run_inline));
   }
   [[nodiscard]] bool may_start() const noexcept {
     return phase_ == phase::starting && children_.empty() && backoff_timer_ == timer_key{};

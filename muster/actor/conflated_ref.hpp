@@ -60,9 +60,9 @@ concept subscription_update = M::is_subscription_update;
 
 /// A token takes the names of its message type, so that a dead letter names the message.
 template <typename M>
-inline constexpr message_type type_of<slot_token<M>>{type_of<M>.log_name, type_of<M>.name,
-                                                     /*dies_with_actor=*/dies_with_actor<M>() || subscription_update<M>,
-                                                     teller_may_handle<M>()};
+inline constexpr message_type type_of<slot_token<M>>{
+    type_of<M>.log_name, type_of<M>.name,
+    /*skips_dead_letter=*/skips_dead_letter<M>() || subscription_update<M>, may_run_inline<M>()};
 
 }  // namespace actor_kernel
 

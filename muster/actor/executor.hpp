@@ -34,7 +34,7 @@ class runnable {
   /// True if its turns are short and never block. If such a turn schedules other turns, the first of them may run next
   /// on the same thread.
   [[nodiscard]] bool is_brief() const noexcept { return kind_ == turn_kind::system || kind_ == turn_kind::brief; }
-  /// True if its turns may run on the thread of a *teller* (a caller of `tell`): see `actor_executor::execute_here`.
+  /// True if its turns may run on a thread that calls `tell`: see `actor_executor::execute_here`.
   [[nodiscard]] bool suits_tellers() const noexcept { return kind_ == turn_kind::system; }
 
   /// The link in the executor's queue. The executor owns it from `execute` until the turn begins.

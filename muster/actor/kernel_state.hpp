@@ -48,7 +48,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] dead_letters& dead_letter_sink() noexcept { return dead_letters_; }
   [[nodiscard]] timer_queue& timers() noexcept { return *timers_; }
   /// Returns a unique number for an actor, a timer or a `pending_ask`.
-  [[nodiscard]] std::uint64_t next_number() noexcept {
+  [[nodiscard]] std::uint64_t next_unique_number() noexcept {
     return last_number_.fetch_add(1, std::memory_order_relaxed) + 1;
   }
   void write(const event& entry) { log_->write(entry); }

@@ -74,40 +74,36 @@ consteval std::string_view compiler_name() {
   return signature.substr(begin, end - begin);
 }
 
-/// True for an internal message that has no meaning after its actor has stopped. Such a message does not become a dead
-/// letter when its actor stops. A type opts in with `static constexpr bool dies_with_actor = true;`.
+/// True for a message that has no meaning after its receiver has stopped, and so makes no dead letter then. A type opts
+/// in with `static constexpr bool skips_dead_letter = true;`, or with the alias `dies_with_actor`.
 template <typename T>
-consteval bool dies_with_actor() {
-  if constexpr (requires { T::dies_with_actor; }) {
-    return T::dies_with_actor;
-  } else {
-    return false;
-  }
+consteval bool skips_dead_letter() {
+  if constexpr (requires { T::skips_dead_letter; }) return T::skips_dead_letter;
+  if constexpr (requires { T::dies_with_actor; }) return T::dies_with_actor;
+  return false;
 }
 
 /// True for a message that a system actor may handle on the sender's thread, inside `tell` (see
 /// `spawn_options::is_brief`). Its handler must run no user code, because the sender may hold locks. A type opts in
-/// with `static constexpr bool teller_may_handle = true;`.
+/// with `static constexpr bool may_run_inline = true;`, or with the alias `teller_may_handle`.
 template <typename T>
-consteval bool teller_may_handle() {
-  if constexpr (requires { T::teller_may_handle; }) {
-    return T::teller_may_handle;
-  } else {
-    return false;
-  }
+consteval bool may_run_inline() {
+  if constexpr (requires { T::may_run_inline; }) return T::may_run_inline;
+  if constexpr (requires { T::teller_may_handle; }) return T::teller_may_handle;
+  return false;
 }
 
 /// Describes a message type at run time. Each type has one instance, whose address identifies the type.
 struct message_type {
   std::string_view log_name;  ///< the `message_name`, or else the C++ name
   std::string_view name;      ///< the `message_name`; may be empty
-  bool dies_with_actor{false};
-  bool teller_may_handle{false};
+  bool skips_dead_letter{false};
+  bool may_run_inline{false};
 };
 
 template <typename T>
 inline constexpr message_type type_of{message_name<T>.empty() ? compiler_name<T>() : message_name<T>, message_name<T>,
-                                      dies_with_actor<T>(), teller_may_handle<T>()};
+                                      skips_dead_letter<T>(), may_run_inline<T>()};
 
 template <typename T>
 inline constexpr bool is_variant = false;

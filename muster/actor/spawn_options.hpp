@@ -41,7 +41,7 @@ struct spawn_options {
   /// Promises that the actor's turns are short and never block. The receiver of the first message that the actor sends
   /// in a turn may then run next on the same thread, so a chain of brief actors wakes no other thread. If a brief actor
   /// was made by `spawn_system` and is idle, it may even handle a message on the sender's thread, inside `tell`. For
-  /// that, the message's type must declare `static constexpr bool teller_may_handle = true;`.
+  /// that, the message's type must declare `static constexpr bool may_run_inline = true;`.
   bool is_brief{false};
   /// The threads that run the actor. An executor without threads (see test_system.hpp) ignores this option.
   actor_threads threads{actor_threads::shared};

@@ -48,7 +48,7 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
                 "the actor '{}' sets is_brief, which needs actor_threads::shared, not actor_threads::{}", options.name,
                 options.threads == actor_threads::own ? "own" : "blocking");
   }
-  const actor_incarnation incarnation{location.kernel->next_number()};
+  const actor_incarnation incarnation{location.kernel->next_unique_number()};
   return cell::init_args{
       .kernel = location.kernel,
       .parent = location.parent,

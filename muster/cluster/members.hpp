@@ -56,7 +56,7 @@ struct member_event {
 /// change.
 struct member_news {
   static constexpr std::string_view message_name = "muster.cluster.member_news";
-  static constexpr bool dies_with_actor = true;  ///< no dead letter if the subscriber has just stopped
+  static constexpr bool skips_dead_letter = true;  ///< no dead letter if the subscriber has just stopped
 
   std::shared_ptr<const member_snapshot> now;
   std::vector<member_event> events;  ///< since the previous message; empty if only `phase`, `self` or `serves` changed

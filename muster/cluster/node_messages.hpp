@@ -20,9 +20,9 @@
 
 /// The messages of the actor that runs a cluster node. Internal to this folder.
 ///
-/// Types marked `teller_may_handle` carry changes of registrations and may be handled inside `tell`, on the
+/// Types marked `may_run_inline` carry changes of registrations and may be handled inside `tell`, on the
 /// sender's thread. The other types must not be handled there, because they may call user code, or stop the transport,
-/// which waits for its own threads. Types marked `dies_with_actor` do not become dead letters when the actor stops.
+/// which waits for its own threads. Types marked `skips_dead_letter` do not become dead letters when the actor stops.
 namespace muster::cluster {
 
 class node_core;
@@ -48,27 +48,27 @@ class counted_bytes {
 namespace node_input {
 
 struct frame_received {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
   bytes frame;
   std::string authenticated_name;
   counted_bytes queued_bytes;
 };
 /// A small frame of gossip.
 struct gossip_received {
-  static constexpr bool dies_with_actor = true;
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool skips_dead_letter = true;
+  static constexpr bool may_run_inline = true;
   bytes frame;
   std::string authenticated_name;
   counted_bytes queued_bytes;
 };
 struct connection_failed {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
   std::string address;
   bool was_refused{false};
 };
 /// An outgoing frame that never left this process.
 struct frame_lost {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
   std::string address;
   shared_frame frame;
 };
@@ -81,7 +81,7 @@ struct membership_received {
 using urgent = std::variant<membership_received, connection_failed>;
 /// Wakes the node to handle its urgent inputs.
 struct wake_up {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 };
 struct remote_tell {
   actor_address to;
@@ -99,12 +99,12 @@ struct remote_stop {
 };
 /// A local actor that other nodes watch has ended.
 struct local_ended {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
   actor_key target;
 };
 /// Asks the node to check whether the actor at this path has changed, and if so to notify the watchers of the path.
 struct recheck_path {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
   std::string path;
 };
 /// Runs a function that was passed to `node::post`.
@@ -113,12 +113,12 @@ struct run_callback {
 };
 /// Like `run_callback`, but calls no user code.
 struct change_registrations {
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool may_run_inline = true;
   std::function<void(registrations&)> callback;
 };
 /// Continues withdrawing this node's registrations.
 struct withdraw_more {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 };
 struct inspect {
   std::function<void(const node_core&)> callback;
@@ -132,7 +132,7 @@ struct add_tenant {
 };
 /// The node wants to leave, and the tenants (see tenant.hpp) have handed over their work. The drain period can start.
 struct handed_over {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 };
 struct gossip_interval {
   duration interval{};
@@ -148,14 +148,14 @@ struct leave {
 /// When an actor system joins again, takes over the subscribers, observers and tenants from its earlier join. They may
 /// react by calling their `cluster::node` object, so this is sent only once that object refers to the new node actor.
 struct adopt_listeners {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 };
 /// The `node_core` has left the cluster. Stops the transport and runs the leave callbacks.
 struct core_ended {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 };
 struct tick {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 };
 
 }  // namespace node_input

@@ -21,7 +21,7 @@ struct path_question {
 
 struct path_answer {
   static constexpr std::string_view message_name = "muster.path.answer";
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
   actor_address address;  ///< the incarnation is `no_actor` if no actor lives at the path, or if the node is leaving
 };
 inline constexpr actor_incarnation no_actor{0};

@@ -12,7 +12,7 @@ namespace muster::cluster {
 
 /// The node's current state. It is sent when the tenant is added, and after each change.
 struct tenant_news {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 
   std::shared_ptr<const member_snapshot> members;
   /// The unreachable members whose work this node may take over. With `keep_majority` their leases have expired.
@@ -32,7 +32,7 @@ struct tenant_news {
 /// Reports that a tenant's message was not delivered, because `node` has no actor at the tenant's path. Messages
 /// between tenants never become dead letters.
 struct tenant_absent {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 
   actor_node node;
 };

@@ -70,8 +70,8 @@ struct constrained {
   colour paint{colour::red};
   std::variant<std::int32_t, std::string> variant;
   std::optional<std::int8_t> optional;
-  plain_number plain{zero};
-  handle_number handle{};
+  unscoped_enum plain{zero};
+  enum_without_enumerators handle{};
   access_right rights{};
   std::map<std::int8_t, std::int8_t> map;
   std::set<std::int8_t> set;

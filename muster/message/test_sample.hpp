@@ -24,8 +24,8 @@
 namespace muster::message::testing {
 
 enum class colour : std::uint8_t { red, green = 3, blue };
-enum plain_number { zero, one, two };
-enum class handle_number : std::uint64_t {};
+enum unscoped_enum { zero, one, two };
+enum class enum_without_enumerators : std::uint64_t {};
 enum class access_right : std::uint16_t { none = 0, to_read = 1, to_write = 2, to_list = 0x100 };
 constexpr access_right operator|(access_right a, access_right b) {
   return static_cast<access_right>(static_cast<std::uint16_t>(a) | static_cast<std::uint16_t>(b));
@@ -73,8 +73,8 @@ struct sample {
 
   numbers scalars;
   colour paint{colour::red};
-  plain_number plain{zero};
-  handle_number handle{};
+  unscoped_enum plain{zero};
+  enum_without_enumerators handle{};
   access_right rights{access_right::none};
   std::string text;
   std::optional<std::string> note;

@@ -50,7 +50,7 @@ sample any_sample() {
       any_real()};
   out.paint = any_colour();
   out.plain = *rc::gen::element(zero, one, two);
-  out.handle = handle_number{any<std::uint64_t>()};
+  out.handle = enum_without_enumerators{any<std::uint64_t>()};
   out.rights = *rc::gen::element(access_right::none, access_right::to_read | access_right::to_write,
                                  access_right::to_list | access_right::to_read);
   out.text = any<std::string>();

@@ -13,7 +13,7 @@ namespace muster::placement {
 
 /// The actor of this key has stopped, and its instance is destroyed. A key names one entity or singleton.
 struct actor_ended {
-  static constexpr bool dies_with_actor = true;  // no dead letter if the receiver has stopped
+  static constexpr bool skips_dead_letter = true;  // if the receiver has stopped
 
   std::string key;
   actor_incarnation incarnation;

@@ -23,7 +23,7 @@ struct announcement {
 /// replaces a lost one.
 struct status {
   static constexpr std::string_view message_name = "muster.placement.status";
-  static constexpr bool dies_with_actor = true;  // no dead letter if the receiver has stopped
+  static constexpr bool skips_dead_letter = true;  // if the receiver has stopped
 
   actor_node from;
   std::uint64_t version{0};    ///< rises with each change of `announced`

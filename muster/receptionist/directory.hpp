@@ -34,8 +34,8 @@ struct late_refusal {
 
 /// One batch of changes that a directory reports to the receptionist.
 struct directory_update {
-  static constexpr bool dies_with_actor = true;
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool skips_dead_letter = true;
+  static constexpr bool may_run_inline = true;
 
   std::vector<gossip::change> changes{};
   std::vector<reachability> reachability_changes{};

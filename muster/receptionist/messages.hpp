@@ -84,7 +84,7 @@ inline constexpr typed_sender<listing<T>, subscribe_rejected<T>> sender_of{};
 class register_ {  // NOLINT(readability-identifier-naming): `register` is a keyword
  public:
   /// The receptionist may handle this request on the sender's thread, inside `tell`.
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool may_run_inline = true;
 
   template <typename T>
   register_(const service_key<T>& requested_key, std::type_identity_t<actor_ref<T>> service,
@@ -107,7 +107,7 @@ class register_ {  // NOLINT(readability-identifier-naming): `register` is a key
 /// Removes a registration; the actor keeps running. The answer is `deregistered`, even if the actor was not registered.
 class deregister {
  public:
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool may_run_inline = true;
 
   deregister(const any_key& requested_key, any_ref service, actor_ref<deregistered> answer_to = {})
       : key{requested_key}, ref{std::move(service)}, reply_to{std::move(answer_to)} {}
@@ -121,7 +121,7 @@ class deregister {
 /// an `any_listing`, which has the registrations of every type.
 class find {
  public:
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool may_run_inline = true;
 
   template <typename T>
   find(const service_key<T>& requested_key, std::type_identity_t<actor_ref<listing<T>>> answer_to)
@@ -143,7 +143,7 @@ class find {
 /// it gets.
 class subscribe {
  public:
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool may_run_inline = true;
 
   template <typename T>
   subscribe(const service_key<T>& requested_key, std::type_identity_t<actor_ref<listing<T>>> listener)
@@ -159,7 +159,7 @@ class subscribe {
 /// Ends a subscription. A listing that was already sent may still arrive.
 class unsubscribe {
  public:
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool may_run_inline = true;
 
   unsubscribe(const any_key& requested_key, any_ref listener) : key{requested_key}, subscriber{std::move(listener)} {}
 

@@ -23,8 +23,8 @@ namespace muster::receptionist {
 
 /// The receptionist sends this to itself to continue a large job after the messages that are already queued.
 struct continue_job {
-  static constexpr bool dies_with_actor = true;
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool skips_dead_letter = true;
+  static constexpr bool may_run_inline = true;
 };
 
 using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_update, continue_job>;

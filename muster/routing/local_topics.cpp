@@ -57,7 +57,7 @@ result<void> local_topics::subscribe(const topic_id& id, const any_ref& subscrib
 result<void> local_topics::start_actors(state& locked, const topic_id& id, const relay_factory& make_relay) {
   if (locked.relays.contains(id)) return {};
   const auto unique_name = [&](std::string_view kind) {
-    return fmt::format("topics/{}-{}", kind, services_.kernel()->next_number());
+    return fmt::format("topics/{}-{}", kind, services_.kernel()->next_unique_number());
   };
   if (!locked.registrar) {
     auto registrar = try_spawn<topic_registrar>(spawn_options{.name = unique_name("registrar"), .is_brief = true},

@@ -19,7 +19,7 @@ namespace muster::routing {
 /// Tells the `topic_registrar` that a subscription has begun or ended. That actor keeps a topic's relay registered with
 /// the receptionist as long as the topic has local subscribers.
 struct subscription_changed {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
   topic_id id;
   any_ref subscriber;
 };

@@ -21,10 +21,10 @@ namespace {
 constexpr duration question_retry_delay = std::chrono::milliseconds{500};
 
 struct local_routee_changed {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 };
 struct retry_questions {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
 };
 using follower_message =
     std::variant<cluster::member_news, cluster::path_answer, local_routee_changed, retry_questions>;
@@ -128,7 +128,7 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
   // A system actor with `is_brief` runs before user actors. Otherwise busy user actors could delay the removal of a
   // leaving member from the routees.
   actor_ = system.spawn_system<follower_actor>(
-      spawn_options{.name = fmt::format("routers/{}", kernel_->next_number()), .is_brief = true}, cluster_node,
+      spawn_options{.name = fmt::format("routers/{}", kernel_->next_unique_number()), .is_brief = true}, cluster_node,
       std::move(table), std::move(on_change));
 }
 

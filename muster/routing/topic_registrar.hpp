@@ -14,7 +14,7 @@ namespace muster::routing {
 /// timer for each relay, and gets this message when the timer expires. The registrar then stops the relay if the topic
 /// has no local subscribers. Otherwise it registers the relay again if the last attempt has failed.
 struct relay_timeout {
-  static constexpr bool dies_with_actor = true;
+  static constexpr bool skips_dead_letter = true;
   topic_id id;
 };
 

@@ -103,7 +103,7 @@ void actor_pool::execute_here(runnable& turn) {
   last_send_time = os::now();
 }
 
-bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_at_teller(this); }
+bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_on_sender_thread(this); }
 
 void actor_pool::hand_over() {
   if (runnable* const successor = turn_chain::take_successor(this)) submit(*successor);

@@ -116,7 +116,7 @@ TEST(actor_pool, runs_other_turns_while_brief_turns_schedule_each_other_endlessl
 
 /// A message that may be handled on the sender's thread. It reports the handling thread.
 struct light_message {
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool may_run_inline = true;
   std::promise<std::thread::id>* handler_thread;
 };
 /// A message that must go to the pool.
@@ -125,7 +125,7 @@ struct heavy_message {
 };
 /// A message with its sender and sequence number, for checking the order.
 struct numbered_message {
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool may_run_inline = true;
   int sender;
   int number;
 };

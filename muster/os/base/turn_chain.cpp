@@ -36,7 +36,7 @@ runnable* turn_chain::run(const void* pool, runnable& first, thread_kind kind, i
 
 bool turn_chain::is_running() noexcept { return current_chain.pool != nullptr; }
 
-bool turn_chain::is_at_teller(const void* pool) noexcept {
+bool turn_chain::is_on_sender_thread(const void* pool) noexcept {
   return current_chain.pool == pool && current_chain.is_on_sender;
 }
 

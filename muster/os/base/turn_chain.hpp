@@ -17,7 +17,7 @@ class turn_chain {
   enum class thread_kind : std::uint8_t {
     system_slot,  ///< a pool thread without a user slot: system turns only
     user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
-    sender,       ///< the thread of a *teller* (a caller of `tell`): system turns only
+    sender,       ///< a thread that calls `tell`: system turns only
   };
   /// The maximum length of a chain. After that many turns, the next successor goes to the back of the pool's queue.
   static constexpr int length_max = 8;
@@ -29,7 +29,7 @@ class turn_chain {
   /// True if this thread is running a turn of any pool.
   [[nodiscard]] static bool is_running() noexcept;
   /// True if this thread is running a turn of `pool` as a `thread_kind::sender`.
-  [[nodiscard]] static bool is_at_teller(const void* pool) noexcept;
+  [[nodiscard]] static bool is_on_sender_thread(const void* pool) noexcept;
   /// Makes `turn` the successor of the current turn. Returns false if the caller must queue it instead.
   [[nodiscard]] static bool try_set_successor(const void* pool, runnable& turn) noexcept;
   /// Removes and returns the current turn's successor, or null.
