@@ -100,7 +100,7 @@ result<void> byte_reader::finish(std::string_view subject) const {
   if (failed_) {
     return fail(errc::corrupt, "{} ends too early or contains a size that exceeds the remaining bytes", subject);
   }
-  if (!rest_.empty()) return fail(errc::corrupt, "{} has {} extra bytes at its end", subject, rest_.size());
+  if (!rest_.empty()) return fail(errc::corrupt, "{} has extra bytes at its end ({})", subject, rest_.size());
   return {};
 }
 

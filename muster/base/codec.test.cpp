@@ -60,7 +60,7 @@ TEST(byte_codec, bytes_left_over_are_corrupt) {
   EXPECT_EQ(reader.u8(), 1);
   const auto outcome = reader.finish("the record");
   ASSERT_FALSE(outcome.has_value());
-  EXPECT_EQ(outcome.error().message, "the record has 1 extra bytes at its end");
+  EXPECT_EQ(outcome.error().message, "the record has extra bytes at its end (1)");
 }
 
 TEST(byte_codec, a_size_of_more_than_64_bits_is_refused) {
