@@ -22,11 +22,11 @@ class typed_cell;
 }
 
 /// The base class of an actor that handles messages of type M, one at a time. Its state needs no lock: its functions
-/// never run concurrently, though they may run on different threads. If the actor blocks, choose other threads for it
-/// in `spawn_options::threads`.
+/// never run concurrently, though they may run on different threads. If the actor makes blocking calls, set
+/// `spawn_options::threads`.
 ///
 /// If M is a `std::variant`, the actor accepts each alternative, and its ref converts to an `actor_ref` of any one
-/// alternative. An exception from the constructor or from any of these functions is handled according to the actor's
+/// alternative. An exception from the constructor or from a virtual function below is handled according to the actor's
 /// `supervision`.
 template <typename M>
 class actor {
@@ -42,8 +42,8 @@ class actor {
   /// Called before the first message, and again after each restart.
   virtual void on_start(context&) {}
   virtual void receive(context& self, M message) = 0;
-  /// Called when a watched actor has stopped. The default passes `terminated` to `receive` if M can hold it, and makes
-  /// it a dead letter otherwise.
+  /// Called when a watched actor has stopped. By default, `notice` goes to `receive` if M can hold a `terminated`.
+  /// Otherwise it becomes a dead letter.
   virtual void on_terminated(context& self, const terminated& notice);
   /// Called only on request: see `actor_context::call_when_drained`.
   virtual void on_drained(context&) {}
@@ -80,25 +80,26 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   void stop(const any_ref& target, stop_when stop_mode = stop_when::drained) const;
 
   /// Delivers exactly one `terminated` when `target` stops, after all messages that `target` sent to this actor. If
-  /// `target` has already stopped or is null, the notice comes immediately. A second watch of the same actor causes no
-  /// second notice.
+  /// `target` has already stopped or is null, the notice is queued immediately. A second watch of the same actor causes
+  /// no second notice.
   void watch(const any_ref& target);
-  /// The same, but delivers `notification` instead of `terminated`.
+  /// Like the other `watch`, but delivers `notification` instead of `terminated`.
   void watch(const any_ref& target, M notification);
   /// Ends a watch. A notice that is already queued is dropped.
   void unwatch(const any_ref& target);
 
   /// Delivers the message to this actor once, after `delay`, even if the mailbox is full.
   timer_id after(duration delay, M message);
-  /// Delivers a copy of the message to this actor after each `period`, which must be above zero. Missed ticks are
-  /// skipped.
+  /// Delivers a copy of the message to this actor after each `period`, which must be above zero. If the actor falls
+  /// behind, it skips the ticks that it missed.
   timer_id every(duration period, M message) requires std::copy_constructible<M>;
   /// Cancels a timer, even if it has expired and its message is already queued. Returns false if the timer was not
   /// pending.
   bool cancel(timer_id id);
 
-  /// Sends `make_request(reply_to)` to `target`. Calls `on_reply(result<Reply>)` exactly once, on a turn of this actor,
-  /// unless the actor stops or restarts first. The result is the first answer or an error:
+  /// Sends `make_request(reply_to)` to `target`, where `reply_to` is a temporary ref for the answer. Calls
+  /// `on_reply(result<Reply>)` exactly once, on a turn of this actor, unless this actor stops or restarts first. The
+  /// result is the first answer or an error:
   /// - `timed_out`: no answer came in time.
   /// - `unavailable`: `target` stopped without answering, or its node is unreachable.
   /// - `limit_exceeded`: the mailbox of `target` is full.

@@ -31,7 +31,6 @@ struct named_example {
   static constexpr std::string_view message_name = "shop.named";
 };
 
-/// A bank account. Its balance needs no lock, because an actor handles one message at a time.
 class account : public actor<account_message> {
  public:
   explicit account(int opening_balance) : balance_{opening_balance} {}
@@ -61,7 +60,7 @@ TEST(actor, handles_messages_in_the_order_sent) {
 
 TEST(actor, ref_of_a_variant_converts_to_a_ref_for_each_alternative) {
   test_system env;
-  const auto account_ref = env.system.spawn<account>("savings", 100);
+  const auto account_ref = env.system.spawn<account>("savings", /*opening_balance=*/100);
   const actor_ref<credit> payments = account_ref;
   const actor_ref<query> queries = account_ref;
   probe<int> answers{env.system};
@@ -93,7 +92,7 @@ TEST(actor, ref_of_a_wide_variant_converts_to_a_narrower_one) {
 
 TEST(actor, ref_checks_at_run_time_whether_another_type_is_accepted) {
   test_system env;
-  const actor_ref<credit> payments = env.system.spawn<account>("savings", 0);
+  const actor_ref<credit> payments = env.system.spawn<account>("savings", /*opening_balance=*/0);
   EXPECT_TRUE(payments.as<query>());
   EXPECT_TRUE(payments.as<account_message>());
   EXPECT_FALSE(payments.as<int>());
@@ -155,7 +154,7 @@ TEST(actor, takes_a_message_that_holds_a_ref_for_the_same_message_type) {
     if (message.hits_left > 0) message.reply_to.tell({message.hits_left - 1, self.self()});
   };
   const auto ping = env.system.spawn<ball>("ping", player);
-  const ball first{10, env.system.spawn<ball>("pong", player)};
+  const ball first{/*hits_left=*/10, env.system.spawn<ball>("pong", player)};
   ping.tell(first);
   env.run();
   EXPECT_EQ(last_hits_left, 0);
@@ -238,8 +237,7 @@ struct internal_message {
   static constexpr bool skips_dead_letter = true;
 };
 
-// Without `skips_dead_letter`, internal messages would become dead letters, and every shutdown would log warnings about
-// them.
+// Without `skips_dead_letter`, every shutdown would log the library's own undelivered messages as dead letters.
 TEST(actor, makes_no_dead_letters_of_messages_marked_skips_dead_letter) {
   test_system env;
   probe<std::variant<int, internal_message>> receiver{env.system};
@@ -253,8 +251,8 @@ TEST(actor, makes_no_dead_letters_of_messages_marked_skips_dead_letter) {
 }
 
 struct message_with_aliases {
-  static constexpr bool dies_with_actor = true;
-  static constexpr bool teller_may_handle = true;
+  static constexpr bool dies_with_actor = true;    // alias of `skips_dead_letter`
+  static constexpr bool teller_may_handle = true;  // alias of `may_run_inline`
 };
 
 TEST(message_type, accepts_the_aliases_of_its_flags) {
@@ -282,7 +280,7 @@ TEST(actor, passes_an_immediate_stop_on_to_draining_children) {
     ref.tell(i);
   }
   env.system.stop(ref);
-  // After these turns the parent has forwarded everything and waits for the child, which has barely started.
+  // Run until the parent has forwarded all 50 messages and waits for the child, which has handled only a few.
   for (int turns = 0; turns < 6; ++turns) {
     (void)env.executor->step();
   }

@@ -15,8 +15,8 @@ namespace muster {
 
 using node_incarnation = strong<struct node_incarnation_tag, std::uint64_t>;
 using actor_incarnation = strong<struct actor_incarnation_tag, std::uint64_t>;
-/// A wildcard. An address with this incarnation refers to the actor that is at the path when a message or a watch
-/// arrives. No actor has this incarnation itself.
+/// A wildcard. An address with this incarnation refers to whichever actor has the address's path when a message or a
+/// watch request arrives. No actor has this incarnation.
 inline constexpr actor_incarnation any_incarnation{0};
 
 /// A process in a cluster. A process that restarts under the same name has a new incarnation and is a different node.
@@ -29,7 +29,7 @@ struct actor_node {
 };
 
 /// Identifies an actor for all time. A later actor at the same path has a different incarnation; a node never reuses an
-/// actor incarnation. Addresses have a stable order: by node, then by path.
+/// actor incarnation. Addresses sort by node, then by path, then by incarnation.
 struct actor_address {
   actor_node node;
   std::string path;  ///< "/user/api", "/system/cluster/receptionist"
@@ -54,7 +54,7 @@ namespace actor_kernel {
 template <>
 struct std::hash<muster::actor_address> {
   std::size_t operator()(const muster::actor_address& address) const noexcept {
-    // Actors of a cluster rarely share both incarnations (the actor's and the node's), so the path is not hashed.
+    // The path need not be hashed: two actors rarely have the same pair of incarnations.
     return std::hash<std::uint64_t>{}(address.incarnation.value() * 0x9e3779b97f4a7c15U ^
                                       address.node.incarnation.value());
   }

@@ -3,8 +3,8 @@
 namespace muster {
 
 const std::string& any_ref::path() const noexcept {
-  static const std::string null{"(null)"};
-  return target_ ? target_->path() : null;
+  static const std::string null_path{"(null)"};
+  return target_ ? target_->path() : null_path;
 }
 
 }  // namespace muster

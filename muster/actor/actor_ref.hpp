@@ -23,8 +23,8 @@ struct refs;
 /// refs are equal to each other and sort first.
 ///
 /// A copy costs one atomic increment. A ref may outlive its actor and the actor system. Two refs are equal if their
-/// addresses are equal. The address includes the incarnation, so a ref to a stopped actor never reaches a later actor
-/// at the same path.
+/// addresses are equal. Each new actor at a path gets a new address, so a ref to a stopped actor never reaches a later
+/// actor at the same path.
 class any_ref {
  public:
   any_ref() noexcept = default;
@@ -57,8 +57,8 @@ class any_ref {
       : target_{std::move(target)}, acceptor_{accept_message} {}
 
   actor_kernel::endpoint_ptr target_;
-  /// The function through which a typed ref sends. It is not part of the ref's identity. It is stored here so that
-  /// copying an `actor_ref` to an `any_ref` loses no member (no object slicing).
+  /// The function that `actor_ref<M>` calls to pass a message to `target_`. Comparisons ignore it. It is in this base
+  /// class so that copying an `actor_ref` to an `any_ref` loses no member (no object slicing).
   actor_kernel::erased_acceptor acceptor_{nullptr};
 };
 
@@ -94,7 +94,7 @@ tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal refusal
       std::forward<M>(message));
 }
 
-/// Gives the kernel access to the internals of refs.
+/// Gives the actor library access to the non-public members of refs.
 struct refs {
   [[nodiscard]] static const endpoint_ptr& target(const any_ref& ref) noexcept { return ref.target_; }
   [[nodiscard]] static any_ref any(endpoint_ptr target) noexcept { return any_ref{std::move(target)}; }
@@ -131,8 +131,7 @@ class actor_ref : public any_ref {
   void tell(M&& message) const {
     if (target_) (void)typed_acceptor()(*target_, std::move(message), actor_kernel::on_refusal::dead_letter);
   }
-  /// Sends a copy. This is a template so that M may be incomplete: a message of type M may have a member of type
-  /// `actor_ref<M>`.
+  /// Sends a copy. This is a template so that M may be incomplete, as in `struct ping { actor_ref<ping> reply_to; }`.
   template <std::same_as<M> N>
   requires std::copy_constructible<N>
   void tell(const N& message) const {
@@ -140,8 +139,8 @@ class actor_ref : public any_ref {
   }
 
   /// Like `tell`, but returns an error instead of making a dead letter: `unavailable` (stopped or unreachable),
-  /// `limit_exceeded` (mailbox full, or too large for another node), `unsupported` (this type cannot leave the process)
-  /// or `invalid_argument` (null ref).
+  /// `limit_exceeded` (mailbox full, or message too large to send to another node), `unsupported` (this message type
+  /// cannot be sent to another node) or `invalid_argument` (null ref).
   [[nodiscard]] result<void> try_tell(M message) const {
     if (!target_) return fail(errc::invalid_argument, "cannot send a message to a null ref");
     return actor_kernel::to_result(typed_acceptor()(*target_, std::move(message), actor_kernel::on_refusal::report),

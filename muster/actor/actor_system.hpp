@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstddef>
-// tidy: allow, because a thread that asks from outside the actors waits on a future. The actor kernel never does.
+// tidy: allow, because `actor_system::ask` returns a future. Only its caller waits on it, never this library.
 #include <future>
 #include <memory>
 #include <string>
@@ -24,21 +24,21 @@ namespace muster {
 struct actor_system_options {
   /// The executor, such as `os::actor_pool`. Required. Several systems may share one.
   std::shared_ptr<actor_executor> runs_on{};
-  /// Must outlive the system. One thread at a time writes to it, with no lock held, so the log may send messages to
-  /// actors or block. The default writes warnings to standard error; null turns logging off.
+  /// Must outlive the system. One thread at a time writes to it. That thread holds no lock, so the log may block or
+  /// send messages to actors. The default writes warnings to standard error; null turns logging off.
   event_log* log{&standard_error_log()};
   /// The identity of this process. The default is the system's name, with incarnation 0.
   actor_node node{};
-  /// The most messages that an actor handles in one turn before it yields.
+  /// The most messages that an actor handles before it yields its thread to other actors.
   std::size_t batch_max{64};
-  /// How long the destructor waits for the actors.
+  /// How long the destructor waits for the actors to stop.
   duration shutdown_timeout{std::chrono::seconds{10}};
   /// The most dead letters that are logged in each `dead_letter_window`.
   std::size_t dead_letter_lines_max{10};
   duration dead_letter_window{std::chrono::seconds{10}};
 };
 
-/// The actors of one process. Any thread may use it.
+/// Runs the actors of one process. Any thread may use it.
 ///
 ///     muster::actor_system system{"shop", {.runs_on = *muster::os::actor_pool::make({})}};
 ///     auto api = system.spawn<api_actor>("api");    // at /user/api
@@ -47,7 +47,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
  public:
   /// Throws `refused` if the name or an option is invalid.
   actor_system(std::string name, const actor_system_options& options);
-  /// Calls `shutdown` with `shutdown_timeout`. Must not run on an actor's turn.
+  /// Calls `shutdown` with `shutdown_timeout`. Do not destroy the system from inside an actor.
   ~actor_system();
   actor_system(const actor_system&) = delete;
   actor_system& operator=(const actor_system&) = delete;
@@ -74,8 +74,9 @@ class actor_system : public actor_kernel::spawning<actor_system> {
     if (target) actor_kernel::refs::target(target)->handle_stop(stop_mode);
   }
 
-  /// Sends `make_request(reply_to)` to `target` from outside any actor. The future holds the first answer or an error,
-  /// as for `actor_context::ask`. An actor should use `actor_context::ask` and not wait on a future.
+  /// Sends `make_request(reply_to)` to `target` from outside any actor. `reply_to` is a temporary ref for the answer.
+  /// The future holds the first answer or one of the errors listed at `actor_context::ask`. An actor should call that
+  /// function instead of waiting on a future.
   template <typename Reply, typename Request, typename MakeRequest>
   [[nodiscard]] std::future<result<Reply>> ask(const actor_ref<Request>& target, MakeRequest&& make_request,
                                                duration timeout) {
@@ -107,13 +108,13 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   [[nodiscard]] actor_node node() const;
   /// Changes the identity of this process. Existing local refs stay valid; their addresses name the new node.
   void set_node(actor_node node);
-  /// Sets the route to other nodes, or null for none. The system releases it at shutdown.
+  /// Sets the object that carries messages to other nodes, or null for none. The system releases it at shutdown.
   void set_route(std::shared_ptr<remote_route> route);
   /// Returns the ref for an address on this node. If no such actor is alive, returns a ref to a stopped actor. Fails
   /// with `invalid_argument` for another node's address, and with `incompatible` if the actor does not accept M.
   template <typename M>
   [[nodiscard]] result<actor_ref<M>> resolve(const actor_address& address) const;
-  /// The same, without a message type.
+  /// Like `resolve<M>`, but returns an untyped ref.
   [[nodiscard]] result<any_ref> resolve(const actor_address& address) const;
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept { return kernel_; }
   /// Another name for `kernel()`.
@@ -122,8 +123,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   // --- shutdown ---
 
   /// Starts the shutdown and returns immediately. The steps are:
-  /// 1. In a cluster, deregister this node's actors and wait for other nodes to stop sending, at most for
-  ///    `cluster::options::drain_timeout`.
+  /// 1. In a cluster, remove this node's actors from the receptionist. Wait until other nodes stop sending, but at most
+  ///    for `cluster::options::drain_timeout`.
   /// 2. Stop the actors below /user, each after its queued messages and its children. From this step on, actors can
   ///    still spawn children, but no top-level actor can be spawned.
   /// 3. Stop the actors below /system, one at a time.
@@ -131,8 +132,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   [[nodiscard]] bool has_stopped() const noexcept;
   /// Starts the shutdown and waits up to `timeout`. For the first 90% of that time, actors may handle their queued
   /// messages; then they only finish their current message. If actors are still busy at the timeout, fails with
-  /// `timed_out` and their names. Those actors get no more messages, but their threads cannot be interrupted. Must not
-  /// run on an actor's turn.
+  /// a `timed_out` error that names them. Those actors get no more messages, but their threads cannot be interrupted.
+  /// Do not call this from inside an actor.
   [[nodiscard]] result<void> shutdown(duration timeout);
 
   /// Internal: tells `spawn` to create actors below /user.

@@ -21,7 +21,7 @@ void pending_ask::begin() {
   if (!kernel_->add_ask(this)) return handle_system_stopped();
   kernel_->timers().add(timer_, this);
   if (target_) target_->add_watcher(this);
-  // Another thread may have ended the ask before the timer and the watch were added, and so failed to remove them.
+  // Another thread may have ended the ask before we added the timer and the watch. Then we must remove them.
   if (is_stopped()) unregister();
 }
 
@@ -75,7 +75,7 @@ void pending_ask::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watch
 
 void pending_ask::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watcher); }
 
-tell_outcome pending_ask::refuse(const message_type& type, on_refusal refusal_mode) {
+tell_outcome pending_ask::refuse_late_answer(const message_type& type, on_refusal refusal_mode) {
   if (refusal_mode == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
   }

@@ -15,10 +15,11 @@
 
 namespace muster::actor_kernel {
 
-/// A pending `ask`. Any thread may use it. It ends once, at the first of these events:
+/// An *ask* is a request that waits for one answer. The request carries `reply_to`, a ref to which the answer is sent.
+/// Any thread may use this object. The ask ends once, at the first of these events:
 /// - An answer arrives, the timeout expires, or the actor system stops.
-/// - The request is refused, or the target's node is unreachable.
-/// - The target has stopped and no copy is left of `reply_to`, the ref that the request carries for the answer.
+/// - The request cannot be sent (a full mailbox, for example), or the target's node is unreachable.
+/// - The target has stopped and no copy of `reply_to` is left.
 ///
 /// After the ask has ended, `reply_to` behaves like a ref to a stopped actor: a late answer is a dead letter.
 class pending_ask : public endpoint {
@@ -52,7 +53,7 @@ class pending_ask : public endpoint {
 
   /// Marks the ask as ended. Returns true only for the first caller.
   [[nodiscard]] bool end();
-  tell_outcome refuse(const message_type& type, on_refusal refusal_mode);
+  tell_outcome refuse_late_answer(const message_type& type, on_refusal refusal_mode);
 
  private:
   /// Passes the error to the asker. Runs on the thread that ended the ask.
@@ -61,7 +62,7 @@ class pending_ask : public endpoint {
   void end_without_answer();
 
   const std::shared_ptr<kernel_state> kernel_;
-  const endpoint_ptr target_;  ///< null if a null ref was asked
+  const endpoint_ptr target_;  ///< null if the request went to a null ref
   const duration timeout_;
   const timer_key timer_;
   std::atomic<bool> has_ended_{false};
@@ -80,8 +81,8 @@ class typed_ask final : public pending_ask {
   template <typename A>
   static tell_outcome accept(endpoint& to, A&& answer, on_refusal refusal_mode) {
     auto& self = static_cast<typed_ask&>(to);
-    // `end` may drop the system's references to the ask. The ref that the answer is sent through keeps it alive.
-    if (!self.end()) return self.refuse(type_of<A>, refusal_mode);
+    // `end` drops the actor system's references to `self`, but the sender's ref keeps `self` alive.
+    if (!self.end()) return self.refuse_late_answer(type_of<A>, refusal_mode);
     self.complete_(result<Reply>{Reply(std::forward<A>(answer))});
     return tell_outcome::accepted;
   }
@@ -95,8 +96,8 @@ class typed_ask final : public pending_ask {
   Complete complete_;
 };
 
-/// The endpoint that `reply_to` refers to. It forwards to the ask, and is destroyed with the last local copy of
-/// `reply_to`.
+/// The object that `reply_to` points to. It forwards calls to the `pending_ask`, and is destroyed with the last local
+/// copy of `reply_to`.
 template <typename Reply, typename Ask>
 class reply_endpoint final : public endpoint {
  public:
@@ -130,11 +131,11 @@ class reply_endpoint final : public endpoint {
   const boost::intrusive_ptr<Ask> ask_;
 };
 
-/// Wraps `kernel.next_unique_number()`, which this header cannot call because `kernel_state` is incomplete here.
+/// Wraps `kernel.next_unique_number()`, because `kernel_state` is incomplete in this header.
 [[nodiscard]] std::uint64_t next_unique_number(kernel_state& kernel);
 
-/// Asks `target`, and calls `complete(result<Reply>)` exactly once. That call can come from any thread, and before
-/// this function returns.
+/// Sends `make_request(reply_to)` to `target`, and calls `complete(result<Reply>)` exactly once. `complete` may run on
+/// any thread, even before this function returns.
 template <typename Reply, typename Request, typename MakeRequest, typename Complete>
 void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& target, MakeRequest&& make_request,
          duration timeout, Complete&& complete) {

@@ -31,7 +31,7 @@ class ask : public ::testing::Test {
   test_system env_;
   actor_ref<question> doubler_{env_.system.spawn<question>(
       "doubler", [](const question& request) { request.reply_to.tell(request.number * 2); })};
-  probe<question> silent_{env_.system, {.name = "silent"}};
+  probe<question> silent_{env_.system, {.name = "silent"}};  // records questions and never answers
 };
 
 TEST_F(ask, from_outside_gives_a_future_of_the_answer) {
@@ -181,7 +181,7 @@ TEST_F(ask, accepts_an_alternative_of_a_variant_as_the_answer) {
 
 TEST_F(ask, fails_when_the_system_shuts_down) {
   auto answer = env_.system.ask<int>(silent_.ref(), make_question(1), 1h);
-  // The probe keeps `reply_to`, so only the shutdown can end the ask.
+  // `silent_` keeps the question and its `reply_to` even after it stops. So only the shutdown can end the ask.
   ASSERT_TRUE(env_.system.shutdown(1min));
   const auto outcome = result_if_ready(answer);
   ASSERT_TRUE(outcome && !*outcome);

@@ -67,7 +67,7 @@ struct cell::activities {
     std::shared_ptr<envelope> message;
   };
 
-  std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;  // with the `notification` of `watch`, or null
+  std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;  // target -> `notification` of `watch`, or null
   std::map<std::uint64_t, timer> timers;
 };
 
@@ -90,7 +90,7 @@ cell::~cell() {
   }
 }
 
-// --- from any thread ---
+// --- called from any thread ---
 
 actor_node cell::node() const { return kernel_->node(); }
 
@@ -197,7 +197,7 @@ void cell::run() noexcept {
       inbox_ = mailbox_.take();
       if (inbox_ == nullptr) {
         if (notify_drained()) continue;
-        // Touch no member once the mailbox is idle: another turn may already have destroyed the cell.
+        // Touch no member after `try_go_idle` succeeds: a new turn on another thread may destroy the cell.
         if (mailbox_.try_go_idle()) return;
         if (mailbox_.closed()) {
           // The actor system's shutdown has timed out (see `give_up`), so stop without waiting for the children.
@@ -211,11 +211,12 @@ void cell::run() noexcept {
     if (runs_inline && !may_run_on_sender()) return executor_.execute(*this);
     if (budget == 0) return executor_.execute(*this);
     --budget;
-    // This turn has more work, so a turn that waits to run next on this thread should move to another thread.
+    // If this actor has woken another actor, that one may be waiting for this thread (see `runnable::is_brief`). We
+    // have another message to handle, so move the waiting actor to a different thread.
     if (is_brief()) executor_.hand_over();
     handle(std::unique_ptr<envelope>{std::exchange(inbox_, inbox_->next)});
-    if (drain_budget_ > 1) {
-      --drain_budget_;
+    if (on_drained_countdown_ > 1) {
+      --on_drained_countdown_;
     } else {
       (void)notify_drained();  // does nothing unless the actor has requested `on_drained`
     }
@@ -225,7 +226,7 @@ void cell::run() noexcept {
 bool cell::has_lost_lease() const { return lease_ && lease_->has_expired(executor_); }
 
 bool cell::notify_drained() noexcept {
-  if (std::exchange(drain_budget_, 0) == 0 || phase_ != phase::running || has_lost_lease()) return false;
+  if (std::exchange(on_drained_countdown_, 0) == 0 || phase_ != phase::running || has_lost_lease()) return false;
   run_supervised("on_drained", [&] { call_on_drained(); });
   return true;
 }
@@ -280,7 +281,7 @@ void cell::handle_failure(std::string_view operation, std::string_view cause) {
   cancel_activities();
   drop_instance();
   ++generation_;
-  drain_budget_ = 0;
+  on_drained_countdown_ = 0;
   phase_ = phase::starting;
   if (supervision_.backoff > duration{0}) {
     backoff_timer_ = {deadline_after(executor_.now(), supervision_.backoff), kernel_->next_unique_number()};
@@ -320,7 +321,7 @@ void cell::begin_stop() noexcept {
 }
 
 void cell::finish_stop() noexcept {
-  // Keep the cell alive: `remove` below erases it from the actor system's directory, which holds a reference.
+  // `kernel_->remove` below drops the actor system's reference to this cell, which may be the last one.
   const endpoint_ptr keep_alive{this};
   if (has_instance() && !has_lost_lease()) run_supervised("its stop", [&] { call_on_stop(); });
   // `on_stop` may have added timers or watches.

@@ -24,8 +24,8 @@ using timer_id = strong<struct timer_id_tag, std::uint64_t>;
 
 namespace actor_kernel {
 
-/// Creates a T and returns it as a pointer to Base. `make_unique` would instantiate a `unique_ptr` for every T, which
-/// takes a third of the compile time of code that spawns actors.
+/// Creates a T and returns it as a pointer to Base. `make_unique` would instantiate a `unique_ptr` for every T, and
+/// those instantiations would take a third of the compile time of code that spawns actors.
 template <typename Base, typename T, typename... Args>
 [[nodiscard]] std::unique_ptr<Base> make_as(Args&&... args) {
   return std::unique_ptr<Base>{new T(std::forward<Args>(args)...)};
@@ -38,9 +38,9 @@ template <typename Envelope, typename... Args>
 /// The run-time state of one actor: its mailbox, timers, watches, children and instance. The *instance* is the object
 /// of the user's actor class; a restart replaces it. `typed_cell` adds the parts that depend on the message type.
 ///
-/// Any thread may use the atomic and locked members. The other members are used only during a *turn*: one call of
-/// `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time. The actor system's
-/// directory keeps the cell alive until the actor has stopped, so a scheduled turn needs no reference of its own.
+/// A *turn* is one call of `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time.
+/// The actor system keeps the cell alive until the actor has stopped, so the executor needs no reference of its own.
+/// The mailbox holds *envelopes*. Each contains a message or a *signal*: an internal notice, such as a stop request.
 ///
 /// An actor stops in these steps: stop the children, call `on_stop`, destroy the instance, turn queued messages into
 /// dead letters, free the name, notify the watchers, notify the parent.
@@ -59,7 +59,7 @@ class cell : public endpoint, public runnable {
     actor_incarnation incarnation;
     spawn_options options;
     std::string_view actor_type;               ///< for the log
-    std::shared_ptr<const lease> run_lease{};  ///< may be null; a child uses its parent's lease instead
+    std::shared_ptr<const lease> run_lease{};  ///< the actor stops when this expires; may be null
   };
 
   ~cell() override;
@@ -76,14 +76,13 @@ class cell : public endpoint, public runnable {
 
   /// Schedules the first turn, which creates the instance. Call it once.
   void begin() { executor_.execute(*this); }
-  /// Queues an internal notice, such as a stop request or a timer's alarm, ignoring the mailbox's capacity. A closed
-  /// mailbox drops it. Any thread may call it.
+  /// Queues a signal, even if the mailbox is full. A closed mailbox drops the signal. Any thread may call this.
   void signal(std::unique_ptr<envelope> item);
-  /// Queues a message that is already in an envelope. The cell takes ownership only if the outcome is `accepted`. Any
-  /// thread may call it.
+  /// Queues a message that is already in an envelope. The cell takes ownership of `item` only if the outcome is
+  /// `accepted`. Any thread may call this.
   [[nodiscard]] tell_outcome offer(envelope& item);
-  /// Closes the mailbox because the shutdown has timed out. The actor stops as soon as it can run. Any thread may call
-  /// it.
+  /// Closes the mailbox because the actor system's shutdown has timed out. The actor stops as soon as it can run. Any
+  /// thread may call this.
   void give_up();
   void run() noexcept final;
   /// True if the current turn runs on the sender's thread, inside `tell`.
@@ -97,7 +96,7 @@ class cell : public endpoint, public runnable {
   // `actor_context` calls these functions during the actor's turn.
   void stop_self() noexcept { stop_requested_ = true; }
   void call_when_drained() noexcept {
-    if (drain_budget_ == 0) drain_budget_ = drain_messages_max;
+    if (on_drained_countdown_ == 0) on_drained_countdown_ = on_drained_messages_max;
   }
   [[nodiscard]] bool accepts_children() const noexcept { return phase_ == phase::running && !stop_requested_; }
   void add_child(boost::intrusive_ptr<cell> child);
@@ -120,14 +119,14 @@ class cell : public endpoint, public runnable {
  protected:
   explicit cell(init_args args);
 
-  /// Puts a message into the mailbox. Any thread may call it.
+  /// Queues a message. Any thread may call this.
   template <typename Envelope, typename... Args>
   [[nodiscard]] tell_outcome post(const message_type& type, on_refusal refusal_mode, Args&&... args) {
     if (capacity_ != 0 && queued_count_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
       return refuse_full(type, refusal_mode);
     }
     auto item = make_envelope<Envelope>(std::forward<Args>(args)...);
-    // Read this before the push: afterwards another thread may own the envelope.
+    // Read the message's type before the push: afterwards another thread may own the envelope.
     const bool may_run_inline = suits_tellers() && item->type()->may_run_inline;
     switch (mailbox_.push(*item)) {
       case mailbox::push_result::queued: (void)item.release(); return tell_outcome::accepted;
@@ -137,7 +136,7 @@ class cell : public endpoint, public runnable {
         return tell_outcome::accepted;
       case mailbox::push_result::closed: break;
     }
-    // For a variant, log the alternative that it holds.
+    // If the message is a variant, the dead letter names the alternative that it holds.
     const message_type* const item_type = item->type();
     return refuse_stopped(item_type != nullptr ? *item_type : type, refusal_mode);
   }
@@ -145,38 +144,38 @@ class cell : public endpoint, public runnable {
   void publish_unhandled(const message_type& type);
 
  private:
-  static constexpr std::size_t drain_messages_max = 1000;
+  static constexpr std::size_t on_drained_messages_max = 1000;
 
   enum class phase : std::uint8_t {
-    starting,  ///< needs an instance; a restart first waits for the backoff and for all children to stop
+    starting,  ///< has no instance yet; on a restart, waits until the backoff is over and all children have stopped
     running,   ///< an instance handles messages
-    stopping,  ///< waits for its children
+    stopping,  ///< waits for the children to stop
   };
-  struct activities;
+  struct activities;  // the actor's watches and timers
 
-  // Implemented by `typed_cell` and called on the turn. The first four propagate exceptions from user code.
+  // Implemented by `typed_cell` and called during a turn. Those without `noexcept` propagate exceptions from user code.
   virtual void make_instance() = 0;  ///< also calls `on_start`
   virtual void call_on_stop() = 0;
   virtual void call_on_drained() = 0;
   virtual void call_on_terminated(terminated notice) = 0;
   virtual void drop_instance() noexcept = 0;
   /// Drops the constructor arguments that were kept for restarts. They may hold a ref to this actor, which would form a
-  /// cycle.
+  /// reference cycle.
   virtual void drop_factory() noexcept = 0;
   [[nodiscard]] virtual bool has_instance() const noexcept = 0;
 
   tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);
   tell_outcome refuse_stopped(const message_type& type, on_refusal refusal_mode);
 
-  /// Calls `function`. If it throws, calls `handle_failure`, which logs the failure and applies the supervision.
+  /// Calls `function`. If it throws, logs the failure and restarts or stops the actor.
   template <typename Function>
   void run_supervised(std::string_view operation, Function&& function) noexcept;
   void handle_failure(std::string_view operation, std::string_view cause);
-  /// Records a failure and returns whether the supervision allows another restart.
+  /// Records a failure and returns whether `supervision_` allows another restart.
   [[nodiscard]] bool may_restart();
   /// Calls `on_drained` if the actor requested it, and returns whether it did.
   bool notify_drained() noexcept;
-  /// True if the next step may run on a sender's thread.
+  /// True if the actor is running, no stop is requested, and the next message (if any) may be handled inside `tell`.
   [[nodiscard]] bool may_run_on_sender() const noexcept {
     return phase_ == phase::running && !stop_requested_ && !stop_now_.load(std::memory_order_relaxed) &&
            (inbox_ == nullptr || (inbox_->type() != nullptr && inbox_->type()->may_run_inline));
@@ -199,19 +198,20 @@ class cell : public endpoint, public runnable {
   const std::shared_ptr<kernel_state> kernel_;
   actor_executor& executor_;
   const boost::intrusive_ptr<cell> parent_;
-  const std::shared_ptr<const lease> lease_;  // null for most actors
+  const std::shared_ptr<const lease> lease_;  // null for most actors; children share their parent's
   const level tree_level_;
   const supervision supervision_;
   const std::size_t capacity_;
   const std::size_t batch_max_;
   const std::string_view actor_type_;
 
+  // Any thread may use these members.
   mailbox mailbox_;
   std::atomic<std::size_t> queued_count_{0};  // queued messages; counted only if there is a capacity
   std::atomic<bool> stop_now_{false};
   watcher_set watchers_;
 
-  // Used only on the turn.
+  // Used only during a turn.
   envelope* inbox_{nullptr};  // envelopes already taken from the mailbox, oldest first
   phase phase_{phase::starting};
   bool stop_requested_{false};
@@ -221,7 +221,7 @@ class cell : public endpoint, public runnable {
   std::unique_ptr<activities> activities_;  // null until the first watch or timer; many actors have neither
   std::vector<instant> failure_times_;
   timer_key backoff_timer_{};
-  std::size_t drain_budget_{0};  // messages left until `on_drained` must be called; 0: not requested
+  std::size_t on_drained_countdown_{0};  // messages left until `on_drained` must be called; 0: not requested
 };
 
 }  // namespace actor_kernel
