@@ -15,46 +15,46 @@ double milliseconds_since(clock::time_point start_time) {
 // A master with many objects.
 struct filled_registry {
   std::unique_ptr<registry> master;
-  std::uint64_t next_object = 0;
+  std::uint64_t next_object = 0;  // the master has the objects 0 to next_object - 1
 };
 
 // Adds the objects that a stopped slave will have to catch up on.
-void add_objects(filled_registry& subject, std::uint64_t count) {
+void add_objects(filled_registry& filled, std::uint64_t count) {
   const Ice::CommunicatorHolder client{make_client()};
-  const auto calls = add_object_calls(admins(client.communicator(), *subject.master, /*connections=*/1));
-  const auto first = subject.next_object;
+  const auto calls = add_object_calls(admins(client.communicator(), *filled.master, /*connections=*/1));
+  const auto first = filled.next_object;
   run_all(count, /*in_flight=*/1, [&](std::size_t lane, std::uint64_t number, auto on_success, auto on_failure) {
     calls(lane, first + number, std::move(on_success), std::move(on_failure));
   });
-  subject.next_object += count;
+  filled.next_object += count;
 }
 
-double measure_restart(filled_registry& subject) {
-  subject.master->stop();
+double measure_restart(filled_registry& filled) {
+  filled.master->stop();
   const auto start_time = clock::now();
-  subject.master->start();
-  subject.master->wait_for_object(object_name(subject.next_object - 1));
+  filled.master->start();
+  filled.master->wait_for_object(object_name(filled.next_object - 1));
   return milliseconds_since(start_time);
 }
 
-double measure_new_slave(context& env, filled_registry& subject, registry& slave) {
+double measure_new_slave(context& env, filled_registry& filled, registry& slave) {
   const auto start_time = clock::now();
   slave.start();
   slave.wait_for_object(object_name(0));
-  slave.wait_for_object(object_name(subject.next_object - 1));
+  slave.wait_for_object(object_name(filled.next_object - 1));
   const auto elapsed_ms = milliseconds_since(start_time);
-  subject.master->wait_for_slave("Slave1");
+  filled.master->wait_for_slave("Slave1");
   return elapsed_ms;
 }
 
-double measure_catch_up(filled_registry& subject, registry& slave) {
+double measure_catch_up(filled_registry& filled, registry& slave) {
   slave.stop();
-  add_objects(subject, 100);
+  add_objects(filled, /*count=*/100);
   const auto start_time = clock::now();
   slave.start();
-  slave.wait_for_object(object_name(subject.next_object - 1));
+  slave.wait_for_object(object_name(filled.next_object - 1));
   const auto elapsed_ms = milliseconds_since(start_time);
-  subject.master->wait_for_slave("Slave1");
+  filled.master->wait_for_slave("Slave1");
   return elapsed_ms;
 }
 
@@ -62,7 +62,7 @@ double measure_catch_up(filled_registry& subject, registry& slave) {
 
 void measure_100k_objects(context& env) {
   const auto count = env.settings.many_objects;
-  std::vector<filled_registry> subjects;
+  std::vector<filled_registry> registries;
   const auto make_row = [&](std::string_view text, std::string_view unit, std::vector<target> goals) {
     return row{.measurement = "many",
                .label = fmt::format("{} objects: {}", count, text),
@@ -78,27 +78,27 @@ void measure_100k_objects(context& env) {
   auto catch_up_time = make_row("time until a restarted slave has the 100 changes it missed", "ms", {at_most(0.25)});
 
   for (const auto contender : env.settings.products) {
-    filled_registry subject{start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0).master, count};
-    fill_objects(*subject.master, count);
+    filled_registry filled{start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0).master, count};
+    fill_objects(*filled.master, count);
     column(memory_after_fill, contender)
-        .push_back(static_cast<double>(subject.master->child().memory().anonymous_bytes) / mebibyte);
-    subjects.push_back(std::move(subject));
+        .push_back(static_cast<double>(filled.master->child().memory().anonymous_bytes) / mebibyte);
+    registries.push_back(std::move(filled));
   }
-  interleaved(env.settings.rounds, subjects.size(), [&](std::size_t n) {
-    auto& subject = subjects[n];
-    const auto contender = subject.master->contender();
-    column(restart_time, contender).push_back(measure_restart(subject));
-    const auto memory = subject.master->child().memory();
+  interleaved(env.settings.rounds, registries.size(), [&](std::size_t n) {
+    auto& filled = registries[n];
+    const auto contender = filled.master->contender();
+    column(restart_time, contender).push_back(measure_restart(filled));
+    const auto memory = filled.master->child().memory();
     column(memory_after_restart, contender).push_back(static_cast<double>(memory.anonymous_bytes) / mebibyte);
     column(mapped_memory, contender).push_back(static_cast<double>(memory.mapped_bytes) / mebibyte);
 
     registry slave{env.settings.programs,
                    contender,
                    env.folder.make("slave"),
-                   {.replica = "Slave1", .locator = subject.master->locator_text(), .database_from = {}}};
-    column(new_slave_time, contender).push_back(measure_new_slave(env, subject, slave));
+                   {.replica = "Slave1", .locator = filled.master->locator_text(), .database_from = {}}};
+    column(new_slave_time, contender).push_back(measure_new_slave(env, filled, slave));
     column(slave_memory, contender).push_back(static_cast<double>(slave.child().memory().anonymous_bytes) / mebibyte);
-    column(catch_up_time, contender).push_back(measure_catch_up(subject, slave));
+    column(catch_up_time, contender).push_back(measure_catch_up(filled, slave));
     slave.stop();
   });
   for (auto* line : {&memory_after_fill, &memory_after_restart, &mapped_memory, &slave_memory, &restart_time,

@@ -6,7 +6,7 @@ namespace muster::bench {
 
 namespace {
 
-// Enough calls in flight to fill the master's commit batches, but too few to make the client's queues grow much.
+// With this many calls in flight, the master commits large batches, and the client's queues still stay short.
 constexpr std::size_t fill_in_flight = 256;
 
 }  // namespace
@@ -35,7 +35,8 @@ const std::vector<measurement>& all_measurements() {
       {"node-activate", "activation on demand of one server, and of 200 at once", measure_activation},
       {"node-deploy", "1,000 servers: deployment, update of 100, start of the registry", measure_deployment},
       {"node-idle", "memory, threads and processor time of an idle registry and node", measure_idle},
-      {"very-many", "1,000,000 objects: restart, new slave, rate of locating", measure_million_objects, true},
+      {"very-many", "1,000,000 objects: restart, new slave, rate of locating", measure_million_objects,
+       /*needs_large_option=*/true},
   };
   return measurements;
 }

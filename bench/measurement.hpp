@@ -13,7 +13,7 @@
 
 namespace muster::bench {
 
-/// How many connections a client uses for its load.
+/// A client spreads its calls over this many connections.
 inline constexpr int client_connections = 4;
 inline constexpr double mebibyte = 1024.0 * 1024.0;
 
@@ -24,15 +24,14 @@ struct run_settings {
   int rounds = 5;      // how often each measurement is repeated (--pairs)
   bool quick = false;  // shorter runs and less data, only to check that everything works
   std::chrono::milliseconds warm_up{250};
-  std::chrono::milliseconds length{1000};  // of a timed load, after its warm-up
-  /// The object counts of the large measurements.
+  std::chrono::milliseconds length{1000};  // how long a load is measured, after `warm_up`
   std::uint64_t many_objects = 100'000;
   std::uint64_t very_many_objects = 1'000'000;
   /// How long to wait for a change to be answered after the benchmark has killed or paused a slave.
   std::chrono::seconds stalled_call_timeout{65};
 };
 
-/// The inputs and outputs of a measurement.
+/// A measurement reads `settings`, keeps its files in `folder`, and appends its results to `rows`.
 struct context {
   const run_settings& settings;
   work_directory& folder;
@@ -47,7 +46,7 @@ struct measurement {
   std::string_view name;
   std::string_view description;
   void (*run)(context&);
-  bool needs_large_option = false;
+  bool needs_large_option = false;  // runs only with --large, or if --only names it
 };
 
 /// All measurements, in the order in which they run and are reported.

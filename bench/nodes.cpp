@@ -22,7 +22,7 @@ std::shared_ptr<IceGrid::ServerDescriptor> make_server(const program_paths& prog
   server->activation = "on-demand";
   server->applicationDistrib = false;
   server->allocatable = false;
-  // If the node runs as root, servers run as the user `nobody` by default, which cannot read the work directory.
+  // By default, a node that runs as root starts its servers as `nobody`. That user cannot read the work directory.
   if (::geteuid() == 0) server->user = "root";
   for (auto n = number; n < shape.adapters; n += shape.servers) {
     IceGrid::AdapterDescriptor adapter{};
@@ -53,7 +53,7 @@ void wait_for_node(IceGrid::AdminPrx& admin, const std::string& name, process& n
   while (node.is_running() && clock::now() < deadline) {
     const auto names = admin.getAllNodeNames();
     if (std::find(names.begin(), names.end(), name) != names.end() && admin.pingNode(name)) return;
-    std::this_thread::sleep_for(std::chrono::milliseconds{5});  // tidy: allow, because it polls another process
+    std::this_thread::sleep_for(std::chrono::milliseconds{5});  // tidy: allow, because the loop polls another process
   }
   throw std::runtime_error{fmt::format("{} does not register; its log ends with\n{}", name, node.log_tail())};
 }
@@ -78,25 +78,25 @@ IceGrid::ApplicationDescriptor make_application(const program_paths& programs, c
 }
 
 node_grid start_nodes(const program_paths& programs, product contender, work_directory& folder, std::uint64_t count) {
-  node_grid deployment{start_grid(programs, contender, folder, /*slaves=*/0).master, {}};
+  node_grid started{start_grid(programs, contender, folder, /*slaves=*/0).master, {}};
   const Ice::CommunicatorHolder client{make_client()};
-  const auto admin = admins(client.communicator(), *deployment.master, /*connections=*/1).front();
+  const auto admin = admins(client.communicator(), *started.master, /*connections=*/1).front();
   for (std::uint64_t n = 0; n < count; ++n) {
     const auto name = node_name(n);
-    deployment.nodes.push_back(start_node(programs, *deployment.master, name, folder.make(name)));
-    wait_for_node(*admin, name, *deployment.nodes.back());
+    started.nodes.push_back(start_node(programs, *started.master, name, folder.make(name)));
+    wait_for_node(*admin, name, *started.nodes.back());
   }
-  return deployment;
+  return started;
 }
 
 node_grid start_servers(const program_paths& programs, product contender, work_directory& folder,
                         const application_shape& shape) {
-  auto deployment = start_nodes(programs, contender, folder, shape.nodes);
+  auto started = start_nodes(programs, contender, folder, shape.nodes);
   const Ice::CommunicatorHolder client{make_client()};
-  const auto admin = admins(client.communicator(), *deployment.master, /*connections=*/1).front();
+  const auto admin = admins(client.communicator(), *started.master, /*connections=*/1).front();
   admin->addApplication(make_application(programs, shape));
   for (std::uint64_t n = 0; n < shape.servers; ++n) admin->startServer(server_name(n));
-  return deployment;
+  return started;
 }
 
 }  // namespace muster::bench

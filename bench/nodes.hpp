@@ -18,20 +18,20 @@ struct application_shape {
   std::uint64_t nodes = 1;
   std::uint64_t servers = 1;
   std::uint64_t adapters = 1;
-  /// If set, adapter n is a member of group n / `servers`, so each group has a member in each server.
+  /// If set, the adapters form replica groups with one member per server: adapter n is in group n / `servers`.
   std::shared_ptr<IceGrid::LoadBalancingPolicy> policy{};
 };
 
 [[nodiscard]] IceGrid::ApplicationDescriptor make_application(const program_paths& programs,
                                                               const application_shape& shape);
 
-/// A master and nodes, all of Muster or all of IceGrid. The servers end with their nodes.
+/// A master and nodes, either all Muster or all IceGrid. When a node ends, its servers exit.
 struct node_grid {
   std::unique_ptr<registry> master;
   std::vector<std::unique_ptr<process>> nodes;
 };
 
-/// Starts a master and `count` nodes. Returns when the master reaches all nodes.
+/// Starts a master and `count` nodes. Returns once the master can ping every node.
 [[nodiscard]] node_grid start_nodes(const program_paths& programs, product contender, work_directory& folder,
                                     std::uint64_t count);
 

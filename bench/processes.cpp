@@ -81,7 +81,7 @@ process::process(const std::vector<std::string>& command, std::filesystem::path 
   if (pid_ == 0) {
     // Only async-signal-safe calls are allowed between fork and exec.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (::getppid() != parent) ::_exit(126);
+    if (::getppid() != parent) ::_exit(126);  // the parent died before prctl
     const int input_fd = streams.in >= 0 ? streams.in : ::open("/dev/null", O_RDONLY);
     ::dup2(input_fd, STDIN_FILENO);
     ::dup2(streams.out >= 0 ? streams.out : log_fd, STDOUT_FILENO);
@@ -128,7 +128,7 @@ void process::stop() {
   ::kill(pid_, SIGTERM);
   const auto deadline = clock::now() + 20s;
   while (is_running() && clock::now() < deadline) {
-    std::this_thread::sleep_for(2ms);  // tidy: allow, because it polls another process
+    std::this_thread::sleep_for(2ms);  // tidy: allow, because the loop polls another process
   }
   kill();
 }
@@ -156,7 +156,7 @@ std::ptrdiff_t process::thread_count() const {
 }
 
 std::chrono::nanoseconds process::processor_time() const {
-  // This clock also counts threads that have ended.
+  // The process's CPU clock includes the time of threads that have ended.
   clockid_t id{};
   timespec cpu_time{};
   if (::clock_getcpuclockid(pid_, &id) != 0 || ::clock_gettime(id, &cpu_time) != 0) return {};

@@ -12,7 +12,7 @@ namespace muster::bench {
 
 using clock = std::chrono::steady_clock;
 
-/// A temporary folder for this run. The destructor removes it with its content.
+/// A temporary folder for one benchmark run. The destructor removes it with its content.
 class work_directory {
  public:
   explicit work_directory(const std::filesystem::path& parent);
@@ -38,7 +38,7 @@ struct memory_use {
   std::uint64_t mapped_bytes = 0;
 };
 
-/// The child's standard input and output. The caller still owns the file descriptors.
+/// A child process's standard input and output. The caller still owns the file descriptors.
 struct standard_streams {
   int in = -1;   ///< -1: /dev/null
   int out = -1;  ///< -1: the child's log file
@@ -47,8 +47,8 @@ struct standard_streams {
 /// A child process. It never outlives its owner: the destructor kills it, and the kernel kills it if this program dies.
 class process {
  public:
-  /// Standard output and error are appended to `log`. If the program is missing, the constructor does not throw:
-  /// the child logs the error and exits.
+  /// The child appends its standard error, and by default its standard output, to `log`. If the program is missing,
+  /// the constructor does not throw: the child logs the error and exits.
   process(const std::vector<std::string>& command, std::filesystem::path log, standard_streams streams = {});
   ~process();
   process(const process&) = delete;
@@ -56,17 +56,17 @@ class process {
 
   [[nodiscard]] pid_t pid() const noexcept { return pid_; }
   [[nodiscard]] bool is_running();
-  /// The end of its output, for error messages.
+  /// The end of the log file, for error messages.
   [[nodiscard]] std::string log_tail() const;
 
   void kill();  ///< Sends SIGKILL and waits for the exit.
-  /// Sends SIGTERM and waits for the exit. Sends SIGKILL after 20 s, because icegridregistry may ignore SIGTERM.
+  /// Sends SIGTERM and waits for the exit. Falls back to SIGKILL after 20 s: icegridregistry may ignore SIGTERM.
   void stop();
   void suspend();  ///< Sends SIGSTOP, so that the process exists but does not answer.
 
   [[nodiscard]] memory_use memory() const;
   [[nodiscard]] std::ptrdiff_t thread_count() const;
-  /// Processor time of all its threads so far.
+  /// The CPU time that the process has used so far.
   [[nodiscard]] std::chrono::nanoseconds processor_time() const;
 
  private:

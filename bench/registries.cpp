@@ -24,8 +24,8 @@ Ice::CommunicatorPtr make_client() {
   Ice::InitializationData init_data;
   init_data.properties = Ice::createProperties();
   init_data.properties->setProperty("Ice.ACM.Timeout", "10");
-  init_data.properties->setProperty("Ice.ACM.Client.Heartbeat", "3");  // always
-  init_data.properties->setProperty("Ice.ACM.Client.Close", "0");      // never
+  init_data.properties->setProperty("Ice.ACM.Client.Heartbeat", "3");  // 3 = always
+  init_data.properties->setProperty("Ice.ACM.Client.Close", "0");      // 0 = never
   init_data.properties->setProperty("Ice.Override.CloseTimeout", "500");
   return Ice::initialize(init_data);
 }
@@ -64,7 +64,7 @@ void registry::write_configuration() const {
     file << fmt::format("IceGrid.Registry.ReplicaName={}\nIce.Default.Locator={}\n", options_.replica,
                         options_.locator);
   }
-  // The stock registry sends its whole database to a slave in one message.
+  // icegridregistry needs a high limit: it sends its whole database to a slave in one message.
   if (contender_ == product::stock) file << "Ice.MessageSizeMax=1000000\n";
   if (!file.flush()) throw std::runtime_error{fmt::format("cannot write the configuration in {}", folder_.string())};
 }
@@ -120,7 +120,7 @@ void registry::wait_for_identity(const Ice::Identity& id, std::string_view failu
     } catch (const Ice::Exception& error) {
       last_answer = error.ice_id();
     }
-    std::this_thread::sleep_for(1ms);  // tidy: allow, because it polls another process
+    std::this_thread::sleep_for(1ms);  // tidy: allow, because the loop polls another process
   }
   throw std::runtime_error{fmt::format("{} {} {}; last answer: {}; its log ends with\n{}", to_text(contender_),
                                        options_.replica, failure_text, last_answer, process_->log_tail())};

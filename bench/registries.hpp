@@ -16,23 +16,22 @@
 
 namespace muster::bench {
 
-enum class product : std::uint8_t { stock, muster };
+enum class product : std::uint8_t { stock, muster };  // stock: IceGrid
 [[nodiscard]] std::string_view to_text(product contender) noexcept;
 
-/// The paths of the programs.
 struct program_paths {
   std::string stock = "icegridregistry";
   std::string stock_node = "icegridnode";
   std::string muster;
   std::string server;       // bench-server, which the nodes start
-  std::string own_program;  // this program, started again as the baseline servant (constant_servant.hpp)
+  std::string own_program;  // this program, which also runs the server in constant_servant.hpp
 };
 
-/// A typical client communicator. Its heartbeats keep a session alive as long as the connection lasts.
+/// A typical client communicator. It sends heartbeats, so that its admin sessions do not time out.
 [[nodiscard]] Ice::CommunicatorPtr make_client();
 
 /// One replica of IceGrid (`product::stock`) or of Muster on loopback, with its own database. Both products get the
-/// same configuration, and keep their default thread pools.
+/// same configuration, except for the message size limit, and keep their default thread pools.
 class registry {
  public:
   struct options {
@@ -53,15 +52,15 @@ class registry {
   [[nodiscard]] product contender() const noexcept { return contender_; }
   [[nodiscard]] bool is_slave() const noexcept { return !options_.locator.empty(); }
   [[nodiscard]] std::string client_endpoint() const;
-  /// The proxy of its locator, in the form that clients use for `Ice.Default.Locator`.
+  /// The proxy of the replica's locator, in the form that clients use for `Ice.Default.Locator`.
   [[nodiscard]] std::string locator_text() const;
   [[nodiscard]] const std::filesystem::path& database() const noexcept { return database_; }
   [[nodiscard]] std::filesystem::file_time_type database_written_at() const;
   [[nodiscard]] std::uint64_t database_bytes() const;
 
-  /// Waits until the replica answers locate requests. After two minutes, throws an exception with the end of its log.
+  /// Waits until the replica answers locate requests. Throws if the process ends or two minutes pass.
   void wait_until_it_answers();
-  /// Waits until this master reports the slave as active.
+  /// Call this on a master. Waits until it reports the slave `replica` as active.
   void wait_for_slave(const std::string& replica);
   /// Waits until the object can be located through this replica. Asks every millisecond, and reconnects if necessary.
   void wait_for_object(const std::string& name);
@@ -82,7 +81,7 @@ class registry {
   std::unique_ptr<process> process_;
 };
 
-/// A master and slaves named Slave1, Slave2, ..., all active.
+/// A master and slaves named Slave1, Slave2, ..., all running and connected.
 struct grid {
   std::unique_ptr<registry> master;
   std::vector<std::unique_ptr<registry>> slaves;
@@ -92,7 +91,7 @@ struct grid {
 /// Locator proxies to a replica, each with its own connection.
 [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> locators(const Ice::CommunicatorPtr& client,
                                                                      const registry& replica, int connections);
-/// Admin proxies, each from its own administrative session. The sessions live until the client is destroyed.
+/// Admin proxies, each from its own administrative session. The sessions live until `client` is destroyed.
 [[nodiscard]] std::vector<std::shared_ptr<IceGrid::AdminPrx>> admins(const Ice::CommunicatorPtr& client,
                                                                      const registry& master, int connections);
 [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>> locator_registries(

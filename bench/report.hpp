@@ -11,10 +11,10 @@ namespace muster::bench {
 /// The smallest sample x such that at least `fraction` of all samples are at or below x. `fraction` is in (0, 1].
 [[nodiscard]] double quantile(std::vector<double> samples, double fraction);
 
-/// The column names of the two baselines.
+/// Muster's figures are compared with two baselines. These are the headings of their columns.
 struct side_names {
-  std::string stock = "stock";        ///< the product that Muster is compared with
-  std::string constant = "constant";  ///< a reference, such as a servant that always gives the same answer
+  std::string stock = "stock";        ///< the competing product, such as IceGrid
+  std::string constant = "constant";  ///< a yardstick, such as a server that always gives the same answer
 };
 
 /// The goal for Muster's figure in a row: a ratio to one of the two baselines (`side_names`), or an absolute value.
@@ -34,8 +34,8 @@ struct target {
   return {basis, target::bound::at_most, value};
 }
 
-/// One row of the table. The n-th samples of the columns come from the same round. A column is empty if its product
-/// was not measured.
+/// One row of the result table. If a measurement is repeated, `stock[n]` and `muster[n]` come from the same
+/// repetition. A column that was not measured stays empty.
 struct row {
   std::string measurement;
   std::string label;
@@ -47,9 +47,9 @@ struct row {
   std::string remark{};
 };
 
-/// The median of the ratios `samples[n] / baseline[n]`. If the two lists differ in length, the ratio of their medians.
+/// The median of the ratios `samples[n] / baseline[n]`. If the lengths differ, returns the ratio of the medians.
 [[nodiscard]] std::optional<double> ratio(const std::vector<double>& samples, const std::vector<double>& baseline);
-/// Whether the target is met. Empty if a required column was not measured.
+/// Whether the row meets `goal`. Empty if the goal refers to a column that was not measured.
 [[nodiscard]] std::optional<bool> is_met(const row& line, const target& goal);
 
 /// A row's medians on one line, for progress output.

@@ -1,4 +1,4 @@
-// The trivial server that the measured nodes start. It activates each adapter that has an id, and serves nothing.
+// The server that grid nodes start in the benchmarks. It activates each adapter with an AdapterId, and has no servants.
 
 #include <poll.h>
 #include <sys/syscall.h>
@@ -14,8 +14,8 @@
 
 namespace {
 
-// Exits when the parent node ends. The benchmark kills its nodes, so they cannot stop their servers. PR_SET_PDEATHSIG
-// is not suitable: it fires when the node's thread that forked this process ends, even if the node still runs.
+// Exits when the parent process, the node, ends. The benchmark ends nodes with SIGKILL, which leaves them no time to
+// stop their servers. PR_SET_PDEATHSIG would fire too early: as soon as the thread that forked this process ends.
 void exit_with_parent() {
   pollfd parent{.fd = static_cast<int>(::syscall(SYS_pidfd_open, ::getppid(), 0)), .events = POLLIN, .revents = 0};
   while (::poll(&parent, 1, -1) < 0 && errno == EINTR) {

@@ -13,7 +13,7 @@
 namespace muster::bench {
 namespace {
 
-std::filesystem::path default_json(const std::string& file_prefix) {
+std::filesystem::path default_json_path(const std::string& file_prefix) {
   const auto now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
   const std::filesystem::path folder = std::filesystem::is_directory("build/bench") ? "build/bench" : ".";
   return folder / fmt::format("{}{:%Y%m%d-%H%M%S}.json", file_prefix, fmt::gmtime(now));
@@ -39,8 +39,8 @@ int measure(const suite& plan, const std::vector<row>& rows) {
                                std::chrono::duration<double>{std::chrono::steady_clock::now() - start_time}.count()));
   }
   fmt::print("{}", as_table(rows, plan.names));
-  std::fflush(stdout);  // keeps the order if stdout and stderr go to one file
-  const auto path = plan.json.empty() ? default_json(plan.file_prefix) : plan.json;
+  std::fflush(stdout);  // the table must precede the messages below if stdout and stderr go to one file
+  const auto path = plan.json.empty() ? default_json_path(plan.file_prefix) : plan.json;
   std::ofstream file{path};
   file << as_json(rows, plan.command, plan.rounds, plan.names);
   if (!file.flush()) {

@@ -19,17 +19,17 @@ struct task {
 
 /// The measurements of one run.
 struct suite {
-  std::string program;        ///< the benchmark's name in error messages
-  std::string command;        ///< the full command line
-  std::string file_prefix{};  ///< the results go to build/bench/<file_prefix>TIME.json unless `json` is set
-  std::filesystem::path json{};
+  std::string program;           ///< the benchmark's name in error messages
+  std::string command;           ///< the full command line
+  std::string file_prefix{};     ///< the default result file is build/bench/<file_prefix>TIME.json
+  std::filesystem::path json{};  ///< the result file; empty for the default
   int rounds{0};
   side_names names{};
   std::vector<task> tasks{};
 };
 
-/// Runs the measurements in order, then prints and writes all rows. A failure is reported and does not stop the rest.
-/// Returns the program's exit status.
+/// Runs the tasks in order, then prints `rows` as a table and saves them as JSON. If a task throws, the error is
+/// printed and the other tasks still run. Returns the program's exit status.
 [[nodiscard]] int measure(const suite& plan, const std::vector<row>& rows);
 
 }  // namespace muster::bench
