@@ -1,5 +1,5 @@
-// caches: each node with the role "cache" caches the lengths of words. A path router sends a given word to the same
-// cache, whichever client asks. A message on a topic clears all caches.
+// caches: each node with the role "cache" caches the lengths of words. A client picks a cache by the hash of the
+// word, so all clients send a given word to the same cache. A message published on a topic clears all caches.
 //
 //   example-caches serve --name anna             start any number of these; Ctrl-D stops one
 //   example-caches use --name bert --seed ...    reads words; "!" clears the caches, and "?" counts them
@@ -17,6 +17,7 @@
 namespace example {
 namespace {
 
+// Asks for the length of a word.
 struct measure {
   static constexpr std::string_view message_name = "example.measure";
   std::string word;
@@ -56,8 +57,8 @@ class cache : public muster::actor<std::variant<measure, clear>> {
   std::map<std::string, std::size_t> lengths_;
 };
 
-void use(muster::actor_system& system, const std::shared_ptr<muster::cluster::node>& node,
-         const muster::topic<clear>& clear_topic) {
+void run_client(muster::actor_system& system, const std::shared_ptr<muster::cluster::node>& node,
+                const muster::topic<clear>& clear_topic) {
   using router = muster::path_router<measure>;
   const router caches{system, node, cache_path, /*role=*/"cache",
                       router::by_hash([](const measure& request) { return request.word; })};
@@ -67,8 +68,8 @@ void use(muster::actor_system& system, const std::shared_ptr<muster::cluster::no
     } else if (word == "?") {
       print_line("{} caches, {} subscribed", caches.routees().view().size(), clear_topic.node_count());
     } else if (const auto routee = caches.pick({word, {}})) {
-      const auto request = [&](const auto& reply_to) { return measure{word, reply_to}; };
-      const auto answer = system.ask<std::string>(routee, request, std::chrono::seconds{10}).get();
+      const auto make_request = [&](const auto& reply_to) { return measure{word, reply_to}; };
+      const auto answer = system.ask<std::string>(routee, make_request, std::chrono::seconds{10}).get();
       print_line("{}: {}", word, answer ? *answer : answer.error().message);
     } else {
       print_line("{}: there is no cache", word);
@@ -85,10 +86,10 @@ int run(const arguments& args) {
   const muster::topic<clear> clear_topic{muster::receptionist::start(system, node), "clearings"};
   print_line("{} listens: {}", args.name, node->address());
   if (is_cache) {
-    system.spawn<cache>("cache", clear_topic);  // no registration is needed: routers find it by its path
+    system.spawn<cache>("cache", clear_topic);  // the clients find this actor by `cache_path`
     wait_for_end_of_input();
   } else {
-    use(system, node, clear_topic);
+    run_client(system, node, clear_topic);
   }
   return 0;
 }

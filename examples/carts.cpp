@@ -1,5 +1,5 @@
-// carts: an actor for each shopping cart, spread over the nodes. A cart stores its items in SQLite, so they are not
-// lost when its node fails. All nodes use one file, so they must run on one machine.
+// carts: an actor for each shopping cart, spread over the nodes. A cart stores its items in SQLite, so the items
+// survive the failure of the cart's node. All nodes use one database file, so they must run on one machine.
 //
 //   example-carts carts.db --name anna           start two or three; type "CART ITEM", such as "4711 tea"
 #include <sqlite3.h>
@@ -33,8 +33,8 @@ class database {
 
   // Returns the first column of each row.
   std::vector<std::string> query(const char* sql, std::initializer_list<std::string> values) {
-    // Run one statement at a time. A write must wait when another node holds the file lock, but SQLite fails the write
-    // instead if another thread is reading on this connection.
+    // Run one statement at a time. Normally a write waits until other nodes release the file lock. But while another
+    // thread reads on this connection, SQLite fails the write instead of waiting.
     const std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> lock{sqlite3_db_mutex(connection_.get()),
                                                                         sqlite3_mutex_leave};
     sqlite3_mutex_enter(lock.get());
@@ -72,8 +72,8 @@ class cart : public muster::actor<add_item> {
         items_{store_.query("SELECT name FROM items WHERE cart = ? ORDER BY position", {key_})} {}
 
   void receive(context& self, add_item message) override {
-    // Store first, then answer. If a second actor for the same cart has stored an item since this actor loaded the
-    // cart, the insert violates the primary key and this actor fails.
+    // Store first, then answer. While this process was paused, another node may have taken over the cart and added
+    // an item. Then this insert violates the primary key, and this actor fails.
     store_.query("INSERT INTO items VALUES (?, ?, ?)", {key_, std::to_string(items_.size()), message.name});
     items_.push_back(std::move(message.name));
     message.reply_to.tell(fmt::format("{} (on {})", fmt::join(items_, ", "), self.self().address().node.name));
@@ -96,8 +96,8 @@ void run(const arguments& args) {
   print_line("{} listens: {}", args.name, cluster->address());
 
   for (std::string key, item; std::cin >> key >> item;) {
-    const auto request = [&](auto reply_to) { return add_item{item, reply_to}; };
-    const auto answer = system.ask<std::string>(carts.ref(key), request, std::chrono::seconds{30}).get();
+    const auto make_request = [&](auto reply_to) { return add_item{item, reply_to}; };
+    const auto answer = system.ask<std::string>(carts.ref(key), make_request, std::chrono::seconds{30}).get();
     print_line("cart {}: {}", key, answer ? *answer : answer.error().message);
   }
 }

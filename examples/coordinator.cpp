@@ -16,8 +16,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Hands out numbers that are higher than any number that its clients have reported. A coordinator's state is lost with
-// its node, so the successor must recover the state from the clients or from a store.
+// Hands out increasing ticket numbers. The counter is lost when the coordinator's node fails. So each request carries
+// the highest number that the client has seen, and a new coordinator continues above that number.
 class coordinator : public muster::actor<ticket_request> {
  public:
   explicit coordinator(std::string name) : name_{std::move(name)} { print_line("{} coordinates", name_); }
@@ -42,8 +42,8 @@ class client : public muster::actor<tick> {
   void on_start(context& self) override { self.self().tell({}); }
 
   void receive(context& self, tick) override {
-    const auto request = [this](auto reply_to) { return ticket_request{last_number_, reply_to}; };
-    self.ask<ticket>(tickets_, request, 2s, [this, &self](const muster::result<ticket>& answer) {
+    const auto make_request = [this](auto reply_to) { return ticket_request{last_number_, reply_to}; };
+    self.ask<ticket>(tickets_, make_request, 2s, [this, &self](const muster::result<ticket>& answer) {
       self.after(100ms, {});
       if (!answer) return;  // the request may have been lost with the coordinator's node
       last_number_ = answer->number;
@@ -63,8 +63,8 @@ void run(const arguments& args) {
   const auto services = muster::receptionist::start(system, cluster);
   print_line("{} listens: {}", args.name, cluster->address());
 
-  // The coordinator starts only after two nodes have met. Otherwise a node that starts while it is cut off from the
-  // others would run a second coordinator.
+  // With `members_min`, the coordinator starts only after two nodes have met. Otherwise a new node that cannot reach
+  // the others would run a second coordinator.
   const muster::cluster::singleton tickets{system, cluster, services, coordinator_key, {.members_min = 2}};
   tickets.host<coordinator>(args.name);
   system.spawn<client>("client", tickets.ref());

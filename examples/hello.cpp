@@ -39,7 +39,7 @@ void offer(muster::actor_system& system, const receptionist::handle& services, c
   wait_for_end_of_input();
 }
 
-// A consumer: it subscribes to the key and greets the first service that appears.
+// Subscribes to `hello_key` and greets the first greeter that appears. A listing holds the actors registered for a key.
 class consumer : public muster::actor<std::variant<muster::listing<hello>, greeting>> {
  public:
   consumer(receptionist::handle services, std::string name, std::shared_ptr<std::promise<void>> answered)
@@ -69,7 +69,7 @@ class consumer : public muster::actor<std::variant<muster::listing<hello>, greet
 };
 
 int ask(muster::actor_system& system, const receptionist::handle& services, const std::string& name) {
-  // A find returns this node's current view. That view may be empty, because the node is still joining the cluster.
+  // `find` returns the greeters that this node knows now. It may know none yet, because it is still joining.
   const auto listing = system
                            .ask<muster::listing<hello>>(
                                services.ref(),

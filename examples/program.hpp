@@ -15,13 +15,11 @@
 
 namespace example {
 
-/// `words` are the positional arguments. The first node of a cluster needs no --seed. The others pass the address that
-/// a running node has printed.
 struct arguments {
-  std::vector<std::string> words;
-  std::string name;  ///< the name of this node, unique in the cluster
+  std::vector<std::string> words;  ///< the positional arguments
+  std::string name;                ///< the name of this node, unique in the cluster
   std::string listen{"tcp -h 127.0.0.1"};
-  std::vector<std::string> seeds;
+  std::vector<std::string> seeds;  ///< addresses of running nodes; the first node of a cluster needs none
 };
 
 [[nodiscard]] inline arguments read_arguments(int argc, char** argv, std::string_view usage) {

@@ -28,8 +28,8 @@ void work(muster::actor_system& system, const receptionist::handle& services, co
   wait_for_end_of_input();
 }
 
-// Subscribes and waits for a listing with enough workers. A registration on another node takes a moment to reach this
-// node, and only a listing shows that the registration has arrived.
+// Waits until this node knows `workers_min` workers. Registrations on other nodes take a moment to arrive here, so this
+// function subscribes to the key and receives a new listing of the workers whenever they change.
 void wait_for_workers(muster::actor_system& system, const receptionist::handle& services, std::size_t workers_min) {
   std::promise<void> workers_ready;
   const auto subscriber = system.spawn<muster::listing<job>>(
@@ -43,6 +43,7 @@ void wait_for_workers(muster::actor_system& system, const receptionist::handle& 
   workers_ready.get_future().wait();
 }
 
+// The boss sends this to itself to start or retry a job.
 struct assignment {
   std::int64_t number{0};
 };
@@ -59,13 +60,13 @@ class boss : public muster::actor<assignment> {
     for (std::size_t i = 0; i < in_flight_max; ++i) start_next(self.self());
   }
   void receive(context& self, assignment task) override {
-    // The router follows the listing, so it never picks a worker whose node is known to be unreachable.
+    // The router `workers_` never picks a worker whose node is known to be unreachable.
     const auto worker = workers_.pick(job{});  // an empty job will do: round robin ignores the message
     if (!worker) {
       self.after(100ms, task);  // no worker is available; try again later
       return;
     }
-    // A job may run twice, if its worker fails just before answering. That is harmless for these jobs.
+    // A job may run twice, if its worker fails just before answering. Squaring twice does no harm.
     self.ask<square>(
         worker,
         [&](auto reply_to) {

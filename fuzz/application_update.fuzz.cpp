@@ -26,13 +26,15 @@ catalog::state two_applications() {
   for (const auto* name : {"a", "b"}) {
     const auto application =
         std::make_shared<IceGrid::ApplicationDescriptor>(descriptor::sample::rich_application(name));
-    const auto added = catalog::apply(state, catalog::add_application{name, {}, application}, rows.size() + 1, rows);
+    const auto added =
+        catalog::apply(state, catalog::add_application{name, {}, application}, /*serial=*/rows.size() + 1, rows);
     MUSTER_INVARIANT(added.has_value(), "the samples are valid");
   }
   return state;
 }
 
-void check_restart_and_plans(const catalog::state& current) {
+// Checks that the state can be reloaded from its database rows, and that each server id is safe as a directory name.
+void check_reload_and_server_ids(const catalog::state& current) {
   catalog::loader loader;
   catalog::row_cursor cursor{current};
   while (const auto row = cursor.next()) {
@@ -58,15 +60,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::vector<catalog::row> rows;
 
   auto slave = before;
-  if (catalog::replay(slave, update, /*serial=*/3, rows)) check_restart_and_plans(slave);
+  if (catalog::replay(slave, update, /*serial=*/3, rows)) check_reload_and_server_ids(slave);
 
   auto master = before;
   if (!catalog::apply(master, update, /*serial=*/3, rows)) {
     MUSTER_INVARIANT(master == before, "a refusal changes nothing");
     return 0;
   }
-  check_restart_and_plans(master);
-  // The current version logs an update as a change that carries the whole descriptor.
+  check_reload_and_server_ids(master);
+  // A master of the current Muster version logs the whole resulting descriptor instead of the update.
   slave = before;
   const auto logged = catalog::as_sync(before, update, catalog::change_origin::proposal).value();
   MUSTER_INVARIANT(catalog::replay(slave, logged, /*serial=*/3, rows) && slave == master,

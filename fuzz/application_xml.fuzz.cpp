@@ -1,5 +1,5 @@
-// Fuzzes the reader of application XML. A form feed splits the input into two files: the file "main", and a second file
-// that is returned for any other name.
+// Fuzzes the reader of application XML. A form feed splits the input into two files. The first is named "main".
+// The reader gets the second when it includes a file of any other name.
 
 #include <cstddef>
 #include <cstdint>

@@ -58,6 +58,6 @@ void read_row(std::uint8_t table, byte_view content) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const byte_view content{data, size};
   read_change(content);
-  if (!content.empty()) read_row(content.front(), content.subspan(1));
+  if (!content.empty()) read_row(/*table=*/content.front(), content.subspan(1));
   return 0;
 }

@@ -1,7 +1,7 @@
-// A faulty member joins properly and then sends arbitrary frames under its own name while time passes. The node under
-// test may log warnings, but must keep its own registrations and a valid member list, and must not crash.
+// A faulty node B joins the cluster properly and then sends an arbitrary frame every 50 ms. The node under test, A, may
+// log warnings, but must keep its own registrations and a valid member list, and must not crash.
 //
-// The input is a sequence of steps: channel, length, payload.
+// The input is a sequence of frames. Each has a byte that selects the channel, a length byte and the payload.
 
 #include <algorithm>
 #include <chrono>
@@ -23,17 +23,16 @@ namespace cluster = muster::cluster;
 namespace gossip = muster::gossip;
 namespace membership = muster::membership;
 
-constexpr std::uint64_t sender_incarnation = 5;
+constexpr std::uint64_t b_incarnation = 5;
 
-bytes frame_of_sender(cluster::channel layer, byte_view payload) {
+bytes frame_from_b(cluster::channel layer, byte_view payload) {
   return cluster::encode_frame(
-      {.layer = layer, .cluster = cluster::cluster_key("fuzz"), .name = "B", .incarnation = sender_incarnation},
-      payload);
+      {.layer = layer, .cluster = cluster::cluster_key("fuzz"), .name = "B", .incarnation = b_incarnation}, payload);
 }
 
 bytes encoded_hello() {
   return membership::encode(
-      {.from = {.name = "B", .incarnation = membership::incarnation{sender_incarnation}, .to = {}},
+      {.from = {.name = "B", .incarnation = membership::incarnation{b_incarnation}, .to = {}},
        .body = membership::hello{.purpose = membership::hello_purpose::introduce,
                                  .sequence = 1,
                                  .sender = {.cluster = "fuzz", .versions = {1, 1}, .address = "at-B", .meta = {}},
@@ -53,15 +52,15 @@ class node_under_test {
     core_ = *std::move(core);
     MUSTER_INVARIANT(core_->add("own", own_entry_).has_value(), "the first registration is within the bounds");
     receive(cluster::channel::membership, encoded_hello());
-    MUSTER_INVARIANT(core_->is_member({"B", muster::node_incarnation{sender_incarnation}}),
+    MUSTER_INVARIANT(core_->is_member({"B", muster::node_incarnation{b_incarnation}}),
                      "a hello makes the sender a member");
   }
 
   void receive(cluster::channel layer, byte_view payload) {
     now_ += std::chrono::milliseconds{50};
-    core_->handle_frame(frame_of_sender(layer, payload), "B", now_);
+    core_->handle_frame(frame_from_b(layer, payload), /*authenticated_name=*/"B", now_);
     if (core_->next_deadline() <= now_) core_->handle_tick(now_);
-    // Refuse every delivery, as if the actor had stopped.
+    // Report every message for a local actor as undelivered, as if that actor had stopped.
     for (int poll_count = 0; poll_count < 3; ++poll_count) {
       const auto effects = core_->poll_ready(now_);
       for (const auto& delivery : effects.deliveries) {
@@ -83,7 +82,7 @@ class node_under_test {
  private:
   muster::prng random_{1};
   muster::instant now_{std::chrono::seconds{1}};
-  const gossip::entry own_entry_{gossip::shared_text{"/user/own"}, 1, gossip::shared_text{"t"}};
+  const gossip::entry own_entry_{gossip::shared_text{"/user/own"}, /*incarnation=*/1, gossip::shared_text{"t"}};
   std::unique_ptr<cluster::node_core> core_;
 };
 

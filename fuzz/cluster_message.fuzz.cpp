@@ -36,7 +36,7 @@ void read_gossip(byte_view content) {
   MUSTER_INVARIANT(round_trip.has_value() && *round_trip == *decoded, "a round trip gives the same value");
 }
 
-void read_actors(byte_view content) {
+void read_actor_message(byte_view content) {
   const auto decoded = cluster::decode_actor_envelope(content);
   if (!decoded) return;
   const auto round_trip = cluster::decode_actor_envelope(cluster::encode(*decoded));
@@ -60,7 +60,7 @@ void read_frame(byte_view content) {
   switch (decoded->header.layer) {
     case cluster::channel::membership: read_membership(decoded->payload); return;
     case cluster::channel::gossip: read_gossip(decoded->payload); return;
-    case cluster::channel::actors: read_actors(decoded->payload); return;
+    case cluster::channel::actors: read_actor_message(decoded->payload); return;
   }
 }
 
@@ -70,12 +70,12 @@ void read_frame(byte_view content) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const byte_view content{data + 1, size - 1};
-  read_roles(content);  // for every input, because this decoder accepts any bytes
+  read_roles(content);  // runs for every input, whatever its first byte
   switch (data[0] % 4) {
     case 0: read_frame(content); break;
     case 1: read_membership(content); break;
     case 2: read_gossip(content); break;
-    default: read_actors(content); break;
+    default: read_actor_message(content); break;
   }
   return 0;
 }

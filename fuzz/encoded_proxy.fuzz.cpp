@@ -1,4 +1,4 @@
-// Fuzzes encoded proxies from requests and files, and the text of proxy options.
+// Fuzzes the parsers of encoded Ice proxies and of proxy options such as "-f facet".
 
 #include <array>
 #include <cstddef>

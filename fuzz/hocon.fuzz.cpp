@@ -37,7 +37,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     MUSTER_INVARIANT(values.error().message.starts_with("input"), "an error message names the position");
     return 0;
   }
-  // Written as JSON, the values must read back the same. Names are quoted, so that their dots are not read as nesting.
+  // Write the values as JSON and read them back. A name such as "a.b" becomes one quoted key, not nested objects.
   std::string json = "{";
   for (const auto& [name, value] : *values) json += quoted(name) + ": " + quoted(value) + ",\n";
   const auto round_trip = muster::config::read_hocon(json + "}", "output", bounds);

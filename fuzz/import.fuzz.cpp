@@ -1,4 +1,4 @@
-// Fuzzes the files that `muster db import` reads: Muster's own text format, and the files of icegriddb.
+// Fuzzes the files that `muster db import` reads: Muster's own text format, and the exports of IceGrid's icegriddb.
 
 #include <cstddef>
 #include <cstdint>

@@ -28,7 +28,7 @@ struct nested_message {
   std::vector<sample> samples;
 };
 
-/// This fuzzer has no Ice communicator, so the decoder parses a non-null proxy and then rejects it.
+/// Creating a proxy needs an Ice communicator, and this fuzzer has none. So only lists of null proxies decode.
 struct proxy_list {
   static constexpr std::string_view message_name = "fuzz.cards";
   std::vector<std::shared_ptr<Ice::ObjectPrx>> proxies;

@@ -1,4 +1,4 @@
-// Fuzzes the messages between nodes and replicas, in both directions.
+// Fuzzes the messages between node daemons and registry replicas, in both directions.
 
 #include <cstddef>
 #include <cstdint>

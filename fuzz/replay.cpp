@@ -1,5 +1,5 @@
-// Runs a fuzz target once on each given input, without a fuzzer. This makes a regression test that works with any
-// compiler.
+// Runs a fuzz target once on each given input, without a fuzzer. The saved inputs thus serve as regression tests
+// with any compiler.
 
 #include <cstddef>
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Fuzzes a replica's inputs from peers and files: messages, frames, database metadata and the files in which a replica
-// saves changes that its master lacks (`diverged_tail`). Any input that decodes must survive a round trip.
+// Fuzzes a replica's inputs from peers and files: messages, frames, database metadata and diverged tails (saved changes
+// of the replica that its master lacks). Any input that decodes must survive a round trip.
 //
 // The first byte of the input selects the decoder.
 

@@ -1,7 +1,7 @@
 // Fuzzes the calls that keep a Glacier2 router's filters up to date, and applies them to a model of the router. Each
-// line of the input is the next set of entries that a session may reach. Each word is one `filter_entry`: its first
-// byte selects the `filter_kind`, the text before the next `/` is the name, and the rest, with the `/`, is
-// the category.
+// line of the input is one update and lists the entries that the filters must now allow. Each word is one
+// `filter_entry`, and its first byte selects the `filter_kind`. For example, "0Query/Grid" is an identity with the name
+// "Query" and the category "/Grid".
 
 #include "muster/session/router_filter.hpp"
 

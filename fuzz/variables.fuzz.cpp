@@ -1,5 +1,5 @@
-// Fuzzes both passes that substitute variables in descriptors. The first line of the input is the text to expand. The
-// second line is the value of the parameter `p`. The other lines are the values of the variables `0`, `1` and so on.
+// Fuzzes the expansion of `${name}` in descriptors. The first line of the input is the text to expand. The second line
+// is the value of the template parameter `p`. The other lines are the values of the variables `0`, `1` and so on.
 
 #include "muster/descriptor/variables.hpp"
 

@@ -15,7 +15,7 @@ struct name_request {
 /// Hosts a singleton that answers with the name of its node.
 [[nodiscard]] actor_ref<name_request> host_singleton(muster_node& node);
 /// Asks the singleton repeatedly, each time with a timeout of 2 ms, until it answers from the node named `host`.
-/// Returns the time of that answer (`now_ns`).
+/// Returns the time of that answer, in nanoseconds of the monotonic clock.
 [[nodiscard]] std::int64_t await_singleton(muster_node& node, const actor_ref<name_request>& singleton,
                                            const std::string& host);
 

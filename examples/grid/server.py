@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""An ordinary Ice server. Its node starts it with `--Ice.Config=FILE`, and that file configures the adapter."""
+"""An ordinary Ice server. `muster node` starts it with `--Ice.Config=FILE`, and that file configures the adapter."""
 
 import os
 import sys
