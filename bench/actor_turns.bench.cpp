@@ -1,5 +1,5 @@
-// The cost of an actor's turn (one run of the actor on a pool's thread): directly after another actor's turn, and after
-// the pool was idle.
+// Measures what it costs to run an actor on a thread pool, both when the pool is busy and when it was idle. Each
+// benchmark's argument is the number of threads in the pool.
 #include <atomic>
 #include <cstddef>
 #include <memory>
@@ -43,7 +43,7 @@ void wake(benchmark::State& state) {
   }
 }
 
-/// Many actors in a ring, with one message in flight per actor, so that the threads are always busy.
+/// Actors pass messages around a ring. There are as many messages as actors, so that the threads are always busy.
 void crowd(benchmark::State& state) {
   constexpr std::size_t actors = 64;
   constexpr int hops = 1'000;

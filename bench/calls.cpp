@@ -24,8 +24,8 @@ std::string numbered_name(located_kind kind, std::uint64_t number) {
   return fmt::format("{}{:0{}}", prefix_of(kind), number, digit_count);
 }
 
-// The parameters of findObjectById or findAdapterById, as an encapsulation in encoding 1.1. Only the digits change from
-// call to call.
+// The parameters of findObjectById or findAdapterById, as an Ice encapsulation in encoding 1.1. They hold a name such
+// as "object-0000042", and `encode` overwrites only the digits of that name.
 class locate_request {
  public:
   explicit locate_request(located_kind kind) {
@@ -51,7 +51,7 @@ class locate_request {
   std::size_t digits_end_ = 0;
 };
 
-constexpr std::size_t lanes_max = 1024;
+constexpr std::size_t lanes_max = 1024;  // the maximum number of concurrent calls
 // The size of a reply with a null proxy: the encapsulation header, and an identity of two empty strings.
 constexpr std::ptrdiff_t null_proxy_bytes = 8;
 
@@ -69,12 +69,13 @@ std::string group_name(std::uint64_t number) { return numbered_name(located_kind
 start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& proxies, located_kind kind,
                         std::uint64_t count) {
   const std::string operation = kind == located_kind::object ? "findObjectById" : "findAdapterById";
-  // A lane makes one call at a time (see load.hpp). One buffer per lane is enough, because Ice copies the buffer before
-  // `ice_invokeAsync` returns.
+  // Concurrent calls have different `lane` numbers (see load.hpp), and each lane gets its own request buffer. Ice
+  // copies the buffer before `ice_invokeAsync` returns, so the lane's next call may overwrite it.
   auto requests = std::make_shared<std::vector<locate_request>>(lanes_max, locate_request{kind});
   return
       [proxies, count, operation, requests](std::size_t lane, std::uint64_t number, auto on_success, auto on_failure) {
-        constexpr std::uint64_t stride = 7919;  // scatters the calls; as a prime, it still visits every name
+        // Successive calls ask for names that are far apart. The stride is prime, so that no name is left out.
+        constexpr std::uint64_t stride = 7919;
         const auto& params = (*requests)[lane].encode(number * stride % count);
         using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
         proxies[lane % proxies.size()]->ice_invokeAsync(

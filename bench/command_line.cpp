@@ -12,13 +12,14 @@ namespace {
 
 std::filesystem::path executable_path() { return std::filesystem::read_symlink("/proc/self/exe"); }
 
-// Prefers the build folder, because the temporary folder may not be on a real disk.
+// The folder for the registries' databases. Prefers the build folder, because the temporary folder may be in memory,
+// where commits are unrealistically fast.
 std::filesystem::path default_directory() {
   return std::filesystem::is_directory("build/bench") ? std::filesystem::path{"build/bench"}
                                                       : std::filesystem::temp_directory_path();
 }
 
-std::string default_muster() {
+std::string default_muster_path() {
   if (const char* path = std::getenv("MUSTER_BINARY"); path != nullptr && *path != '\0') return path;
   return (executable_path().parent_path() / "muster").string();
 }
@@ -36,14 +37,14 @@ std::string validate_name(const std::string& name) {
   return is_known ? "" : fmt::format("there is no measurement \"{}\"; choose one of: {}", name, measurement_names());
 }
 
-void make_quick(command_line& args, bool has_pairs_option) {
+void apply_quick_settings(command_line& args, bool has_explicit_rounds) {
   auto& run = args.run;
-  if (!has_pairs_option) run.rounds = 2;
+  if (!has_explicit_rounds) run.rounds = 2;
   run.warm_up = std::chrono::milliseconds{100};
   run.length = std::chrono::milliseconds{300};
   run.many_objects = 10'000;
   run.very_many_objects = 50'000;
-  run.stalled_call_timeout = std::chrono::seconds{10};  // for a change that a dead or paused slave delays
+  run.stalled_call_timeout = std::chrono::seconds{10};  // the longest wait for a change after a slave has failed
 }
 
 }  // namespace
@@ -53,7 +54,7 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
   std::vector<std::string> product_names;
   std::uint16_t constant_port = 0;
   out.run.programs.own_program = executable_path().string();
-  out.run.programs.muster = default_muster();
+  out.run.programs.muster = default_muster_path();
   out.run.programs.server = (executable_path().parent_path() / "bench-server").string();
   out.directory = default_directory();
 
@@ -63,9 +64,9 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
   app.add_flag("--list", out.list_only, "List the measurements and exit");
   app.add_flag("--large", out.large, "Also run the measurement with 1,000,000 objects (a few minutes)");
   app.add_flag("--quick", out.run.quick, "Use short runs and little data, only to check that everything works");
-  auto* pairs_option = app.add_option("--pairs", out.run.rounds, "How many times to measure stock and muster in turn")
-                           ->check(CLI::Range(1, 1000))
-                           ->capture_default_str();
+  auto* rounds_option = app.add_option("--pairs", out.run.rounds, "How many times to measure stock and muster in turn")
+                            ->check(CLI::Range(1, 1000))
+                            ->capture_default_str();
   app.add_option("--json", out.json, "Where to write all figures (default: ./build/bench/TIME.json)");
   app.add_option("--directory", out.directory,
                  "The folder for the databases; use a real disk, so that commits have their real cost")
@@ -79,7 +80,7 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
   app.add_option("--stock", out.run.programs.stock, "The program icegridregistry")->capture_default_str();
   app.add_option("--stock-node", out.run.programs.stock_node, "The program icegridnode")->capture_default_str();
   // The benchmark starts a copy of itself with this option, to run a servant that gives every locate request the same
-  // answer (constant_servant.hpp). The empty group hides the option from --help.
+  // answer (constant_servant.hpp). `group("")` hides the option from --help.
   auto* constant_option = app.add_option("--constant-servant", constant_port)->group("");
   try {
     app.parse(argc, argv);
@@ -91,7 +92,7 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& out) {
   for (const auto& entry : all_measurements()) {
     if (nodes_flag->count() > 0 && entry.name.starts_with("node-")) out.selected_names.emplace_back(entry.name);
   }
-  if (out.run.quick) make_quick(out, pairs_option->count() > 0);
+  if (out.run.quick) apply_quick_settings(out, rounds_option->count() > 0);
   if (!product_names.empty()) {
     out.run.products.clear();
     for (const auto& name : product_names) {

@@ -27,12 +27,13 @@ std::string to_text(const std::exception_ptr& exception) {
   }
 }
 
-// A *lane* has one call in flight at a time. Its first call starts on the thread that calls `begin`, and the later ones
-// on the Ice client's single thread. Only one thread uses a lane at a time, and the state that lanes share is atomic.
+// Keeps one call in flight in each of several *lanes*. `begin` starts the first call of each lane. When a call ends,
+// Ice's client thread starts the next call of that lane. So only one thread uses a `lane_state` at a time, and it needs
+// no lock.
 class closed_loop {
  public:
-  closed_loop(std::size_t lanes, std::uint64_t first, std::uint64_t end, const start_call& start)
-      : lanes_(lanes), start_call_{start}, next_number_{first}, end_{end} {}
+  closed_loop(std::size_t lanes, std::uint64_t first_number, std::uint64_t end_number, const start_call& start)
+      : lanes_(lanes), start_call_{start}, next_number_{first_number}, end_number_{end_number} {}
 
   void begin() {
     active_lanes_ = lanes_.size();
@@ -66,8 +67,8 @@ class closed_loop {
   };
 
   void start_next(std::size_t lane) {
-    const auto number = is_stopped_ ? end_ : next_number_.fetch_add(1, std::memory_order_relaxed);
-    if (number >= end_) {
+    const auto number = is_stopped_ ? end_number_ : next_number_.fetch_add(1, std::memory_order_relaxed);
+    if (number >= end_number_) {
       const std::lock_guard lock{mutex_};
       if (--active_lanes_ == 0) idle_.notify_all();
       return;
@@ -99,7 +100,7 @@ class closed_loop {
   std::vector<lane_state> lanes_;
   const start_call& start_call_;
   std::atomic<std::uint64_t> next_number_;
-  const std::uint64_t end_;
+  const std::uint64_t end_number_;
   std::atomic<std::uint64_t> answer_count_{0};
   std::atomic<std::uint64_t> failure_count_{0};
   std::atomic<std::size_t> active_lanes_{0};
@@ -112,8 +113,8 @@ class closed_loop {
 
 }  // namespace
 
-load_result run_timed_load(const timed_load& settings, std::uint64_t& first_number, const start_call& start) {
-  closed_loop loop{settings.in_flight, first_number, std::numeric_limits<std::uint64_t>::max(), start};
+load_result run_timed_load(const timed_load& settings, std::uint64_t& next_number, const start_call& start) {
+  closed_loop loop{settings.in_flight, next_number, std::numeric_limits<std::uint64_t>::max(), start};
   loop.begin();
   std::this_thread::sleep_for(settings.warm_up);  // tidy: allow, because the load runs meanwhile
   const auto start_time = clock::now();
@@ -129,7 +130,7 @@ load_result run_timed_load(const timed_load& settings, std::uint64_t& first_numb
   const std::chrono::duration<double> elapsed = clock::now() - start_time;
   loop.stop();
   loop.wait();
-  first_number = loop.next_number();
+  next_number = loop.next_number();
 
   load_result result;
   result.per_second = static_cast<double>(after - before) / elapsed.count();

@@ -11,8 +11,9 @@
 
 namespace muster::bench {
 
-/// Starts the asynchronous call `number` in `lane`. A lane is a slot that has one call in flight at a time. Exactly one
-/// of the two callbacks is called when the call ends.
+/// Starts one asynchronous call. `number` is the call's sequence number. A load has several *lanes*, each of which
+/// makes one call at a time; `lane` says which one makes this call. When the call ends, exactly one of the two
+/// callbacks must run.
 using start_call = std::function<void(std::size_t lane, std::uint64_t number, std::function<void()> on_success,
                                       std::function<void(std::exception_ptr)> on_failure)>;
 
@@ -26,15 +27,15 @@ struct load_result {
 struct timed_load {
   std::size_t in_flight = 128;
   std::chrono::milliseconds warm_up{250};
-  std::chrono::milliseconds length{1000};
+  std::chrono::milliseconds length{1000};  // of the measured period, which follows the warm-up
 };
 
-/// Runs a closed loop: `in_flight` calls are always pending, and each answer starts the next call. Call numbers count
-/// up from `first_number`, which is then set to the first unused number. Throws when a hundred calls have failed.
-[[nodiscard]] load_result run_timed_load(const timed_load& settings, std::uint64_t& first_number,
+/// Keeps `settings.in_flight` calls pending: each answer starts the next call. The calls are numbered from
+/// `next_number`, and on return `next_number` is the first unused number. Throws if a hundred calls fail.
+[[nodiscard]] load_result run_timed_load(const timed_load& settings, std::uint64_t& next_number,
                                          const start_call& start);
 
-/// Makes the calls 0 to `count` - 1, `in_flight` at a time. Throws if any of them fails.
+/// Makes the calls numbered 0 to `count` - 1, `in_flight` at a time. Throws if any of them fails.
 void run_all(std::uint64_t count, std::size_t in_flight, const start_call& start);
 
 }  // namespace muster::bench

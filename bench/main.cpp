@@ -22,7 +22,8 @@ bool is_selected(const measurement& entry, const command_line& args) {
   return !entry.needs_large_option || args.large;
 }
 
-// Reports a missing program before any measurement starts. Bare names, which PATH resolves, are not checked.
+// Prints an error and returns false if a registry program is missing. A name without a slash is not checked, because it
+// is looked up in PATH later.
 bool programs_exist(const run_settings& settings) {
   for (const auto contender : settings.products) {
     const auto& program = contender == product::stock ? settings.programs.stock : settings.programs.muster;
@@ -51,7 +52,8 @@ int measure_selected(const command_line& args, const std::string& command) {
 int run(int argc, char** argv) {
   command_line args;
   if (const auto code = read_command_line(argc, argv, args)) return *code;
-  // The locate measurements start this program again, as a baseline that answers every request with the same proxy.
+  // To get a baseline for locate requests, the benchmark starts a copy of itself with --constant-servant. That copy
+  // answers every request with the same proxy.
   if (args.constant_servant_port) return serve_constant(*args.constant_servant_port);
   if (args.list_only) {
     for (const auto& entry : all_measurements()) {

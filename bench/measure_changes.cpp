@@ -15,18 +15,18 @@ struct grid_with_admins {
   std::uint64_t next_number = 0;
 };
 
-// Measures once for each key of `targets`, which is the number of calls in flight. The key's value holds the goals for
-// Muster's rate, as multiples of the stock registry's rate.
+// Measures how fast a master adds objects, once for each entry of `targets_by_in_flight`. For example, the entry
+// `{16, {at_least(5)}}` means: with 16 calls in flight, Muster should be at least 5 times as fast as icegridregistry.
 void measure_add(context& env, int slaves, std::string_view slaves_label,
-                 const std::map<std::size_t, std::vector<target>>& targets) {
+                 const std::map<std::size_t, std::vector<target>>& targets_by_in_flight) {
   const Ice::CommunicatorHolder client{make_client()};
-  std::vector<grid_with_admins> subjects;
+  std::vector<grid_with_admins> setups;
   for (const auto contender : env.settings.products) {
-    grid_with_admins subject{.replicas = start_grid(env.settings.programs, contender, env.folder, slaves)};
-    subject.admins = admins(client.communicator(), *subject.replicas.master, client_connections);
-    subjects.push_back(std::move(subject));
+    grid_with_admins setup{.replicas = start_grid(env.settings.programs, contender, env.folder, slaves)};
+    setup.admins = admins(client.communicator(), *setup.replicas.master, client_connections);
+    setups.push_back(std::move(setup));
   }
-  for (const auto& entry : targets) {
+  for (const auto& entry : targets_by_in_flight) {
     const auto in_flight = entry.first;
     row rate{.measurement = "add",
              .label = fmt::format("addObjectWithType, {}, {} in flight", slaves_label, in_flight),
@@ -35,12 +35,11 @@ void measure_add(context& env, int slaves, std::string_view slaves_label,
     row latency{.measurement = "add",
                 .label = fmt::format("addObjectWithType, {}, {} in flight, p50", slaves_label, in_flight),
                 .unit = "µs"};
-    interleaved(env.settings.rounds, subjects.size(), [&](std::size_t n) {
-      auto& subject = subjects[n];
-      const auto result =
-          run_timed_load(env.load_with(in_flight), subject.next_number, add_object_calls(subject.admins));
-      column(rate, subject.replicas.master->contender()).push_back(result.per_second);
-      column(latency, subject.replicas.master->contender()).push_back(quantile(result.latencies_us, 0.5));
+    interleaved(env.settings.rounds, setups.size(), [&](std::size_t n) {
+      auto& setup = setups[n];
+      const auto result = run_timed_load(env.load_with(in_flight), setup.next_number, add_object_calls(setup.admins));
+      column(rate, setup.replicas.master->contender()).push_back(result.per_second);
+      column(latency, setup.replicas.master->contender()).push_back(quantile(result.latencies_us, 0.5));
     });
     env.rows.push_back(std::move(rate));
     env.rows.push_back(std::move(latency));
@@ -65,12 +64,12 @@ void measure_registering_again(context& env) {
     std::uint64_t next_number = 0;
   };
   const Ice::CommunicatorHolder client{make_client()};
-  std::vector<grid_with_registries> subjects;
+  std::vector<grid_with_registries> setups;
   for (const auto contender : env.settings.products) {
-    grid_with_registries subject{.replicas = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0)};
-    fill_adapters(*subject.replicas.master, adapters);
-    subject.registries = locator_registries(client.communicator(), *subject.replicas.master, client_connections);
-    subjects.push_back(std::move(subject));
+    grid_with_registries setup{.replicas = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0)};
+    fill_adapters(*setup.replicas.master, adapters);
+    setup.registries = locator_registries(client.communicator(), *setup.replicas.master, client_connections);
+    setups.push_back(std::move(setup));
   }
   row rate{.measurement = "register-again",
            .label = "an adapter registers the same proxy again",
@@ -80,12 +79,12 @@ void measure_registering_again(context& env) {
                        .label = "the registry wrote to its database meanwhile (1: yes)",
                        .unit = "",
                        .targets = {at_most(0, target::kind::absolute)}};
-  interleaved(env.settings.rounds, subjects.size(), [&](std::size_t n) {
-    auto& subject = subjects[n];
-    const auto& master = *subject.replicas.master;
+  interleaved(env.settings.rounds, setups.size(), [&](std::size_t n) {
+    auto& setup = setups[n];
+    const auto& master = *setup.replicas.master;
     const auto before = master.database_written_at();
-    const auto result =
-        run_timed_load(env.load_with(128), subject.next_number, register_adapter_calls(subject.registries, adapters));
+    const auto result = run_timed_load(env.load_with(/*in_flight=*/128), setup.next_number,
+                                       register_adapter_calls(setup.registries, adapters));
     column(rate, master.contender()).push_back(result.per_second);
     column(database_written, master.contender()).push_back(master.database_written_at() == before ? 0 : 1);
   });

@@ -17,8 +17,8 @@ using namespace std::chrono_literals;
 
 double to_milliseconds(clock::duration time) { return std::chrono::duration<double, std::milli>{time}.count(); }
 
-// Resolves one object repeatedly on its own thread, as a client's runtime does for each new connection. Records the
-// failures and the longest time between two good answers.
+// Asks a locator for the same object again and again, on a separate thread. Records the number of failed requests and
+// the longest time between two successful ones.
 class resolver {
  public:
   resolver(std::shared_ptr<Ice::LocatorPrx> locator, std::chrono::microseconds pause)
@@ -71,7 +71,7 @@ class resolver {
           ++failures_;
         }
       }
-      // tidy: allow, because it paces the requests
+      // tidy: allow, because this sleep limits the rate of requests
       if (pause_.count() > 0) std::this_thread::sleep_for(pause_);
     }
   }
@@ -86,10 +86,10 @@ class resolver {
   std::thread thread_;  // declared last, because the thread uses all other members
 };
 
-// Sends several changes concurrently and measures how long their answers take.
+// Sends `count` concurrent changes to a registry, and measures how long the answers take. Each change adds an object.
 class pending_changes {
  public:
-  pending_changes(const std::shared_ptr<IceGrid::AdminPrx>& admin, std::uint64_t first, std::size_t count)
+  pending_changes(const std::shared_ptr<IceGrid::AdminPrx>& admin, std::uint64_t first_object, std::size_t count)
       : state_{std::make_shared<shared_state>()}, start_time_{clock::now()}, count_{count} {
     const auto calls = add_object_calls({admin});
     for (std::size_t n = 0; n < count; ++n) {
@@ -99,16 +99,17 @@ class pending_changes {
         state->answer_times.push_back(clock::now());
         state->changed.notify_all();
       };
-      calls(n, first + n, record_answer, [record_answer](const std::exception_ptr&) { record_answer(); });
+      calls(n, first_object + n, record_answer, [record_answer](const std::exception_ptr&) { record_answer(); });
     }
   }
 
-  /// The time until `wanted` changes were answered, but at most `timeout`.
-  [[nodiscard]] double wait_ms(std::size_t wanted, std::chrono::seconds timeout) {
+  /// The time until `answer_count` changes were answered, but at most `timeout`.
+  [[nodiscard]] double wait_ms(std::size_t answer_count, std::chrono::seconds timeout) {
     std::unique_lock lock{state_->mutex};
-    const auto is_answered =
-        state_->changed.wait_until(lock, start_time_ + timeout, [&] { return state_->answer_times.size() >= wanted; });
-    return is_answered ? to_milliseconds(state_->answer_times[wanted - 1] - start_time_) : to_milliseconds(timeout);
+    const auto is_answered = state_->changed.wait_until(lock, start_time_ + timeout,
+                                                        [&] { return state_->answer_times.size() >= answer_count; });
+    return is_answered ? to_milliseconds(state_->answer_times[answer_count - 1] - start_time_)
+                       : to_milliseconds(timeout);
   }
   [[nodiscard]] double wait_all_ms(std::chrono::seconds timeout) { return wait_ms(count_, timeout); }
 
@@ -130,6 +131,7 @@ std::shared_ptr<Ice::LocatorPrx> connect_locator(const Ice::CommunicatorPtr& cli
   return locator;
 }
 
+// The rows of the result table for one kind of fault: a killed slave or a paused slave.
 struct stall_rows {
   std::string_view fault;
   row first_change, next_change, all_changes, locate_master, locate_slave;
@@ -141,7 +143,8 @@ struct stall_rows {
     locate_master = make_row("longest wait for a locate at the master meanwhile");
     locate_slave = make_row("longest wait for a locate at another slave meanwhile");
     first_change.targets = all_changes.targets = {at_most(change_max_ms, target::kind::absolute)};
-    // These calls should not be delayed at all. The 50 ms allow for other programs that use the same processors.
+    // The slave's failure should not delay the next change or the locate requests at all. The target is still 50 ms,
+    // because other programs may compete for the processors.
     next_change.targets = locate_master.targets = locate_slave.targets = {at_most(50, target::kind::absolute)};
   }
 
@@ -160,27 +163,28 @@ struct stall_rows {
 // Measures how a dead or paused slave delays changes and locate requests.
 void measure_stall(context& env, grid& deployment, stall_rows& rows, std::uint64_t& next_object,
                    const std::function<void()>& inject_fault) {
-  constexpr std::size_t change_count = 12;  // enough to stall all threads of the stock registry
+  constexpr std::size_t change_count = 12;  // enough to block all threads of icegridregistry
   const auto contender = deployment.master->contender();
   const auto timeout = env.settings.stalled_call_timeout;
   const Ice::CommunicatorHolder client{make_client()};
   const auto admin = admins(client.communicator(), *deployment.master, /*connections=*/1).front();
-  resolver master_resolver{connect_locator(client.communicator(), deployment.master->locator_text()), 500us};
-  resolver slave_resolver{connect_locator(client.communicator(), deployment.slaves.back()->locator_text()), 500us};
+  resolver master_resolver{connect_locator(client.communicator(), deployment.master->locator_text()), /*pause=*/500us};
+  resolver slave_resolver{connect_locator(client.communicator(), deployment.slaves.back()->locator_text()),
+                          /*pause=*/500us};
 
   master_resolver.reset();
   slave_resolver.reset();
   inject_fault();
   pending_changes first_batch{admin, next_object, change_count};
-  column(rows.first_change, contender).push_back(first_batch.wait_ms(1, timeout));
+  column(rows.first_change, contender).push_back(first_batch.wait_ms(/*answer_count=*/1, timeout));
   column(rows.all_changes, contender).push_back(first_batch.wait_all_ms(timeout));
   next_object += change_count;
-  pending_changes second_batch{admin, next_object++, 1};
+  pending_changes second_batch{admin, next_object++, /*count=*/1};
   column(rows.next_change, contender).push_back(second_batch.wait_all_ms(timeout));
   column(rows.locate_master, contender).push_back(to_milliseconds(master_resolver.longest_gap()));
   column(rows.locate_slave, contender).push_back(to_milliseconds(slave_resolver.longest_gap()));
 
-  // Kill the replicas, so that calls that still wait fail, and the threads of the resolvers can be joined.
+  // A resolver's thread may still be blocked in a call. Killing the replicas ends the call, so `join` can return.
   for (const auto& slave : deployment.slaves) slave->child().kill();
   deployment.master->child().kill();
 }
@@ -199,16 +203,17 @@ void measure_failover(context& env) {
   interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t index) {
     const auto contender = env.settings.products[index];
     auto grid = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/1);
-    fill_objects(*grid.master, 100);
+    fill_objects(*grid.master, /*count=*/100);
     grid.slaves.front()->wait_for_object(object_name(99));
-    // Ice's default retries move this client to the slave's endpoint when the master is gone.
+    // This client keeps Ice's default retry settings. So when the master dies, Ice retries at the slave's endpoint.
     const Ice::CommunicatorHolder client{Ice::initialize()};
     const auto proxy_text = fmt::format("{}:{}", grid.master->locator_text(), grid.slaves.front()->client_endpoint());
     constexpr std::size_t threads = 4;
     std::vector<std::unique_ptr<resolver>> resolvers;
     resolvers.reserve(threads);
     for (std::size_t n = 0; n < threads; ++n) {
-      resolvers.push_back(std::make_unique<resolver>(connect_locator(client.communicator(), proxy_text), 0us));
+      resolvers.push_back(
+          std::make_unique<resolver>(connect_locator(client.communicator(), proxy_text), /*pause=*/0us));
     }
     std::this_thread::sleep_for(200ms);  // tidy: allow, because this is the warm-up, which the measurement leaves out
     for (const auto& worker : resolvers) worker->reset();
@@ -228,16 +233,16 @@ void measure_failover(context& env) {
 }
 
 void measure_stalled_slave(context& env) {
-  stall_rows killed{"killed", 1000};
-  stall_rows paused{"paused with SIGSTOP", 2500};
+  stall_rows killed{"killed", /*change_max_ms=*/1000};
+  stall_rows paused{"paused with SIGSTOP", /*change_max_ms=*/2500};
   for (const auto contender : env.settings.products) {
-    // The stock registry stalls for a minute, so it is measured only once.
+    // icegridregistry (`product::stock`) stalls for a minute in each run, so it is measured only once.
     const int runs = contender == product::stock ? 1 : env.settings.rounds;
     for (int n = 0; n < runs; ++n) {
       for (auto* rows : {&killed, &paused}) {
         print_progress(fmt::format("  {}: a slave is {}", to_text(contender), rows->fault));
         auto grid = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/2);
-        fill_objects(*grid.master, 10);
+        fill_objects(*grid.master, /*count=*/10);
         std::uint64_t next_object = 10;
         grid.slaves.back()->wait_for_object(object_name(9));
         auto& victim = grid.slaves.front()->child();

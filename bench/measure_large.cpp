@@ -7,8 +7,8 @@
 
 namespace muster::bench {
 
-// Measures a registry with very many objects, and compares its rate of locate requests with the rate at 1,000 objects.
-// Only Muster is measured, because filling the stock registry would take minutes.
+// Measures a registry with very many objects, and compares its rate of locate requests with that of a registry with
+// 1,000 objects. Only Muster is measured, because filling icegridregistry would take minutes.
 void measure_million_objects(context& env) {
   const auto count = env.settings.very_many_objects;
   const auto make_row = [&](std::string_view text, std::string_view unit) {
@@ -19,8 +19,8 @@ void measure_million_objects(context& env) {
   auto memory = make_row("anonymous memory after a restart", "MiB");
   auto restart_time = make_row("time until a restarted registry answers", "ms");
   auto new_slave_time = make_row("time until a new slave serves all objects", "ms");
-  auto small_rate = make_row("locate a well-known object among 1,000, for comparison", "1/s");
-  auto large_rate = make_row("locate a well-known object", "1/s");
+  auto small_locate_rate = make_row("locate a well-known object among 1,000, for comparison", "1/s");
+  auto large_locate_rate = make_row("locate a well-known object", "1/s");
   auto rate_ratio = make_row("that rate divided by the rate with 1,000 objects", "ratio");
   rate_ratio.targets = {at_least(0.85, target::kind::absolute)};
 
@@ -50,7 +50,7 @@ void measure_million_objects(context& env) {
   }
 
   const auto small_master = start_grid(env.settings.programs, product::muster, env.folder, /*slaves=*/0).master;
-  fill_objects(*small_master, 1000);
+  fill_objects(*small_master, /*count=*/1000);
   const Ice::CommunicatorHolder client{make_client()};
   struct locate_load {
     start_call calls;
@@ -58,19 +58,21 @@ void measure_million_objects(context& env) {
     std::uint64_t next_number = 0;
   };
   std::array loads{locate_load{locate_calls(locators(client.communicator(), *small_master, client_connections),
-                                            located_kind::object, 1000),
-                               small_rate},
+                                            located_kind::object, /*count=*/1000),
+                               small_locate_rate},
                    locate_load{locate_calls(locators(client.communicator(), *large_master, client_connections),
                                             located_kind::object, count),
-                               large_rate}};
+                               large_locate_rate}};
   interleaved(env.settings.rounds, loads.size(), [&](std::size_t n) {
     auto& load = loads[n];
-    load.rates.muster.push_back(run_timed_load(env.load_with(128), load.next_number, load.calls).per_second);
+    load.rates.muster.push_back(
+        run_timed_load(env.load_with(/*in_flight=*/128), load.next_number, load.calls).per_second);
   });
-  for (std::size_t n = 0; n < small_rate.muster.size(); ++n) {
-    rate_ratio.muster.push_back(large_rate.muster[n] / small_rate.muster[n]);
+  for (std::size_t n = 0; n < small_locate_rate.muster.size(); ++n) {
+    rate_ratio.muster.push_back(large_locate_rate.muster[n] / small_locate_rate.muster[n]);
   }
-  for (auto* line : {&fill_rate, &memory, &restart_time, &new_slave_time, &small_rate, &large_rate, &rate_ratio}) {
+  for (auto* line :
+       {&fill_rate, &memory, &restart_time, &new_slave_time, &small_locate_rate, &large_locate_rate, &rate_ratio}) {
     env.rows.push_back(std::move(*line));
   }
 }

@@ -25,7 +25,7 @@ void locate_adapter(Ice::LocatorPrx& locator, std::uint64_t number) {
   if (!locator.findAdapterById(adapter_name(number))) throw std::runtime_error{"an adapter has no endpoints"};
 }
 
-// Gives the first `count` servers a new property.
+// Makes an application update that gives the first `count` servers a new property.
 IceGrid::ApplicationUpdateDescriptor make_update(const program_paths& programs, std::uint64_t count) {
   const auto application = make_application(programs, {.servers = count, .adapters = count});
   IceGrid::ApplicationUpdateDescriptor update;
@@ -37,29 +37,29 @@ IceGrid::ApplicationUpdateDescriptor make_update(const program_paths& programs, 
   return update;
 }
 
-// The rows for an idle registry or for an idle node. Each row has the figures of both Muster and the stock IceGrid.
+// The rows of the result table for an idle registry or an idle node. Each row has figures for Muster and for IceGrid.
 class idle_rows {
  public:
   idle_rows(std::string_view program, std::chrono::seconds length)
       : memory_{"node-idle", fmt::format("idle {}: resident memory", program), "MiB"},
         threads_{"node-idle", fmt::format("idle {}: threads", program), "threads"},
-        time_{duration_row("node-idle", fmt::format("idle {}: processor time in {} s", program, length.count()),
-                           at_most(50, target::kind::absolute))} {
+        cpu_time_{duration_row("node-idle", fmt::format("idle {}: processor time in {} s", program, length.count()),
+                               at_most(50, target::kind::absolute))} {
     memory_.targets = threads_.targets = {at_most(1.1)};
   }
 
-  // Stores the negated processor time. `end` adds the later reading, which leaves the time used in between.
-  void begin(product contender, const process& child) { column(time_, contender).push_back(-processor_ms(child)); }
+  // Stores the child's processor time with a minus sign. `end` adds its own reading, so the sum is the time in between.
+  void begin(product contender, const process& child) { column(cpu_time_, contender).push_back(-processor_ms(child)); }
 
   void end(product contender, const process& child) {
-    column(time_, contender).back() += processor_ms(child);
+    column(cpu_time_, contender).back() += processor_ms(child);
     const auto usage = child.memory();
     column(memory_, contender)
         .push_back(static_cast<double>(usage.anonymous_bytes + usage.mapped_bytes) / (1024 * 1024));
     column(threads_, contender).push_back(static_cast<double>(child.thread_count()));
   }
 
-  void append_to(std::vector<row>& rows) const { rows.insert(rows.end(), {memory_, threads_, time_}); }
+  void append_to(std::vector<row>& rows) const { rows.insert(rows.end(), {memory_, threads_, cpu_time_}); }
 
  private:
   static double processor_ms(const process& child) {
@@ -68,7 +68,7 @@ class idle_rows {
 
   row memory_;
   row threads_;
-  row time_;
+  row cpu_time_;
 };
 
 }  // namespace
@@ -96,7 +96,7 @@ void measure_stalled_node(context& env) {
       }
     };
     deployment.nodes.front()->suspend();
-    // The registry waits for the suspended node to answer this ping while the two calls below are measured.
+    // The suspended node never answers this ping. So the two calls below reach a registry that is waiting for the node.
     admin->pingNodeAsync(
         node_name(0), [](bool) {}, [](const std::exception_ptr&) {});
     measure(query, [&] { admin->getServerState(server_name(1)); });
@@ -124,7 +124,7 @@ void measure_activation(context& env) {
     column(one_server, contender).push_back(median(times_ms));
     const auto calls = locate_calls(proxies, located_kind::adapter, count);
     column(all_servers, contender).push_back(duration_ms([&] { run_all(count, /*in_flight=*/count, calls); }));
-    deployment.nodes.front()->stop();  // so that no exiting server disturbs the next measurement
+    deployment.nodes.front()->stop();  // ends the servers now, so that they do not disturb the next measurement
   });
   env.rows.insert(env.rows.end(), {one_server, all_servers});
 }

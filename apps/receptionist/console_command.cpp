@@ -13,7 +13,7 @@ namespace {
 
 using words = std::vector<std::string>;
 
-struct command_form {
+struct command_syntax {
   std::string_view name;
   std::string_view usage;
   std::string_view description;
@@ -32,49 +32,51 @@ result<console_command> make_register(words& arguments) {
 }
 
 template <typename Command>
-result<console_command> make_of_two(words& arguments) {
+result<console_command> make_from_two_arguments(words& arguments) {
   return console_command{Command{std::move(arguments[0]), std::move(arguments[1])}};
 }
 template <typename Command>
-result<console_command> make_of_one(words& arguments) {
+result<console_command> make_from_one_argument(words& arguments) {
   return console_command{Command{std::move(arguments[0])}};
 }
 template <typename Command>
-result<console_command> make_of_key_and_subscriber(words& arguments) {
+result<console_command> make_from_key_and_subscriber(words& arguments) {
   Command out{std::move(arguments[0]), std::nullopt};
   if (arguments.size() == 2) out.name = std::move(arguments[1]);
   return console_command{std::move(out)};
 }
-result<console_command> make_keys(words& arguments) {
+result<console_command> make_show_keys(words& arguments) {
   return console_command{show_keys{arguments.empty() ? std::string{} : std::move(arguments[0])}};
 }
 template <typename Command>
-result<console_command> make_of_none(words&) {
+result<console_command> make_without_arguments(words&) {
   return console_command{Command{}};
 }
 
-constexpr auto forms = std::to_array<command_form>({
+constexpr auto command_syntaxes = std::to_array<command_syntax>({
     {"register", "register KEY NAME [--keep]",
      "register the actor NAME under KEY, creating it if necessary; --keep: stay registered after it stops", 2, 3,
      &make_register},
     {"deregister", "deregister KEY NAME", "remove the registration; the actor continues to run", 2, 2,
-     &make_of_two<deregister_actor>},
-    {"stop", "stop NAME", "stop the actor", 1, 1, &make_of_one<stop_actor>},
-    {"find", "find KEY", "show the registered actors once", 1, 1, &make_of_one<find_key>},
+     &make_from_two_arguments<deregister_actor>},
+    {"stop", "stop NAME", "stop the actor", 1, 1, &make_from_one_argument<stop_actor>},
+    {"find", "find KEY", "show the registered actors once", 1, 1, &make_from_one_argument<find_key>},
     {"subscribe", "subscribe KEY [NAME]",
      "show the registered actors now and after each change; with NAME, that actor subscribes", 1, 2,
-     &make_of_key_and_subscriber<subscribe_key>},
+     &make_from_key_and_subscriber<subscribe_key>},
     {"unsubscribe", "unsubscribe KEY [NAME]", "end the subscription", 1, 2,
-     &make_of_key_and_subscriber<unsubscribe_key>},
+     &make_from_key_and_subscriber<unsubscribe_key>},
     {"send", "send KEY TEXT", "send TEXT to all registered and reachable actors of the built-in type", 2, 2,
-     &make_of_two<send_text>},
-    {"watch", "watch KEY", "report when any of the currently registered actors stops", 1, 1, &make_of_one<watch_key>},
-    {"keys", "keys [PREFIX]", "show the keys with registered actors", 0, 1, &make_keys},
-    {"members", "members", "show the members of the cluster", 0, 0, &make_of_none<show_members>},
-    {"stats", "stats", "show counters", 0, 0, &make_of_none<show_stats>},
-    {"leave", "leave", "leave the cluster, but continue to answer commands", 0, 0, &make_of_none<leave_cluster>},
-    {"quit", "quit", "leave the cluster and exit", 0, 0, &make_of_none<quit_console>},
-    {"help", "help", "show this list", 0, 0, &make_of_none<show_commands>},
+     &make_from_two_arguments<send_text>},
+    {"watch", "watch KEY", "report when any of the currently registered actors stops", 1, 1,
+     &make_from_one_argument<watch_key>},
+    {"keys", "keys [PREFIX]", "show the keys with registered actors", 0, 1, &make_show_keys},
+    {"members", "members", "show the members of the cluster", 0, 0, &make_without_arguments<show_members>},
+    {"stats", "stats", "show counters", 0, 0, &make_without_arguments<show_stats>},
+    {"leave", "leave", "leave the cluster, but continue to answer commands", 0, 0,
+     &make_without_arguments<leave_cluster>},
+    {"quit", "quit", "leave the cluster and exit", 0, 0, &make_without_arguments<quit_console>},
+    {"help", "help", "show this list", 0, 0, &make_without_arguments<show_commands>},
 });
 
 bool is_blank(char byte) noexcept { return byte == ' ' || byte == '\t' || byte == '\r'; }
@@ -107,7 +109,7 @@ result<std::string> read_word(config::text_cursor& cursor) {
   return out;
 }
 
-/// Reads the text of `send`: the rest of the line, without enclosing quotes.
+/// Reads the TEXT of the command `send KEY TEXT`: the rest of the line, without enclosing quotes.
 result<std::string> read_text(config::text_cursor& cursor) {
   if (cursor.peek() == '"') {
     auto word = read_word(cursor);
@@ -125,9 +127,9 @@ result<std::string> read_text(config::text_cursor& cursor) {
 
 std::string command_names_text() {
   std::string out;
-  for (const auto& form : forms) {
-    if (!out.empty()) out += &form == &forms.back() ? " and " : ", ";
-    out += form.name;
+  for (const auto& syntax : command_syntaxes) {
+    if (!out.empty()) out += &syntax == &command_syntaxes.back() ? " and " : ", ";
+    out += syntax.name;
   }
   return out;
 }
@@ -146,25 +148,25 @@ result<std::optional<console_command>> parse_console_command(std::string_view li
   if (cursor.at_end() || cursor.peek() == '#') return std::nullopt;
   auto name = read_word(cursor);
   if (!name) return fail(std::move(name).error());
-  const command_form* form = nullptr;
-  for (const auto& candidate : forms) {
-    if (candidate.name == *name) form = &candidate;
+  const command_syntax* syntax = nullptr;
+  for (const auto& candidate : command_syntaxes) {
+    if (candidate.name == *name) syntax = &candidate;
   }
-  if (form == nullptr) {
+  if (syntax == nullptr) {
     return fail(errc::invalid_argument, "'{}' is not a command; the commands are {}", *name, command_names_text());
   }
   words arguments;
   for (skip_blanks(cursor); !cursor.at_end(); skip_blanks(cursor)) {
-    const bool is_text = form->name == "send" && arguments.size() == 1;
+    const bool is_text = syntax->name == "send" && arguments.size() == 1;
     auto word = is_text ? read_text(cursor) : read_word(cursor);
     if (!word) return fail(std::move(word).error());
     arguments.push_back(*std::move(word));
   }
-  if (arguments.size() < form->arguments_min || arguments.size() > form->arguments_max) {
-    return fail(errc::invalid_argument, "{}: too {} arguments; usage: {}", form->name,
-                arguments.size() < form->arguments_min ? "few" : "many", form->usage);
+  if (arguments.size() < syntax->arguments_min || arguments.size() > syntax->arguments_max) {
+    return fail(errc::invalid_argument, "{}: too {} arguments; usage: {}", syntax->name,
+                arguments.size() < syntax->arguments_min ? "few" : "many", syntax->usage);
   }
-  auto command = form->make(arguments);
+  auto command = syntax->make(arguments);
   if (!command) return fail(std::move(command).error());
   return std::optional{*std::move(command)};
 }
@@ -172,7 +174,7 @@ result<std::optional<console_command>> parse_console_command(std::string_view li
 std::string_view console_commands_text() noexcept {
   static const std::string text = [] {
     std::string out;
-    for (const auto& form : forms) out += fmt::format("{:<28}{}\n", form.usage, form.description);
+    for (const auto& syntax : command_syntaxes) out += fmt::format("{:<28}{}\n", syntax.usage, syntax.description);
     return out;
   }();
   return text;

@@ -9,7 +9,8 @@
 
 namespace muster::apps {
 
-// The commands of `muster receptionist`, one per line.
+// `muster receptionist` is a console that reads one command per line. In the commands below, `key` is a key under which
+// actors register, and `name` is the name of an actor.
 
 struct register_actor {
   std::string key;
@@ -28,7 +29,7 @@ struct find_key {
 };
 struct subscribe_key {
   std::string key;
-  std::optional<std::string> name;  ///< the subscribing actor; by default the console
+  std::optional<std::string> name;  ///< the actor that subscribes; if unset, the console itself subscribes
 };
 struct unsubscribe_key {
   std::string key;
@@ -54,9 +55,9 @@ using console_command =
     std::variant<register_actor, deregister_actor, stop_actor, find_key, subscribe_key, unsubscribe_key, send_text,
                  watch_key, show_keys, show_members, show_stats, leave_cluster, quit_console, show_commands>;
 
-/// Parses one line. Blanks separate words; a word in double quotes may hold blanks and JSON escapes. The text of `send`
-/// is the rest of the line. Returns nullopt for an empty line or a # comment. Fails with `invalid_argument` and a
-/// message that names the mistake and the correct usage.
+/// Parses one line. Blanks separate words; a word in double quotes may hold blanks and JSON escapes. In the command
+/// `send KEY TEXT`, TEXT is the rest of the line. Returns nullopt for an empty line or a # comment. For a malformed
+/// line, fails with `invalid_argument` and a message that names the mistake.
 [[nodiscard]] result<std::optional<console_command>> parse_console_command(std::string_view line);
 
 /// The help text, with one line for each command.

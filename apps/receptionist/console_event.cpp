@@ -19,7 +19,7 @@ std::int64_t microseconds(duration elapsed) {
 
 std::string_view view(const json::string& text) { return {text.data(), text.size()}; }
 
-/// Quotes the text if it would be ambiguous within a line.
+/// Quotes the text if it is empty or contains a special character, such as a space, `=` or a bracket.
 std::string field_text(std::string_view text) {
   const bool is_plain = !text.empty() && text.find_first_of(" \t\n\r\"\\=[](),") == std::string_view::npos &&
                         text.find_first_of(std::string_view{"\0\x1b\x7f", 3}) == std::string_view::npos;
@@ -28,8 +28,8 @@ std::string field_text(std::string_view text) {
 
 std::string field_text(const json::value& value);
 
-/// Shows an actor ref as node and path, followed by its message type if the ref is in a listing. Shows a cluster member
-/// as name and status.
+/// Shows an actor ref as `A/user/laser(muster.echo)`: its node, its path and, if present, its message type. Shows a
+/// cluster member as `B(unreachable)`, and any other object as `(key=value ...)`.
 std::string field_text(const json::object& object) {
   if (const auto* path = object.if_contains("path")) {
     const auto* node = object.if_contains("node");

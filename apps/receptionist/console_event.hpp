@@ -13,10 +13,10 @@
 
 namespace muster::apps {
 
-/// One output event: a name and ordered fields. Names and fields are a stable interface, which
-/// docs/guide-receptionist-command.md describes.
+/// An event that the console (`muster receptionist`) prints: a name and ordered fields. Names and fields are a stable
+/// interface, which docs/guide-receptionist-command.md describes.
 struct console_event {
-  std::string_view name;  ///< a literal
+  std::string_view name;  ///< must point to a string literal
   boost::json::object fields;
 };
 
@@ -28,16 +28,16 @@ class event_sink {
   event_sink& operator=(const event_sink&) = delete;
   virtual ~event_sink() = default;
 
-  /// Drops the event and returns false if the buffer is full.
+  /// Queues the event for output. If the queue is full, drops the event and returns false.
   virtual bool write(const console_event& entry, instant now) = 0;
-  /// True if the buffer is empty.
+  /// True if all queued events have been written.
   [[nodiscard]] virtual bool is_drained() const = 0;
 };
 
 /// Formats a number as a JSON string. The incarnation numbers of nodes and actors need this, because they are too large
 /// for JavaScript's numbers.
 [[nodiscard]] boost::json::string to_json_digits(std::uint64_t number);
-/// `{"node":…,"node_incarnation":…,"path":…,"incarnation":…}`
+/// Formats the address as `{"node":…,"node_incarnation":…,"path":…,"incarnation":…}`.
 [[nodiscard]] boost::json::object to_json(const actor_address& address);
 [[nodiscard]] boost::json::object to_json(const actor_node& node);
 

@@ -14,15 +14,15 @@ namespace {
 using namespace std::chrono_literals;
 namespace json = boost::json;
 
-const actor_address laser{.node = {"A", node_incarnation{18'000'000'000'000'000'000U}},
-                          .path = "/user/laser",
-                          .incarnation = actor_incarnation{7}};
+const actor_address laser_address{.node = {"A", node_incarnation{18'000'000'000'000'000'000U}},
+                                  .path = "/user/laser",
+                                  .incarnation = actor_incarnation{7}};
 
-console_event listing() {
+console_event listing_event() {
   console_event out{"listing", {}};
   out.fields["key"] = to_json_text("third floor");
-  out.fields["refs"] = json::array{to_json(laser)};
-  out.fields["all_refs"] = json::array{to_json(laser)};
+  out.fields["refs"] = json::array{to_json(laser_address)};
+  out.fields["all_refs"] = json::array{to_json(laser_address)};
   return out;
 }
 
@@ -30,23 +30,23 @@ TEST(console_event, is_one_json_object_with_its_name_first_and_its_time_last) {
   constexpr const char* ref =
       R"({"node":"A","node_incarnation":"18000000000000000000","path":"/user/laser","incarnation":"7"})";
   EXPECT_EQ(
-      to_json_line(listing(), instant{1234567us}),
+      to_json_line(listing_event(), instant{1234567us}),
       fmt::format(R"({{"event":"listing","key":"third floor","refs":[{0}],"all_refs":[{0}],"t_us":1234567}})", ref));
 }
 
 TEST(console_event, the_text_form_is_one_short_line) {
-  EXPECT_EQ(to_text_line(listing(), instant{3s}, {.start_time = instant{1s - 42us}}),
+  EXPECT_EQ(to_text_line(listing_event(), instant{3s}, {.start_time = instant{1s - 42us}}),
             R"(   2.000042  listing      key="third floor" refs=[A/user/laser] all_refs=[A/user/laser])");
 }
 
 TEST(console_event, the_text_form_shows_the_message_type_of_a_ref) {
-  json::object typed = to_json(laser);
+  json::object typed = to_json(laser_address);
   typed["type"] = "shop.till";
-  json::object multiline = to_json(laser);
-  multiline["type"] = to_json_text("a\nb");
-  json::object untyped = to_json(laser);
+  json::object type_with_newline = to_json(laser_address);
+  type_with_newline["type"] = to_json_text("a\nb");
+  json::object untyped = to_json(laser_address);
   untyped["type"] = "";
-  EXPECT_EQ(to_text_line({"listing", {{"refs", json::array{typed, multiline, untyped}}}}, instant{}, {}),
+  EXPECT_EQ(to_text_line({"listing", {{"refs", json::array{typed, type_with_newline, untyped}}}}, instant{}, {}),
             R"(   0.000000  listing      refs=[A/user/laser(shop.till) A/user/laser("a\nb") A/user/laser])");
 }
 

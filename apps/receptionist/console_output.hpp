@@ -11,14 +11,14 @@
 
 namespace muster::apps {
 
-/// Writes each event as a line to a file descriptor, and notifies the console when writing fails.
+/// Writes each event as a line to a file descriptor, and notifies an actor (see `attach`) when writing fails.
 class console_output final : public event_sink {
  public:
   struct options {
     int fd{1};
     bool writes_json{false};
     text_style style{};
-    std::size_t bytes_max{std::size_t{16} * 1024 * 1024};
+    std::size_t bytes_max{std::size_t{16} * 1024 * 1024};  ///< the limit for output that is queued but not yet written
   };
 
   [[nodiscard]] static result<std::shared_ptr<console_output>> open(const options& settings);
