@@ -10,8 +10,8 @@ namespace muster::bench {
 struct actor_workload {
   std::string_view label;
   std::string_view unit;
-  double (*actors)(std::size_t threads);
-  double (*baseline)(std::size_t threads);
+  double (*actor_rate)(std::size_t threads);
+  double (*baseline_rate)(std::size_t threads);
 };
 
 [[nodiscard]] const std::vector<actor_workload>& all_actor_workloads();

@@ -24,7 +24,7 @@ inline void poll_until(const std::function<bool()>& condition) {
   }
 }
 
-/// A cluster in this process, over loopback. Its actors count their messages in one shared counter.
+/// A cluster whose nodes all run in this process and talk over loopback. Its actors count their messages in `received`.
 struct counting_cluster {
   explicit counting_cluster(std::size_t size) {
     std::vector<std::string> seeds;
@@ -35,8 +35,8 @@ struct counting_cluster {
     for (muster_node& member : nodes) member.await_members(size);
   }
 
-  actor_ref<work> spawn_counter(std::size_t index, std::string_view name) {
-    return nodes[index].system().spawn<work>(name, [this](work) { ++received; });
+  actor_ref<work> spawn_counter(std::size_t node_index, std::string_view name) {
+    return nodes[node_index].system().spawn<work>(name, [this](work) { ++received; });
   }
 
   /// Returns the mean nanoseconds per handled message. It waits after each burst of messages until all are handled, so
@@ -61,8 +61,8 @@ struct counting_cluster {
     line.remark = "limit: a message sent directly to an actor's ref";
     time_messages(direct, /*bursts=*/1);  // to warm up
     interleaved(env.rounds, 2, [&](std::size_t candidate) {
-      if (candidate == 0) return line.muster.push_back(time_messages(destination, env.scaled(20)));
-      line.constant.push_back(time_messages(direct, env.scaled(20)));
+      if (candidate == 0) return line.muster.push_back(time_messages(destination, /*bursts=*/env.scaled(20)));
+      line.constant.push_back(time_messages(direct, /*bursts=*/env.scaled(20)));
     });
     env.rows.push_back(std::move(line));
   }

@@ -15,7 +15,7 @@ struct message_times {
   std::int64_t round_trip_ns{0};  ///< there and back, the median of later messages
 };
 
-/// Sends messages to the actor of `register_clock_actor` on another node, one at a time. Throws if one is lost.
+/// Sends messages one at a time to another node's clock actor. Throws if a message is lost.
 [[nodiscard]] message_times time_messages(muster_node& node);
 
 }  // namespace muster::bench

@@ -11,7 +11,7 @@
 
 namespace muster::bench {
 
-/// CLOCK_MONOTONIC, which is comparable between the processes of a measurement.
+/// Reads CLOCK_MONOTONIC. All processes on a machine share this clock, so their times can be compared.
 [[nodiscard]] inline std::int64_t now_ns() {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::steady_clock::now().time_since_epoch())
       .count();

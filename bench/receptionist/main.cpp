@@ -1,5 +1,5 @@
-// ./dev bench receptionist: compares Muster's receptionist with Erlang's pg, in one run on one machine. This program
-// starts all nodes. A Muster node is this same program, run with --peer; an Erlang node runs pg_peer.erl.
+// ./dev bench receptionist: compares Muster's receptionist with Erlang's pg (process groups) on one machine. This
+// program starts all nodes. A Muster node is this same program, run with --peer; an Erlang node runs pg_peer.erl.
 #include <signal.h>
 
 #include <algorithm>
@@ -115,9 +115,9 @@ int measure(const arguments& args, const std::string& command) {
              .rounds = args.rounds,
              .names = names_of_sides()};
   for (const auto& entry : all_receptionist_measurements()) {
-    const bool is_named =
+    const bool is_selected =
         std::find(args.selected_names.begin(), args.selected_names.end(), entry.name) != args.selected_names.end();
-    if (!args.selected_names.empty() && !is_named) continue;
+    if (!args.selected_names.empty() && !is_selected) continue;
     plan.tasks.push_back({entry.name, entry.description, [&env, &entry] { entry.run(env); }});
   }
   return measure(plan, env.rows);
@@ -132,7 +132,7 @@ int run(int argc, char** argv) {
     for (const auto& entry : all_receptionist_measurements()) fmt::print("{:16}{}\n", entry.name, entry.description);
     return 0;
   }
-  ::signal(SIGPIPE, SIG_IGN);  // writing to a dead node should report an error
+  ::signal(SIGPIPE, SIG_IGN);  // so that a write to a dead node fails instead of killing this program
   std::string command = "bench-receptionist";
   for (int n = 1; n < argc; ++n) command += fmt::format(" {}", argv[n]);
   return measure(args, command);

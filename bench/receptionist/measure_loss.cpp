@@ -9,16 +9,16 @@ namespace muster::bench {
 
 namespace {
 
-constexpr std::size_t sampled_keys = 100;
+constexpr std::size_t sampled_key_count = 100;
 
 // Kills one node, and returns the milliseconds until a survivor lists none of the victim's registrations as reachable.
-// The survivor measures this by subscribing to a sample of the keys. Afterwards it checks all keys.
+// The survivor subscribes to a sample of the keys. When those have no actors left, it polls the other keys.
 double time_node_loss(receptionist_context& env, side contender, std::size_t count) {
   peer_group nodes{env, contender};
   auto& victim = nodes[2];
   auto& survivor = nodes[1];
   victim.ask(fmt::format("fill lost- {}", count));
-  survivor.ask(fmt::format("sample lost- {} {}", count, sampled_keys));
+  survivor.ask(fmt::format("sample lost- {} {}", count, sampled_key_count));
   survivor.send_line(fmt::format("gone lost- {}", count));
   const auto start_ns = now_ns();
   victim.child().kill();

@@ -25,7 +25,7 @@ std::vector<double> traffic_of(peer_process& node, std::chrono::seconds window) 
   const auto rate = [&](std::size_t n) {
     return static_cast<double>(after.at(n) - before.at(n)) / static_cast<double>(window.count());
   };
-  return {rate(1), rate(2)};
+  return {rate(1), rate(2)};  // the answer to `traffic` is: frames, bytes, gossip bytes
 }
 
 double bytes_per_registration(std::int64_t before, std::int64_t after, std::size_t count) {
@@ -38,7 +38,7 @@ struct memory_sample {
 };
 
 memory_sample memory_of(peer_process& node) {
-  node.ask("settle");
+  node.ask("settle");  // releases free heap memory
   const auto in_use = node.ask("heap").at(0);
   return {static_cast<std::int64_t>(node.child().memory().anonymous_bytes), in_use};
 }
@@ -72,8 +72,8 @@ void measure_idle_traffic(receptionist_context& env) {
 
 void measure_memory(receptionist_context& env) {
   const auto count = env.scaled(100'000);
-  for (const bool has_own_actor : {false, true}) {
-    const auto* layout = has_own_actor ? "one actor per key" : "one actor for all keys";
+  for (const bool has_actor_per_key : {false, true}) {
+    const auto* layout = has_actor_per_key ? "one actor per key" : "one actor for all keys";
     std::vector<row> rows;
     for (const auto* location : {"local", "remote"}) {
       rows.push_back({.measurement = "memory",
@@ -89,7 +89,7 @@ void measure_memory(receptionist_context& env) {
       auto& a = nodes[0];
       auto& b = nodes[1];
       // Spawn the actors first, so that their own memory is not counted.
-      if (has_own_actor) a.ask(fmt::format("spawn {}", count));
+      if (has_actor_per_key) a.ask(fmt::format("spawn {}", count));
       const auto a_before = memory_of(a);
       const auto b_before = memory_of(b);
       a.ask(fmt::format("fill memory- {}", count));
@@ -112,7 +112,7 @@ void measure_messages(receptionist_context& env) {
                .unit = std::string{entry.unit},
                .targets = {at_least(0.7, target::kind::of_constant)}};
       interleaved(env.rounds, 2, [&](std::size_t n) {
-        (n == 0 ? line.muster : line.constant).push_back((n == 0 ? entry.actors : entry.baseline)(threads));
+        (n == 0 ? line.muster : line.constant).push_back((n == 0 ? entry.actor_rate : entry.baseline_rate)(threads));
       });
       env.rows.push_back(std::move(line));
     }

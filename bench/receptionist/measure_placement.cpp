@@ -65,8 +65,9 @@ double bytes_per_entity(std::size_t count) {
 double failover_ms(receptionist_context& env, bool keep_majority) {
   peer_group nodes{env, side::muster, /*count=*/3,
                    keep_majority ? std::vector<std::string>{"--keep-majority"} : std::vector<std::string>{}};
-  for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].ask("host");
-  // If a member that has just joined refuses connections, the others do not conclude that it has stopped.
+  for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].ask("host");  // every node offers to run the singleton
+  // The other nodes notice the kill quickly because their connections are refused. But with keep_majority they ignore
+  // refusals from a member that has just joined, so wait first.
   // tidy: allow, because no event reports when a member is no longer new
   if (keep_majority) std::this_thread::sleep_for(muster_node_options::majority_delay);
   nodes[2].ask("singleton a");  // waits until the singleton answers from node a, which is `nodes[0]`
@@ -85,8 +86,8 @@ void measure_entities(receptionist_context& env) {
                       .muster = {bytes_per_entity(count)},
                       .targets = {at_most(1024, target::kind::absolute)}});
   counting_cluster group{2};
-  const auto direct =
-      message::remote_ref_of<work>(group.nodes[0].system().kernel(), group.spawn_counter(1, "counter").address());
+  const auto direct = message::remote_ref_of<work>(group.nodes[0].system().kernel(),
+                                                   group.spawn_counter(/*node_index=*/1, "counter").address());
   group.compare(env, {.measurement = "entities", .label = "a message to an entity on another node", .unit = "ns"},
                 keyed_sender{start_carts(group)}, direct);
 }

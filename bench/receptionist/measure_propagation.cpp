@@ -21,8 +21,8 @@ std::vector<double> p50_and_p99(const std::vector<double>& samples) {
   return {quantile(samples, 0.5), quantile(samples, 0.99)};
 }
 
-// The time from registering on the first node until the subscriber has the listing. Each registration is withdrawn
-// before the next one.
+// Measures the time from a registration on the first node until the subscriber has the listing. Each registration is
+// withdrawn before the next one.
 std::vector<double> one_change_at_a_time(receptionist_context& env, side contender, std::size_t subscriber_node,
                                          const std::vector<std::string>& muster_options = {}) {
   peer_group nodes{env, contender, /*count=*/3, muster_options};
@@ -42,7 +42,7 @@ std::vector<double> one_change_at_a_time(receptionist_context& env, side contend
   return p50_and_p99(samples);
 }
 
-// The time that one message takes from process a to process b over the bare transport.
+// Measures the time that one frame takes between two processes that run only the cluster transport.
 std::vector<double> raw_one_way(receptionist_context& env) {
   const auto folder = env.folder.make("raw");
   peer_process a{"raw a", {env.own_program, "--raw-peer"}, folder / "a.log"};
@@ -79,7 +79,7 @@ void measure_one_change(receptionist_context& env) {
                     .unit = "µs",
                     .targets = {at_most(1), at_most(3, target::kind::of_constant)}});
   }
-  // The bare transport is the baseline. Its runs alternate with those of Erlang's pg and of Muster.
+  // The transport alone is a second baseline (`row::constant`). Its runs alternate with those of pg and Muster.
   interleaved(env.rounds, env.sides.size() + 1, [&](std::size_t n) {
     const bool is_raw = n == env.sides.size();
     const auto samples = is_raw ? raw_one_way(env) : one_change_at_a_time(env, env.sides[n], /*subscriber_node=*/1);
@@ -89,7 +89,7 @@ void measure_one_change(receptionist_context& env) {
   });
   for (auto& line : rows) env.rows.push_back(std::move(line));
 
-  // The subscriber above is on the second node, to which both Muster and pg send first. The third node is served later.
+  // Both Muster and pg send a change to the second node before the third, so also measure a subscriber on the third.
   measure_interleaved(env, variant_rows("the subscriber on the third node"),
                       [&](side contender) { return one_change_at_a_time(env, contender, /*subscriber_node=*/2); });
   measure_interleaved(env, variant_rows("Muster's `spin` at 1 ms"), [&](side contender) {
@@ -107,7 +107,7 @@ void measure_first_message(receptionist_context& env) {
   for (int i = 0; i < env.rounds; ++i) {
     peer_group nodes{env, side::muster};
     nodes[2].ask("clock");
-    const auto times = nodes.add_node(env).ask("first");  // the fields of `message_times`
+    const auto times = nodes.add_node(env).ask("first");  // returns first_ns, later_ns, round_trip_ns
     first.muster.push_back(static_cast<double>(times.at(0)) / ns_per_us);
     first.constant.push_back(static_cast<double>(times.at(1) + times.at(2)) / ns_per_us);
     later.muster.push_back(static_cast<double>(times.at(1)) / ns_per_us);

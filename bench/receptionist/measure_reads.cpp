@@ -9,7 +9,7 @@ namespace muster::bench {
 
 namespace {
 
-constexpr int member_count = 100;
+constexpr int remote_actor_count = 100;
 
 double per_second(std::size_t count, std::int64_t elapsed_ns) {
   return static_cast<double>(count) / (static_cast<double>(elapsed_ns) / 1e9);
@@ -29,13 +29,13 @@ void measure_reads(receptionist_context& env) {
     auto& a = nodes[0];
     auto& b = nodes[1];
     b.ask("follow crowd");
-    a.ask(fmt::format("spawn {}", member_count));
-    a.ask("crowd crowd");  // the command, then the key
-    b.ask(fmt::format("await crowd {}", member_count));
+    a.ask(fmt::format("spawn {}", remote_actor_count));
+    a.ask("crowd crowd");  // the command `crowd` registers all actors under a key, here "crowd"
+    b.ask(fmt::format("await crowd {}", remote_actor_count));
     const auto lookups = env.scaled(contender == side::pg ? 200'000 : 5'000'000);
     const auto finds = env.scaled(100'000);
     const auto lookup_reply = b.ask(fmt::format("lookup crowd {}", lookups));
-    if (lookup_reply.at(1) != member_count) throw std::runtime_error{"a lookup has missed some members"};
+    if (lookup_reply.at(1) != remote_actor_count) throw std::runtime_error{"a lookup has missed some members"};
     const auto find_reply = b.ask(fmt::format("find crowd {}", finds));
     return std::vector{per_second(lookups, lookup_reply.at(0)), per_second(finds, find_reply.at(0))};
   });
@@ -54,7 +54,7 @@ void measure_throughput(receptionist_context& env) {
       peer_group nodes{env, contender, node_count};
       nodes[0].ask(fmt::format("churn {} 64", count / 10));  // to warm up
       const auto elapsed_ns = nodes[0].ask(fmt::format("churn {} 64", count)).at(0);
-      return std::vector{per_second(2 * count, elapsed_ns)};
+      return std::vector{per_second(2 * count, elapsed_ns)};  // `count` registrations and as many deregistrations
     });
   }
 }

@@ -8,7 +8,7 @@ namespace muster::bench {
 
 void measure_path_router(receptionist_context& env) {
   counting_cluster group{2};
-  group.spawn_counter(1, "counter");
+  group.spawn_counter(/*node_index=*/1, "counter");
   const path_router<work> counters{group.nodes[0].system(), group.nodes[0].node(),
                                    well_known_path<work>{"/user/counter"}};
   poll_until([&] { return counters.routees().is_settled; });

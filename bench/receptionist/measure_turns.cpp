@@ -62,7 +62,7 @@ double longest_turn_ms(muster::receptionist::listing_table& table, directory_upd
 }
 
 std::vector<double> time_receptionist_turns(std::size_t count) {
-  const auto leaver_origin = gossip::make_origin("n2", 1);
+  const auto leaver_origin = gossip::make_origin("n2", /*incarnation_number=*/1);
   muster::receptionist::listing_table table{
       {}, std::make_shared<muster::receptionist::snapshot_table>(), gossip::node_id{"n1"}, {}};
   for (std::size_t i = 0; i < 100; ++i) {
@@ -72,18 +72,20 @@ std::vector<double> time_receptionist_turns(std::size_t count) {
   for (std::size_t i = 0; i < count; ++i) {
     changes.push_back({gossip::shared_text{key_of(i)}, leaver_origin, actor_entry(), /*vanished=*/false});
   }
-  std::vector<double> out{longest_turn_ms(table, {.changes = changes})};
-  out.push_back(longest_turn_ms(table, {.reachability_changes = {{leaver_origin, reachability::state::unreachable}}}));
+  std::vector<double> times_ms{longest_turn_ms(table, {.changes = changes})};
+  times_ms.push_back(
+      longest_turn_ms(table, {.reachability_changes = {{leaver_origin, reachability::state::unreachable}}}));
   for (auto& change : changes) change.vanished = true;
-  out.push_back(longest_turn_ms(
+  times_ms.push_back(longest_turn_ms(
       table, {.changes = std::move(changes), .reachability_changes = {{leaver_origin, reachability::state::gone}}}));
-  return out;
+  return times_ms;
 }
 
 std::vector<double> time_gossip_turns(std::size_t count) {
   prng random{1};
-  const auto leaver_origin = gossip::make_origin("n2", 1);
-  const auto survivor = *gossip::replicator::make({}, gossip::make_origin("n1", 1), random, instant{});
+  const auto leaver_origin = gossip::make_origin("n2", /*incarnation_number=*/1);
+  const auto survivor =
+      *gossip::replicator::make({}, gossip::make_origin("n1", /*incarnation_number=*/1), random, instant{});
   const auto leaver = *gossip::replicator::make({}, leaver_origin, random, instant{});
   for (std::size_t i = 0; i < count; ++i) (void)leaver->add(key_of(i), actor_entry());
   (void)leaver->poll_ready();

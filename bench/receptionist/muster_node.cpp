@@ -49,7 +49,7 @@ struct muster_node::parts {
   explicit parts(const muster_node_options& settings)
       : system{"bench",
                {.runs_on =
-                    os::actor_pool::make({.spin = settings.should_spin ? muster_node_options::spin : duration{0}})
+                    os::actor_pool::make({.spin = settings.should_spin ? muster_node_options::spin_time : duration{0}})
                         .value()}},
         node{join(system, settings)},
         services{receptionist::start(system, node)} {

@@ -23,9 +23,9 @@ struct muster_node_options {
   std::string listen;              ///< if empty, the node runs without a cluster
   std::vector<std::string> seeds;  ///< endpoints of other nodes
   bool keep_majority{false};
-  bool should_spin{false};  ///< whether an idle thread of the pool spins for the time `spin` before it sleeps
+  bool should_spin{false};  ///< whether an idle thread of the actor pool spins for `spin_time` before it sleeps
   static constexpr std::chrono::seconds majority_delay{2};
-  static constexpr std::chrono::milliseconds spin{1};
+  static constexpr std::chrono::milliseconds spin_time{1};
 };
 
 struct traffic {

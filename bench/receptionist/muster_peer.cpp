@@ -59,20 +59,20 @@ class ack_counter {
   actor_system& system_;
 };
 
-/// Registers and deregisters one actor `count` times in total. It does so under `outstanding` keys in parallel.
+/// Registers and deregisters one actor `count` times in total, under `key_count` keys in parallel.
 class churner final : public actor<std::variant<registered, deregistered>> {
  public:
-  churner(receptionist::handle services, actor_ref<work> actor, std::size_t count, std::size_t outstanding,
+  churner(receptionist::handle services, actor_ref<work> actor, std::size_t count, std::size_t key_count,
           std::shared_ptr<std::promise<void>> done)
       : services_{std::move(services)},
         actor_{std::move(actor)},
         left_to_start_{count},
         left_to_finish_{count},
-        outstanding_{outstanding},
+        key_count_{key_count},
         done_{std::move(done)} {}
 
   void on_start(context& self) override {
-    for (const auto& key : make_keys("churn-", outstanding_)) start_cycle(self, key);
+    for (const auto& key : make_keys("churn-", key_count_)) start_cycle(self, key);
   }
   void receive(context& self, message_type message) override {
     if (const auto* ack = std::get_if<registered>(&message)) {
@@ -94,14 +94,14 @@ class churner final : public actor<std::variant<registered, deregistered>> {
   actor_ref<work> actor_;
   std::size_t left_to_start_;
   std::size_t left_to_finish_;
-  std::size_t outstanding_;
+  std::size_t key_count_;
   std::shared_ptr<std::promise<void>> done_;
 };
 
 }  // namespace
 
 muster_peer::muster_peer(muster_node& node) : node_{node}, followed_{std::make_shared<followed_keys>()} {
-  spawn(1);
+  spawn(/*count=*/1);
   follower_ = node_.system().spawn<listing<work>>("follower", [followed = followed_](const listing<work>& current) {
     const auto size = current.refs.size();
     const auto arrival_ns = now_ns();
@@ -229,13 +229,13 @@ muster_peer::numbers muster_peer::sample(const std::string& prefix, std::size_t 
   for (std::size_t i = 0; i < sample_count; ++i) keys.insert(key_name(prefix, i * count / sample_count));
   sampled_keys_.assign(keys.begin(), keys.end());
   for (const auto& key : sampled_keys_) follow(key);
-  for (const auto& key : sampled_keys_) (void)followed_->await(key, 1);
+  for (const auto& key : sampled_keys_) (void)followed_->await(key, /*size=*/1);
   return {};
 }
 
 muster_peer::numbers muster_peer::await_no_actors(const std::string& prefix, std::size_t count) {
   std::int64_t last_ns = 0;
-  for (const auto& key : sampled_keys_) last_ns = std::max(last_ns, followed_->await(key, 0));
+  for (const auto& key : sampled_keys_) last_ns = std::max(last_ns, followed_->await(key, /*size=*/0));
   const auto remaining_keys = keys_with_actors(prefix, count);
   for (const auto& key : remaining_keys) {
     // There are too many keys to subscribe to, so poll.
@@ -281,10 +281,10 @@ muster_peer::numbers muster_peer::find(const std::string& key, std::size_t count
   return {elapsed_ns};
 }
 
-muster_peer::numbers muster_peer::churn(std::size_t count, std::size_t outstanding) {
+muster_peer::numbers muster_peer::churn(std::size_t count, std::size_t key_count) {
   const auto done = std::make_shared<std::promise<void>>();
   const auto start_ns = now_ns();
-  const auto worker = node_.system().spawn<churner>("", node_.services(), actors_.front(), count, outstanding, done);
+  const auto worker = node_.system().spawn<churner>("", node_.services(), actors_.front(), count, key_count, done);
   done->get_future().wait();
   const auto elapsed_ns = now_ns() - start_ns;
   node_.system().stop(worker);
@@ -297,7 +297,7 @@ muster_peer::numbers muster_peer::heap_bytes() {
 }
 
 int serve_as_muster_peer(const muster_node_options& settings) {
-  std::ios::sync_with_stdio(false);  // otherwise `getline` makes three calls of the C library for each character
+  std::ios::sync_with_stdio(false);  // makes `getline` faster
   muster_node node{settings};
   muster_peer peer{node};
   std::string line;

@@ -18,25 +18,25 @@ namespace muster::bench {
 ///
 ///     members N          waits for N members
 ///     spawn N            starts N actors for the commands below
-///     follow KEY         subscribes
+///     follow KEY         subscribes to the key
 ///     await KEY N        waits for a listing with N actors; returns its arrival time
 ///     register KEY       registers the first actor and waits for the acknowledgement; returns the start time
 ///     deregister KEY     like register, but deregisters the actor
-///     fill PREFIX N      registers one actor (round robin) under each key; returns start and end times
+///     fill PREFIX N      registers one actor under each key, taking the actors in turn; returns start and end times
 ///     crowd KEY          registers all actors under one key
 ///     count PREFIX N     returns how many of these keys have an actor
-///     sample PREFIX N M  follows M evenly spread keys and the last one, and waits until each has an actor
-///     gone PREFIX N      waits until these keys have no actor; returns that time, and how many keys still had an actor
-///                        when the keys of `sample` had none
+///     sample PREFIX N M  subscribes to M evenly spread keys and the last key, and waits until each has an actor
+///     gone PREFIX N      waits until the keys of `sample` have no actor, then polls the other keys until they have
+///                        none either; returns the end time, and how many keys still had an actor after the first wait
 ///     lookup KEY N       does N lookups; returns nanoseconds and the number of actors
 ///     find KEY N         sends N find messages, one at a time; returns nanoseconds
-///     churn N M          registers and deregisters N times, up to M at a time; returns nanoseconds
+///     churn N M          registers and deregisters an actor N times, under M keys in parallel; returns nanoseconds
 ///     settle             releases free heap memory to the operating system
 ///     heap               returns the bytes in use
 ///     traffic            returns the frames, bytes and gossip bytes sent so far (muster only)
 ///     clock              registers an actor that answers with each message's arrival time (muster only)
 ///     first              times messages to the `clock` actor of another node; returns `message_times` (muster only)
-///     host               hosts a singleton that answers with the name of its node (muster only)
+///     host               offers to run a singleton that answers with the name of its node (muster only)
 ///     singleton NODE     waits until that singleton answers from NODE; returns that time (muster only)
 class muster_peer {
  public:
@@ -59,7 +59,7 @@ class muster_peer {
   numbers await_no_actors(const std::string& prefix, std::size_t count);
   numbers lookup(const std::string& key, std::size_t count);
   numbers find(const std::string& key, std::size_t count);
-  numbers churn(std::size_t count, std::size_t outstanding);
+  numbers churn(std::size_t count, std::size_t key_count);
   numbers heap_bytes();
 
   [[nodiscard]] std::vector<service_key<work>> keys_with_actors(const std::string& prefix, std::size_t count) const;

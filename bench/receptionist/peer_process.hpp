@@ -12,7 +12,7 @@
 namespace muster::bench {
 
 /// A child process that reads one command per line and answers each with one line: "ok" and numbers, or "error" and a
-/// reason. An "error" answer is thrown as an exception.
+/// reason. The functions that read an answer throw on "error".
 class peer_process {
  public:
   peer_process(std::string name, const std::vector<std::string>& command, const std::filesystem::path& log);
@@ -33,7 +33,6 @@ class peer_process {
   [[nodiscard]] process& child() noexcept { return process_; }
 
  private:
-  /// The constructor of `peer_process` closes the child's ends of the pipes after it has started the child.
   struct pipes {
     pipes();
     int to_child[2] = {-1, -1};
@@ -47,7 +46,7 @@ class peer_process {
   pipes pipes_;
   process process_;
   std::string last_command_;
-  std::string unread_;  // received, but not yet a complete line
+  std::string unread_;  // received, but not yet returned by `read_line`
 };
 
 }  // namespace muster::bench

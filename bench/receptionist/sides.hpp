@@ -15,10 +15,12 @@
 
 namespace muster::bench {
 
+/// The two compared products. `pg` is Erlang's module for process groups.
 enum class side : std::uint8_t { pg, muster };
 
 [[nodiscard]] std::string_view to_text(side contender) noexcept;
 
+/// In the table, `row::stock` is the column "pg", and `row::constant` is the column "limit".
 [[nodiscard]] side_names names_of_sides();
 [[nodiscard]] inline std::vector<double>& column_of(row& line, side contender) {
   return contender == side::pg ? line.stock : line.muster;
@@ -29,7 +31,7 @@ class pg_environment {
  public:
   pg_environment(work_directory& folder, const std::filesystem::path& source);
 
-  /// The command that starts a node and connects it to the others.
+  /// The command that starts a node and connects it to the nodes named in `others`.
   [[nodiscard]] std::vector<std::string> command(const std::string& name, const std::vector<std::string>& others) const;
 
  private:
