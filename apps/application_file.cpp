@@ -38,7 +38,7 @@ result<IceGrid::ApplicationDescriptor> read_default_templates(const std::string&
 result<std::vector<std::string>> deploy_application_file(const Ice::CommunicatorPtr& communicator,
                                                          const std::string& path,
                                                          std::span<const std::string> targets_and_variables,
-                                                         const std::filesystem::path& record_file) {
+                                                         const std::filesystem::path& last_deployed_file) {
   const auto client = ice::admin_client::log_in(communicator, ice::admin_client::purpose::for_writing);
   if (!client) return fail(client.error());
   auto options = descriptor::xml::options_from(targets_and_variables);
@@ -47,7 +47,7 @@ result<std::vector<std::string>> deploy_application_file(const Ice::Communicator
   if (!loaded) return fail(loaded.error());
 
   const bytes encoded = descriptor::encode(loaded->descriptor);
-  if (os::read_file(record_file, encoded.size()) == encoded) {
+  if (os::read_file(last_deployed_file, encoded.size()) == encoded) {
     const auto deployed = client->application(loaded->descriptor.name);
     if (!deployed && deployed.error().code != errc::not_found) return fail(deployed.error());
     if (deployed && descriptor::encode(deployed->descriptor) != encoded) {
@@ -61,7 +61,9 @@ result<std::vector<std::string>> deploy_application_file(const Ice::Communicator
   auto stored = client->sync(loaded->descriptor, ice::admin_client::restarts::allowed);
   if (!stored && stored.error().code == errc::not_found) stored = client->add(loaded->descriptor);
   if (!stored) return fail(stored.error().code, "{}: {}", path, stored.error().message);
-  if (const auto saved = os::save_file(record_file, encoded); !saved) loaded->warnings.push_back(saved.error().message);
+  if (const auto saved = os::save_file(last_deployed_file, encoded); !saved) {
+    loaded->warnings.push_back(saved.error().message);
+  }
   return std::move(loaded->warnings);
 }
 

@@ -11,11 +11,12 @@
 namespace muster::apps {
 namespace {
 
-// Texts are cut to this size, so that one client cannot push all other records out of the log with a few long names.
+// Each string in a record is cut to this size. The log's size is limited, so a few huge names from one client could
+// otherwise push out all other records.
 constexpr std::size_t audit_text_bytes_max = 1024;
 
-// Both overloads append `,"name":value`, unless the value is empty or zero. They run for every change, so for speed
-// they build no JSON document.
+// Both overloads append `,"name":value`, unless the value is empty or zero. They write the text directly, which
+// is faster than building a `boost::json::object` for every change to the registry.
 void append_member(std::string& line, std::string_view name, std::string_view text) {
   if (text.empty()) return;
   text = text.substr(0, audit_text_bytes_max);

@@ -68,11 +68,13 @@ result<configuration> load_configuration(property_arguments arguments) {
   return out;
 }
 
-/// Whether a master without IceGrid.InstanceName takes its instance name from the identity category of
-/// Ice.Default.Locator. IceGrid's own master never does. Muster's master does if clients may already rely on that
-/// name. That is the case if the database is about to be copied from another replica, was last served under a name
-/// other than the default (a promoted slave), or has data but no recorded name (an earlier version of Muster wrote it).
-result<bool> takes_name_of_locator(const config::property_map& properties, const config::start_options& start) {
+/// Whether a master without IceGrid.InstanceName uses the instance name `Foo` when Ice.Default.Locator is
+/// `Foo/Locator`. IceGrid's master never does. Muster's master does in three cases, where clients may rely on `Foo`:
+/// - The database is about to be copied from another replica.
+/// - The database records an instance name other than the default, as a promoted slave's does.
+/// - The database has data but records no instance name, because an earlier version of Muster wrote it.
+result<bool> takes_instance_name_from_locator(const config::property_map& properties,
+                                              const config::start_options& start) {
   if (start.initialise_from_replica) return true;
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
   // The daemon may chdir to / before it opens the database.
@@ -86,7 +88,7 @@ result<bool> takes_name_of_locator(const config::property_map& properties, const
 result<void> choose_instance_name(configuration& loaded, const config::start_options& start) {
   const auto suggested_name = config::name_suggested_by_locator(loaded.properties);
   if (!suggested_name) return {};
-  const auto takes_name = takes_name_of_locator(loaded.properties, start);
+  const auto takes_name = takes_instance_name_from_locator(loaded.properties, start);
   if (!takes_name) return fail(takes_name.error());
   config::set_instance_name(loaded.properties,
                             *takes_name ? *suggested_name : std::string{config::default_instance_name});
@@ -97,7 +99,7 @@ result<void> choose_instance_name(configuration& loaded, const config::start_opt
   return {};
 }
 
-/// Skips the names below `IceGrid.`, because they are checked when the settings are read.
+/// Skips the properties that begin with `IceGrid.`. The code that reads the daemon's settings checks those.
 void warn_of_unknown_ice_properties(configuration& loaded) {
   for (const auto& [name, value] : loaded.properties) {
     if (name.starts_with("IceGrid.") || !ice::is_unknown_to_ice(name)) continue;

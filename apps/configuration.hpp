@@ -19,7 +19,7 @@ struct configuration {
   config::property_sources sources{};
   std::vector<std::string> warnings{};
 
-  /// Appends the file and line of the property that the message begins with; see `property_sources::explain`.
+  /// If `message` begins with the name of a property, appends the file and line that set the property.
   [[nodiscard]] std::string explain(const std::string& message) const { return sources.explain(message, properties); }
 };
 
@@ -29,8 +29,8 @@ struct configuration {
                                                               config::daemon_kind kind,
                                                               const config::start_options& start);
 
-/// Loads the properties of a tool, and prints a warning for each line of a configuration file that has no effect. Tools
-/// share these files with other programs, so any property name is allowed.
+/// Loads the properties of a tool, and warns of configuration lines that have no effect. Unknown property names cause
+/// no warning, because tools share their configuration files with other programs.
 [[nodiscard]] result<config::property_map> load_tool_properties(std::string_view program,
                                                                 const property_arguments& arguments);
 

@@ -5,9 +5,9 @@
 
 namespace muster::apps {
 
-/// Marks a restored or copied database, so that its next start as master begins a new term (a numbered period with one
-/// master). That is needed because the original may have received more changes after the copy was made. Other replicas
-/// may have those changes, under the serial numbers that this master would use next.
+/// Marks a restored or copied database, so that the next master that starts on it begins a new term (as in Raft). The
+/// original database may have received more changes after the copy was made, and other replicas may have them. In
+/// the old term, the master would reuse those changes' serial numbers.
 [[nodiscard]] result<void> mark_for_new_term(os::lmdb_store& store);
 
 }  // namespace muster::apps

@@ -14,7 +14,7 @@ namespace muster::apps {
 namespace {
 
 // Runs the daemon once the log is open. Returns the exit status, and writes the reason for a failure to the log or to
-// standard error. `link` leads to the command that forked this daemon, and is null in the foreground.
+// standard error. `link` connects a forked daemon to its waiting parent process, and is null in the foreground.
 int serve(const daemon_description& description, event_log& log, os::daemon_link* link) {
   lifetime process_lifetime;
   const configuration& loaded = description.loaded_configuration;
@@ -92,8 +92,8 @@ bool lifetime::ends_within(std::chrono::milliseconds timeout) {
 }
 
 int run_daemon(const daemon_description& description) {
-  // This must happen before any thread exists: threads inherit the blocked signals, and a fork copies only the calling
-  // thread.
+  // Block the signals and fork before other threads exist: new threads inherit the signal mask, and a fork copies only
+  // the calling thread.
   os::ignore_write_signals();
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
   std::optional<os::daemon_link> link;

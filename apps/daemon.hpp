@@ -17,10 +17,10 @@
 
 namespace muster::apps {
 
-/// Lets a daemon's main thread wait for steps of the start, and for the request to end. Any thread may call it.
+/// Lets a daemon's main thread wait for startup steps, and for a request to shut down. Thread-safe.
 class lifetime {
  public:
-  /// A step of the start that the main thread can wait for. Only `lifetime` accesses `is_reached`.
+  /// A startup step that the main thread can wait for. Only `lifetime` accesses `is_reached`.
   struct milestone {
     bool is_reached{false};
   };
@@ -42,7 +42,7 @@ class lifetime {
   std::optional<std::string> end_reason_;
 };
 
-/// A replica or a node as a process. Only the main thread calls it.
+/// The daemon that `run_daemon` runs: a registry replica or a node. Only the main thread calls its functions.
 class daemon_process {
  public:
   daemon_process() = default;
@@ -51,12 +51,12 @@ class daemon_process {
   /// Stops cleanly, within a bounded time, and closes everything that was opened.
   virtual ~daemon_process() = default;
 
-  /// Checks everything that the settings refer to, and locks the data directory. After an error the process cannot
-  /// start. `on_ready` is called, on any thread, when the process begins to serve.
+  /// Checks the files and other resources that the settings name, and locks the data directory. If it fails, do not
+  /// call `start`. `on_ready` is called, on any thread, when the process begins to serve.
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
   /// Starts serving, after `open`.
   virtual void start() = 0;
-  /// Returns a log that forwards to the log given at construction, and also shows the events to remote administrators.
+  /// Returns a log that writes each event to the daemon's log, and also shows it to remote administrators.
   [[nodiscard]] virtual event_log& log() = 0;
 };
 
@@ -64,15 +64,15 @@ struct daemon_description {
   std::string_view program;  ///< the command as the user typed it
   std::string_view kind;     ///< a literal: "replica" or "node"
   std::string name;
-  config::daemon_request background;
+  config::daemon_request background;  ///< --daemon and related options
   config::log_settings log;
   configuration loaded_configuration;
   std::vector<std::string> warnings;  ///< about the settings
   std::function<std::unique_ptr<daemon_process>(event_log&, lifetime&)> make;
 };
 
-/// Runs a daemon until a signal or the daemon itself ends it, and returns the exit code. Call it before any other
-/// thread is started.
+/// Runs a daemon until a signal arrives or `lifetime::end` is called, and returns the exit code. Call this function
+/// before any other thread is started.
 [[nodiscard]] int run_daemon(const daemon_description& description);
 
 /// Prints why a daemon does not start, and returns the exit code.

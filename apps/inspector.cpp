@@ -23,14 +23,14 @@ void inspector::close() {
   files_.stop();
 }
 
-void inspector::inspect_own(const node_protocol::inspection& request, const node_protocol::inspection_done& done) {
+void inspector::inspect_this_process(const node_protocol::inspection& request,
+                                     const node_protocol::inspection_done& done) {
   const auto* call = std::get_if<node_protocol::facet_call>(&request);
   if (call == nullptr) return files_.read_own_file(own_streams_, std::get<node_protocol::file_read>(request), done);
   const bool is_shutdown = call->facet == "Process" && call->operation == "shutdown";
   ice::call_facet(own_facets_, *call,
                   [this, is_shutdown, done](const result<node_protocol::inspection_result>& outcome) {
-                    // Send the answer before shutting down, because the shutdown closes the link that carries the
-                    // answer.
+                    // Send the answer before shutting down, because the shutdown closes the connection.
                     done(outcome);
                     if (outcome && is_shutdown) on_shutdown_();
                   });
@@ -38,7 +38,7 @@ void inspector::inspect_own(const node_protocol::inspection& request, const node
 
 void inspector::perform(const grid_node::inspection_job& job, bool allows_root,
                         const node_protocol::inspection_done& done) {
-  if (!job.server) return inspect_own(job.content, done);
+  if (!job.server) return inspect_this_process(job.content, done);
   if (const auto* request = std::get_if<node_protocol::file_read>(&job.content)) {
     return files_.read_server_file(*job.server, allows_root, *request, done);
   }

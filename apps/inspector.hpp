@@ -11,13 +11,14 @@
 
 namespace muster::apps {
 
-/// Answers the inspections of one replica, or of one node and its servers. An inspection is an administrator's request
-/// to read a file or to call an admin facet. Any thread may start an inspection, and the call does not block.
+/// Answers inspections: an administrator's requests to read a file or to call an Ice admin facet. The target is this
+/// replica or node, or one of the node's servers. Any thread may start an inspection, and the call does not block.
 class inspector {
  public:
   explicit inspector(event_log& log) : log_{log} {}
 
-  /// The log that the facet `Logger` shows. Use this log to create the communicator that you pass to `open`.
+  /// Events written to this log also appear in the facet `Logger`. Use this log to create the communicator that you
+  /// pass to `open`.
   [[nodiscard]] event_log& log() noexcept { return log_; }
   /// Call it once, before the first inspection. `on_shutdown` must end the process; it is called when an administrator
   /// calls `shutdown` on the facet `Process`.
@@ -26,7 +27,8 @@ class inspector {
   /// reads in progress.
   void close();
 
-  void inspect_own(const node_protocol::inspection& request, const node_protocol::inspection_done& done);
+  void inspect_this_process(const node_protocol::inspection& request, const node_protocol::inspection_done& done);
+  /// Inspects `job.server`, or this process if the job names no server.
   /// `allows_root` is IceGrid.Node.AllowRunningServersAsRoot.
   void perform(const grid_node::inspection_job& job, bool allows_root, const node_protocol::inspection_done& done);
 
@@ -35,8 +37,8 @@ class inspector {
   Ice::CommunicatorPtr communicator_;
   std::function<void()> on_shutdown_;
   std::shared_ptr<Ice::ObjectPrx> own_facets_;
-  /// The values of Ice.StdOut and Ice.StdErr at the start. They are not read again, so that a change through the facet
-  /// `Properties` cannot give access to other files.
+  /// The values of Ice.StdOut and Ice.StdErr when `open` ran. They are not read again, so that a change through the
+  /// facet `Properties` cannot give access to other files.
   os::file_reader::streams own_streams_;
   os::file_reader files_;
 };

@@ -26,7 +26,7 @@ static int run(const config::run_registry& command) { return run_registry("muste
 static int run(const config::run_node& command) { return run_node("muster node", command.arguments); }
 
 static int run_program(const std::string& program, const std::vector<std::string>& arguments) {
-  // When started through a link with one of these names, the program behaves like the stock IceGrid program.
+  // When started through a symlink with one of these names, `muster` acts as IceGrid's program of that name.
   if (program == "icegridregistry") return run_registry(program, arguments);
   if (program == "icegridnode") return run_node(program, arguments);
   const auto command = config::parse_command_line(arguments);

@@ -17,8 +17,8 @@
 
 namespace muster::apps {
 
-/// Runs a node's core (`grid_node::node`) on a strand, and connects the core to the operating system and to Ice. Only
-/// the main thread calls the driver. The driver must outlive the communicator.
+/// Runs the core, a node's state machine (`grid_node::node`), on a strand, and connects it to the operating system and
+/// to Ice. Only the main thread calls the driver. The driver must outlive the communicator.
 class node_driver {
  public:
   node_driver(const config::node_settings& settings, inspector& inspections, lifetime& process_lifetime);
@@ -26,18 +26,18 @@ class node_driver {
   /// Locks the data directory.
   [[nodiscard]] result<void> open();
   /// The communicator must have a default locator. The node gives the same locator to the servers that it starts.
-  /// `collocated_locator` is null if there is no collocated registry.
+  /// `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
              ice::server_calls::accounts users);
   /// Blocks until all servers have stopped.
   void stop();
 
-  /// Reached when the node has installed the servers that a replica has assigned to it.
+  /// Reached when the node has installed the servers that the registry has assigned to it.
   [[nodiscard]] const lifetime::milestone& servers_installed() const noexcept { return servers_installed_; }
 
  private:
-  /// Returns a callback that any thread may call. The callback posts to the strand, and there calls the core's member
-  /// function `handle` with the callback's arguments and the current time.
+  /// Returns a callback that any thread may call. `handle` points to a member function of the core. The callback makes
+  /// the strand call that function with the callback's arguments and the current time.
   template <typename Handle>
   auto input_callback(Handle handle);
   [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;

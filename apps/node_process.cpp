@@ -17,9 +17,9 @@
 namespace muster::apps {
 namespace {
 
-/// A node reports that it is ready once it has installed the servers that a replica assigns to it, or else after this
-/// time. So a node that reaches no replica does not delay the boot of its machine.
-constexpr std::chrono::seconds servers_timeout{3};
+/// If a node has not installed its servers within this time, it still tells the service manager that it is ready.
+/// Otherwise a node that cannot reach the registry would hold up the boot of its machine.
+constexpr std::chrono::seconds install_timeout{3};
 constexpr std::chrono::seconds deploy_retry_delay{1};
 
 }  // namespace
@@ -47,7 +47,9 @@ result<void> node_process::open(std::function<void()> on_ready) {
   inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
   if (auto loaded = read_accounts(); !loaded) return loaded;
   if (auto opened = driver_.open(); !opened) return opened;
-  if (!settings_.registry) return ice::open_process_administration(communicator_, [this] { lifetime_.end({}); });
+  if (!settings_.registry) {
+    return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
+  }
   registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, lifetime_);
   return registry_->open([this] { lifetime_.reach(registry_ready_); });
 }
@@ -77,12 +79,14 @@ void node_process::start() {
     log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
   }
   driver_.start(communicator_, collocated_locator, std::move(users_));
-  // If the wait times out (and was not cut short by the end of the daemon), report ready anyway. Then wait again.
-  if (!lifetime_.wait(driver_.servers_installed(), servers_timeout) && !lifetime_.ends_within({})) notify_ready();
+  // After a timeout, report ready anyway, unless the daemon is shutting down. Then keep waiting for the servers.
+  if (!lifetime_.wait(driver_.servers_installed(), install_timeout) && !lifetime_.ends_within(/*timeout=*/{})) {
+    notify_ready();
+  }
   if (!lifetime_.wait(driver_.servers_installed())) return;
   if (const auto deployed = deploy(); !deployed) return lifetime_.end("--deploy: " + deployed.error().message);
 
-  // Scripts wait for these lines. Write errors are ignored, because ending the node would stop its servers.
+  // Scripts wait for the "ready" lines. A write error must not end the node, because that would stop its servers.
   if (communicator_->getProperties()->getPropertyAsInt("Ice.PrintAdapterReady") > 0) std::puts("IceGrid.Node ready");
   if (!settings_.servers_ready_token.empty()) std::puts((settings_.servers_ready_token + " ready").c_str());
   std::fflush(stdout);
@@ -109,9 +113,9 @@ result<void> node_process::deploy() {
   for (const auto& [name, value] : deploy_->variables) {
     targets_and_variables.push_back(fmt::format("{}={}", name, value));
   }
-  const auto record_file = std::filesystem::path{settings_.data_directory} / "muster" / "deployed";
+  const auto last_deployed_file = std::filesystem::path{settings_.data_directory} / "muster" / "deployed";
   const auto attempt = [&] {
-    return deploy_application_file(communicator_, deploy_->file, targets_and_variables, record_file);
+    return deploy_application_file(communicator_, deploy_->file, targets_and_variables, last_deployed_file);
   };
   auto outcome = attempt();
   for (bool is_first = true; !outcome && outcome.error().code == errc::unavailable; is_first = false) {

@@ -12,8 +12,9 @@
 
 namespace muster::apps {
 
-/// The daemon `muster node`. A collocated registry has a communicator and threads of its own, and the node reaches it
-/// like any other replica. The registry starts before the node and stops after it, so servers can always register.
+/// The daemon `muster node`. It can also run a registry replica in the same process. This collocated registry has its
+/// own communicator and threads, and the node reaches it like any other replica. The registry starts before the node
+/// and stops after it, so servers can always register their endpoints.
 class node_process final : public daemon_process {
  public:
   node_process(config::node_settings settings, config::property_map properties,
@@ -21,7 +22,7 @@ class node_process final : public daemon_process {
   ~node_process() override;
 
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
-  /// Blocks until the node is ready, or has to end.
+  /// Blocks until the node has installed its servers and carried out `--deploy`, or until the daemon is asked to end.
   void start() override;
   [[nodiscard]] event_log& log() override { return log_; }
 
@@ -29,7 +30,7 @@ class node_process final : public daemon_process {
   [[nodiscard]] result<void> read_accounts();
   /// Returns the collocated registry's locator, and makes it the default locator if none is configured.
   [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> use_collocated_locator();
-  /// Deploys the file of `--deploy`. Retries until a master is reachable.
+  /// Deploys the application file given with `--deploy`. Retries until a master is reachable.
   [[nodiscard]] result<void> deploy();
   void notify_ready();
 

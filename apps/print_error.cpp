@@ -11,7 +11,7 @@ namespace {
 
 void print_diagnostic(std::string_view program, std::string_view severity, std::string_view message) {
   std::string line{message};
-  // Quoted parts of the message may contain line feeds.
+  // Keep the message on one line, even if it quotes text that has line feeds.
   std::ranges::replace(line, '\n', ' ');
   // A write error is ignored: if standard error is closed, only the exit status shows that the command failed.
   (void)std::fputs(fmt::format("{}: {}: {}\n", program, severity, line).c_str(), stderr);

@@ -29,7 +29,7 @@
 namespace muster::apps {
 namespace {
 
-// How long the shutdown waits until callers are answered and sessions with other replicas are closed.
+// How long the shutdown waits for the service to answer pending calls and to close its sessions with other replicas.
 constexpr std::chrono::seconds stop_timeout{5};
 
 std::string host_name() {
@@ -56,7 +56,8 @@ ice::password_check make_password_check(os::crypt_password_worker& worker) {
 
 }  // namespace
 
-// Saves diverged tails (changes that this replica drops because its master lacks them) in the database's directory.
+// A replica drops the tail of its replication log if the master lacks those changes. This class saves such a tail as a
+// file in the database's directory.
 class registry_process::tail_directory final : public registry::diverged_tail_files {
  public:
   explicit tail_directory(std::filesystem::path path) : path_{std::move(path)} {}
@@ -156,7 +157,8 @@ result<void> registry_process::apply_settings(ice::registry_host_options& option
   if (!tls_warning) return fail(tls_warning.error());
   tls_warning_ = *tls_warning;
   if (!tls_warning->empty()) warnings_.push_back(*tls_warning);
-  // Create the verifiers now as a check, so that an invalid proxy fails the start and not the first session.
+  // The permissions verifiers are created here only to check their proxies. An invalid proxy then shows at startup,
+  // and not at the first login.
   const auto verifiers = ice::make_verifiers(communicator_, settings_, passwords);
   return verifiers ? result<void>{} : fail(verifiers.error());
 }
@@ -215,7 +217,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   service_ = std::move(*service);
   peers_->attach(*service_);
   host_->attach(*service_);
-  service_->inspections().attach(std::bind_front(&inspector::inspect_own, &inspector_));
+  service_->inspections().attach(std::bind_front(&inspector::inspect_this_process, &inspector_));
   nodes_.emplace(host_->internal_adapter(), settings_, service_->nodes(), log_);
   if (auto opened = start_http(); !opened) return opened;
   return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
@@ -270,8 +272,8 @@ std::string registry_process::locator() const {
 
 registry_process::~registry_process() {
   http_.reset();
-  // Stop allocating first. Otherwise, closing a client's connection would pass its allocated objects to a waiting
-  // client, whose connection is about to close too.
+  // First stop allocating objects to clients. Otherwise, closing one client's connection would pass its objects to a
+  // waiting client, whose connection is about to close too.
   if (service_ && has_started_) service_->allocator().stop();
   if (host_) host_->close();
   if (service_ && has_started_) {

@@ -27,16 +27,15 @@
 
 namespace muster::apps {
 
-/// One replica as a process. It creates, connects and destroys the parts of the replica.
+/// Runs one registry replica, and owns its database, threads and Ice adapters.
 class registry_process final : public daemon_process {
  public:
   registry_process(config::registry_settings settings, config::property_map properties, event_log& log,
                    lifetime& process_lifetime);
-  /// First refuses clients, so that they switch to other replicas. Then closes sessions and answers the calls that
-  /// still wait.
+  /// First refuses clients, so that they switch to other replicas. Then closes sessions and answers pending calls.
   ~registry_process() override;
 
-  /// Checks password files, certificates and host names before it opens the database and the network.
+  /// Checks password files, certificates and host names before it opens the database or any port.
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
   void start() override;
   [[nodiscard]] event_log& log() override { return log_; }
@@ -45,7 +44,7 @@ class registry_process final : public daemon_process {
   [[nodiscard]] std::string locator() const;
 
  private:
-  class tail_directory;  // saves diverged tails
+  class tail_directory;  // saves the end of the replication log when the replica has to discard it
 
   /// Checks the files and hosts named in the settings, creates the communicator, and fills in both arguments.
   [[nodiscard]] result<void> apply_settings(ice::registry_host_options& options, ice::verifier_sources& passwords);

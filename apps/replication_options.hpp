@@ -5,7 +5,7 @@
 
 namespace muster::apps {
 
-/// Translates the settings into the options of the replication core.
+/// Translates the settings into the options of `replication::replica`.
 [[nodiscard]] replication::options to_replication_options(const config::registry_settings& settings);
 
 }  // namespace muster::apps

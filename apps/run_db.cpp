@@ -21,8 +21,8 @@
 namespace muster::apps {
 namespace {
 
-// The size limit for the file of `muster db diverged`. That file holds changes that a replica has dropped from the end
-// of its log, so it is at most as large as that log.
+// The size limit for the file that `muster db diverged` reads. The file holds changes that a replica has dropped from
+// the end of its log, so it is at most as large as that log.
 constexpr std::size_t tail_bytes_max = std::size_t{1} << 30U;
 
 int fail_db_command(std::string_view verb, const error& cause) {
@@ -123,10 +123,10 @@ int run(const config::show_diverged_tail& command) {
 
   const auto properties = load_tool_properties("muster db diverged", command.properties);
   if (!properties) return fail_db_command("diverged", properties.error());
-  const auto applied = ice::reapply(changes, *properties, [&](std::size_t index, const result<std::string>& replaced) {
+  const auto applied = ice::reapply(changes, *properties, [&](std::size_t index, const result<std::string>& old_proxy) {
     const std::string success_text =
-        replaced && !replaced->empty() ? fmt::format("done, in place of {}", *replaced) : "done";
-    fmt::print("{:>8}  {}\n", serials[index], replaced ? success_text : replaced.error().message);
+        old_proxy && !old_proxy->empty() ? fmt::format("done, in place of {}", *old_proxy) : "done";
+    fmt::print("{:>8}  {}\n", serials[index], old_proxy ? success_text : old_proxy.error().message);
   });
   if (!applied) return fail_db_command("diverged", applied.error());
   fmt::print("{} of {} changes applied\n", *applied, changes.size());

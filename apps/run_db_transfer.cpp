@@ -98,16 +98,15 @@ result<transfer::registry_data> read_source(const config::import_database& comma
   return data;
 }
 
-/// Builds the commit that replaces the content of the database. The import begins a new term of the replication
-/// history, as a new master does, but its changes are not in the log. So the slaves cannot catch up from the log, and
-/// fetch a snapshot instead.
+/// Builds the commit that replaces the content of the database. Like a new master, the import begins a new term.
+/// The imported data is not in the replication log, so the slaves must catch up from a snapshot.
 replication::commit make_replacement_commit(replication::durable_meta meta, const transfer::validated_data& imported) {
   auto& history = meta.history;
   if (!history.has_database()) history.database = os::random_uuid();
   const auto first = replication::next(history.last);
   history.terms.begin({history.terms.current().number + 1, os::random_uuid()}, first);
-  // A change that adds a row uses its serial number as the row's key. So later serial numbers must be above the keys of
-  // the imported rows.
+  // The key of a new row is the serial number of the change that adds it. Advance the serial number past the imported
+  // keys, so that later rows do not reuse them.
   history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
   meta.last_role = replication::role::master;
   meta.previous_terms.reset();

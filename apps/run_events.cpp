@@ -52,7 +52,7 @@ void print_stored_event(const std::string& json_line, const config::events_comma
   if (time >= options.since_time) fmt::print("{}\n", options.writes_json ? json_line : to_event_line(record));
 }
 
-/// Waits for `follow_interval_ms`. Returns false if the reader of standard output has closed it.
+/// Waits for `follow_interval_ms`. Returns false if standard output is closed or is a broken pipe.
 bool wait_for_next_poll() {
   pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
   return std::fflush(stdout) == 0 && ::poll(&output, 1, follow_interval_ms) <= 0;
@@ -62,7 +62,7 @@ int print_events(const config::events_command_line& options) {
   os::event_file_reader files{options.database};
   while (true) {
     const auto json_line = files.next_line();
-    if (!json_line) return fail_events_command(json_line.error().message, 1);
+    if (!json_line) return fail_events_command(json_line.error().message, /*exit_code=*/1);
     if (files.take_missed_files() != 0) {
       print_warning(events_program, "events are missing here: their files were deleted before they could be read");
     }
@@ -78,21 +78,22 @@ int print_events(const config::events_command_line& options) {
 
 int run(const config::run_events& command) {
   auto options = config::parse_events_command_line(command.arguments);
-  if (!options) return fail_events_command(options.error().message, 2);
+  if (!options) return fail_events_command(options.error().message, /*exit_code=*/2);
   if (!options->help.empty()) {
     fmt::print("{}", options->help);
     return 0;
   }
   if (options->database.empty()) {
     const auto properties = load_tool_properties("muster events", options->properties);
-    if (!properties) return fail_events_command(properties.error().message, 1);
+    if (!properties) return fail_events_command(properties.error().message, /*exit_code=*/1);
     options->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
   }
   if (options->database.empty()) {
-    return fail_events_command("no database is specified; give its directory, or the replica's --Ice.Config=FILE", 2);
+    return fail_events_command("no database is specified; give its directory, or the replica's --Ice.Config=FILE",
+                               /*exit_code=*/2);
   }
   if (const auto checked = os::check_event_directory(options->database); !checked) {
-    return fail_events_command(checked.error().message, 1);
+    return fail_events_command(checked.error().message, /*exit_code=*/1);
   }
   if (const auto age = options->since_age) {
     options->since_time = to_event_time(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
