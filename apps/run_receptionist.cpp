@@ -28,14 +28,14 @@ namespace muster::apps {
 namespace {
 
 constexpr std::string_view receptionist_program = "muster receptionist";
-/// The name of the actor system. It is also the name of the cluster unless a property sets one.
+/// The name of the actor system, and the default name of the cluster.
 constexpr const char* system_name = "muster";
 constexpr std::chrono::seconds shutdown_timeout{5};
-constexpr std::chrono::seconds drain_timeout{2};
+constexpr std::chrono::seconds output_drain_timeout{2};
 
-/// Merges the properties of all sources. The files of `Ice.Config` override the file of --config, and the command line
-/// overrides both.
-result<config::property_map> all_properties(const config::receptionist_command_line& line) {
+/// Merges the properties from three sources, each of which overrides the earlier ones: the file given with --config,
+/// the files listed in `Ice.Config`, and the command line.
+result<config::property_map> load_receptionist_properties(const config::receptionist_command_line& line) {
   config::property_map properties;
   if (line.file) {
     auto file_properties = os::read_configuration(*line.file);
@@ -48,29 +48,32 @@ result<config::property_map> all_properties(const config::receptionist_command_l
   return config::merge_receptionist_properties(std::move(properties), line);
 }
 
-bool shows_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }
+bool should_use_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }
 
-/// Runs the node until its console ends. The variables are created in the order of their dependencies, and destroyed in
-/// the reverse order.
+/// Joins the cluster and feeds standard input to the `console` actor, which runs the user's commands. Returns when that
+/// actor has finished. The order of the local variables matters: each must outlive the later ones that use it.
 result<console_result> run_cluster_node(const config::property_map& properties, bool writes_json, event_log& log) {
   auto pool = os::actor_pool::make({});
   if (!pool) return fail(std::move(pool).error());
-  auto out = console_output::open(
-      {.writes_json = writes_json, .style = {.start_time = os::now(), .has_colours = !writes_json && shows_colours()}});
+  auto out =
+      console_output::open({.writes_json = writes_json,
+                            .style = {.start_time = os::now(), .has_colours = !writes_json && should_use_colours()}});
   if (!out) return fail(std::move(out).error());
 
-  // `end_promise` is declared before the actor system, because the actors use it until they have stopped.
+  // `end_promise` is declared before the actor system, because the console may use it until the system has stopped.
   std::promise<console_result> end_promise;
   actor_system system{system_name, {.runs_on = *pool, .log = &log, .shutdown_timeout = shutdown_timeout}};
   auto node = cluster::try_join(system, {.properties = properties});
   if (!node) return fail(std::move(node).error());
-  auto services = receptionist::try_start(system, *node, receptionist::options{}.configuration(properties));
-  if (!services) return fail(std::move(services).error());
+  auto local_receptionist = receptionist::try_start(system, *node, receptionist::options{}.configuration(properties));
+  if (!local_receptionist) return fail(std::move(local_receptionist).error());
 
-  const std::shared_ptr<const console_options> options{new console_options{
-      .system = system, .services = *services, .node = *node, .out = *out, .on_end = [&](console_result outcome) {
-        end_promise.set_value(std::move(outcome));
-      }}};
+  const std::shared_ptr<const console_options> options{
+      new console_options{.system = system,
+                          .local_receptionist = *local_receptionist,
+                          .node = *node,
+                          .out = *out,
+                          .on_end = [&](console_result outcome) { end_promise.set_value(std::move(outcome)); }}};
   auto spawned = system.try_spawn_system<console>(spawn_options{.name = "console"}, options);
   if (!spawned) return fail(std::move(spawned).error());
   (*out)->attach(*spawned);
@@ -89,13 +92,13 @@ result<console_result> run_cluster_node(const config::property_map& properties, 
   if (!input) return fail(std::move(input).error());
 
   auto outcome = end_promise.get_future().get();
-  input->reset();
+  input->reset();  // stops the thread that reads standard input
   // The node has left the cluster. Do not report the dead letters that its actors cause while they stop.
   system.dead_letters().close();
   if (const auto stopped = system.shutdown(shutdown_timeout); !stopped) {
     log.write(event{severity::warning, "stop_overdue"}.with("message", stopped.error().message));
   }
-  (void)(*out)->drain(drain_timeout);
+  (void)(*out)->drain(output_drain_timeout);
   return outcome;
 }
 
@@ -114,12 +117,12 @@ int run(const config::run_receptionist& command) {
     case action::show_version: fmt::print("muster {}\n", MUSTER_VERSION); return 0;
     case action::run: break;
   }
-  auto properties = all_properties(*line);
+  auto properties = load_receptionist_properties(*line);
   if (!properties) return fail_command(properties.error());
   auto log_settings = config::read_log_settings(*properties);
   if (!log_settings) return fail_command(log_settings.error());
 
-  // This comes before any thread exists, because threads inherit the blocked signals.
+  // Block the signals before any thread starts, so that every thread inherits the signal mask.
   os::ignore_write_signals();
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
   const auto log = os::log::open(*log_settings);

@@ -8,10 +8,10 @@
 
 namespace muster::apps {
 
-// Each function runs one command and returns the exit code: 0, or 1 if the command failed. Wrong usage gives exit code
-// 2, except for the registry, the node and the receptionist, where it gives 1.
+// Each `run` function runs one subcommand and returns the exit code: 0 for success, 1 for failure, 2 for wrong usage.
+// `muster registry`, `muster node` and `muster receptionist` return 1 for wrong usage too.
 
-/// `program` is the command as the user typed it, for messages: "muster registry" or "icegridregistry".
+/// `program` is the name to show in messages, as the user typed it, such as "muster registry" or "icegridregistry".
 [[nodiscard]] int run_registry(std::string_view program, const std::vector<std::string>& arguments);
 [[nodiscard]] int run_node(std::string_view program, const std::vector<std::string>& arguments);
 [[nodiscard]] int run(const config::run_app& command);

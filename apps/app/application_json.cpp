@@ -20,17 +20,17 @@ json::object map_json(const std::map<std::string, Value>& values, Convert conver
   return out;
 }
 
-/// If two values have the same name, the later one wins, as it does for properties.
+/// Returns a JSON object in which each value is keyed by its `name`. If two values have the same name, the later wins.
 template <typename Value, typename Convert>
-json::object named_json(const std::vector<Value>& values, std::string Value::*name, Convert convert) {
+json::object keyed_by_name_json(const std::vector<Value>& values, std::string Value::*name, Convert convert) {
   json::object out;
   for (const Value& value : values) out[to_json_text(value.*name)] = convert(value);
   return out;
 }
 
 json::object properties_json(const IceGrid::PropertyDescriptorSeq& properties) {
-  return named_json(properties, &IceGrid::PropertyDescriptor::name,
-                    [](const IceGrid::PropertyDescriptor& property) { return to_json_text(property.value); });
+  return keyed_by_name_json(properties, &IceGrid::PropertyDescriptor::name,
+                            [](const IceGrid::PropertyDescriptor& property) { return to_json_text(property.value); });
 }
 
 json::object property_set_json(const IceGrid::PropertySetDescriptor& set) {
@@ -71,11 +71,11 @@ json::object distribution_json(const IceGrid::DistributionDescriptor& distributi
 
 void add_communicator(json::object& out, const IceGrid::CommunicatorDescriptor& communicator) {
   out["description"] = to_json_text(communicator.description);
-  out["adapters"] = named_json(communicator.adapters, &IceGrid::AdapterDescriptor::name, adapter_json);
+  out["adapters"] = keyed_by_name_json(communicator.adapters, &IceGrid::AdapterDescriptor::name, adapter_json);
   out["references"] = texts_json(communicator.propertySet.references);
   out["properties"] = properties_json(communicator.propertySet.properties);
   out["logs"] = texts_json(communicator.logs);
-  out["dbenvs"] = named_json(communicator.dbEnvs, &IceGrid::DbEnvDescriptor::name, database_json);
+  out["dbenvs"] = keyed_by_name_json(communicator.dbEnvs, &IceGrid::DbEnvDescriptor::name, database_json);
 }
 
 void add_service(json::object& out, const IceGrid::ServiceDescriptor& service) {
@@ -124,7 +124,8 @@ void add_server(json::object& out, const IceGrid::ServerDescriptor& server) {
 }
 
 json::object server_json(const descriptor::server_entry& entry) {
-  // Only the node knows the values of these variables, so they are shown unexpanded.
+  // Only the node knows the values of variables such as `${node.os}`. Keep them in the output by replacing each with
+  // itself.
   const auto resolved = descriptor::resolved_descriptor(entry, {.name = entry.node,
                                                                 .os = "${node.os}",
                                                                 .hostname = "${node.hostname}",
@@ -187,15 +188,16 @@ json::array texts_json(const std::vector<std::string>& texts) {
 }
 
 json::object application_json(const IceGrid::ApplicationDescriptor& application, const descriptor::contents& expanded) {
-  return {{"description", to_json_text(application.description)},
-          {"variables", map_json(application.variables, to_json_text)},
-          {"distrib", distribution_json(application.distrib)},
-          {"property_sets", map_json(application.propertySets, property_set_json)},
-          {"server_templates", map_json(application.serverTemplates, template_json)},
-          {"service_templates", map_json(application.serviceTemplates, template_json)},
-          {"replica_groups", named_json(expanded.replica_groups, &descriptor::replica_group_entry::id, group_json)},
-          {"nodes", map_json(application.nodes, node_json)},
-          {"servers", named_json(expanded.servers, &descriptor::server_entry::id, server_json)}};
+  return {
+      {"description", to_json_text(application.description)},
+      {"variables", map_json(application.variables, to_json_text)},
+      {"distrib", distribution_json(application.distrib)},
+      {"property_sets", map_json(application.propertySets, property_set_json)},
+      {"server_templates", map_json(application.serverTemplates, template_json)},
+      {"service_templates", map_json(application.serviceTemplates, template_json)},
+      {"replica_groups", keyed_by_name_json(expanded.replica_groups, &descriptor::replica_group_entry::id, group_json)},
+      {"nodes", map_json(application.nodes, node_json)},
+      {"servers", keyed_by_name_json(expanded.servers, &descriptor::server_entry::id, server_json)}};
 }
 
 }  // namespace muster::apps::app

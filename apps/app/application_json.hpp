@@ -10,9 +10,9 @@
 
 namespace muster::apps::app {
 
-/// The application as `show` and `describe` print it, and as `diff` compares it. Servers and replica groups are
-/// expanded; variables, property sets and templates are as written. A part with a name, such as a server, is a JSON
-/// member with that name and not a list element. So each value has a path that consists of names.
+/// Returns the JSON tree that `muster app show` and `describe` print, and that `diff` compares. Servers and replica
+/// groups appear with their templates and variables expanded. Everything else appears as the user wrote it.
+/// Servers, adapters and other named parts are keyed by name, so that `diff` can print paths like `servers / s1 / exe`.
 [[nodiscard]] boost::json::object application_json(const IceGrid::ApplicationDescriptor& application,
                                                    const descriptor::contents& expanded);
 

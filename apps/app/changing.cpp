@@ -1,4 +1,4 @@
-// The verbs of `muster app` that change the registry, and their dry runs.
+// The subcommands of `muster app` that change the registry, and their dry runs.
 
 #include <algorithm>
 #include <memory>
@@ -64,12 +64,13 @@ result<void> check_existence(const config::app_command_line& line, const planned
 /// Applies the rule of `Admin::syncApplicationWithoutRestart`: no server may need a restart, and a server may be
 /// removed only if it is known to be inactive.
 result<void> check_nothing_stops(const planned_change& change, const ice::admin_client& client) {
-  std::vector<std::string> stopped = change.servers.restarted;
+  std::vector<std::string> would_stop = change.servers.restarted;
   for (const std::string& id : change.servers.removed) {
-    if (client.server_state(id) != IceGrid::ServerState::Inactive) stopped.push_back(id);
+    if (client.server_state(id) != IceGrid::ServerState::Inactive) would_stop.push_back(id);
   }
-  if (!stopped.empty()) {
-    return fail(errc::conflict, "--no-restart refuses the change, because it would stop {}", fmt::join(stopped, ", "));
+  if (!would_stop.empty()) {
+    return fail(errc::conflict, "--no-restart refuses the change, because it would stop {}",
+                fmt::join(would_stop, ", "));
   }
   return {};
 }
@@ -84,15 +85,17 @@ void report_refusal(const planned_change& change, const error& cause, report& ou
   out.add_error(change.after ? error{cause.code, fmt::format("{}: {}", change.after->path, cause.message)} : cause);
 }
 
+/// Tries the changes on a local copy of the registry's applications, and reports each change that fails.
 void check_on_copy(const config::app_command_line& line, const std::vector<planned_change>& changes,
-                   catalog::state copy, const ice::admin_client& client, report& out) {
-  // The copy's rows have the keys 1 to n. `apply` needs a higher number for each change, as the key of a new row.
-  std::uint64_t last_row_key = copy.applications().size();
+                   catalog::state catalog_copy, const ice::admin_client& client, report& out) {
+  // `apply` takes a serial number, which becomes the database key of a new application. The n applications in
+  // `catalog_copy` have the keys 1 to n, so continue from n + 1.
+  std::uint64_t last_serial = catalog_copy.applications().size();
   for (const planned_change& change : changes) {
     std::vector<catalog::row> unused_rows;
     auto accepted = check_existence(line, change);
     if (accepted && line.refuses_restarts) accepted = check_nothing_stops(change, client);
-    if (accepted) accepted = catalog::apply(copy, to_catalog_change(change), ++last_row_key, unused_rows);
+    if (accepted) accepted = catalog::apply(catalog_copy, to_catalog_change(change), ++last_serial, unused_rows);
     if (!accepted) report_refusal(change, accepted.error(), out);
   }
 }
@@ -136,8 +139,7 @@ void report_change(const config::app_command_line& line, const planned_change& c
   add_servers("restarted", "restarted", change.servers.restarted);
   add_servers("untouched", "left alone", change.servers.untouched);
   summary["servers"] = std::move(servers);
-  // Only a dry run shows the changed values of the descriptor. They may be secrets, which should not end up in the log
-  // of a real deployment.
+  // Print the changed values only in a dry run. They may be secrets, which should stay out of deployment logs.
   if (line.is_dry_run) {
     summary["changes"] = changed_values(change);
     text += changes_text(summary["changes"].as_array());

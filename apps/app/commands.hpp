@@ -3,7 +3,7 @@
 #include "apps/app/report.hpp"
 #include "muster/config/programs/app_command_line.hpp"
 
-/// The verbs of `muster app` (docs/guide-app-command.md).
+/// The subcommands of `muster app` (docs/guide-app-command.md).
 namespace muster::apps::app {
 
 void validate_files(const config::app_command_line& line, report& out);
@@ -11,8 +11,9 @@ void show_files(const config::app_command_line& line, report& out);
 void list_applications(const config::app_command_line& line, report& out);
 void describe_applications(const config::app_command_line& line, report& out);
 
-/// Runs `diff`, `add`, `sync`, `update` and `remove`. All changes are first tried on a copy of the registry's
-/// applications, and none is sent if one fails there. Then they are sent in order, until the registry refuses one.
+/// Runs `diff`, `add`, `sync`, `update` or `remove`. It first tries all changes on a local copy of the registry's
+/// applications. If all succeed, it sends them to the registry in order, and stops at the first one that is refused.
+/// `diff` and `--dry-run` send no changes.
 void change_applications(const config::app_command_line& line, report& out);
 
 }  // namespace muster::apps::app

@@ -1,4 +1,4 @@
-// The verbs that only read.
+// The read-only subcommands of `muster app`: `validate`, `show`, `list` and `describe`.
 
 #include <algorithm>
 #include <ctime>
@@ -66,25 +66,26 @@ void report_application(json::object tree, const IceGrid::ApplicationDescriptor&
                         const descriptor::contents& expanded, report& out) {
   for (auto& member : application_json(application, expanded)) tree[member.key()] = std::move(member.value());
   // The text output lists only the names of the templates, because the expanded servers already show their content.
-  json::object shortened;
+  json::object tree_for_text;
   for (const auto& member : tree) {
     if (member.key().ends_with("_templates")) {
-      auto& ids = shortened[member.key()].emplace_array();
+      auto& ids = tree_for_text[member.key()].emplace_array();
       for (const auto& definition : member.value().as_object()) ids.emplace_back(definition.key());
     } else if (member.key() != "name" && member.key() != "problems") {
-      shortened.insert(member);
+      tree_for_text.insert(member);
     }
   }
   out.add(std::move(tree),
-          fmt::format("application '{}'\n{}{}", application.name, problems_text(expanded), outline(shortened)));
+          fmt::format("application '{}'\n{}{}", application.name, problems_text(expanded), outline(tree_for_text)));
 }
 
 std::vector<valid_file> check_files(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_reading};
   auto files = read_valid_files(line.files, access.reader_options(), out);
   for (const valid_file& file : files) {
-    // With an empty catalog, this finds a replica group that the file uses but does not define.
-    if (const auto checked = catalog::check_groups_exist({}, file.expanded, file.application->name); !checked) {
+    // Warn if the file uses a replica group that it does not define.
+    if (const auto checked = catalog::check_groups_exist(/*current=*/{}, file.expanded, file.application->name);
+        !checked) {
       out.warn(fmt::format("{}: {}; another application must define it", file.path, checked.error().message));
     }
   }

@@ -28,8 +28,8 @@ bool is_empty(const json::value& value) {
 }
 
 void append_outline(std::string& out, const json::object& tree, std::size_t depth) {
-  // The levels of the tree alternate between attributes and names that the user chose. An empty value is hidden only at
-  // a level of attributes, because an empty property or variable has a meaning.
+  // In a path such as `servers / s1 / properties / Ice.Trace`, the keys at depths 1 and 3 are fixed attributes, and
+  // the user chose those at depths 2 and 4. Hide an empty attribute, but show a property that the user set to "".
   const bool lists_attributes = depth % 2 == 1;
   for (const auto& member : tree) {
     if (lists_attributes && is_empty(member.value())) continue;

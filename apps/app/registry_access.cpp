@@ -12,7 +12,7 @@ result<ice::admin_client> registry_access::log_in() {
   auto properties = load_tool_properties("muster", line_.properties);
   if (!properties) return fail(properties.error());
   if (const auto usable = os::check_encrypted_key(*properties); !usable) return fail(usable.error());
-  // With Ice's default limit of 1 MiB, a large application could not be read. The value is in KiB.
+  // Allow messages of 256 MiB, because a large application can exceed Ice's default limit of 1 MiB.
   properties->try_emplace("Ice.MessageSizeMax", "262144");
   // If a replica hangs, give up early enough to try the next endpoint of the locator.
   properties->try_emplace("Ice.Override.ConnectTimeout", "4000");

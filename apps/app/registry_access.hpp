@@ -11,8 +11,8 @@
 
 namespace muster::apps::app {
 
-/// The registry that a command line names. It is contacted at the first call that needs it, so commands on files work
-/// without a registry.
+/// Connects to the registry that is given on the command line. It connects only when a call needs the registry, so a
+/// command such as `muster app validate` can work offline.
 class registry_access {
  public:
   /// `line` must outlive this object.
@@ -26,8 +26,9 @@ class registry_access {
   /// registered objects and adapters.
   [[nodiscard]] result<catalog::state> copy_applications();
 
-  /// Returns the targets and variables of the command line. The default templates come from `--default-templates`, or
-  /// else from the registry.
+  /// Returns the options for the XML reader, with the targets and variables from the command line. If a file imports
+  /// the default templates, the reader gets them from the file given with `--default-templates`, or else from the
+  /// registry.
   [[nodiscard]] descriptor::xml::options reader_options();
 
  private:

@@ -11,14 +11,13 @@
 
 namespace muster::apps::app {
 
-/// The output of one command. Errors and warnings go to standard error immediately. Results go to standard output, also
-/// immediately. With `--json`, the results are instead printed at the end as one object, which also repeats the errors
-/// and warnings.
+/// Prints the output of one `muster app` command: results to standard output, errors and warnings to standard error.
+/// With `--json`, it collects the results, and `finish` prints them as one object that repeats the errors and warnings.
 class report {
  public:
   explicit report(const config::app_command_line& line) : program_{line.program}, writes_json_{line.writes_json} {}
 
-  /// Adds the result for one application, as JSON and as text.
+  /// Reports on one application: keeps `result` if `--json` was given, and prints `text` otherwise.
   void add(boost::json::object result, std::string_view text);
   void warn(std::string_view message);
   void add_error(const error& cause);

@@ -17,8 +17,8 @@ std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, 
     for (const std::string& warning : loaded->warnings) out.warn(warning);
     for (const std::string& warning : expanded.warnings) out.warn(fmt::format("{}: {}", path, warning));
     if (!expanded.problems.empty()) {
-      // `parts_with_problems` returns, for each problem in order, the part of the application that has it. `locate`
-      // prefixes the problem's message with that part's position in the file.
+      // The nth part (a server, for example) is where the nth problem was found. `locate` puts the part's
+      // `file:line:column` before the problem's message.
       for (std::size_t index = 0; const auto& part : descriptor::parts_with_problems(loaded->descriptor)) {
         out.add_error({errc::invalid_argument, loaded->sources.locate(part, expanded.problems.at(index++))});
       }

@@ -13,7 +13,7 @@ namespace muster::apps::app {
 struct valid_file {
   std::string path;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> application;
-  descriptor::contents expanded;
+  descriptor::contents expanded;  ///< `application` with its templates and variables expanded
 };
 
 /// Reads and validates each file separately. Reports all warnings and errors, and returns the files without errors.

@@ -15,11 +15,11 @@ namespace json = boost::json;
 using echo_key = service_key<echo_message>;
 
 constexpr std::chrono::seconds find_timeout{5};
-/// The longest wait for the node to leave the cluster. It is a fallback: the node has its own timeout for leaving.
-constexpr std::chrono::seconds end_timeout{10};
-/// The longest wait for pending answers at exit.
-constexpr std::chrono::seconds answers_timeout{2};
-constexpr std::chrono::milliseconds lost_retry_delay{100};
+/// How long the console waits at exit for the node to leave the cluster, in case the node's own timeouts do not fire.
+constexpr std::chrono::seconds leave_timeout{10};
+/// How long the console waits at exit for the receptionist to answer earlier commands.
+constexpr std::chrono::seconds pending_answers_timeout{2};
+constexpr std::chrono::milliseconds lost_count_retry_delay{100};
 /// Keeps a `keys` event small enough for the output buffer.
 constexpr std::size_t keys_shown_max = 1000;
 
@@ -59,23 +59,23 @@ void console::receive(context&, console_message message) {
 // --- output ---
 
 void console::show(const console_event& entry) {
-  if (has_ended_) return;
-  if (lost_count_ > 0) show_lost_count();
+  if (has_finished_) return;
+  if (lost_event_count_ > 0) show_lost_count();
   // If events were lost, their count must be shown before the next event.
-  if (lost_count_ == 0 && options_->out->write(entry, self_->now())) return;
-  if (lost_count_++ == 0) self_->after(lost_retry_delay, lost_events_timer{});
+  if (lost_event_count_ == 0 && options_->out->write(entry, self_->now())) return;
+  if (lost_event_count_++ == 0) self_->after(lost_count_retry_delay, lost_events_timer{});
 }
 
 void console::show_lost_count() {
   if (!options_->out->is_drained()) return;
   json::object fields;
-  fields["count"] = lost_count_;
-  if (options_->out->write({"lost", std::move(fields)}, self_->now())) lost_count_ = 0;
+  fields["count"] = lost_event_count_;
+  if (options_->out->write({"lost", std::move(fields)}, self_->now())) lost_event_count_ = 0;
 }
 
 void console::handle(const lost_events_timer&) {
-  if (lost_count_ > 0) show_lost_count();
-  if (lost_count_ > 0) self_->after(lost_retry_delay, lost_events_timer{});
+  if (lost_event_count_ > 0) show_lost_count();
+  if (lost_event_count_ > 0) self_->after(lost_count_retry_delay, lost_events_timer{});
 }
 
 void console::show_error(std::size_t line, std::string_view message) {
@@ -116,9 +116,9 @@ void console::show_member(std::string_view status, const actor_node& node, std::
 }
 
 void console::show_left(std::string_view reason) {
-  if (std::exchange(has_left_, true)) return;
+  if (std::exchange(has_shown_left_, true)) return;
   json::object fields = to_json(self_node_);
-  fields["asked"] = is_leaving_;
+  fields["asked"] = was_asked_to_leave_;
   if (!reason.empty()) fields["sentence"] = to_json_text(reason);
   show({"left", std::move(fields)});
 }
@@ -126,7 +126,7 @@ void console::show_left(std::string_view reason) {
 // --- incoming messages ---
 
 void console::handle(console_line line) {
-  if (is_ending_) return;
+  if (is_shutting_down_) return;
   if (line.is_too_long) return show_error(line.number, "the line is too long; the limit is 65536 bytes");
   auto parsed = parse_console_command(line.text);
   if (!parsed) return show_error(line.number, parsed.error().message);
@@ -140,7 +140,7 @@ void console::handle(const output_failed& report) { begin_shutdown({/*is_failure
 
 void console::handle(const node_left&) {
   show_left({});
-  if (is_ending_) finish();
+  if (is_shutting_down_) finish();
 }
 
 void console::handle(const stats_snapshot& stats) {
@@ -154,7 +154,7 @@ void console::handle(const stats_snapshot& stats) {
   cluster["dropped"] = stats.cluster.oversized + stats.cluster.malformed + stats.cluster.other_cluster +
                        stats.cluster.impersonated + stats.cluster.from_non_members;
   cluster["come_backs"] = stats.cluster.rejoins;
-  const auto counters = options_->services.counters();
+  const auto counters = options_->local_receptionist.counters();
   json::object counts;
   counts["registered"] = counters.registered;
   counts["deregistered"] = counters.deregistered;
@@ -230,7 +230,7 @@ void console::handle(const receptionist::register_refused& answer) {
   show({"refused", std::move(fields)});
   echo_state* const echo = echo_of(answer.ref);
   if (echo == nullptr || --echo->pending_registrations > 0 || echo->has_been_registered) return;
-  // The actor was created only for this registration, so stop it.
+  // All registrations of this actor were refused. It was created only to be registered, so stop it.
   if (echo->status == echo_state::run_status::running) stop(*echo);
 }
 
@@ -270,8 +270,8 @@ void console::handle(const cluster::member_news& news) {
   }
   if (snapshot.phase == cluster::phase::ended) {
     show_left(snapshot.why_ended);
-    // A node that was forced to leave its cluster exits with a failure, so that its supervisor notices.
-    if (!is_leaving_) {
+    // If the node was forced out of its cluster, exit with a failure, so that whoever started the process notices.
+    if (!was_asked_to_leave_) {
       begin_shutdown({/*is_failure=*/true, fmt::format("this node had to leave its cluster: {}", snapshot.why_ended)});
     }
   }
@@ -296,17 +296,17 @@ console::echo_state* console::echo_of(const any_ref& ref) {
   return found != echoes_.end() && found->second.ref == ref ? &found->second : nullptr;
 }
 
-console::echo_state* console::find_running(std::size_t line, std::string_view command, const std::string& name) {
+console::echo_state* console::find_running_echo(std::size_t line, std::string_view command, const std::string& name) {
   const auto found = echoes_.find(name);
   if (found != echoes_.end() && found->second.status == echo_state::run_status::running) return &found->second;
   show_error(line, fmt::format("{}: no actor '{}' runs here; create it with register", command, name));
   return nullptr;
 }
 
-actor_ref<any_listing> console::find_subscriber(std::size_t line, std::string_view command,
-                                                const std::optional<std::string>& name) {
+actor_ref<any_listing> console::choose_subscriber(std::size_t line, std::string_view command,
+                                                  const std::optional<std::string>& name) {
   if (!name) return self_->self();
-  const echo_state* const echo = find_running(line, command, *name);
+  const echo_state* const echo = find_running_echo(line, command, *name);
   return echo != nullptr ? actor_ref<any_listing>{echo->ref} : actor_ref<any_listing>{};
 }
 
@@ -341,7 +341,7 @@ void console::run(std::size_t line, const register_actor& command) {
   }
   ++found->second.pending_registrations;
   receptionist::register_ request{echo_key{command.key}, found->second.ref, self_->self()};
-  options_->services.tell(command.outlives_actor ? std::move(request) : std::move(request).while_alive());
+  options_->local_receptionist.tell(command.outlives_actor ? std::move(request) : std::move(request).while_alive());
 }
 
 void console::run(std::size_t line, const deregister_actor& command) {
@@ -350,16 +350,16 @@ void console::run(std::size_t line, const deregister_actor& command) {
     return show_error(line,
                       fmt::format("deregister: no actor '{}' was created here; create it with register", command.name));
   }
-  options_->services.tell(receptionist::deregister{any_key{command.key}, found->second.ref, self_->self()});
+  options_->local_receptionist.tell(receptionist::deregister{any_key{command.key}, found->second.ref, self_->self()});
 }
 
 void console::run(std::size_t line, const stop_actor& command) {
-  if (echo_state* const echo = find_running(line, "stop", command.name)) stop(*echo);
+  if (echo_state* const echo = find_running_echo(line, "stop", command.name)) stop(*echo);
 }
 
 void console::find(std::size_t line, const std::string& key, listing_callback on_listing) {
   self_->ask<any_listing>(
-      options_->services.ref(),
+      options_->local_receptionist.ref(),
       [&](auto reply_to) {
         return receptionist::find{any_key{key}, reply_to};
       },
@@ -380,14 +380,14 @@ void console::run(std::size_t line, const find_key& command) {
 }
 
 void console::run(std::size_t line, const subscribe_key& command) {
-  const auto subscriber = find_subscriber(line, "subscribe", command.name);
-  if (subscriber) options_->services.tell(receptionist::subscribe{any_key{command.key}, subscriber});
+  const auto subscriber = choose_subscriber(line, "subscribe", command.name);
+  if (subscriber) options_->local_receptionist.tell(receptionist::subscribe{any_key{command.key}, subscriber});
 }
 
 void console::run(std::size_t line, const unsubscribe_key& command) {
-  const auto subscriber = find_subscriber(line, "unsubscribe", command.name);
+  const auto subscriber = choose_subscriber(line, "unsubscribe", command.name);
   if (!subscriber) return;
-  options_->services.tell(receptionist::unsubscribe{any_key{command.key}, subscriber});
+  options_->local_receptionist.tell(receptionist::unsubscribe{any_key{command.key}, subscriber});
   json::object fields;
   fields["key"] = to_json_text(command.key);
   if (command.name) fields["subscriber"] = to_json(subscriber.address());
@@ -453,8 +453,8 @@ void console::run(std::size_t, const show_stats&) {
 }
 
 void console::run(std::size_t line, const leave_cluster&) {
-  if (has_left_) return show_error(line, "leave: this node has already left");
-  is_leaving_ = true;
+  if (has_shown_left_) return show_error(line, "leave: this node has already left");
+  was_asked_to_leave_ = true;
   options_->node->leave([to = self_->self()] { to.tell(node_left{}); });
 }
 
@@ -470,25 +470,26 @@ void console::run(std::size_t line, const show_commands&) {
 // --- shutdown ---
 
 void console::begin_shutdown(console_result outcome) {
-  if (std::exchange(is_ending_, true)) return;
+  if (std::exchange(is_shutting_down_, true)) return;
   result_ = std::move(outcome);
-  if (has_left_) return finish();
-  is_leaving_ = true;
-  self_->after(end_timeout, node_left{});
-  // The receptionist answers this `find` after all earlier requests, so their answers are shown before the exit.
+  if (has_shown_left_) return finish();
+  was_asked_to_leave_ = true;
+  self_->after(leave_timeout, node_left{});
+  // Send a dummy `find` as a barrier. The receptionist answers in order, so when this answer arrives, the console has
+  // shown the answers to all earlier commands.
   self_->ask<any_listing>(
-      options_->services.ref(),
+      options_->local_receptionist.ref(),
       [](auto reply_to) {
         return receptionist::find{any_key{}, reply_to};
       },
-      answers_timeout,
+      pending_answers_timeout,
       [this](const result<any_listing>&) { options_->node->leave([to = self_->self()] { to.tell(node_left{}); }); });
 }
 
 void console::finish() {
-  if (has_ended_) return;
-  if (lost_count_ > 0) show_lost_count();
-  has_ended_ = true;
+  if (has_finished_) return;
+  if (lost_event_count_ > 0) show_lost_count();
+  has_finished_ = true;
   options_->on_end(result_);
 }
 

@@ -23,12 +23,14 @@
 
 namespace muster::apps {
 
-/// A line of the input.
+/// A line that the user typed, or that a script wrote to standard input.
 struct console_line {
   std::size_t number{0};
   std::string text;
   bool is_too_long{false};
-  std::shared_ptr<const void> reader_guard;  ///< released after the command has run, so that `line_reader` may continue
+  /// Flow control: `os::line_reader` pauses while too many permits are held. This one is released after the command
+  /// runs.
+  std::shared_ptr<const void> reader_permit;
 };
 /// Tells the console to leave the cluster and exit. It is sent at the end of the input or on a signal.
 struct end_console {};
@@ -38,7 +40,7 @@ struct output_failed {
 };
 /// The node has left the cluster, or the console has given up waiting for that.
 struct node_left {};
-/// A timer message: try again to report how many events were lost.
+/// Reminds the console to print how many events it dropped while the output buffer was full.
 struct lost_events_timer {};
 
 struct stats_snapshot {
@@ -70,16 +72,16 @@ struct console_result {
 
 struct console_options {
   actor_system& system;
-  receptionist::handle services;
+  receptionist::handle local_receptionist;
   std::shared_ptr<cluster::node> node;
   std::shared_ptr<event_sink> out;
   /// Called once, by the console actor.
   std::function<void(console_result)> on_end;
 };
 
-/// The actor that runs the commands of `muster receptionist` and prints its events. All output passes through it, so
-/// lines are in time order. It creates the echo actors (echo.hpp), and subscribes to keys and watches actors on the
-/// user's behalf.
+/// The actor behind `muster receptionist`. It runs the user's commands and prints a line for each event, such as a new
+/// listing. No other actor prints, so the lines are in time order. The `register` command creates an echo actor, which
+/// answers each text with the same text (echo.hpp).
 class console final : public actor<console_message> {
  public:
   explicit console(std::shared_ptr<const console_options> settings) : options_{std::move(settings)} {}
@@ -94,8 +96,8 @@ class console final : public actor<console_message> {
     /// The number of unanswered registrations. The console stops the actor if all of its registrations are refused.
     std::size_t pending_registrations{0};
     bool has_been_registered{false};
-    /// The `register` commands for this name that arrived while the actor was stopping, with their line numbers. They
-    /// run when it has stopped.
+    /// If `register` names this actor while it is stopping, the command and its line number wait here. Once the actor
+    /// has stopped, the command runs and creates a new actor with the same name.
     std::vector<std::pair<std::size_t, register_actor>> deferred_commands;
   };
 
@@ -136,20 +138,20 @@ class console final : public actor<console_message> {
   void run(std::size_t line, const quit_console&);
   void run(std::size_t line, const show_commands&);
 
-  /// The callback of `find`. The listing that it gets shows the effects of all earlier commands.
   using listing_callback = std::function<void(const any_listing&)>;
+  /// Asks the receptionist for the actors under `key`. The listing reflects all earlier requests of the console.
   void find(std::size_t line, const std::string& key, listing_callback on_listing);
-  /// Returns the running actor of that name, or shows an error and returns null.
-  echo_state* find_running(std::size_t line, std::string_view command, const std::string& name);
-  /// Like `find_running`, but returns the console itself if no name is given.
-  actor_ref<any_listing> find_subscriber(std::size_t line, std::string_view command,
-                                         const std::optional<std::string>& name);
+  /// Returns the running echo actor called `name`, or shows an error and returns null.
+  echo_state* find_running_echo(std::size_t line, std::string_view command, const std::string& name);
+  /// Like `find_running_echo`, but returns the console itself if no name is given.
+  actor_ref<any_listing> choose_subscriber(std::size_t line, std::string_view command,
+                                           const std::optional<std::string>& name);
   /// Returns null unless the ref is one of the console's current echo actors.
   [[nodiscard]] echo_state* echo_of(const any_ref& ref);
 
   void show(const console_event& entry);
   void show_error(std::size_t line, std::string_view message);
-  /// Prints a listing. The output has the key, then `extra_fields`, then the actor refs.
+  /// Prints a listing. The event has the key, then `extra_fields`, then the actor refs.
   void show_listing(const any_listing& listing, const boost::json::object& extra_fields);
   void show_rejection(const any_subscribe_rejected& answer, const any_ref* subscriber);
   void show_member(std::string_view status, const actor_node& node, std::string_view address);
@@ -162,16 +164,16 @@ class console final : public actor<console_message> {
 
   const std::shared_ptr<const console_options> options_;
   context* self_{nullptr};                                 ///< stays valid for the actor's lifetime
-  std::map<std::string, echo_state, std::less<>> echoes_;  ///< by name, stopped actors included
+  std::map<std::string, echo_state, std::less<>> echoes_;  ///< by actor name; includes stopped actors
   cluster::phase phase_{cluster::phase::joining};
   actor_node self_node_;
-  bool has_member_news_{false};  ///< the first `member_news` has arrived
-  bool is_leaving_{false};       ///< the console chose to leave; the node was not forced to
-  bool has_left_{false};         ///< the `left` event was shown
-  bool is_ending_{false};        ///< `begin_shutdown` was called
-  bool has_ended_{false};        ///< `on_end` was called
+  bool has_member_news_{false};     ///< the first `member_news` has arrived
+  bool was_asked_to_leave_{false};  ///< the node leaves voluntarily
+  bool has_shown_left_{false};      ///< the `left` event was shown
+  bool is_shutting_down_{false};    ///< `begin_shutdown` was called
+  bool has_finished_{false};        ///< `on_end` was called
   console_result result_;
-  std::uint64_t lost_count_{0};  ///< events dropped because the output was full
+  std::uint64_t lost_event_count_{0};  ///< events dropped because the output buffer was full
 };
 
 }  // namespace muster::apps
