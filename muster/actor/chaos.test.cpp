@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Actors perform random operations, and the executor runs the actors in a random order. Counters check the invariants.
+// In these tests, actors perform random operations, and the executor runs the actors in a random order.
 
 struct work {};
 struct fail_now {};
@@ -77,8 +77,8 @@ class worker : public actor<message> {
   ~worker() override { record_.instances.erase(this); }
 
   void receive(context& self, message command) override {
-    const bool is_from_test = !std::holds_alternative<tick>(command) && !std::holds_alternative<terminated>(command);
-    if (is_from_test) ++record_.handled;
+    const bool is_counted = !std::holds_alternative<tick>(command) && !std::holds_alternative<terminated>(command);
+    if (is_counted) ++record_.handled;
     std::visit([&]<typename A>(A& alternative) { handle(self, alternative); }, command);
   }
 
@@ -87,7 +87,7 @@ class worker : public actor<message> {
     for (const auto& target : watched_) {
       if (target.is_stopped()) record_.violations.push_back("no terminated came for " + target.path());
     }
-    if (outcomes_ != asks_) record_.violations.emplace_back("a question has no outcome, or two");
+    if (completed_asks_ != asks_) record_.violations.emplace_back("a question has no outcome, or two");
   }
 
  private:
@@ -128,7 +128,7 @@ class worker : public actor<message> {
         [this](actor_ref<int> reply_to) {
           return question{std::move(reply_to), /*should_answer=*/random_.chance(1, 2)};
         },
-        20ms, [this](const result<int>&) { ++outcomes_; });
+        20ms, [this](const result<int>&) { ++completed_asks_; });
   }
   void handle(context&, const terminated& notice) {
     if (watched_.erase(notice.ref) == 0) {
@@ -143,7 +143,7 @@ class worker : public actor<message> {
   std::unordered_set<any_ref> watched_;
   std::vector<timer_id> timers_;
   int asks_{0};
-  int outcomes_{0};
+  int completed_asks_{0};
 };
 
 void do_random_action(action_record& record, test_system& env, prng& random,
@@ -168,7 +168,7 @@ void do_random_action(action_record& record, test_system& env, prng& random,
       break;
     case 9: record.tell(target, ask_actor{random_actor()}); break;
     case 10:
-      // Run only a few turns, so that some messages stay queued.
+      // Let only a few actors run, so that some messages stay queued.
       for (auto turns = random.below(10); turns > 0; --turns) {
         (void)env.executor->step();
       }
@@ -188,7 +188,7 @@ RC_GTEST_PROP(chaos, completes_every_watch_and_ask_and_leaks_no_actor, (std::uin
     for (int i = 0; i < 300; ++i) {
       do_random_action(record, env, random, futures);
     }
-    // Advance past every backoff and timeout. Periodic timers never end, so the actors are idle only between two ticks.
+    // Advance past every restart backoff and ask timeout. Then let the actors handle all queued messages.
     env.advance(100ms);
     env.run();
     for (const auto* instance : record.instances) {

@@ -11,8 +11,8 @@ namespace muster {
 
 namespace actor_kernel {
 
-/// Holds the newest undelivered message of a `conflated_ref`. A `put` into an empty slot leads to one envelope in the
-/// mailbox. That envelope delivers the message that is in the slot at the time of delivery.
+/// Holds the newest undelivered message of a `conflated_ref`. When that ref fills an empty slot, it queues a
+/// `slot_token` in the actor's mailbox. Later messages replace the slot's content until the actor reaches the token.
 template <typename M>
 class slot {
  public:
@@ -21,7 +21,7 @@ class slot {
   slot& operator=(const slot&) = delete;
   ~slot() { delete message_.load(std::memory_order_relaxed); }
 
-  /// Returns false if it replaced a waiting message.
+  /// Stores `newest`. Returns true if the slot was empty.
   [[nodiscard]] bool put(std::unique_ptr<M> newest) noexcept {
     const std::unique_ptr<M> replaced{message_.exchange(newest.release(), std::memory_order_acq_rel)};
     return replaced == nullptr;
@@ -34,9 +34,9 @@ class slot {
   std::atomic<M*> message_{nullptr};
 };
 
-/// A token that makes an actor take the message from a slot. A local actor accepts the token if M is its message type
-/// or one alternative of that type. Exactly one token exists while the slot is full. An unused token empties the slot
-/// when it is destroyed, so that the next message gets a new token.
+/// Stands in the mailbox for the message in a slot. A local actor accepts the token if the actor's message type is M or
+/// a variant that contains M. A full slot has exactly one token. If the token is destroyed undelivered, it empties the
+/// slot, so that the next message gets a new token.
 template <typename M>
 class slot_token {
  public:
@@ -53,12 +53,13 @@ class slot_token {
   std::shared_ptr<slot<M>> slot_;
 };
 
-/// True if M declares `static constexpr bool is_subscription_update = true;`. If a `conflated_ref` sends such a message
-/// to a stopped actor, it makes no dead letter, because the sender cannot know of the stop in time.
+/// True if M declares `static constexpr bool is_subscription_update = true;`. Sending such a message through a
+/// `conflated_ref` to a stopped actor makes no dead letter, because a publisher learns only later that its subscriber
+/// has stopped.
 template <typename M>
 concept subscription_update = M::is_subscription_update;
 
-/// A token takes the names of its message type, so that a dead letter names the message.
+/// The dead letter of an undelivered token shows the name of M, not of `slot_token<M>`.
 template <typename M>
 inline constexpr message_type type_of<slot_token<M>>{
     type_of<M>.log_name, type_of<M>.name,
@@ -66,11 +67,11 @@ inline constexpr message_type type_of<slot_token<M>>{
 
 }  // namespace actor_kernel
 
-/// A ref that delivers only the newest message. A message sent through this object or its copies replaces the previous
-/// message if that is still queued, and takes that message's place in the queue. So at most one such message waits for
-/// a slow receiver. Use it for state updates such as the receptionist's listings, with one ref for each subscriber and
-/// service key. A remote actor gets every message. So does an actor whose message type is a wider variant than the
-/// variant M.
+/// A ref that delivers only the newest message. If the previous message from this object or its copies is still queued,
+/// a new message takes its place in the queue. So at most one such message waits for a slow receiver. Use it for state
+/// updates such as the receptionist's listings, with one ref for each subscriber and service key.
+///
+/// No message is replaced if the actor is remote, or if M is a variant and the actor takes a variant with more types.
 template <typename M>
 class conflated_ref {
  public:

@@ -50,7 +50,7 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
     if (locked.closed) return;
     subscribers = locked.subscribers;
     if (options_.log == nullptr) return;
-    // This must follow the check of `closed`: the clock is the executor's, which may be destroyed after shutdown.
+    // Read the time only after checking `closed`: `now` calls the executor, which may be destroyed after shutdown.
     const instant now = options_.now();
     if (now >= locked.window_end) {
       locked.window_end = now + options_.log_window;

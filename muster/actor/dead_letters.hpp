@@ -38,12 +38,12 @@ struct dead_letter {
   static constexpr std::string_view message_name = "muster.dead_letter";
 
   any_ref to;
-  std::string_view type;  ///< the `message_name`, or else the C++ type name; has static lifetime
+  std::string_view type;  ///< the type's `message_name`, or else its C++ name; has static lifetime
   dead_letter_reason reason{};
 };
 
-/// Counts undelivered messages, reports them to subscribers, and logs them at a limited rate. Any thread may use it. It
-/// lives as long as any ref to an actor of its actor system. After shutdown it only counts.
+/// Counts undelivered messages, reports them to subscribers, and logs them at a limited rate. Any thread may use it.
+/// Refs to actors keep this object alive even after their actor system has shut down; it then only counts.
 class dead_letters {
  public:
   struct options {
@@ -57,8 +57,8 @@ class dead_letters {
 
   void publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason reason);
 
-  /// Sends every later dead letter to `subscriber`, until it stops or unsubscribes. A `dead_letter` message that cannot
-  /// be delivered is only counted.
+  /// Sends every later dead letter to `subscriber`, until the subscriber stops or unsubscribes. Subscribers are not
+  /// told about undelivered `dead_letter` messages.
   void subscribe(actor_ref<dead_letter> subscriber);
   void unsubscribe(const actor_ref<dead_letter>& subscriber);
 

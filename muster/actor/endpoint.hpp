@@ -16,7 +16,7 @@
 
 namespace muster {
 
-/// When an actor that is asked to stop does so.
+/// How soon an actor obeys a request to stop.
 enum class stop_when : std::uint8_t {
   drained,  ///< after the messages that are queued now
   now,      ///< after the current message; queued messages become dead letters
@@ -40,7 +40,7 @@ enum class tell_outcome : std::uint8_t {
 /// Whether a refused message becomes a dead letter or is only reported to the sender.
 enum class on_refusal : std::uint8_t { dead_letter, report };
 
-/// Passes a message to an endpoint that is known to accept type M. It may move from the message.
+/// A function that passes a message to an endpoint. The endpoint must accept type M. The message may be moved from.
 template <typename M>
 using acceptor = tell_outcome (*)(endpoint&, M&&, on_refusal);
 using erased_acceptor = void (*)();
@@ -54,14 +54,14 @@ class endpoint {
 
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   [[nodiscard]] actor_incarnation incarnation() const noexcept { return incarnation_; }
-  /// The endpoint's node. For a local actor, this is the current identity of this process.
+  /// The endpoint's node. For a local actor, the result changes when `kernel_state::set_node` is called.
   [[nodiscard]] virtual actor_node node() const = 0;
   [[nodiscard]] virtual bool is_remote() const noexcept { return false; }
   /// The local actor system that created this endpoint.
   [[nodiscard]] virtual const kernel_state& kernel() const noexcept = 0;
   [[nodiscard]] actor_address address() const { return {node(), path_, incarnation_}; }
   [[nodiscard]] std::size_t hash() const noexcept { return hash_; }
-  /// The hash of a local endpoint, whose incarnation is unique in its actor system.
+  /// Computes the hash of a local endpoint. The incarnation suffices, because it is unique in the actor system.
   [[nodiscard]] static std::size_t local_hash(actor_incarnation number) noexcept {
     return static_cast<std::size_t>(number.value() * 0x9e3779b97f4a7c15U);
   }
@@ -78,17 +78,17 @@ class endpoint {
   /// Asks the endpoint to stop. Only actors react.
   virtual void handle_stop(stop_when) {}
 
-  /// A watched endpoint has stopped. This may be called more than once, and after the watch was removed.
+  /// Called when an endpoint that this one watches has stopped. The call may repeat, and may follow `remove_watcher`.
   virtual void handle_terminated(const endpoint_ptr&) {}
-  /// The timer with this number has expired.
+  /// Called when the timer with this number has expired.
   virtual void handle_timer(std::uint64_t) {}
 
-  /// A ref to this endpoint is being sent to another node.
+  /// Called when a ref to this endpoint is sent to another node.
   virtual void handle_ref_sent() {}
-  /// Called on a `pending_ask` when another node has dropped the ask's `reply_to` without answering.
+  /// Called on a `pending_ask` when another node has dropped its ref for the reply (`reply_to`) without answering.
   virtual void handle_unanswered() {}
-  /// Fails a pending ask with this error. A responder calls it when the ask's reply type cannot express the error.
-  /// Returns false if this endpoint is not the `reply_to` of an ask.
+  /// If this endpoint is the `reply_to` of an ask, fails that ask with the error; otherwise returns false. The asked
+  /// actor calls this when the reply type cannot express the error.
   virtual bool try_fail_ask(const error&) { return false; }
 
   /// Runs when the last `endpoint_ptr` is released.
@@ -115,8 +115,8 @@ class endpoint {
 /// True if both endpoints stand for the same actor.
 [[nodiscard]] bool is_same_actor(const endpoint& a, const endpoint& b);
 
-/// Implements `find_acceptor` for an Endpoint that accepts M and, if M is a variant, each of its alternatives. Returns
-/// `Endpoint::accept<A>` for the accepted type A that `type` describes, or null.
+/// Implements `find_acceptor` for an Endpoint with message type M. If `type` describes a type A that is M or an
+/// alternative of the variant M, returns `Endpoint::accept<A>`. Otherwise returns null.
 template <typename M, typename Endpoint>
 [[nodiscard]] erased_acceptor select_acceptor(const message_type& type) noexcept {
   if (&type == &type_of<M>) return reinterpret_cast<erased_acceptor>(&Endpoint::template accept<M>);

@@ -31,22 +31,22 @@ class runnable {
 
   /// The kind of this runnable's turns.
   [[nodiscard]] turn_kind turns() const noexcept { return kind_; }
-  /// True if its turns are short and never block. If such a turn schedules other turns, the first of them may run next
-  /// on the same thread.
+  /// True if this runnable's turns are short and never block. The first turn that such a turn schedules may run next on
+  /// the same thread.
   [[nodiscard]] bool is_brief() const noexcept { return kind_ == turn_kind::system || kind_ == turn_kind::brief; }
-  /// True if its turns may run on a thread that calls `tell`: see `actor_executor::execute_here`.
+  /// True if this runnable's turns may run on a sender's thread, inside `tell`: see `actor_executor::execute_here`.
   [[nodiscard]] bool suits_tellers() const noexcept { return kind_ == turn_kind::system; }
 
-  /// The link in the executor's queue. The executor owns it from `execute` until the turn begins.
+  /// The next runnable in the executor's queue. The executor owns this field from `execute` until the turn begins.
   runnable* queued_next{nullptr};
 
  private:
   const turn_kind kind_;
 };
 
-/// The interface of the executor that runs the turns of an actor system. It may use any number of threads, because the
-/// system never schedules two turns of one actor at the same time. All functions are thread-safe and may be called
-/// during a turn. Only `execute_here` runs a turn inside the call.
+/// Runs the turns of an actor system. An executor may use any number of threads, because the system never schedules two
+/// turns of one actor at the same time. All functions are thread-safe, and all but `wait` may be called during a turn.
+/// Only `execute_here` runs a turn before it returns.
 class actor_executor {
  public:
   actor_executor() = default;
@@ -60,21 +60,20 @@ class actor_executor {
     static_cast<void>(work);
     return {};
   }
-  /// Ends the thread of an admitted runnable that needs no more turns. The runnable's last turn may call this.
+  /// Ends the thread that `admit` created, once `work` needs no more turns. The last turn of `work` may call this.
   virtual void dismiss(runnable& work) { static_cast<void>(work); }
 
   /// Schedules one turn, in a fair order. The caller keeps `work` alive until it has run, and does not schedule it
   /// again before this turn begins.
   virtual void execute(runnable& work) = 0;
   /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. `work.suits_tellers()` must be
-  /// true. If that turn schedules other turns, the first of them may run inside this call too, if its `suits_tellers()`
-  /// is true. While `is_at_teller` is true, a turn handles only a few messages, calls no user code, and schedules its
-  /// remaining work with `execute`.
+  /// true. The first turn that `work` schedules may run inside this call too, under the same condition. A turn that
+  /// runs here must handle only a few messages, call no user code, and schedule its remaining work with `execute`.
   virtual void execute_here(runnable& work) { execute(work); }
-  /// True if the current turn runs inside `execute_here`.
+  /// True if the current turn runs on a sender's thread, inside `execute_here`.
   [[nodiscard]] virtual bool is_at_teller() const noexcept { return false; }
-  /// A turn that a brief turn has scheduled may be waiting to run next on the same thread (see `runnable::is_brief`).
-  /// If the brief turn has more work to do, it calls this, and the waiting turn moves to another thread.
+  /// Suppose a brief turn A has scheduled a turn B, and B waits to run next on A's thread (see `runnable::is_brief`).
+  /// If A has more work to do, A calls this function, which moves B to another thread.
   virtual void hand_over() {}
 
   [[nodiscard]] virtual instant now() const = 0;
@@ -83,8 +82,8 @@ class actor_executor {
   /// `instant_never` cancels it.
   virtual void wake_at(instant wake_time, std::shared_ptr<runnable> work) = 0;
 
-  /// Blocks until `flag` is set or `deadline` passes, and returns true if the flag is set. It checks the flag after
-  /// each `notify`. Must not be called during a turn.
+  /// Blocks until `flag` is set or `deadline` passes, and returns true if the flag is set. Whoever sets the flag must
+  /// then call `notify`. Must not be called during a turn.
   [[nodiscard]] virtual bool wait(const std::atomic<bool>& flag, instant deadline) = 0;
   virtual void notify() = 0;
 };

@@ -1,6 +1,6 @@
 #pragma once
 
-// tidy: allow, because all threads that run actors share the actor kernel's tables. All its locks use this class.
+// tidy: allow, because the threads that run actors share the kernel's tables. Every kernel lock is a `guarded`.
 #include <mutex>
 #include <utility>
 
@@ -9,10 +9,10 @@ namespace muster::actor_kernel {
 /// A value with its mutex. Code under the lock must be short, must not call user code, and must not take another of the
 /// kernel's locks. Destroy elements that were removed from the value only after the lock is released.
 ///
-/// Two places in the kernel do take a second lock. `timer_queue` calls `actor_executor::wake_at`.
-/// `dead_letters::publish` calls `kernel_state::node` and `log_relay::write`; the latter calls
-/// `actor_executor::execute`. None of the called functions takes the lock of its caller, so they cannot deadlock. Code
-/// outside the kernel may hold a lock of its own while it calls the kernel.
+/// The kernel has two exceptions to the rule against a second lock. Under its lock, `timer_queue` calls
+/// `actor_executor::wake_at`. Under its lock, `dead_letters::publish` calls `kernel_state::node` and
+/// `log_relay::write`, which calls `actor_executor::execute`. These calls never take the outer lock, so they cannot
+/// deadlock. Code outside the kernel may hold a lock of its own while it calls the kernel.
 template <typename T>
 class guarded {
  public:

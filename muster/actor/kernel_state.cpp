@@ -70,7 +70,7 @@ void kernel_state::add_observer(observer_key key, std::function<void()> on_chang
 }
 
 void kernel_state::remove_observer(observer_key key) {
-  // The function is destroyed outside the lock.
+  // Return the extracted entry, so that its callback is destroyed outside the lock.
   (void)directory_.with([&](directory& locked) { return locked.observers.extract(key); });
 }
 
@@ -89,7 +89,7 @@ void kernel_state::handle_ended(const cell& stopped) {
     const auto number = stopped.incarnation().value();
     locked.user_actors.erase(number);
     locked.system_actors.erase(number);
-    return advance(locked);
+    return advance_shutdown(locked);
   }));
 }
 
@@ -135,7 +135,7 @@ endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarna
       if (incarnation != any_incarnation || !path.starts_with(prefix)) continue;
       matching_mount = handler.lock();
       path.remove_prefix(prefix.size());
-      return nullptr;  // the mount is asked below, outside the lock
+      return nullptr;  // `mount::find` is called below, outside the lock
     }
     if (const auto found = locked.by_path.find(path); found != locked.by_path.end()) {
       return incarnation == any_incarnation || found->second->incarnation() == incarnation ? found->second : nullptr;
@@ -160,7 +160,7 @@ std::size_t kernel_state::actor_count() const {
 
 // --- shutdown ---
 
-kernel_state::shutdown_step kernel_state::advance(directory& locked) {
+kernel_state::shutdown_step kernel_state::advance_shutdown(directory& locked) {
   if (locked.current_phase == phase::stopping_user && locked.user_actors.empty()) {
     locked.current_phase = phase::stopping_system;
   }
@@ -200,7 +200,7 @@ void kernel_state::stop_user_actors() {
   run_step(directory_.with([](directory& locked) {
     if (locked.current_phase != phase::leaving) return shutdown_step{};
     locked.current_phase = phase::stopping_user;
-    if (locked.user_actors.empty()) return advance(locked);
+    if (locked.user_actors.empty()) return advance_shutdown(locked);
     shutdown_step next;
     for (const auto& [number, target] : locked.user_actors) {
       next.targets.emplace_back(target);
@@ -223,7 +223,7 @@ result<void> kernel_state::shutdown(duration timeout) {
 void kernel_state::skip_busy_user_actors() {
   run_step(directory_.with([](directory& locked) {
     if (locked.current_phase == phase::stopping_user) locked.current_phase = phase::stopping_system;
-    return advance(locked);
+    return advance_shutdown(locked);
   }));
 }
 

@@ -25,8 +25,9 @@
 
 namespace muster::actor_kernel {
 
-/// The state that all actors of an actor system share: directory, timers, dead letters and shutdown. Any thread may use
-/// it. It lives as long as any ref to one of its actors, but uses the executor and the log only until shutdown.
+/// The state that all actors of an actor system share: the directory of actors by path, timers, dead letters and the
+/// progress of the shutdown. Any thread may use it. Refs to the actors keep this object alive after shutdown, but it
+/// then no longer uses the executor or the log.
 class kernel_state : public std::enable_shared_from_this<kernel_state> {
  public:
   struct options {
@@ -54,28 +55,29 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void write(const event& entry) { log_->write(entry); }
 
   [[nodiscard]] actor_node node() const;
-  /// Changes the identity of this process. The addresses of existing local refs change too.
+  /// Changes the name and incarnation of the local node. The addresses of existing local refs change too.
   void set_node(actor_node node);
   [[nodiscard]] std::shared_ptr<remote_route> route() const;
   void set_route(std::shared_ptr<remote_route> route);
 
-  /// Adds a cell (the kernel's object for one actor) under its path. Fails with `already_exists` if the path is taken,
-  /// or `unavailable` once the shutdown is stopping actors. Children are accepted until the shutdown ends.
+  /// Adds a cell (the kernel's object for one actor) under its path. Fails with `already_exists` if the path is taken.
+  /// Fails with `unavailable` for a top-level actor once the shutdown begins to stop actors, and for a child actor once
+  /// the shutdown has ended.
   [[nodiscard]] result<void> add(const boost::intrusive_ptr<cell>& added_cell);
   /// Frees the cell's path and drops the directory's reference to it.
   void remove(const cell& stopped);
   /// Called after the cell's watchers were notified. Advances a shutdown in progress.
   void handle_ended(const cell& stopped);
-  /// Makes an ask addressable, so that another node can answer it. Returns false after shutdown, because timers do
-  /// not run then and the ask would never time out.
+  /// Adds an ask to the directory, so that `find` can resolve the address to which another node sends the answer.
+  /// Returns false after shutdown, because timers do not run then and the ask would never time out.
   [[nodiscard]] bool add_ask(boost::intrusive_ptr<pending_ask> pending);
   void remove_ask(const endpoint& pending);
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
   /// Lets `handler` resolve all addresses that have `any_incarnation` and a path that begins with `prefix`.
   void add_mount(std::string prefix, std::weak_ptr<mount> handler);
-  /// The live actor or ask with this path and incarnation (or `any_incarnation`), or null. If a mount covers the
-  /// address (see `add_mount`), returns the mount's result instead.
+  /// The live actor or ask with this path and incarnation, or null. `any_incarnation` matches any actor at the path. If
+  /// `add_mount` has assigned the address to a mount, returns the result of `mount::find` instead.
   [[nodiscard]] endpoint_ptr find(std::string_view path, actor_incarnation incarnation) const;
   /// The actor that is currently at that path, or null.
   [[nodiscard]] endpoint_ptr find(std::string_view path) const;
@@ -84,19 +86,19 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
   /// Begins the shutdown if necessary and waits for it. After 90% of `timeout`, queued messages are dropped. After 95%,
-  /// the system actors (those made by `spawn_system`) stop even if user actors are busy, so that the node still leaves
-  /// its cluster. After `timeout`, the call gives up on the busy actors and names them in a `timed_out` error.
+  /// the system actors (those made by `spawn_system`) stop even if user actors are busy; stopping them makes the node
+  /// leave its cluster. After `timeout`, the call stops waiting and names the busy actors in a `timed_out` error.
   [[nodiscard]] result<void> shutdown(duration timeout);
   /// After a shutdown, waits for the last write to the log. The log may then be destroyed.
   void wait_for_log();
 
  private:
   friend class path_observation;
-  using observer_key = std::pair<std::string_view, std::uint64_t>;  // path and number of a `path_observation`
+  using observer_key = std::pair<std::string_view, std::uint64_t>;  // a `path_observation`'s path and unique number
 
   enum class phase : std::uint8_t {
     running,
-    leaving,  ///< actors keep running while other nodes stop sending
+    leaving,  ///< actors still run, until other nodes have stopped sending to this one
     stopping_user,
     stopping_system,
     stopped,
@@ -104,13 +106,14 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   struct directory {
     // The keys point into the cells' paths.
     std::unordered_map<std::string_view, boost::intrusive_ptr<cell>> by_path;
-    std::map<std::uint64_t, cell*> user_actors;  // top-level only; by incarnation, which is the order of spawning
+    // These two hold only top-level actors. The key is the incarnation, which grows with each spawn.
+    std::map<std::uint64_t, cell*> user_actors;
     std::map<std::uint64_t, cell*> system_actors;
     std::map<std::uint64_t, boost::intrusive_ptr<pending_ask>> asks;
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
     phase current_phase{phase::running};
-    std::uint64_t awaited_actor{0};  // the system actor that was last asked to stop
+    std::uint64_t awaited_actor{0};  // the incarnation of the system actor that was last asked to stop
     stop_when stop_mode{stop_when::drained};
   };
   struct shutdown_step {
@@ -125,7 +128,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] static std::vector<std::function<void()>> observers_of(const directory& locked, std::string_view path);
 
   /// Returns the next step of the shutdown. The step is empty while the shutdown waits for an actor to stop.
-  [[nodiscard]] static shutdown_step advance(directory& locked);
+  [[nodiscard]] static shutdown_step advance_shutdown(directory& locked);
   void run_step(const shutdown_step& next);
   void stop_user_actors();
   /// Makes actors stop after their current message, so that their queued messages become dead letters.

@@ -7,9 +7,9 @@
 
 namespace muster::actor_kernel {
 
-/// The right of some actors to run until a certain time. An actor checks it before handling each message, timer and
-/// answer to an `ask`, so a process that was paused cannot continue under an expired lease. If the lease has expired,
-/// the actor and its children stop without `on_stop`. One thread sets the expiry; any thread may read it.
+/// Allows actors, such as a singleton, to run until an expiry time. An actor checks its lease before each message,
+/// timer and answer to an `ask`, so it notices the expiry even if its process was paused. After the expiry, the actor
+/// and its children stop, and their `on_stop` is not called. One thread sets the expiry; any thread may read it.
 class lease {
  public:
   void set_expiry(instant expiry) noexcept { expiry_.store(expiry, std::memory_order_release); }

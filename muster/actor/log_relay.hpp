@@ -12,9 +12,9 @@
 
 namespace muster::actor_kernel {
 
-/// A queue in front of the program's log. That log is user code, which may send messages, block or throw. So the relay
-/// calls the log later, from a separate task on the executor (a *turn*). The relay passes the events in order, and
-/// holds no lock during the call. If the log falls behind, the relay drops events and logs their count. Any thread may
+/// A queue in front of the program's log. That log is user code: it may send messages, block or throw. To shield the
+/// callers of `write`, the relay calls the log later, from a separate task on the executor (a *turn*), and without a
+/// lock. Events stay in order. If the queue is full, the relay drops new events and logs their count. Any thread may
 /// use the relay.
 class log_relay final : public event_log, public runnable, public std::enable_shared_from_this<log_relay> {
  public:
@@ -24,8 +24,8 @@ class log_relay final : public event_log, public runnable, public std::enable_sh
   [[nodiscard]] bool wants(severity) const noexcept override { return sink_ != nullptr; }
   void write(const event& entry) override;
 
-  /// Stops accepting events. Calls `on_closed` after the last queued event is written. If no event is queued, that
-  /// happens inside this call. Call it once.
+  /// Stops accepting events. Calls `on_closed` after the last queued event is written, or immediately if all events are
+  /// already written. Call `close` only once.
   void close(std::function<void()> on_closed);
 
   void run() noexcept override;

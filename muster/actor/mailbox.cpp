@@ -14,8 +14,8 @@ envelope* mailbox::oldest_first(envelope* newest) noexcept {
 }
 
 envelope* mailbox::take() noexcept {
-  // A plain exchange could overwrite the closed mark. When a shutdown times out, `cell::give_up` closes the mailbox
-  // even while the actor is handling its messages.
+  // Another thread may close the mailbox at any time (`cell::give_up` does, when a shutdown times out). Use
+  // compare-and-swap, because a plain exchange could overwrite `closed_mark()`.
   envelope* top = top_.load(std::memory_order_acquire);
   do {
     if (top == nullptr || top == closed_mark()) return nullptr;

@@ -9,8 +9,8 @@ namespace muster::actor_kernel {
 
 class cell;
 
-/// An item in a mailbox: a message, or a signal of the actor system. The mailbox owns it until the actor takes it in a
-/// *turn*, which is one run of the actor on a thread.
+/// An item in a mailbox: a message, or an internal *signal* such as a request to stop. The mailbox owns the envelope
+/// until the actor takes it in a *turn*, which is one run of the actor on a thread.
 class envelope {
  public:
   envelope() = default;
@@ -26,12 +26,12 @@ class envelope {
   envelope* next{nullptr};
 };
 
-/// A lock-free queue with many writers and one reader, which also records whether the reader is idle. It is an
-/// intrusive stack that the reader removes as a whole and then reverses (Treiber, "Systems Programming: Coping with
+/// A lock-free queue with many writers and one reader. It also records whether the reader is idle. Writers push onto an
+/// intrusive stack; the reader takes the whole stack and reverses it (Treiber, "Systems Programming: Coping with
 /// Parallelism", 1986). Items are never popped one by one, so there is no ABA problem. `push` and `take` cost one
 /// compare-and-swap each. Each writer's envelopes stay in order.
 ///
-/// The reader is the one turn that is running or scheduled. A new mailbox assumes that a turn is scheduled.
+/// The reader is the actor. It is idle while it has no turn running or scheduled. In a new mailbox it is not idle.
 class mailbox {
  public:
   mailbox() = default;
@@ -56,8 +56,8 @@ class mailbox {
 
   /// Takes all envelopes, oldest first. Returns null if the mailbox is empty or closed. Reader only.
   [[nodiscard]] envelope* take() noexcept;
-  /// Marks the reader idle. Returns false if the mailbox is not empty or is closed; the reader then continues. If it
-  /// returns true, the reader must not touch the actor, because the next turn may have begun. Reader only.
+  /// Marks the reader idle, unless the mailbox has envelopes or is closed. After a result of true, the caller must not
+  /// touch the actor, because the actor's next turn may have begun on another thread. Reader only.
   [[nodiscard]] bool try_go_idle() noexcept {
     envelope* expected = nullptr;
     return top_.compare_exchange_strong(expected, idle_mark(), std::memory_order_acq_rel, std::memory_order_acquire);
@@ -71,7 +71,7 @@ class mailbox {
   [[nodiscard]] bool closed() const noexcept { return top_.load(std::memory_order_acquire) == closed_mark(); }
 
  private:
-  // Two addresses that no envelope has; nothing is ever read there.
+  // Sentinel values for `top_`. They are never dereferenced.
   static envelope* idle_mark() noexcept { return reinterpret_cast<envelope*>(&marks[0]); }
   static envelope* closed_mark() noexcept { return reinterpret_cast<envelope*>(&marks[1]); }
   static envelope* oldest_first(envelope* newest) noexcept;
@@ -81,7 +81,7 @@ class mailbox {
   };
   static inline mark marks[2];
 
-  /// The newest envelope, or a mark, or null if the mailbox is empty and the reader is awake.
+  /// The newest envelope, `idle_mark()` or `closed_mark()`. Null if the mailbox is empty and the reader is not idle.
   std::atomic<envelope*> top_{nullptr};
 };
 

@@ -35,7 +35,7 @@ std::vector<int> numbers_of(envelope* list) {
 TEST(mailbox, returns_envelopes_in_arrival_order) {
   mailbox box;
   for (int i = 0; i < 5; ++i) {
-    EXPECT_EQ(box.push(*new numbered_envelope{0, i}), mailbox::push_result::queued);
+    EXPECT_EQ(box.push(*new numbered_envelope{/*writer_index=*/0, i}), mailbox::push_result::queued);
   }
   EXPECT_EQ(numbers_of(box.take()), (std::vector{0, 1, 2, 3, 4}));
   EXPECT_EQ(box.take(), nullptr);
@@ -44,8 +44,8 @@ TEST(mailbox, returns_envelopes_in_arrival_order) {
 TEST(mailbox, wakes_only_an_idle_reader) {
   mailbox box;
   ASSERT_TRUE(box.try_go_idle());
-  EXPECT_EQ(box.push(*new numbered_envelope{0, 1}), mailbox::push_result::wake);
-  EXPECT_EQ(box.push(*new numbered_envelope{0, 2}), mailbox::push_result::queued);
+  EXPECT_EQ(box.push(*new numbered_envelope{/*writer_index=*/0, 1}), mailbox::push_result::wake);
+  EXPECT_EQ(box.push(*new numbered_envelope{/*writer_index=*/0, 2}), mailbox::push_result::queued);
   EXPECT_FALSE(box.try_go_idle()) << "envelopes are queued";
   EXPECT_EQ(numbers_of(box.take()), (std::vector{1, 2}));
   EXPECT_TRUE(box.try_go_idle());
@@ -53,12 +53,12 @@ TEST(mailbox, wakes_only_an_idle_reader) {
 
 TEST(mailbox, close_returns_the_queued_envelopes_once_and_refuses_later_pushes) {
   mailbox box;
-  ASSERT_EQ(box.push(*new numbered_envelope{0, 1}), mailbox::push_result::queued);
+  ASSERT_EQ(box.push(*new numbered_envelope{/*writer_index=*/0, 1}), mailbox::push_result::queued);
   const auto closed = box.close();
   EXPECT_FALSE(closed.reader_was_idle);
   EXPECT_EQ(numbers_of(closed.waiting), (std::vector{1}));
   EXPECT_EQ(box.close().waiting, nullptr);
-  numbered_envelope late{0, 2};
+  numbered_envelope late{/*writer_index=*/0, 2};
   EXPECT_EQ(box.push(late), mailbox::push_result::closed);
   EXPECT_EQ(box.take(), nullptr);
   EXPECT_FALSE(box.try_go_idle());
@@ -73,7 +73,7 @@ TEST(mailbox, close_reports_an_idle_reader) {
 
 TEST(mailbox, deletes_unread_envelopes) {
   mailbox box;
-  ASSERT_EQ(box.push(*new numbered_envelope{0, 1}), mailbox::push_result::queued);
+  ASSERT_EQ(box.push(*new numbered_envelope{/*writer_index=*/0, 1}), mailbox::push_result::queued);
   // The leak sanitizer reports the envelope if the mailbox does not delete it.
 }
 
@@ -99,8 +99,7 @@ TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
       if (list == nullptr) {
         if (!box.try_go_idle()) continue;
         ++idle_count;
-        // Exactly one `push` returns `wake` for an idle reader, so an actor would be scheduled only once. Wait for that
-        // `push`.
+        // Wait for the one `push` that finds the reader idle and returns `wake`.
         while (wakes.load() < idle_count) std::this_thread::yield();
         continue;
       }
@@ -122,7 +121,7 @@ RC_GTEST_PROP(mailbox, is_a_fifo_queue_for_any_sequence_of_operations, (const st
   std::vector<int> received;
   for (const bool is_push : pushes) {
     if (is_push) {
-      const auto outcome = box.push(*new numbered_envelope{0, push_count++});
+      const auto outcome = box.push(*new numbered_envelope{/*writer_index=*/0, push_count++});
       RC_ASSERT(outcome == (is_idle ? mailbox::push_result::wake : mailbox::push_result::queued));
       is_idle = false;
     } else if (!is_idle) {

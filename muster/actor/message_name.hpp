@@ -36,7 +36,7 @@ consteval std::string_view declared_name() {
 template <typename T>
 inline constexpr std::string_view message_name = actor_kernel::declared_name<T>();
 
-// A reply is often a single value, so basic types have names: the names that Slice uses, plus "uint" and "ulong".
+// Basic types have names so that they can be replies to other nodes. The names are Slice's, plus "uint" and "ulong".
 template <>
 inline constexpr std::string_view message_name<bool> = "bool";
 template <>
@@ -74,8 +74,8 @@ consteval std::string_view compiler_name() {
   return signature.substr(begin, end - begin);
 }
 
-/// True for a message that has no meaning after its receiver has stopped, and so makes no dead letter then. A type opts
-/// in with `static constexpr bool skips_dead_letter = true;`, or with the alias `dies_with_actor`.
+/// True if messages of type T make no dead letter when their receiver has stopped. A type opts in with
+/// `static constexpr bool skips_dead_letter = true;`. The member may also be named `dies_with_actor`.
 template <typename T>
 consteval bool skips_dead_letter() {
   if constexpr (requires { T::skips_dead_letter; }) return T::skips_dead_letter;
@@ -83,9 +83,9 @@ consteval bool skips_dead_letter() {
   return false;
 }
 
-/// True for a message that a system actor may handle on the sender's thread, inside `tell` (see
-/// `spawn_options::is_brief`). Its handler must run no user code, because the sender may hold locks. A type opts in
-/// with `static constexpr bool may_run_inline = true;`, or with the alias `teller_may_handle`.
+/// True if a system actor may handle messages of type T on the sender's thread, inside `tell` (see
+/// `spawn_options::is_brief`). The handler must run no user code, because the sender may hold locks. A type opts in
+/// with `static constexpr bool may_run_inline = true;`. The member may also be named `teller_may_handle`.
 template <typename T>
 consteval bool may_run_inline() {
   if constexpr (requires { T::may_run_inline; }) return T::may_run_inline;

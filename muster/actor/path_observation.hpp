@@ -9,9 +9,9 @@ namespace muster::actor_kernel {
 
 class kernel_state;
 
-/// While this object exists, it calls a function each time an actor starts or stops at a local path. The call runs on
-/// the thread that made the change, and may still happen shortly after the destructor. So the function should do
-/// nothing but send a message to an actor.
+/// While this object exists, it calls `on_change` each time an actor starts or stops at the local `path`. The call runs
+/// on the thread that starts or stops the actor, and may still happen shortly after this object is destroyed. So
+/// `on_change` should not touch its owner's state, but only send a message to an actor.
 class path_observation {
  public:
   path_observation(std::shared_ptr<kernel_state> kernel, std::string path, std::function<void()> on_change);

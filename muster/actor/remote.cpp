@@ -63,7 +63,7 @@ void remote_target::add_watcher(const endpoint_ptr& watcher) {
   if (const auto route = kernel_->route()) {
     route->watch(watch);
   } else {
-    // Without a route, for example after leaving the cluster, every remote actor counts as stopped.
+    // Without a route, for example after this node has left the cluster, every remote actor counts as stopped.
     watch.notify_terminated();
   }
 }

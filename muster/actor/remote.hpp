@@ -26,7 +26,7 @@ class outbound_message {
   ~outbound_message() = default;
 };
 
-/// A watch on a remote actor. The `remote_route` keeps it until it fires or `unwatch` is called.
+/// A watch on a remote actor. The `remote_route` keeps it until the actor is gone or `unwatch` is called.
 class death_watch {
  public:
   death_watch(actor_kernel::endpoint_ptr target, actor_kernel::endpoint_ptr watcher) noexcept
@@ -54,9 +54,9 @@ class remote_route {
   remote_route& operator=(const remote_route&) = delete;
   virtual ~remote_route() = default;
 
-  /// Sends at most once. Messages from one thread to one actor stay in order. Sends nothing and fails with
-  /// `limit_exceeded` if the send queue to the node is full, `invalid_argument` if the message is too large, or
-  /// `unavailable` if the node cannot be reached.
+  /// Sends a message, which arrives at most once. Messages from one thread to one actor stay in order. Sends nothing
+  /// and fails with `limit_exceeded` if the send queue to the node is full, `invalid_argument` if the message is too
+  /// large, or `unavailable` if the node cannot be reached.
   [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
 
   /// Calls `subscription.notify_terminated()` when the actor stops, or when its node crashes or is removed. If the
@@ -68,13 +68,13 @@ class remote_route {
   virtual void stop(const actor_address& target, stop_when stop_mode) = 0;
 
   /// Tells other nodes to stop sending to this system, which is shutting down. Calls `on_done` once, on any thread,
-  /// when they have stopped or a timeout expires. `on_done` may run before this function returns.
+  /// when those nodes no longer send or a timeout expires. `on_done` may run before this function returns.
   virtual void begin_leave(std::function<void()> on_done) { on_done(); }
 };
 
 namespace actor_kernel {
 
-/// The path prefix of the `reply_to` refs that `ask` creates.
+/// The path prefix of the refs that `ask` creates to receive the answer (`reply_to`).
 inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 /// The name of the empty message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
@@ -92,9 +92,10 @@ class remote_target : public endpoint {
   void handle_ref_sent() override { owes_answer_.store(false, std::memory_order_relaxed); }
   ~remote_target() override;
 
-  /// Called for a ref that arrived in a message. If the ref is the `reply_to` of an `ask`, this process now owes an
-  /// answer. If it drops the ref unused, for example because the asked actor has stopped, the destructor notifies the
-  /// asker, which then need not wait for its timeout. Forwarding the ref to another node passes this duty on.
+  /// Called when a ref to this endpoint arrives in a message. If the ref is the `reply_to` of an `ask`, this process
+  /// owes an answer until it sends one or forwards the ref to another node. If the ref is dropped before that, for
+  /// example because the asked actor has stopped, the destructor notifies the asker, which then need not wait for its
+  /// timeout.
   void handle_ref_received();
 
  protected:

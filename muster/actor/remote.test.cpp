@@ -39,7 +39,7 @@ struct peer_codec {
 class recording_route final : public remote_route {
  public:
   result<void> tell(const actor_address& to, const outbound_message& outbound) override {
-    if (refusal) return fail(*refusal, "failure requested by the test");
+    if (tell_error) return fail(*tell_error, "failure requested by the test");
     byte_writer out;
     outbound.write(out);
     sent.push_back(fmt::format("{} {} {} bytes", to, outbound.name(), std::move(out).take().size()));
@@ -49,7 +49,7 @@ class recording_route final : public remote_route {
   void unwatch(const death_watch& entry) override { std::erase(watches, entry); }
   void stop(const actor_address& target, stop_when) override { stops.push_back(to_string(target)); }
 
-  std::optional<errc> refusal;
+  std::optional<errc> tell_error;
   std::vector<std::string> sent;
   std::vector<death_watch> watches;
   std::vector<std::string> stops;
@@ -82,7 +82,7 @@ TEST_F(remote, ref_sends_its_messages_through_the_route) {
 
 TEST_F(remote, refs_are_equal_by_node_path_and_incarnations) {
   EXPECT_EQ(remote_peer(), remote_peer());
-  EXPECT_NE(remote_peer(9), remote_peer(10));
+  EXPECT_NE(remote_peer(/*incarnation=*/9), remote_peer(/*incarnation=*/10));
   EXPECT_EQ((std::unordered_set<any_ref>{remote_peer(), remote_peer(), remote_peer(10)}.size()), 2U);
   const auto restarted = remote_ref<peer_message, peer_codec>(
       env_.system, {{"there", node_incarnation{6}}, "/user/peer", actor_incarnation{9}});
@@ -93,16 +93,16 @@ TEST_F(remote, refs_are_equal_by_node_path_and_incarnations) {
 }
 
 TEST_F(remote, failed_send_makes_a_dead_letter_or_returns_an_error) {
-  route_->refusal = errc::limit_exceeded;
+  route_->tell_error = errc::limit_exceeded;
   remote_peer().tell(farewell{});
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U);
   EXPECT_EQ(remote_peer().try_tell(farewell{}).error().code, errc::limit_exceeded);
-  route_->refusal = errc::invalid_argument;
+  route_->tell_error = errc::invalid_argument;
   remote_peer().tell(farewell{});
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unsendable), 1U);
   EXPECT_EQ(remote_peer().try_tell(farewell{}).error().message,
             "the message for there/user/peer#9 is too large to send; shorten it or raise cluster.frame-bytes-max");
-  route_->refusal = errc::unavailable;
+  route_->tell_error = errc::unavailable;
   remote_peer().tell(farewell{});
   EXPECT_EQ(remote_peer().try_tell(farewell{}).error().code, errc::unavailable);
   env_.system.set_route(nullptr);
@@ -118,7 +118,7 @@ TEST_F(remote, watch_delivers_exactly_one_terminated) {
         if (std::get<int>(message) == 1) self.watch(remote_peer());
         if (std::get<int>(message) == 2) self.unwatch(remote_peer());
       });
-  watcher.tell(1);
+  watcher.tell(1);  // watch
   watcher.tell(1);
   env_.run();
   ASSERT_EQ(route_->watches.size(), 1U);
@@ -130,7 +130,7 @@ TEST_F(remote, watch_delivers_exactly_one_terminated) {
   EXPECT_EQ(terminated_refs, std::vector<any_ref>{remote_peer()});
 
   watcher.tell(1);
-  watcher.tell(2);
+  watcher.tell(2);  // unwatch
   env_.run();
   EXPECT_TRUE(route_->watches.empty());
   subscription.notify_terminated();
@@ -139,8 +139,8 @@ TEST_F(remote, watch_delivers_exactly_one_terminated) {
 }
 
 TEST_F(remote, watch_is_removed_when_the_watcher_stops) {
-  const auto watcher =
-      env_.system.spawn<int>("w", [&](actor_context<int>& self, int) { self.watch(remote_peer(), 1); });
+  const auto watcher = env_.system.spawn<int>(
+      "w", [&](actor_context<int>& self, int) { self.watch(remote_peer(), /*notification=*/1); });
   watcher.tell(1);
   env_.run();
   EXPECT_EQ(route_->watches.size(), 1U);
