@@ -15,10 +15,10 @@ ref<adapter> adapter::make(std::string_view id, std::string_view replica_group, 
   auto* record =
       new (memory) adapter{static_cast<std::uint32_t>(id.size()), static_cast<std::uint32_t>(replica_group.size()),
                            static_cast<std::uint32_t>(proxy.size()), row_key};
-  auto* to = reinterpret_cast<std::uint8_t*>(record + 1);
-  to = std::copy(id.begin(), id.end(), to);
-  to = std::copy(replica_group.begin(), replica_group.end(), to);
-  std::copy(proxy.begin(), proxy.end(), to);
+  auto* out = reinterpret_cast<std::uint8_t*>(record + 1);
+  out = std::copy(id.begin(), id.end(), out);
+  out = std::copy(replica_group.begin(), replica_group.end(), out);
+  std::copy(proxy.begin(), proxy.end(), out);
   return ref<adapter>{record};
 }
 

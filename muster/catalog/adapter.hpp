@@ -10,19 +10,19 @@
 
 namespace muster::catalog {
 
-/// A dynamically registered adapter. It is one heap block: a header of 24 bytes, followed by the id, the group's id and
-/// the encoded proxy.
+/// A dynamic adapter: one that a server has registered and no application defines. It is one heap block: this object
+/// (24 bytes), followed by the adapter's id, the id of its replica group and the encoded proxy.
 class adapter final : public counted<adapter> {
  public:
   [[nodiscard]] static ref<adapter> make(std::string_view id, std::string_view replica_group, byte_view proxy,
                                          std::uint64_t row_key);
   static void destroy(const adapter* record) noexcept;
 
-  [[nodiscard]] std::string_view id() const noexcept { return {text(), id_bytes_}; }
+  [[nodiscard]] std::string_view id() const noexcept { return {content(), id_bytes_}; }
   /// Empty if the adapter is in no group.
-  [[nodiscard]] std::string_view replica_group() const noexcept { return {text() + id_bytes_, group_bytes_}; }
+  [[nodiscard]] std::string_view replica_group() const noexcept { return {content() + id_bytes_, group_bytes_}; }
   [[nodiscard]] byte_view proxy() const noexcept {
-    return {reinterpret_cast<const std::uint8_t*>(text() + id_bytes_ + group_bytes_), proxy_bytes_};
+    return {reinterpret_cast<const std::uint8_t*>(content() + id_bytes_ + group_bytes_), proxy_bytes_};
   }
   /// The key of the adapter's database row: the serial number of the change that added the adapter.
   [[nodiscard]] std::uint64_t row_key() const noexcept { return row_key_; }
@@ -32,7 +32,7 @@ class adapter final : public counted<adapter> {
       : id_bytes_{id_bytes}, group_bytes_{group_bytes}, proxy_bytes_{proxy_bytes}, row_key_{row_key} {}
   ~adapter() = default;
 
-  [[nodiscard]] const char* text() const noexcept { return reinterpret_cast<const char*>(this + 1); }
+  [[nodiscard]] const char* content() const noexcept { return reinterpret_cast<const char*>(this + 1); }
 
   std::uint32_t id_bytes_;
   std::uint32_t group_bytes_;

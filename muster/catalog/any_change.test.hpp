@@ -51,7 +51,7 @@ namespace descriptors = descriptor::sample;
   return encoded_proxy::read(content).value();
 }
 
-/// Generates only a few different names, so that changes often collide.
+/// Generates only four names, so that random changes often use the same name.
 [[nodiscard]] inline rc::Gen<std::string> any_name() { return rc::gen::element<std::string>("a", "b", "c", "d"); }
 [[nodiscard]] inline rc::Gen<std::string> any_name_or_none() {
   return rc::gen::element<std::string>("", "", "a", "b", "c", "d");
@@ -103,7 +103,7 @@ namespace descriptors = descriptor::sample;
   return update;
 }
 
-[[nodiscard]] inline edit_stamp any_edit() { return {*rc::gen::arbitrary<std::int64_t>(), *any_name()}; }
+[[nodiscard]] inline edit_stamp any_edit_stamp() { return {*rc::gen::arbitrary<std::int64_t>(), *any_name()}; }
 
 [[nodiscard]] inline change any_change() {
   const auto share = [](IceGrid::ApplicationDescriptor application) {
@@ -120,9 +120,9 @@ namespace descriptors = descriptor::sample;
     case 7: return unset_adapter{*any_name()};
     case 8: return remove_adapter{*any_name_or_none()};
     case 9:
-    case 10: return add_application{"uuid", any_edit(), share(any_application())};
-    case 11: return sync_application{any_edit(), share(any_application())};
-    case 12: return update_application{any_edit(), any_update()};
+    case 10: return add_application{"uuid", any_edit_stamp(), share(any_application())};
+    case 11: return sync_application{any_edit_stamp(), share(any_application())};
+    case 12: return update_application{any_edit_stamp(), any_update()};
     default: return remove_application{*rc::gen::element<std::string>("app1", "app2")};
   }
 }

@@ -11,8 +11,7 @@
 
 namespace muster::catalog {
 
-/// A stored application: its whole descriptor, who created and last changed it and when, and the entries (servers,
-/// adapters, replica groups and objects) that it adds to the catalog's maps.
+/// A stored application. Its *entries* are the servers, adapters, replica groups and objects that it defines.
 struct application final : counted<application> {
   application(ref<interned> in_name, std::shared_ptr<const IceGrid::ApplicationInfo> in_info,
               std::shared_ptr<const descriptor::contents> in_expanded, std::uint64_t in_row_key)
@@ -31,10 +30,10 @@ struct application final : counted<application> {
   [[nodiscard]] std::string_view id() const noexcept { return name->text(); }
 
   ref<interned> name;
-  std::shared_ptr<const IceGrid::ApplicationInfo> info;
-  std::shared_ptr<const descriptor::contents> expanded;  ///< the expansion of the descriptor
-  /// The entries of `expanded` whose names this application owns. A name may be taken already, for example by another
-  /// application or a dynamic registration (ownership.hpp). `owned->problems` reports the entries left out.
+  std::shared_ptr<const IceGrid::ApplicationInfo> info;  ///< the descriptor, its creator and last editor
+  std::shared_ptr<const descriptor::contents> expanded;  ///< all entries, with templates and variables expanded
+  /// The entries of `expanded` that are in effect. An entry is left out if its name is taken, for example by another
+  /// application (ownership.hpp). `owned->problems` reports the entries left out.
   std::shared_ptr<const descriptor::contents> owned;
   std::uint64_t row_key;
 };

@@ -159,7 +159,7 @@ class applier {
   change_origin origin_;
 };
 
-struct no_op_test {
+struct no_op_visitor {
   const state& current;
 
   bool operator()(const update_object& proposed) const noexcept {
@@ -183,9 +183,9 @@ struct no_op_test {
   }
 };
 
-/// Whether a change may take or free one of the `disputed_names` (state.hpp). If so, `put_applications` must decide
-/// again who gets each name.
-struct dispute_test {
+/// Tells whether a change may take or free a *disputed* name, one that a stored application wants but cannot use. If
+/// so, `state_editor::put_applications` must decide again who owns each name.
+struct dispute_visitor {
   const state& current;
   const disputed_names& disputed;
 
@@ -209,10 +209,10 @@ struct dispute_test {
   }
 };
 
-[[nodiscard]] result<void> apply_from(change_origin origin, state& current, const change& proposed,
-                                      std::uint64_t serial, std::vector<row>& rows) {
+[[nodiscard]] result<void> apply_with_origin(change_origin origin, state& current, const change& proposed,
+                                             std::uint64_t serial, std::vector<row>& rows) {
   const auto* disputed = current.disputed();
-  const bool may_change_owners = disputed != nullptr && std::visit(dispute_test{current, *disputed}, proposed);
+  const bool may_change_owners = disputed != nullptr && std::visit(dispute_visitor{current, *disputed}, proposed);
   auto applied = std::visit(applier{current, serial, rows, origin}, proposed);
   if (applied && may_change_owners) {
     state_editor editor{current};
@@ -224,26 +224,26 @@ struct dispute_test {
 }  // namespace
 
 result<void> apply(state& current, const change& proposed, std::uint64_t serial, std::vector<row>& rows) {
-  return apply_from(change_origin::proposal, current, proposed, serial, rows);
+  return apply_with_origin(change_origin::proposal, current, proposed, serial, rows);
 }
 
 result<void> replay(state& current, const change& logged, std::uint64_t serial, std::vector<row>& rows) {
-  auto applied = apply_from(change_origin::log, current, logged, serial, rows);
+  auto applied = apply_with_origin(change_origin::log, current, logged, serial, rows);
   if (applied || !(std::holds_alternative<add_object>(logged) || std::holds_alternative<set_adapter>(logged))) {
     return applied;
   }
-  // A master of an earlier version does not expand templates. It may therefore have logged a registration whose name a
-  // template of an application also uses, and which was just refused for that reason. Retry without the applications.
-  // When they are put back, the registration keeps the name.
+  // A master that runs an earlier Muster version does not expand templates. It may have accepted an object or adapter
+  // whose name a template also uses. The attempt above refuses such a change, so retry without the applications.
+  // When they are put back, the new object or adapter keeps the name.
   state_editor editor{current};
   auto applications = editor.take_applications();
-  applied = apply_from(change_origin::log, current, logged, serial, rows);
+  applied = apply_with_origin(change_origin::log, current, logged, serial, rows);
   editor.put_applications(std::move(applications));
   return applied;
 }
 
 bool changes_nothing(const state& current, const change& proposed) noexcept {
-  return std::visit(no_op_test{current}, proposed);
+  return std::visit(no_op_visitor{current}, proposed);
 }
 
 }  // namespace muster::catalog

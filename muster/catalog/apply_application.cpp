@@ -89,7 +89,8 @@ result<void> store_application(state& current, const ref<application>& record, c
     state_editor{current}.put_application(record);
     return {};
   }
-  // Names may clash, so decide again who owns each one. Work on a copy, because a proposal may still be refused.
+  // Either a logged application has failed the checks, or stored applications already have name clashes. Let
+  // `put_applications` decide again who owns each name. Work on a copy, because a proposal may still be refused.
   state next = current;
   state_editor editor{next};
   editor.erase_application(record->id());
@@ -97,9 +98,9 @@ result<void> store_application(state& current, const ref<application>& record, c
   applications.push_back(record);
   editor.put_applications(std::move(applications));
   if (origin == change_origin::proposal) {
-    // Another stored application may define a name that this one owns; `check_application` does not see that. If the
-    // proposal moves the entry with that name into a template, the entry ranks lower in `decide_ownership` and may lose
-    // the name. The loss is recorded as a problem, which `validate` reports.
+    // Refuse a proposal that loses a name. Say two applications define server S, and this one owns it. If the proposal
+    // moves S into a template, the other application may get S, because templates rank last (ownership.hpp).
+    // `check_application` misses this, but the loss appears in `owned->problems`, which makes `validate` fail.
     if (auto valid = descriptor::validate(*next.find_application(record->id())->owned); !valid) return valid;
   }
   current = std::move(next);
@@ -109,7 +110,7 @@ result<void> store_application(state& current, const ref<application>& record, c
 result<std::uint64_t> drop_application(state& current, std::string_view name, change_origin origin) {
   const auto* existing = current.find_application(name);
   if (existing == nullptr) return unknown_application(name);
-  const auto checked = check_groups_unused(current, *existing->owned, /*kept=*/{}, name, "remove");
+  const auto checked = check_groups_unused(current, *existing->owned, /*new_contents=*/{}, name, "remove");
   if (!checked && origin == change_origin::proposal) return fail(checked.error());
   const auto row_key = existing->row_key;
   state_editor editor{current};

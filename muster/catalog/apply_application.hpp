@@ -15,13 +15,13 @@ enum class change_origin {
   log,       ///< a change that a master has already accepted, perhaps by the rules of an earlier version of Muster
 };
 
-/// These functions return the application that results from a change. Its templates and variables are expanded.
-/// Problems in its descriptor are recorded, but cause no failure here.
+/// These two functions return the application that results from a change, with its templates and variables expanded.
+/// An invalid descriptor does not make them fail; its errors are listed in the result's `expanded->problems`.
 [[nodiscard]] result<ref<application>> build_added_application(const state& current, const add_application& proposed,
                                                                std::uint64_t serial);
 [[nodiscard]] result<ref<application>> build_synced_application(const state& current, const sync_application& proposed);
 
-/// Converts an update to a change that has the same effect but carries the whole descriptor.
+/// Merges an update into the stored descriptor, and returns a `sync_application` that carries the result.
 [[nodiscard]] result<sync_application> as_sync(const state& current, const update_application& proposed,
                                                change_origin origin);
 

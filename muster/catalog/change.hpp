@@ -14,7 +14,7 @@
 
 namespace muster::catalog {
 
-/// Registers a well-known object; the identity is the proxy's.
+/// Registers a well-known object under the identity of `proxy`.
 struct add_object {
   std::string type;
   encoded_proxy proxy;
@@ -29,8 +29,8 @@ struct remove_object {
   Ice::Identity id;
 };
 
-/// Registers a dynamic adapter, or replaces its registration. `replica_group` is empty if it is in no group. The proxy
-/// may be null or without endpoints; the adapter is then known but unavailable.
+/// Registers an adapter that no application defines, or replaces its registration. `replica_group` may be empty. If
+/// the proxy is null or has no endpoints, the adapter is known but unavailable.
 struct set_adapter {
   std::string id;
   std::string replica_group;
@@ -42,8 +42,8 @@ struct unset_adapter {
   std::string id;
 };
 
-/// An administrator removes an adapter. If `id` is a dynamic replica group, this removes the group, and its members
-/// remain as adapters without a group.
+/// An administrator removes an adapter. `id` may also name a replica group that no application defines. The group is
+/// then removed, and its members remain as adapters without a group.
 struct remove_adapter {
   std::string id;
 };
@@ -81,12 +81,12 @@ struct remove_application {
   std::string name;
 };
 
-/// A change of the catalog. Pointers are never null.
+/// A change of the catalog (the registry's data). Its `shared_ptr` members are never null.
 using change = std::variant<add_object, update_object, remove_object, set_adapter, unset_adapter, remove_adapter,
                             add_application, sync_application, update_application, remove_application>;
 
-/// Encodes a change for the log and for other replicas. The first byte is the version of the format, the second the
-/// kind.
+/// Encodes a change for the log and for other replicas. The first byte is the version of the format, and the second
+/// is the kind of change.
 [[nodiscard]] bytes encode(const change& change);
 
 /// Decodes a change. Fails with `corrupt` for malformed bytes, and with `incompatible` for a version or kind that this

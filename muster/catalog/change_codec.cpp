@@ -101,17 +101,18 @@ class change_reader {
     const auto time_ms = static_cast<std::int64_t>(in_.u64());
     return {time_ms, string()};
   }
-  [[nodiscard]] encoded_proxy proxy() { return checked(encoded_proxy::read(in_.blob())); }
+  [[nodiscard]] encoded_proxy proxy() { return value_or_default(encoded_proxy::read(in_.blob())); }
   [[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> application() {
-    return std::make_shared<const IceGrid::ApplicationDescriptor>(checked(descriptor::decode_application(in_.blob())));
+    return std::make_shared<const IceGrid::ApplicationDescriptor>(
+        value_or_default(descriptor::decode_application(in_.blob())));
   }
   [[nodiscard]] std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update() {
     return std::make_shared<const IceGrid::ApplicationUpdateDescriptor>(
-        checked(descriptor::decode_application_update(in_.blob())));
+        value_or_default(descriptor::decode_application_update(in_.blob())));
   }
 
   [[nodiscard]] result<void> finish() const {
-    // Check the length first. If the input ends too early, `error_` is only a consequence of that.
+    // Report truncated input first, because truncation can also be the cause of `error_`.
     if (auto finished = in_.finish("a change"); !finished) return finished;
     if (error_) return fail(errc::corrupt, "cannot decode a change: {}", error_->message);
     return {};
@@ -119,7 +120,7 @@ class change_reader {
 
  private:
   template <typename Part>
-  [[nodiscard]] Part checked(result<Part> part) {
+  [[nodiscard]] Part value_or_default(result<Part> part) {
     if (part) return std::move(*part);
     if (!error_) error_ = std::move(part.error());
     return {};
@@ -129,7 +130,7 @@ class change_reader {
   std::optional<error> error_;
 };
 
-/// Returns nothing for an unknown kind. The braces guarantee that members are read in order.
+/// Returns nothing for an unknown kind. Braced initializers are evaluated from left to right.
 [[nodiscard]] std::optional<change> read_change(kind number, change_reader& in) {
   switch (number) {
     case kind::add_object: return add_object{in.string(), in.proxy()};

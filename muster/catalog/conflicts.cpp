@@ -12,8 +12,8 @@ namespace {
 
 using descriptor::quote_value;
 
-/// The application that uses an id: an empty string for a dynamic registration, nothing if the id is free. Adapters and
-/// groups share one namespace, because `Locator::findAdapterById` looks up both.
+/// Returns the name of the application that uses `id`, "" if `id` is registered dynamically, or nullopt if it is free.
+/// Adapters and groups share one namespace, because `Locator::findAdapterById` looks up both.
 [[nodiscard]] std::optional<std::string_view> owner_of_id(const state& current, std::string_view id) {
   if (current.find_adapter(id) != nullptr) return "";
   if (const auto* adapter = current.find_deployed_adapter(id)) return adapter->application->text();
@@ -98,7 +98,7 @@ result<void> check_groups_exist(const state& current, const descriptor::contents
   for (const auto& adapter : added.adapters) {
     if (adapter.replica_group.empty() || own_groups.contains(adapter.replica_group)) continue;
     const auto* group = current.find_replica_group(adapter.replica_group);
-    // A group that only the replaced version of this application deploys counts as missing.
+    // A stored group of this same application does not count: `added` no longer has it.
     if (group == nullptr || !group->is_deployed() || group->deployment->application->text() == application_name) {
       return fail(group_missing(location_text(application_name, adapter), adapter.replica_group));
     }
@@ -106,12 +106,12 @@ result<void> check_groups_exist(const state& current, const descriptor::contents
   return {};
 }
 
-result<void> check_groups_unused(const state& current, const descriptor::contents& removed,
-                                 const descriptor::contents& kept, std::string_view application_name,
+result<void> check_groups_unused(const state& current, const descriptor::contents& old_contents,
+                                 const descriptor::contents& new_contents, std::string_view application_name,
                                  std::string_view verb) {
   std::set<std::string_view> kept_groups;
-  for (const auto& group : kept.replica_groups) kept_groups.insert(group.id);
-  for (const auto& entry : removed.replica_groups) {
+  for (const auto& group : new_contents.replica_groups) kept_groups.insert(group.id);
+  for (const auto& entry : old_contents.replica_groups) {
     if (kept_groups.contains(entry.id)) continue;
     const auto* group = current.find_replica_group(entry.id);
     if (group == nullptr) continue;

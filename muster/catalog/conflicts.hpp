@@ -9,20 +9,20 @@
 
 namespace muster::catalog {
 
-/// Describes where an entry is in the application `application_name`. Error messages begin with this text.
+/// Returns the prefix for an error message about a group, server or adapter, such as "application `A': node `N'".
 [[nodiscard]] std::string location_text(std::string_view application_name,
                                         const descriptor::replica_group_entry& group);
 [[nodiscard]] std::string location_text(std::string_view application_name, const descriptor::server_entry& server);
 [[nodiscard]] std::string location_text(std::string_view application_name, const descriptor::adapter_entry& adapter);
 
-/// The error for a name that is already in use. `owner` is the name of an application, or empty for a dynamic
-/// registration.
+/// The error for a name that is already in use. `owner` is the name of an application, or empty if the name was
+/// registered dynamically (outside any application). `kind` is a word such as "server".
 [[nodiscard]] error name_taken(std::string_view location, std::string_view kind, std::string_view name,
                                std::string_view owner);
 [[nodiscard]] error group_missing(std::string_view location, std::string_view group);
 
-/// Checks that the names in `added` are free. Fails with `already_exists` if another application or a dynamic
-/// registration uses one. The current names of `application_name` count as free, because `added` replaces its contents.
+/// Checks the names in `added`, the new contents of the application `application_name`. Fails with `already_exists` if
+/// another application or a dynamic registration uses one of them.
 [[nodiscard]] result<void> check_names(const state& current, const descriptor::contents& added,
                                        std::string_view application_name);
 
@@ -31,10 +31,10 @@ namespace muster::catalog {
 [[nodiscard]] result<void> check_groups_exist(const state& current, const descriptor::contents& added,
                                               std::string_view application_name);
 
-/// Checks that no other application has adapters in the groups that are in `removed` but not in `kept`. Fails with
-/// `conflict` otherwise. `verb` is "remove" or "update", for the error message.
-[[nodiscard]] result<void> check_groups_unused(const state& current, const descriptor::contents& removed,
-                                               const descriptor::contents& kept, std::string_view application_name,
-                                               std::string_view verb);
+/// Checks the replica groups that are in `old_contents` but not in `new_contents`. Fails with `conflict` if another
+/// application has an adapter in one of them. `verb` is "remove" or "update", for the error message.
+[[nodiscard]] result<void> check_groups_unused(const state& current, const descriptor::contents& old_contents,
+                                               const descriptor::contents& new_contents,
+                                               std::string_view application_name, std::string_view verb);
 
 }  // namespace muster::catalog

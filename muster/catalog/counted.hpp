@@ -12,9 +12,9 @@ namespace muster::catalog {
 template <typename Record>
 using ref = boost::intrusive_ptr<const Record>;
 
-/// The reference count of a record. It takes four bytes inside the record and needs no separate control block, unlike
-/// `std::shared_ptr`. If records are not created with plain `new`, `Derived` must have a `static void destroy(const
-/// Derived*) noexcept`.
+/// The base class that holds a record's reference count. It takes four bytes and, unlike `std::shared_ptr`, needs no
+/// control block. If records are not created with plain `new`, `Derived` must have a `static void
+/// destroy(const Derived*) noexcept`.
 template <typename Derived>
 class counted {
  public:

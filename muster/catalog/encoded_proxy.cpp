@@ -58,7 +58,7 @@ class ice_reader {
     position_ += byte_count;
     return content;
   }
-  /// The whole endpoint, including its type.
+  /// Reads one endpoint and returns all its bytes.
   byte_view endpoint() noexcept {
     const std::size_t start = position_;
     take(type_bytes);
@@ -100,7 +100,7 @@ void append_string(bytes& out, std::string_view text) {
   return encoded_size(id.name) + encoded_size(id.category);
 }
 
-/// The endpoints of all proxies, each once, in order.
+/// The endpoints of all proxies, in order and without duplicates.
 [[nodiscard]] std::vector<byte_view> distinct_endpoints(std::span<const proxy_view> proxies) {
   constexpr std::size_t linear_search_max = 16;  // up to this many endpoints, a linear search is cheaper than hashing
   std::vector<byte_view> distinct;
@@ -193,7 +193,7 @@ encoded_proxy encoded_proxy::indirect(identity_view identity, std::string_view a
        {options.protocol.major, options.protocol.minor, options.encoding.major, options.encoding.minor}) {
     out.push_back(byte);
   }
-  append_size(out, 0);
+  append_size(out, 0);  // no endpoints
   append_string(out, adapter_id);
   return encoded_proxy{std::move(out)};
 }
@@ -218,9 +218,9 @@ std::string endpoints_text(const proxy_view& proxy) {
   return out;
 }
 
-encoded_proxy encoded_proxy::merge_endpoints(const proxy_view& first, std::span<const proxy_view> proxies) {
+encoded_proxy encoded_proxy::merge_endpoints(const proxy_view& base, std::span<const proxy_view> proxies) {
   bytes out;
-  append_merged(out, first, proxies);
+  append_merged(out, base, proxies);
   return encoded_proxy{std::move(out)};
 }
 
@@ -237,17 +237,17 @@ encoded_proxy encoded_proxy::with_identity(identity_view identity) const {
 
 proxy_view encoded_proxy::view() const noexcept { return trusted_view(content_); }
 
-void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_view> proxies) {
-  std::size_t bytes_max = first.encoded.size() + 5;  // the endpoint count takes up to five bytes
+void append_merged(bytes& out, const proxy_view& base, std::span<const proxy_view> proxies) {
+  std::size_t bytes_max = base.encoded.size() + 5;  // the endpoint count takes up to five bytes
   for (const auto& proxy : proxies) bytes_max += proxy.endpoints.size();
   out.reserve(out.size() + bytes_max);
 
-  const auto endpoints = first.is_null() ? std::vector<byte_view>{} : distinct_endpoints(proxies);
+  const auto endpoints = base.is_null() ? std::vector<byte_view>{} : distinct_endpoints(proxies);
   if (endpoints.empty()) {
-    append(out, first.encoded);
+    append(out, base.encoded);
     return;
   }
-  append(out, first.header);
+  append(out, base.header);
   append_size(out, endpoints.size());
   for (const auto endpoint : endpoints) append(out, endpoint);
 }

@@ -16,15 +16,15 @@ namespace muster::catalog {
 using descriptor::proxy_mode;
 using descriptor::proxy_options;
 
-/// A view of one encoded proxy; all members point into its bytes. The bytes are in Ice's encoding 1.1 (Ice manual,
+/// A view of one encoded proxy; it does not own the bytes. The bytes are in Ice's encoding 1.1 (Ice manual,
 /// "Data Encoding for Proxies"):
 ///
 ///     identity {name, category}; nothing more if both are empty (the null proxy)
-///     facet sequence (none or one), mode, secure, protocol version, encoding version
+///     facet (a sequence of 0 or 1 strings), mode, secure, protocol version, encoding version
 ///     endpoint count; the endpoints {type, encapsulation}, or the adapter id if the count is 0
 struct proxy_view {
   identity_view identity;
-  std::string_view facet;  ///< empty = the default facet
+  std::string_view facet;  ///< empty for the default facet
   proxy_mode mode{proxy_mode::twoway};
   bool secure{false};
   descriptor::version protocol;
@@ -56,16 +56,16 @@ class encoded_proxy {
   /// The null proxy.
   encoded_proxy() : content_{0, 0} {}
 
-  /// Checks the bytes first; `corrupt` if they are not one proxy.
+  /// Copies `input`. Fails with `corrupt` unless it is exactly one proxy.
   [[nodiscard]] static result<encoded_proxy> read(byte_view input);
 
   /// A proxy that the locator resolves: `identity @ adapter_id`, or a well-known object if `adapter_id` is empty.
   [[nodiscard]] static encoded_proxy indirect(identity_view identity, std::string_view adapter_id,
                                               const proxy_options& options = {});
 
-  /// `first`, with its endpoints replaced by those of all `proxies`, each endpoint once and in order. `proxies` may
-  /// contain `first`. If none of `proxies` has endpoints, or `first` is null, the result equals `first`.
-  [[nodiscard]] static encoded_proxy merge_endpoints(const proxy_view& first, std::span<const proxy_view> proxies);
+  /// Returns a copy of `base` whose endpoints are those of all `proxies`, in order and without duplicates. `proxies`
+  /// may contain `base`. If none of `proxies` has endpoints, or `base` is null, the result equals `base`.
+  [[nodiscard]] static encoded_proxy merge_endpoints(const proxy_view& base, std::span<const proxy_view> proxies);
 
   /// The same proxy under another identity.
   [[nodiscard]] encoded_proxy with_identity(identity_view identity) const;
@@ -85,12 +85,12 @@ class encoded_proxy {
 };
 
 /// Appends the result of `merge_endpoints` directly to `out`, without a temporary value.
-void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_view> proxies);
+void append_merged(bytes& out, const proxy_view& base, std::span<const proxy_view> proxies);
 
 /// Views bytes that come from an `encoded_proxy` and are therefore well formed. Aborts if they are not.
 [[nodiscard]] proxy_view trusted_view(byte_view content) noexcept;
 
-/// Reads only the identity from the bytes of an `encoded_proxy`. The identity is the key in the catalog's maps.
+/// Reads only the identity from the bytes of an `encoded_proxy`.
 [[nodiscard]] identity_view trusted_identity(byte_view content) noexcept;
 
 }  // namespace muster::catalog

@@ -9,7 +9,7 @@
 namespace muster::catalog {
 namespace {
 
-// The bytes that Ice 3.7.8 writes in encoding 1.1 for the proxies in the comments.
+// Each constant is what Ice 3.7.8 writes, in encoding 1.1, for the proxy named above it.
 
 // hello:tcp -h 127.0.0.1 -p 10000
 constexpr std::string_view tcp_hex =
@@ -150,7 +150,7 @@ TEST(encoded_proxy, is_unchanged_by_merging_proxies_without_endpoints) {
   EXPECT_EQ(encoded_proxy::merge_endpoints(indirect.view(), views), indirect);
 }
 
-/// `count` proxies of one endpoint each, all different.
+/// Returns `count` proxies, each with a different endpoint.
 [[nodiscard]] std::vector<encoded_proxy> numbered_proxies(std::uint8_t count) {
   std::vector<encoded_proxy> proxies;
   for (std::uint8_t i = 0; i != count; ++i) {
