@@ -8,7 +8,7 @@
 #include "muster/base/result.hpp"
 
 /// Each member of a cluster has a *meta*: opaque bytes that the membership protocol sends to all other members. The
-/// member's roles travel at the end of its meta, because nodes of every version pass the meta on unchanged.
+/// member's roles are appended to its meta. That way even a node whose version knows no roles passes them on.
 namespace muster::cluster {
 
 struct meta_and_roles {
@@ -20,7 +20,7 @@ struct meta_and_roles {
 
 /// Fails with `invalid_argument` unless the role is a name of up to 64 characters.
 [[nodiscard]] result<void> check_role(std::string_view role);
-/// Checks each role, and checks that the roles and the meta together fit the size limit.
+/// Checks each role, and checks that the roles and the meta together fit in `membership::meta_bytes_max`.
 [[nodiscard]] result<void> check_roles(const meta_and_roles& unpacked);
 
 [[nodiscard]] bytes pack_roles(const meta_and_roles& unpacked);

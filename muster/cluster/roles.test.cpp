@@ -19,7 +19,7 @@ TEST(roles, are_visible_to_all_members_and_do_not_change_the_metadata_of_the_nod
     EXPECT_EQ(snapshot->find(b)->roles, cluster.settings.roles);
     EXPECT_TRUE(snapshot->find(b)->has_role("worker"));
     EXPECT_FALSE(snapshot->members.front().has_role("worker"));  // node A
-    EXPECT_TRUE(snapshot->members.front().has_role(""));
+    EXPECT_TRUE(snapshot->members.front().has_role(""));         // the empty role matches every member
   }
 }
 

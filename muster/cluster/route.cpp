@@ -15,9 +15,9 @@ constexpr std::size_t small_gossip_bytes = 1024;
 /// count towards the queue's byte limit too.
 constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
 
-/// Whether the queue of ordinary frames has room for this frame. The queue may use seven eighths of
-/// `arrived_bytes_max`; the rest is for urgent inputs. An empty queue accepts any frame, because the largest allowed
-/// frame may exceed the queue's share.
+/// Whether the node's mailbox has room for this incoming frame. The frames in the mailbox may use seven eighths of
+/// `arrived_bytes_max`; the rest is for urgent inputs. If no frame is waiting, any frame is accepted, because the
+/// largest allowed frame may exceed those seven eighths.
 bool has_room(const node_state& state, std::size_t frame_bytes) noexcept {
   const std::size_t queued = state.arrived_bytes->load(std::memory_order_relaxed);
   return queued == 0 || queued + frame_bytes <= state.arrived_bytes_max / 8 * 7;
@@ -74,9 +74,9 @@ void route::begin_leave(std::function<void()> on_done) {
 // --- input ---
 
 bool node_state::tell_urgent(node_input::urgent&& input, std::size_t size_bytes) {
-  // Urgent inputs (membership frames and broken connections) have an eighth of `arrived_bytes_max` to themselves, so
-  // that a node flooded with other frames is not declared dead. An empty queue accepts any input, because a
-  // membership frame may exceed that share.
+  // Urgent inputs (membership frames and broken connections) have an eighth of `arrived_bytes_max` to themselves. So a
+  // node that is flooded with other frames still answers pings, and is not declared dead. An empty queue accepts any
+  // input, because a membership frame may exceed that eighth.
   const std::size_t limit = arrived_bytes_max / 8;
   const bool has_room = urgent.with([&](urgent_inputs& queue) {
     if (!queue.inputs.empty() && queue.bytes + size_bytes > limit) return false;
@@ -84,7 +84,7 @@ bool node_state::tell_urgent(node_input::urgent&& input, std::size_t size_bytes)
     queue.inputs.push_back(std::move(input));
     return true;
   });
-  // One wake-up covers all inputs that arrive before it is handled.
+  // One `wake_up` is enough for all inputs that arrive until the node calls `take_urgent`.
   if (has_room && !has_urgent.exchange(true, std::memory_order_acq_rel)) (void)tell(node_input::wake_up{});
   return has_room;
 }
@@ -109,9 +109,9 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
     is_accepted = true;
     counted_bytes queued_bytes{state_->arrived_bytes, size};
     std::string name{authenticated_name};
-    // Pending urgent inputs must be handled before this frame, because the node may learn of the frame's sender from
-    // one of them. A `gossip_received` could overtake them, because this thread may handle it directly. So while any
-    // are pending, send `frame_received`, which a thread of the pool handles.
+    // The node must handle pending urgent inputs before this frame, because one of them may announce the frame's
+    // sender as a new member. A `gossip_received` may be handled directly on this thread, ahead of those inputs. So
+    // while urgent inputs are pending, send `frame_received`, which waits for a thread of the actor system's pool.
     if (size > 1 && size <= small_gossip_bytes && frame[1] == static_cast<std::uint8_t>(channel::gossip) &&
         !state_->has_urgent.load(std::memory_order_acquire)) {
       (void)state_->tell(node_input::gossip_received{std::move(frame), std::move(name), std::move(queued_bytes)});
@@ -138,7 +138,7 @@ void frame_receiver::handle_frame_lost(std::string_view address, const shared_fr
 }
 
 void frame_receiver::handle_connection_failed(std::string_view address, bool was_refused) {
-  // If the urgent queue is full, the regular probes detect the failure.
+  // If the urgent queue is full, this report is dropped. The membership protocol's probes then detect the failure.
   (void)state_->tell_urgent(node_input::connection_failed{std::string{address}, was_refused},
                             address.size() + urgent_overhead_bytes);
 }

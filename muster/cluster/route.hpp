@@ -27,7 +27,7 @@ class route final : public remote_route {
   const std::shared_ptr<node_state> state_;
 };
 
-/// Passes the transport's input to the node. Internal to this folder.
+/// Passes incoming frames and connection failures from the transport to the node's actor. Internal to this folder.
 class frame_receiver final : public transport_receiver {
  public:
   explicit frame_receiver(std::shared_ptr<node_state> state) noexcept : state_{std::move(state)} {}

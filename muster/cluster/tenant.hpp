@@ -6,8 +6,9 @@
 #include "muster/actor/lease.hpp"
 #include "muster/cluster/members.hpp"
 
-/// A *tenant* is a system actor that runs work which only one node may run at a time. It has the same path on all
-/// nodes. These are the messages that it gets from its node after `node::add_tenant`.
+/// A *tenant* is a system actor that runs work which only one node may run at a time, such as a singleton. Every node
+/// runs its own instance of the tenant, at the same path. This file has the messages that a node sends to its tenants
+/// after `node::add_tenant`.
 namespace muster::cluster {
 
 /// The node's current state. It is sent when the tenant is added, and after each change.
@@ -15,17 +16,19 @@ struct tenant_news {
   static constexpr bool skips_dead_letter = true;
 
   std::shared_ptr<const member_snapshot> members;
-  /// The unreachable members whose work this node may take over. With `keep_majority` their leases have expired.
+  /// The unreachable members whose work this node may take over. With the option `keep_majority`, they are known to
+  /// have stopped that work.
   std::set<actor_node> silenced;
-  /// The node's time-limited permission to run the tenants' work; null while it has none. After any interruption the
-  /// lease is a new object, because another node may have run the work meanwhile.
+  /// The node's time-limited permission to run the tenants' work; null while it has none. If the node loses the
+  /// permission and regains it, the lease is a new object. This tells the tenant that another node may have run the
+  /// work meanwhile.
   std::shared_ptr<const actor_kernel::lease> lease;
   /// Set while the node wants to leave. It leaves only after all tenants have released their copies of this pointer.
   std::shared_ptr<void> leave_guard;
   /// With `keep_majority`, the number of seed nodes; otherwise 0. The node gets a lease only if more than
-  /// `seed_count / 2` members, itself included, vote that it may *serve*, that is, run the tenants' work.
+  /// `seed_count / 2` members vote for it. The node votes for itself; the others vote by answering its pings.
   std::size_t seed_count{0};
-  /// With `keep_majority`, a member that has lost the majority stops serving within this time.
+  /// With `keep_majority`, a member that is cut off from the majority stops its tenants' work within this time.
   duration majority_delay{0};
 };
 

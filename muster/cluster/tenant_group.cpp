@@ -22,7 +22,7 @@ void tenant_group::handle_effects(const ready& effects) {
 }
 
 bool tenant_group::handle_lost(const lost_message& message) const {
-  // A tenant's counterparts on other nodes have its path, so the local tenant at the recipient's path is the sender.
+  // A tenant sends to the tenants at the same path on other nodes. So the recipient's path identifies the sender.
   const auto sender = std::ranges::find(tenants_, message.to.path, &any_ref::path);
   if (sender == tenants_.end()) return false;
   if (const auto tenant = sender->as<tenant_absent>(); tenant && message.reason == dead_letter_reason::stopped) {
@@ -46,7 +46,7 @@ void tenant_group::end() {
 }
 
 bool tenant_group::update_lease() {
-  const auto before = lease_;
+  const auto previous_lease = lease_;
   const instant now = clock_.now();
   const bool is_member = !has_ended_ && core_.phase() == phase::joined;
   // With `keep_majority`, a majority of the current members is not enough for the lease. A cluster can shrink to one
@@ -62,13 +62,13 @@ bool tenant_group::update_lease() {
     lease_->set_expiry(expiry);
     lease_incarnation_ = core_.self().incarnation;
   }
-  return lease_ != before;
+  return lease_ != previous_lease;
 }
 
 void tenant_group::notify_tenants() const {
-  // A node that has stopped serving, for example without a majority, reports all members as unreachable
-  // (`reported_unreachable`). Those members may still run their work, so do not list them as `silenced`: this node's
-  // tenants would take that work over.
+  // `silenced` lists the members whose work the tenants may take over. If this node has lost the majority, `serves()`
+  // is false and `reported_unreachable()` lists all other members, although they may still run their work. So
+  // `silenced` stays empty in that case.
   const tenant_news update{.members = core_.members(),
                            .silenced = core_.serves() ? core_.reported_unreachable() : std::set<actor_node>{},
                            .lease = lease_,

@@ -11,8 +11,8 @@
 namespace muster::cluster {
 
 /// Manages a cluster node's *tenants*: system actors that run work which only one node may run at a time (tenant.hpp).
-/// It renews the lease that lets them run that work, and sends them `tenant_news`. The node actor owns it. Internal to
-/// this folder.
+/// It renews the lease that lets them run that work, and sends them `tenant_news`. The node's actor owns the
+/// group. Internal to this folder.
 class tenant_group {
  public:
   tenant_group(const node_core& core, const actor_executor& clock) noexcept : core_{core}, clock_{clock} {}
@@ -22,8 +22,8 @@ class tenant_group {
 
   /// Begins, extends or ends the lease. Call it after each input to the membership protocol.
   void renew_lease();
-  /// Updates the lease and the tenants if the members have changed. Call it before the frames in `effects` are sent,
-  /// because those frames may let other nodes take over the tenants' work.
+  /// If the members have changed, updates the lease and notifies the tenants. Call it before the frames in `effects`
+  /// are sent, because those frames may let other nodes take over the tenants' work.
   void handle_effects(const ready& effects);
   /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another.
   [[nodiscard]] bool handle_lost(const lost_message& message) const;
@@ -46,8 +46,8 @@ class tenant_group {
   std::vector<actor_ref<tenant_news>> tenants_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_incarnation_;
-  // The highest `node_core::quorum_expiry` so far; the lease cannot last longer. Keeping the highest value means that
-  // the lease does not end at once if a member of the quorum leaves, so the tenants can stop cleanly.
+  // The highest `node_core::quorum_expiry` so far; the lease ends no later than this. `quorum_expiry` can drop when a
+  // member that voted for this node leaves. Keeping the highest value gives the tenants time to stop cleanly.
   instant quorum_until_{instant::min()};
   std::weak_ptr<void> leave_guard_;
   bool is_handing_over_{false};

@@ -56,7 +56,7 @@ struct test_message_codec {
   }
 };
 
-/// Keeps a copy of the registrations that a node reports, and checks that each reported change fits that copy.
+/// Keeps a copy of the registrations that a node reports, and checks that none appears or vanishes twice.
 class mirror final : public registration_observer {
  public:
   using row = std::tuple<std::string, actor_node, std::string, std::uint64_t>;  // key, origin, path, incarnation
@@ -87,7 +87,7 @@ class mirror final : public registration_observer {
   /// The keys registered by reachable nodes.
   [[nodiscard]] std::multiset<std::string> reachable_keys() const {
     std::multiset<std::string> out;
-    for (const auto& [key, origin, path, actor] : rows) {
+    for (const auto& [key, origin, path, incarnation_of_actor] : rows) {
       if (!unreachable.contains(origin)) out.insert(key);
     }
     return out;
@@ -95,12 +95,12 @@ class mirror final : public registration_observer {
 
   std::set<row> rows;
   std::set<actor_node> unreachable;
-  std::vector<actor_node> renamed;
+  std::vector<actor_node> renamed;  ///< the new incarnations that the observed node has taken
   std::size_t update_count{0};
 };
 
-/// Runs several actor systems as nodes on one network in virtual time, and checks every notification of their observers
-/// and subscribers.
+/// Runs several actor systems as nodes on one network in virtual time. It checks that each node reports its
+/// registrations and member events in a consistent order.
 class test_cluster {
  public:
   struct process {
@@ -150,7 +150,7 @@ class test_cluster {
       process.last_phase = news.now->phase;
       process.why_ended = news.now->why_ended;
       for (const auto& event : news.events) {
-        check(process, event);
+        check_event_order(process, event);
         process.events.push_back(event);
       }
     });
@@ -163,7 +163,7 @@ class test_cluster {
     EXPECT_EQ(join_as(at(name), seeds), at(name).handle);
   }
 
-  /// Starts processes A, B, ... with A as the seed, and waits until they have met.
+  /// Starts processes A, B, ... with A as the seed, and waits until each lists all the others as members.
   void start_all(std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) start(name_of(i), {name_of(0)});
     EXPECT_TRUE(run_until([&] { return all_joined(); }, seconds{20}));
@@ -203,15 +203,16 @@ class test_cluster {
     }
   }
 
-  /// Registers a made-up actor under `key` on the node `name`. `actor` is the actor's incarnation.
-  void add(const std::string& name, const std::string& key, std::uint64_t actor = 1) {
-    at(name).handle->post([entry = entry_for(key, actor), key](registrations& registrations) {
+  /// Registers a made-up actor under `key` on the node `name`.
+  void add(const std::string& name, const std::string& key, std::uint64_t incarnation_of_actor = 1) {
+    at(name).handle->post([entry = entry_for(key, incarnation_of_actor), key](registrations& registrations) {
       EXPECT_TRUE(registrations.add(key, entry));
     });
   }
-  void remove(const std::string& name, const std::string& key, std::uint64_t actor = 1) {
-    at(name).handle->post(
-        [entry = entry_for(key, actor), key](registrations& registrations) { registrations.remove(key, entry); });
+  void remove(const std::string& name, const std::string& key, std::uint64_t incarnation_of_actor = 1) {
+    at(name).handle->post([entry = entry_for(key, incarnation_of_actor), key](registrations& registrations) {
+      registrations.remove(key, entry);
+    });
   }
 
   void run(duration time) {
@@ -233,7 +234,7 @@ class test_cluster {
     return *std::move(out);
   }
 
-  /// Whether every node lists exactly the running incarnations, all as reachable.
+  /// Whether every node lists exactly the running nodes, with their current incarnations, and all as reachable.
   [[nodiscard]] bool all_joined() const {
     std::set<actor_node> alive;
     for (const auto& [name, process] : nodes_) alive.insert(process->handle->self());
@@ -259,7 +260,7 @@ class test_cluster {
         nodes_, [&](const auto& entry) { return entry.second->view->reachable_keys().count(key) == count; });
   }
 
-  /// Delivers a `gossip::forgotten` to node `target`, in which node `sender` refuses the target's current incarnation.
+  /// Tells node `target`, in the name of node `sender`, that its incarnation is refused and it must take a higher one.
   void refuse(const std::string& target, const std::string& sender) {
     const actor_node sender_node = at(sender).handle->self();
     network.inject(address_of(target),
@@ -293,13 +294,13 @@ class test_cluster {
                  .seed = random_()});
   }
 
-  static gossip::entry entry_for(const std::string& key, std::uint64_t actor) {
-    return {gossip::shared_text{"/user/" + key}, actor, gossip::shared_text{"test"}};
+  static gossip::entry entry_for(const std::string& key, std::uint64_t incarnation_of_actor) {
+    return {gossip::shared_text{"/user/" + key}, incarnation_of_actor, gossip::shared_text{"test"}};
   }
 
   /// Checks the order of each incarnation's events: up, then alternately unreachable and reachable, then left or
   /// removed.
-  static void check(process& process, const member_event& event) {
+  static void check_event_order(process& process, const member_event& event) {
     using kind = member_event_kind;
     const auto before = process.last_event.find(event.node);
     const bool is_known =
@@ -319,7 +320,7 @@ class test_cluster {
 
  public:
   options settings;
-  bool authenticated{true};  ///< the transport reports the sender's name
+  bool authenticated{true};  ///< whether receivers learn the sender's name from the transport, as with TLS
   duration clock_ahead{};    ///< added to the wall clock of newly started processes
   std::shared_ptr<const inbound_codecs> codecs;
   const std::shared_ptr<muster::testing::manual_executor> executor;

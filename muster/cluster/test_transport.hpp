@@ -21,7 +21,7 @@
 namespace muster::cluster::testing {
 
 /// An in-memory network that runs in an executor's virtual time. It can lose, duplicate and delay frames and cut links.
-/// The same seed and the same calls give the same run. Must outlive its transports.
+/// The same seed and the same calls give the same run. The network must outlive its transports.
 class memory_network {
  public:
   struct faults {
@@ -29,15 +29,15 @@ class memory_network {
     std::uint64_t duplicated_percent{0};
     duration delay_min{std::chrono::microseconds{100}};
     duration delay_max{std::chrono::milliseconds{1}};
-    bool in_order{true};  ///< per channel and pair of nodes; if false, frames may overtake each other
+    bool in_order{true};  ///< whether frames from one node to another on the same channel arrive in order
   };
 
   faults link_faults;
-  std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};  ///< to one address on one channel
+  std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};  ///< per sender, address and channel
   std::function<void(const std::string& from, const std::string& to, channel channel, const bytes& frame)> on_send;
   /// Called by `transport::disconnect`, which has no other effect in this network.
   std::function<void(const std::string& from, const std::string& to)> on_disconnect;
-  std::uint64_t frames{0};  ///< the number sent, including lost ones
+  std::uint64_t frames{0};  ///< the number of frames sent, including lost ones
   std::uint64_t sent_bytes{0};
 
   memory_network(std::shared_ptr<actor_executor> executor, std::uint64_t seed)
@@ -77,9 +77,10 @@ class memory_network {
   }
   /// Breaks the connection between two live nodes and drops its frames in flight.
   void break_connection(const std::string& left, const std::string& right) {
-    // The predicate also releases each flight that it selects.
+    // The predicate also calls `release_bytes` for each frame that it erases.
     std::erase_if(flights_, [&](const auto& entry) {
-      return !entry.second.deliver_to.empty() && entry.second.is_between(left, right) && (release(entry.second), true);
+      return !entry.second.deliver_to.empty() && entry.second.is_between(left, right) &&
+             (release_bytes(entry.second), true);
     });
     report_connection_lost(left, right);
     report_connection_lost(right, left);
@@ -138,15 +139,16 @@ class memory_network {
         std::make_shared<std::map<std::pair<std::string, channel>, std::size_t>>()};
   };
 
-  using in_flight = std::map<std::pair<std::string, channel>, std::size_t>;
+  using byte_counts = std::map<std::pair<std::string, channel>, std::size_t>;
 
+  /// A frame on its way, or a report that a connection to `from` was lost or refused. A report has `on_arrival` set.
   struct flight {
     std::string from{};
-    std::string deliver_to{};  // empty if this is no frame, but a lost or refused connection to `from`
+    std::string deliver_to{};  // empty in a report
     std::string authenticated_name{};
     channel channel_id{};
     shared_frame frame{};
-    std::shared_ptr<in_flight> in_flight_bytes{};
+    std::shared_ptr<byte_counts> in_flight_bytes{};
     std::function<void()> on_arrival{};
 
     [[nodiscard]] bool is_between(const std::string& left, const std::string& right) const {
@@ -182,9 +184,9 @@ class memory_network {
     if (!listeners_.contains(to)) {
       if (known_hosts_.contains(to)) {
         // The host exists, but no process listens.
-        schedule(executor_->now() + random_delay(), {.from = to, .on_arrival = [this, asker = from.address_, to] {
-                                                       const auto listener = listeners_.find(asker);
-                                                       if (listener != listeners_.end() && !is_cut(asker, to)) {
+        schedule(executor_->now() + random_delay(), {.from = to, .on_arrival = [this, sender = from.address_, to] {
+                                                       const auto listener = listeners_.find(sender);
+                                                       if (listener != listeners_.end() && !is_cut(sender, to)) {
                                                          listener->second->receiver_->handle_connection_refused(to);
                                                        }
                                                      }});
@@ -211,7 +213,7 @@ class memory_network {
   }
 
   /// Stops counting the frame against its sender's `in_flight_bytes_max`.
-  static void release(const flight& flight) {
+  static void release_bytes(const flight& flight) {
     if (flight.in_flight_bytes) {
       (*flight.in_flight_bytes)[{flight.deliver_to, flight.channel_id}] -= flight.frame->size();
     }
@@ -231,7 +233,7 @@ class memory_network {
     is_delivering_ = true;
     while (!flights_.empty() && flights_.begin()->first.first <= executor_->now()) {
       const flight flight = std::move(flights_.extract(flights_.begin()).mapped());
-      release(flight);
+      release_bytes(flight);
       if (flight.on_arrival) {
         flight.on_arrival();
         continue;

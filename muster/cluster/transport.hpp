@@ -11,11 +11,11 @@
 
 namespace muster::cluster {
 
-/// Each channel has its own connection, so that a large table of members does not delay a probe, the ping that checks
-/// whether a member is alive.
+/// Each channel has its own connection, so that a bulk transfer does not delay the pings (probes) that check whether a
+/// member is alive.
 enum class channel : std::uint8_t {
-  membership,  ///< probes and membership updates: small, urgent
-  gossip,      ///< registrations, tables of members: bulk
+  membership,  ///< small, urgent frames: probes and membership updates
+  gossip,      ///< bulk data: registrations and full member lists
   actors,      ///< messages between actors
 };
 
@@ -30,8 +30,8 @@ enum class send_outcome : std::uint8_t {
 };
 
 /// Receives a transport's input. Calls may come from several threads concurrently, and never block. A call may run the
-/// node's actor on the calling thread, and that actor may call `transport::send`. So the transport must hold no lock
-/// that `send` takes. The frames of one connection must be passed in order.
+/// node's actor on the calling thread, and that actor may call `transport::send`. So during a call the transport must
+/// hold no lock that `send` takes. The transport must pass the frames of one connection in order.
 class transport_receiver {
  public:
   transport_receiver() = default;
@@ -44,8 +44,8 @@ class transport_receiver {
   /// A connection to this address broke without a graceful close, or an attempt to connect failed. A refused attempt is
   /// reported by `handle_connection_refused` instead.
   virtual void handle_connection_lost(std::string_view address) = 0;
-  /// No process listens at this address. Also reported if the address leads back to this process while another node is
-  /// expected there, which happens when two hosts share an address.
+  /// No process listens at this address. Also called if the address should belong to another node (see
+  /// `transport::expect`) but leads back to this process. That happens when two hosts have the same address.
   virtual void handle_connection_refused(std::string_view address) = 0;
   /// A frame that `send` had accepted never left this process.
   virtual void handle_frame_lost(std::string_view address, const shared_frame& frame) {
@@ -82,9 +82,9 @@ class transport {
   /// Closes the connections to this address. The next frame opens a new connection. Thread-safe.
   virtual void disconnect(const std::string& address) { (void)address; }
 
-  /// Sets the node expected at this address; an empty name clears it. An authenticating transport then sends only to
-  /// that node. While a name is set, any transport refuses to send if the address leads back to its own process.
-  /// Thread-safe.
+  /// Declares that the node `name` lives at this address; an empty name withdraws the declaration. The transport then
+  /// sends nothing to the address if it leads back to this process. A transport that checks certificates also sends
+  /// nothing if the peer's certificate has another name. Thread-safe.
   virtual void expect(const std::string& address, std::string_view name) {
     (void)address;
     (void)name;

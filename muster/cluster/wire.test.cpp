@@ -30,7 +30,7 @@ TEST(frame, rejects_unknown_and_malformed_headers) {
   modified[0] = 2;  // the version
   EXPECT_EQ(decode_frame(modified).error().code, errc::incompatible);
   modified = valid;
-  modified[1] = 3;  // the layer
+  modified[1] = 3;  // the channel (`layer`)
   EXPECT_EQ(decode_frame(modified).error().code, errc::incompatible);
   modified = valid;
   modified.back() = 0;
@@ -120,7 +120,7 @@ TEST(actor_message, rejects_fields_that_are_out_of_bounds) {
 
 class ordered : public ::testing::Test {
  protected:
-  /// Stores `sequence` as the incarnation of the message's target too, where `delivered` finds it.
+  /// Pushes a `watch` message. Its target's incarnation is set to `sequence`, so that `delivered` can identify it.
   void push(std::uint64_t sequence, std::size_t size = 10) {
     inbox_.push(sequence, watch{{"/user/x", sequence}, 1}, size, now_, out_);
   }
