@@ -21,18 +21,18 @@ struct word {
   bool is_quoted{};
 };
 
-/// Splits a text into words at blanks, up to the first character that is in `stops`. Within '…' and "…" neither blanks
-/// nor `stops` count, and a backslash escapes the closing quote.
+/// Splits a text into words at blanks. Text in '…' or "…" is one word; in it, a backslash escapes the quote.
 class word_reader {
  public:
   explicit word_reader(std::string_view input) : input_{input} {}
 
-  [[nodiscard]] result<std::vector<word>> read_until(std::string_view stops) {
+  /// Reads words up to the end of the text, or up to the first unquoted character that is one of `delimiters`.
+  [[nodiscard]] result<std::vector<word>> read_until(std::string_view delimiters) {
     std::vector<word> words;
     for (;;) {
       skip_blanks();
-      if (at_end() || stops.find(input_[offset_]) != std::string_view::npos) return words;
-      auto next = read_word(stops);
+      if (at_end() || delimiters.find(input_[offset_]) != std::string_view::npos) return words;
+      auto next = read_word(delimiters);
       if (!next) return fail(next.error());
       words.push_back(std::move(*next));
     }
@@ -49,7 +49,7 @@ class word_reader {
     while (!at_end() && is_blank(input_[offset_])) ++offset_;
   }
 
-  result<word> read_word(std::string_view stops) {
+  result<word> read_word(std::string_view delimiters) {
     word out;
     if (const char quote = input_[offset_]; quote == '"' || quote == '\'') {
       out.is_quoted = true;
@@ -61,7 +61,7 @@ class word_reader {
       ++offset_;
       return out;
     }
-    while (!at_end() && !is_blank(input_[offset_]) && stops.find(input_[offset_]) == std::string_view::npos) {
+    while (!at_end() && !is_blank(input_[offset_]) && delimiters.find(input_[offset_]) == std::string_view::npos) {
       out.text += input_[offset_++];
     }
     return out;
@@ -150,8 +150,8 @@ result<endpoint_text> make_endpoint(std::span<const word> words, std::span<const
   return out;
 }
 
-/// Refuses an IPv6 address without quotes. The first colon of such an address was read as the end of the endpoint.
-/// `words` are the endpoint's words before that colon, and `rest` begins with the colon.
+/// Refuses an IPv6 address without quotes, whose first colon looks like the end of the endpoint. For `tcp -h fe80::1`,
+/// `words` are `tcp`, `-h` and `fe80`, and `rest` is `::1`.
 result<void> check_ipv6_is_quoted(std::span<const word> words, std::string_view rest) {
   if (words.size() < 2 || words.back().is_quoted) return {};
   const bool has_first_group = !words.back().text.starts_with('-');  // as in fe80::1, but not in ::1
@@ -160,7 +160,7 @@ result<void> check_ipv6_is_quoted(std::span<const word> words, std::string_view 
   std::string address = has_first_group ? words.back().text : "";
   address += rest.substr(0, rest.find_first_of(" \t"));
   std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
-  // An IPv6 address has only these characters, up to its end or to a `%zone`.
+  // An IPv6 address has at least two colons. Apart from a `%zone` suffix, it has only hex digits, colons and dots.
   if (std::ranges::count(address, ':') < 2 ||
       address.find_first_not_of("0123456789abcdefABCDEF:.") != address.find('%'))
     return {};
@@ -228,7 +228,7 @@ bool is_loopback_host(std::string_view host) {
   std::string lower{host};
   std::transform(lower.begin(), lower.end(), lower.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  // A name such as 127.example.com can lead to any address.
+  // The prefix "127." is not enough: a host name such as 127.example.com can resolve to any address.
   const bool is_numeric = lower.find_first_not_of("0123456789.") == std::string::npos;
   return lower == "localhost" || lower == "::1" || lower == "ip6-localhost" ||
          (is_numeric && lower.starts_with("127."));
@@ -259,7 +259,7 @@ result<proxy_text> parse_proxy(std::string_view text) {
     out.endpoints = std::move(*endpoints);
     return out;
   }
-  auto adapter = in.read_until("");
+  auto adapter = in.read_until(/*delimiters=*/"");
   if (!adapter) return fail(adapter.error());
   if (adapter->size() != 1 || adapter->front().text.empty()) {
     return fail(errc::invalid_argument, "write one adapter id after '@', in quotes if it contains spaces");

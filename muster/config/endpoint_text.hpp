@@ -11,11 +11,11 @@
 
 namespace muster::config {
 
-/// The parts of an endpoint that the settings need. Only the syntax is checked here. An unknown host or a port that is
-/// in use is found later, when Ice opens the endpoint.
+/// The transport, host and port of an Ice endpoint such as `tcp -h host -p 4061`. Parsing checks only the syntax. Ice
+/// reports an unknown host or a busy port later, when it opens the endpoint.
 struct endpoint_text {
   std::string transport;            ///< tcp, ssl, ws, wss, udp, bt, bts or default
-  std::optional<std::string> host;  ///< -h; the default is Ice.Default.Host, or else all interfaces
+  std::optional<std::string> host;  ///< -h; without it, Ice uses Ice.Default.Host, or else all interfaces
   std::string port;                 ///< -p, as digits without sign or leading zeros; empty if not given
 
   /// Whether the host is a name or address of the loopback interface.
@@ -25,7 +25,7 @@ struct endpoint_text {
 
 inline constexpr std::array<std::string_view, 8> all_transports{"tcp", "ssl", "ws",  "wss",
                                                                 "udp", "bt",  "bts", "default"};
-/// The transports for the nodes of a cluster, and for a daemon's Ice.Default.Protocol.
+/// The transports that the nodes of a cluster may use. A daemon's Ice.Default.Protocol must also be one of them.
 inline constexpr std::array<std::string_view, 4> cluster_transports{"tcp", "ssl", "ws", "wss"};
 
 /// Reads one or more endpoints, such as `tcp -h host -p 4061:ssl -p 4062`. Only the given transports are allowed.

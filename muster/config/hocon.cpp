@@ -25,7 +25,7 @@ bool is_number(std::string_view word) noexcept {
          word.find_first_not_of("0123456789.") == std::string_view::npos;
 }
 
-/// Reads the text in one pass. Functions that return a bool return false after an error; see `error_message`.
+/// Reads a HOCON text in one pass. On an error, `set` and the `read` functions return false; see `error_message`.
 /// Values are stored under their full, dotted names. Objects are not stored: an object's name is only a prefix of its
 /// members' names.
 class hocon_reader {
@@ -77,9 +77,10 @@ class hocon_reader {
     return has_line_feed;
   }
 
-  /// Reads the separator after a member or element: a comma or a line end. None is needed before `closing`.
-  bool read_separator(char closing) {
-    if (skip_blank_lines() || cursor_.at_end() || cursor_.peek() == closing) {
+  /// Reads the separator after a member or element: a comma or a line end. The last member or element needs no
+  /// separator before its `closing_bracket`.
+  bool read_separator(char closing_bracket) {
+    if (skip_blank_lines() || cursor_.at_end() || cursor_.peek() == closing_bracket) {
       if (cursor_.peek() == ',') cursor_.skip();
       return true;
     }
@@ -111,7 +112,7 @@ class hocon_reader {
   }
 
   bool read_member(const std::string& prefix, std::size_t depth) {
-    if (is_include()) {
+    if (is_at_include()) {
       return refuse(cursor_.position(),
                     "'include' is not supported; write everything into one file, or give the other values on the "
                     "command line");
@@ -132,7 +133,7 @@ class hocon_reader {
     return read_value(name, depth);
   }
 
-  [[nodiscard]] bool is_include() const {
+  [[nodiscard]] bool is_at_include() const {
     if (!cursor_.next_is("include") || is_name_byte(cursor_.peek(7))) return false;
     std::string_view after = cursor_.rest().substr(7);
     while (after.starts_with(' ') || after.starts_with('\t')) after.remove_prefix(1);
@@ -193,7 +194,7 @@ class hocon_reader {
       }
       case ',':
       case '}':
-      case '\0':  // the end of the text; a real NUL byte goes on to `read_word`, which refuses it
+      case '\0':  // `peek` returns 0 at the end of the text. `read_word` below refuses a real NUL byte.
         if (cursor_.peek() != '\0' || cursor_.at_end()) {
           return refuse(cursor_.position(),
                         fmt::format("the value of '{}' is missing; \"\" or null means no value", name));
@@ -272,10 +273,10 @@ class hocon_reader {
 
   // --- storing values ---
 
-  /// A value replaces an earlier object with the same name, and an object replaces an earlier value. If both are
-  /// objects, they are merged.
+  /// Erases the stored values that a new definition of `name` replaces: `a = 1` erases `a.b`, and `a { ... }` erases
+  /// the value `a`. An object keeps the members of an earlier object with the same name.
   void erase_conflicts(const std::string& name, bool is_object) {
-    // The name `a.b.c` makes `a` and `a.b` objects.
+    // Defining `a.b.c` turns `a` and `a.b` into objects, so they lose their values.
     for (std::size_t dot = name.find('.'); dot != std::string::npos; dot = name.find('.', dot + 1)) {
       values_.erase(name.substr(0, dot));
     }

@@ -8,20 +8,20 @@
 
 namespace muster::config {
 
-/// The limits for a configuration. A text that exceeds one is refused, because it is certainly not a configuration.
+/// `read_hocon` refuses a text that exceeds any of these limits. The defaults are far above what a configuration needs.
 struct hocon_bounds {
   std::size_t text_bytes_max{std::size_t{1024} * 1024};
-  std::size_t depth_max{32};  ///< levels of nesting; each object and each part of a dotted name is a level
+  std::size_t depth_max{32};  ///< levels of nesting; `a.b { c = 1 }` has three
   std::size_t values_max{10'000};
 };
 
-/// Reads a configuration in a subset of HOCON (docs/configuration.md). This subset includes JSON. Returns the values by
-/// their full names: `cluster { receptionist { gossip-interval = 1s } }` becomes
-/// `cluster.receptionist.gossip-interval`. If a name is given twice, two objects are merged; otherwise the later value
-/// wins. A list becomes one text, with commas between the elements. `null` becomes an empty text.
+/// Reads a configuration in a subset of HOCON (docs/configuration.md). JSON syntax works too. Returns the values by
+/// their full names: `cluster { name = shop }` gives `cluster.name` the value `shop`. If a name is given twice, the
+/// later value wins, unless both values are objects, which are merged. A list becomes one string, with commas between
+/// the elements. `null` becomes an empty string.
 ///
-/// Error messages use `source` as the name of the text. An invalid text fails with `invalid_argument`; the message
-/// gives the line and column of the first error, and says what is allowed there.
+/// `source` names the text in error messages, e.g. `shop.conf`. An invalid text fails with `invalid_argument`; the
+/// message gives the line and column of the first error, and says what is allowed there.
 [[nodiscard]] result<property_map> read_hocon(std::string_view text, std::string_view source,
                                               const hocon_bounds& bounds = {});
 

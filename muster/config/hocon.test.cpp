@@ -179,7 +179,7 @@ TEST(hocon, bounds_the_text_the_depth_and_the_number_of_values) {
   EXPECT_THAT(refusal_of(deep_text), HasSubstr("more than 32 objects"));
 }
 
-/// Writes names and values, and chooses among the allowed forms at random.
+/// Writes a property map as HOCON, with a random choice of nesting, quotes, separators and comments.
 class random_writer {
  public:
   std::string write(const property_map& values) {
@@ -222,10 +222,10 @@ RC_GTEST_PROP(hocon, reads_the_same_values_in_whatever_way_they_are_written, ())
            rc::gen::nonEmpty(rc::gen::container<std::vector<std::string>>(part)))) {
     std::string full_name;
     for (const auto& segment : name) full_name += (full_name.empty() ? "" : ".") + segment;
-    // With ".end", no name is a prefix of another name, so no value conflicts with an object.
+    // The names `a` and `a.b` would replace each other, but `a.end` and `a.b.end` do not.
     values.insert_or_assign(full_name + ".end", *value);
   }
-  // Stay below `depth_max`.
+  // Drop long names, which could exceed `hocon_bounds::depth_max`.
   std::erase_if(values, [](const auto& entry) { return std::count(entry.first.begin(), entry.first.end(), '.') > 20; });
   const std::string text = random_writer{}.write(values);
   const auto parsed = read_hocon(text, "x");

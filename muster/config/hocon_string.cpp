@@ -11,7 +11,7 @@
 namespace muster::config {
 namespace {
 
-constexpr std::string_view escapes = R"(\" \\ \/ \b \f \n \r \t and \u with four hexadecimal digits)";
+constexpr std::string_view known_escapes = R"(\" \\ \/ \b \f \n \r \t and \u with four hexadecimal digits)";
 
 /// Reads four hexadecimal digits.
 std::optional<std::uint32_t> read_code_unit(text_cursor& cursor) {
@@ -32,8 +32,8 @@ std::optional<std::uint32_t> read_code_unit(text_cursor& cursor) {
 bool is_high_surrogate(std::uint32_t unit) { return unit >= 0xd800 && unit <= 0xdbff; }
 bool is_low_surrogate(std::uint32_t unit) { return unit >= 0xdc00 && unit <= 0xdfff; }
 
-/// Decodes the digits after `\u`. A character beyond U+FFFF needs two such escapes.
-std::optional<char32_t> read_character(text_cursor& cursor) {
+/// Decodes the digits after `\u`. A character beyond U+FFFF is written as two escapes, a UTF-16 surrogate pair.
+std::optional<char32_t> read_unicode_escape(text_cursor& cursor) {
   const auto first = read_code_unit(cursor);
   if (!first || *first == 0 || is_low_surrogate(*first)) return std::nullopt;
   if (!is_high_surrogate(*first)) return static_cast<char32_t>(*first);
@@ -82,7 +82,7 @@ tl::expected<void, syntax_error> read_hocon_string(text_cursor& cursor, std::str
     const text_position position = cursor.position();
     if (static_cast<unsigned char>(next) < 0x20) {
       return refuse(position, fmt::format("a string contains the control character U+{:04X}; write it as an escape: {}",
-                                          static_cast<unsigned char>(next), escapes));
+                                          static_cast<unsigned char>(next), known_escapes));
     }
     if (next != '\\') {
       const std::size_t size = utf8_length(cursor.rest());
@@ -93,7 +93,7 @@ tl::expected<void, syntax_error> read_hocon_string(text_cursor& cursor, std::str
     cursor.skip();
     if (cursor.peek() == 'u') {
       cursor.skip();
-      const auto character = read_character(cursor);
+      const auto character = read_unicode_escape(cursor);
       if (!character) {
         return refuse(position,
                       "this escape is not a valid character; write \\u with four hexadecimal digits, but not 0000; a "
@@ -103,7 +103,7 @@ tl::expected<void, syntax_error> read_hocon_string(text_cursor& cursor, std::str
       continue;
     }
     const auto unescaped = simple_escape(cursor.peek());
-    if (!unescaped) return refuse(position, fmt::format("this escape is not known; the escapes are {}", escapes));
+    if (!unescaped) return refuse(position, fmt::format("this escape is not known; the escapes are {}", known_escapes));
     out.push_back(*unescaped);
     cursor.skip();
   }

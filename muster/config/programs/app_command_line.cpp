@@ -99,7 +99,8 @@ void add_connection_options(CLI::App& parser, app_command_line& line) {
   add_property_option("-p,--password", "TEXT", "IceGridAdmin.Password", "The administrator's password");
 }
 
-/// Moves targets and variables from `files` to `targets_and_variables`. The first word is always a file.
+/// The parser puts all positional arguments into `line.files`. This function moves targets (`debug`) and variables
+/// (`port=9000`) from there to `line.targets_and_variables`. The first positional argument is always a file.
 result<void> separate_targets_and_variables(app_command_line& line) {
   for (std::string& word : std::exchange(line.files, {})) {
     if (word.starts_with('=')) {

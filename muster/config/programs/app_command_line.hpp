@@ -17,12 +17,13 @@ struct app_command_line {
   std::string program{"muster app"};  ///< the command including its verb, for messages
   std::string help{};                 ///< the text to print for `app_verb::help`
   std::vector<std::string> files{};
-  std::vector<std::string> targets_and_variables{};  ///< they apply to all files
-  std::vector<std::string> names{};                  ///< names of applications
-  std::string default_templates{};                   ///< a file name; if empty, the templates come from the registry
+  /// Names of `<target>` elements to select, and variables as `NAME=VALUE`. They apply to all files.
+  std::vector<std::string> targets_and_variables{};
+  std::vector<std::string> names{};  ///< names of applications
+  std::string default_templates{};   ///< a file name; if empty, the templates come from the registry
   bool writes_json{};
-  bool is_dry_run{};  ///< also set for `diff`
-  bool refuses_restarts{};
+  bool is_dry_run{};        ///< also set for `diff`
+  bool refuses_restarts{};  ///< --no-restart
   /// The `--Name=Value` arguments in order, followed by the properties that options such as `--locator` set.
   std::vector<std::pair<std::string, std::string>> properties{};
 };

@@ -90,7 +90,7 @@ property_map discovery_plugin_properties(const property_map& properties) {
   for (auto it = properties.lower_bound(prefix); it != properties.end() && it->first.starts_with(prefix); ++it) {
     const auto& [name, value] = *it;
     if (value.empty() || value == "0") continue;
-    // The operator may give the plug-in any name, so also look for the name of its factory in the value.
+    // The operator may give the plug-in any name, so also search the value, which names the plug-in's entry point.
     if (name == "Ice.Plugin.IceLocatorDiscovery" || value.find("IceLocatorDiscovery") != std::string::npos) {
       out.insert(*it);
     }
@@ -113,7 +113,7 @@ result<void> check_default_locator(const locator_settings& locator, bool needs_e
     return fail(errc::invalid_argument, "Ice.Default.Locator={}: {}; expected <instance>/Locator:<endpoints>",
                 locator.default_locator, proxy.error().message);
   }
-  // Replicas serve their locators only under these names.
+  // A replica serves its locator only under the names `Locator` and `Locator-<replica name>`.
   if (proxy->name != "Locator" && !proxy->name.starts_with("Locator-")) {
     return fail(errc::invalid_argument,
                 "Ice.Default.Locator={}: the name in its identity is '{}'; expected <instance>/Locator:<endpoints>",

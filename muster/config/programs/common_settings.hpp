@@ -17,8 +17,8 @@ enum class daemon_kind { registry, node };
 
 [[nodiscard]] bool is_node_property(std::string_view name);
 
-/// Checks the names and values of all of the program's properties, including unused ones. Adds a warning for each node
-/// property that a registry is given, and for each registry property that a node is given.
+/// Refuses unknown `IceGrid.*` and `Muster.*` names, and invalid values of known properties, even unused ones. Adds a
+/// warning for each property that has no effect, such as a node property that is given to a registry.
 [[nodiscard]] result<void> check_properties(const property_map& properties, daemon_kind program,
                                             std::vector<std::string>& warnings);
 
@@ -30,11 +30,12 @@ enum class daemon_kind { registry, node };
 
 [[nodiscard]] locator_settings read_locator(const property_map& properties);
 
-/// Checks that Ice.Default.Locator is a proxy with the name of a replica's locator. The property must be set.
+/// Checks that Ice.Default.Locator is a proxy whose identity has the name `Locator` or `Locator-<replica name>`. Fails
+/// if the property is not set.
 [[nodiscard]] result<void> check_default_locator(const locator_settings& locator, bool needs_endpoints);
 
-/// Returns the first name that is not empty: `configured`, IceLocatorDiscovery.InstanceName, the identity category
-/// of the default locator, `IceGrid`.
+/// Returns the registry's instance name, which is the first of these that is not empty: `configured`,
+/// `locator.discovery_instance`, the identity category of the default locator, "IceGrid".
 [[nodiscard]] std::string instance_name_of(const std::string& configured, const locator_settings& locator);
 
 /// Refuses an instance name that differs from the identity category of the default locator. `role` is "slave" or

@@ -5,7 +5,7 @@
 namespace muster::config {
 namespace {
 
-result<void> check_daemon(const daemon_request& daemon) {
+result<void> check_daemon_options(const daemon_request& daemon) {
   if (daemon.is_enabled) return {};
   const char* option = !daemon.pid_file.empty()        ? "--pidfile"
                        : daemon.keeps_file_descriptors ? "--noclose"
@@ -74,7 +74,7 @@ result<registry_command_line> daemon_parser::parse(std::span<const std::string> 
                     : lists_properties_ ? action::list_properties
                                         : action::run;
   if (line_.requested != action::run) return line_;
-  if (auto status = check_daemon(line_.daemon); !status) return fail(status.error());
+  if (auto status = check_daemon_options(line_.daemon); !status) return fail(status.error());
   line_.start.warns_of_security = !no_warnings_;
   line_.start.changes_directory = line_.daemon.is_enabled && !line_.daemon.keeps_directory;
   line_.start.closes_file_descriptors = line_.daemon.is_enabled && !line_.daemon.keeps_file_descriptors;

@@ -17,7 +17,7 @@ class daemon_parser {
   /// `registry_heading`.
   daemon_parser(std::string_view program, const std::string& summary, const std::string& registry_heading);
 
-  /// A program adds its own options to this parser.
+  /// The underlying CLI11 parser, to which a program can add its own options.
   [[nodiscard]] CLI::App& app() { return app_; }
 
   [[nodiscard]] result<registry_command_line> parse(std::span<const std::string> arguments);

@@ -30,7 +30,7 @@ bool is_utc_time(std::string_view text) {
   const auto number_at = [&](std::size_t offset, std::size_t digits = 2) {
     return offset < text.size() ? static_cast<int>(parse_integer(text.substr(offset, digits)).value_or(0)) : 0;
   };
-  const auto date = std::chrono::year{number_at(0, 4)} / number_at(5) / number_at(8);
+  const auto date = std::chrono::year{number_at(0, /*digits=*/4)} / number_at(5) / number_at(8);
   return date.ok() && number_at(11) < 24 && number_at(14) < 60 && number_at(17) < 60;
 }
 

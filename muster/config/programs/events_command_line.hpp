@@ -14,11 +14,11 @@ namespace muster::config {
 /// The parsed command line of `muster events`.
 struct events_command_line {
   std::string help{};      ///< if not empty, only this text is printed
-  std::string database{};  ///< if empty, IceGrid.Registry.LMDB.Path is used
-  bool follows{};
+  std::string database{};  ///< a directory; if empty, IceGrid.Registry.LMDB.Path is used
+  bool follows{};          ///< --follow: keep running, and show new events
   bool writes_json{};
-  /// `--since` as a time, in the form `2026-01-31T14:30:00.000` or a prefix of it. The times of events have the same
-  /// form, so they can be compared with it as strings.
+  /// `--since` as a time, in the form `2026-01-31T14:30:00.000` or a prefix of it. The event log writes times in the
+  /// same form, so a string comparison tells which time is earlier.
   std::string since_time{};
   std::optional<duration> since_age{};  ///< `--since` as a duration
   std::vector<std::pair<std::string, std::string>> properties{};

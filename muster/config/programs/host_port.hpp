@@ -13,8 +13,8 @@ struct host_and_port {
   std::uint16_t port{};
 };
 
-/// Reads `host:port`, `[address]:port`, `:port` or `port`. Without a host, the address is the loopback address, so that
-/// the port is open to other machines only if the operator says so. Port 0 means any free port.
+/// Reads `host:port`, `[address]:port`, `:port` or `port`. The host defaults to 127.0.0.1, so other machines can reach
+/// the port only if the operator names a host. Port 0 means any free port.
 [[nodiscard]] result<host_and_port> parse_host_port(std::string_view text);
 
 }  // namespace muster::config

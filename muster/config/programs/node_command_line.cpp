@@ -42,7 +42,7 @@ bool is_deploy_option(const std::string& argument) {
   return argument == "--deploy" || argument.starts_with(deploy_prefix);
 }
 
-/// `words` are the option and its values.
+/// `words` are `--deploy` (or `--deploy=FILE`) and the values after it.
 result<deploy_request> read_deploy(std::span<const std::string> words) {
   deploy_request out;
   if (words.front().starts_with(deploy_prefix)) {
@@ -72,7 +72,7 @@ result<deploy_request> read_deploy(std::span<const std::string> words) {
 
 result<node_command_line> parse_node_command_line(std::string_view program, std::span<const std::string> arguments) {
   // --deploy is parsed here and not by CLI11. The values of --deploy end at the next option, which may be a property
-  // (--Name=Value). CLI11 would miss that end, because properties are removed before it sees the arguments.
+  // (--Name=Value). CLI11 would miss that end, because `daemon_parser` does not pass properties to CLI11.
   std::vector<std::string> rest{arguments.begin(), arguments.end()};
   std::optional<deploy_request> deploy;
   if (const auto first = std::ranges::find_if(rest, is_deploy_option); first != rest.end()) {
@@ -94,7 +94,7 @@ result<node_command_line> parse_node_command_line(std::string_view program, std:
 
 std::string node_help(std::string_view program) {
   daemon_parser parser{program, node_description, registry_options_heading};
-  // Only for the help text; `parse_node_command_line` reads --deploy itself.
+  // Add --deploy only so that the help text lists it. `parse_node_command_line` reads this option without CLI11.
   parser.app()
       .add_option("--deploy")
       ->description(

@@ -14,18 +14,19 @@ namespace muster::config {
 
 /// `--deploy FILE [TARGET | NAME=VALUE]...`
 struct deploy_request {
-  std::string file;  ///< relative to the directory in which the command was started
-  std::vector<std::string> targets;
+  std::string file;                  ///< relative to the directory in which the command was started
+  std::vector<std::string> targets;  ///< names of the `<target>` elements to select in the file
   std::map<std::string, std::string> variables;
 };
 
-/// The parsed command line of `muster node` and of `icegridnode`. A node may contain a registry, so it takes all of a
-/// registry's options.
+/// The parsed command line of `muster node` and of `icegridnode`. A node can also run a replica of the registry, so it
+/// takes all of a registry's options.
 struct node_command_line : registry_command_line {
   std::optional<deploy_request> deploy;
 };
 
-/// Like `parse_registry_command_line`.
+/// Parses the arguments after the name of the program or subcommand. `program` is that name, for error messages.
+/// Fails with `invalid_argument` and one sentence about an invalid argument.
 [[nodiscard]] result<node_command_line> parse_node_command_line(std::string_view program,
                                                                 std::span<const std::string> arguments);
 

@@ -14,7 +14,7 @@ result<node_command_line> node_line(const std::vector<std::string>& arguments) {
   return parse_node_command_line("muster node", arguments);
 }
 
-std::string line_refusal(const std::vector<std::string>& arguments) {
+std::string node_line_refusal(const std::vector<std::string>& arguments) {
   const auto line = node_line(arguments);
   return line ? "not refused" : line.error().message;
 }
@@ -40,12 +40,12 @@ TEST(node_command_line, takes_the_options_of_a_daemon_and_of_a_registry) {
 }
 
 TEST(node_command_line, refuses_missing_repeated_and_unknown_arguments) {
-  EXPECT_THAT(line_refusal({"--deploy", "--nowarn"}), HasSubstr("FILE is missing"));
-  EXPECT_THAT(line_refusal({"--deploy", "a", "--deploy", "b"}), HasSubstr("only once"));
-  EXPECT_THAT(line_refusal({"--deploy", "a", "=1"}), HasSubstr("'=1' has no name"));
-  EXPECT_THAT(line_refusal({"--deploy", "a", "--Ice.Config", "c"}), HasSubstr("c: not expected here"));
-  EXPECT_THAT(line_refusal({"--deploy", "a", "--nowran"}), HasSubstr("--nowran: no such option"));
-  EXPECT_EQ(line_refusal({"--daemon", "--pidfile", "--nochdir"}), "--pidfile: FILE is missing before --nochdir");
+  EXPECT_THAT(node_line_refusal({"--deploy", "--nowarn"}), HasSubstr("FILE is missing"));
+  EXPECT_THAT(node_line_refusal({"--deploy", "a", "--deploy", "b"}), HasSubstr("only once"));
+  EXPECT_THAT(node_line_refusal({"--deploy", "a", "=1"}), HasSubstr("'=1' has no name"));
+  EXPECT_THAT(node_line_refusal({"--deploy", "a", "--Ice.Config", "c"}), HasSubstr("c: not expected here"));
+  EXPECT_THAT(node_line_refusal({"--deploy", "a", "--nowran"}), HasSubstr("--nowran: no such option"));
+  EXPECT_EQ(node_line_refusal({"--daemon", "--pidfile", "--nochdir"}), "--pidfile: FILE is missing before --nochdir");
 }
 
 TEST(node_command_line, the_help_uses_the_name_of_the_program) {
