@@ -18,7 +18,8 @@ inline constexpr std::uint8_t envelope_version = 1;
 inline constexpr std::size_t path_bytes_max = 4096;
 inline constexpr std::size_t message_name_bytes_max = 1024;
 
-/// Identifies an actor within a node. The kind of message says whether that node is the sender or the receiver.
+/// Identifies an actor within a node. For example, a `tell` names an actor of the receiving node, and an `ended` names
+/// an actor of the sending node.
 struct actor_key {
   std::string path;
   std::uint64_t incarnation{0};
@@ -43,7 +44,8 @@ struct undelivered {
   friend bool operator==(const undelivered&, const undelivered&) = default;
 };
 
-/// Asks for a notice when an actor of the receiving node ends. Confirmed by `watching`, `ended` or `watch_refused`.
+/// Asks the receiving node to send `ended` when one of its actors ends. Answered by `watching` or `watch_refused`.
+/// If the actor has already ended, the receiving node may just send `ended`.
 ///
 /// The sender of a `watch`, `unwatch` or `ended` chooses `round`: a higher number for each new request, the same for a
 /// retry. The answer repeats the number, so a late answer to an earlier round confirms nothing.
@@ -57,7 +59,7 @@ struct watching {
   std::uint64_t round{0};
   friend bool operator==(const watching&, const watching&) = default;
 };
-/// Refuses a `watch`, because the asking node has reached `watches_per_node_max` on the answering node.
+/// Refuses a `watch`, because the asking node already has `options::watches_per_node_max` watches on this node.
 struct watch_refused {
   actor_key target;
   std::uint64_t round{0};
@@ -74,7 +76,7 @@ struct unwatched {
   std::uint64_t round{0};
   friend bool operator==(const unwatched&, const unwatched&) = default;
 };
-/// A watched actor of the sender has ended. Confirmed by `ended_heard`.
+/// Reports that a watched actor of the sending node has ended. Confirmed by `ended_heard`.
 struct ended {
   actor_key target;
   std::uint64_t round{0};
@@ -95,8 +97,8 @@ struct stop_request {
 using actor_message = std::variant<tell, undelivered, watch, watching, watch_refused, unwatch, unwatched, ended,
                                    ended_heard, stop_request>;
 
-/// The payload of a frame about actors. `to` is the incarnation of the receiving node. `sequence` numbers the envelopes
-/// from one node to another, and starts at 1 for each pair of their incarnations.
+/// The payload of a frame that carries an `actor_message`. `to` is the incarnation of the receiving node. `sequence`
+/// numbers the envelopes from one node to another. It starts again at 1 when either node gets a new incarnation.
 struct actor_envelope {
   std::uint64_t to{0};
   std::uint64_t sequence{0};

@@ -15,12 +15,12 @@ struct watch_record {
 };
 
 /// A random scenario in which nodes start, crash, leave and are cut off. Actors register, watch each other and stop.
-/// `test_cluster` checks every notification.
+/// `test_cluster` checks that no node reports the same change of a registration twice.
 class chaos {
  public:
   explicit chaos(std::uint64_t seed) : cluster_{seed} {
     cluster_.settings.membership.removal_timeout = seconds{5};
-    // No watch may end just because the watcher's node does not know the target's node yet.
+    // A watch ends if the target's node is still unknown after this timeout. That must not happen during the faults.
     cluster_.settings.unknown_node_timeout = minutes{5};
     for (std::size_t i = 0; i < node_count; ++i) start(test_cluster::name_of(i));
   }
@@ -55,8 +55,8 @@ class chaos {
     for (const auto& name : cluster_.running()) {
       EXPECT_EQ(cluster_.view_of(name).reachable_keys(), expected_keys) << name << ", seed " << seed;
     }
-    // Nodes may still hold different version numbers for a node that has no registrations, until they next compare
-    // their hashes.
+    // The root hashes cover each node's version number, which may still differ where a node has no registrations.
+    // Give gossip time to repair that.
     cluster_.run(seconds{20});
     const auto root = cluster_.inspect("A", [](const node_core& core) { return core.registrations().root_hash(); });
     for (const auto& name : cluster_.running()) {
@@ -64,7 +64,7 @@ class chaos {
     }
   }
 
-  /// A live watcher must have exactly one `terminated` if its target is dead, and none otherwise.
+  /// A live watcher must have received exactly one `terminated` if its target is dead, and none otherwise.
   void expect_correct_terminations(std::uint64_t seed) {
     cluster_.run(cluster_.settings.unknown_node_timeout + seconds{5});
     for (const auto& watch : watches_) {
@@ -91,7 +91,7 @@ class chaos {
   void start(const std::string& name) {
     registered_[name].clear();
     leaving_.erase(name);
-    cluster_.start(name, {"A", "B", "C"});
+    cluster_.start(name, /*seeds=*/{"A", "B", "C"});
     incarnations_[name] = cluster_.at(name).handle->self();
   }
 
@@ -176,7 +176,7 @@ class chaos {
                                                 if (std::holds_alternative<int>(message)) self.watch(remote);
                                                 if (std::holds_alternative<terminated>(message)) ++record->terminations;
                                               })
-        .tell(1);
+        .tell(1);  // any int makes the actor start its watch
   }
 
   test_cluster cluster_;

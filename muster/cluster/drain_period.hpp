@@ -14,9 +14,9 @@ namespace muster::cluster {
 /// get answers from actors that they found earlier, and this node's last messages arrive before the news that it has
 /// left. Internal to this folder.
 ///
-/// The period ends when no message has been sent or received for the time `quiet`, or at the latest after `timeout`.
-/// But a silent peer may just be stalled. So the node asks its peers to confirm that they have read what it sent, and
-/// silence does not end the period while a confirmation is missing.
+/// The period ends after a silence of length `quiet`, in which no actor message is sent or received, or at the latest
+/// after `timeout`. But a silent peer may just be stalled. So the node asks its peers to confirm that they have seen
+/// the withdrawal of this node's registrations. Silence does not end the period while a confirmation is missing.
 class drain_period {
  public:
   drain_period(duration quiet, duration timeout, instant now, instant last_message)

@@ -12,7 +12,7 @@
 namespace muster::cluster {
 
 /// Holds the frames whose sender this node does not know as a member yet. A node's first message can overtake the news
-/// that the node exists. The frame then waits until membership reports the sender, or until the frame expires. Size and
+/// that the node exists. The frame then waits until its sender becomes known, or until the frame expires. Size and
 /// waiting time are limited, because any process that reaches this node can send such frames. Internal to this folder.
 class early_frames {
  public:
@@ -25,7 +25,7 @@ class early_frames {
 
   /// Stores a copy of the frame. Returns false if there is no room.
   [[nodiscard]] bool hold(const frame_view& frame, instant now);
-  /// Removes and returns the frames of this incarnation, in arrival order.
+  /// Removes and returns the frames that `node` sent, in arrival order.
   [[nodiscard]] std::vector<entry> take(const actor_node& node);
   /// Drops the frames that have waited too long, and returns their number.
   std::size_t expire(instant now);

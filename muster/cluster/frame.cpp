@@ -18,9 +18,9 @@ std::string_view to_string(channel value) noexcept {
 std::uint64_t cluster_key(std::string_view name) noexcept { return membership::text_key(name); }
 
 bytes encode_frame(const frame_header& header, byte_view payload) {
-  constexpr std::size_t numbers_bytes_max = 32;
+  constexpr std::size_t header_without_name_bytes_max = 32;
   byte_writer writer;
-  writer.reserve(numbers_bytes_max + header.name.size() + payload.size());
+  writer.reserve(header_without_name_bytes_max + header.name.size() + payload.size());
   writer.u8(frame_version);
   writer.u8(static_cast<std::uint8_t>(header.layer));
   writer.u64(header.cluster);

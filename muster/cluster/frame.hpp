@@ -15,11 +15,11 @@ inline constexpr std::uint8_t frame_version = 1;
 /// An upper bound on the size of a frame's header: version, layer, cluster key, length of the name, name, incarnation.
 inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10;
 
-/// The hash of the cluster's name that frames carry.
+/// Hashes a cluster's name. Every frame carries this key in `frame_header::cluster`.
 [[nodiscard]] std::uint64_t cluster_key(std::string_view name) noexcept;
 
-/// The start of every frame. `layer` says how to decode the payload. Although its type is `channel`, it need not be the
-/// channel on which the frame travels: the sender may use any channel, and the receiver looks only at `layer`.
+/// The start of every frame. `layer` names the protocol of the payload: membership, gossip or actors. The frame may
+/// travel on a different `channel`. For example, a large membership message travels on the gossip channel.
 struct frame_header {
   channel layer{};
   std::uint64_t cluster{0};

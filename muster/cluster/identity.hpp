@@ -6,8 +6,8 @@
 #include "muster/gossip/identity.hpp"
 #include "muster/membership/member.hpp"
 
-/// The folders membership, gossip and actor do not depend on each other, so each has its own type for the name and
-/// incarnation of a cluster node. These functions convert between these types.
+/// The folders `membership`, `gossip` and `actor` do not depend on each other, so each has its own type for the name
+/// and incarnation of a cluster node. These functions convert between these types.
 namespace muster::cluster {
 
 [[nodiscard]] inline actor_node to_node(const membership::member& member) {

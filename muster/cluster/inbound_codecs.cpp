@@ -7,7 +7,7 @@ namespace muster::cluster {
 
 std::optional<delivery_failure> inbound_codecs::deliver(const actor_system& system, const actor_address& to,
                                                         std::string_view name, byte_view content) const {
-  if (name == actor_kernel::unanswered_name) {  // the sender has dropped an ask's `reply_to` without answering
+  if (name == actor_kernel::unanswered_name) {  // a local actor has called `ask`, and the other node will not answer
     if (const auto asker = system.kernel()->find(to.path, to.incarnation)) asker->handle_unanswered();
     return std::nullopt;
   }

@@ -15,8 +15,8 @@
 
 namespace muster::cluster {
 
-/// A decoder for messages of type A. `Codec::read(system, reader)` returns the message, or nothing for invalid bytes.
-/// The codec needs `system` to convert addresses to refs.
+/// A codec that reads messages of type A. `Codec::read(system, reader)` returns the message, or nothing for invalid
+/// bytes. The codec needs `system` to convert addresses to refs.
 template <typename Codec, typename A>
 concept message_reader = requires(const actor_system& system, byte_reader& reader) {
   { Codec::read(system, reader) } -> std::convertible_to<std::optional<A>>;
@@ -35,7 +35,7 @@ class inbound_codecs {
       return read_and_tell<A, Codec>(system, to, content);
     });
   }
-  /// Replaces any earlier handler for this name.
+  /// Replaces any earlier decoder for this name.
   void add(std::string_view name, decoder handler) {
     decoders_.insert_or_assign(std::string{name}, std::move(handler));
   }
@@ -69,7 +69,7 @@ class inbound_codecs {
   std::function<decoder(std::string_view)> fallback_;
 };
 
-/// Encodes an actor's address as part of a message. A null ref is written as an empty address.
+/// Encodes an actor's address as part of a message. An empty address stands for a null ref.
 void write_address(byte_writer& writer, const actor_address& address);
 [[nodiscard]] actor_address read_address(byte_reader& reader);
 

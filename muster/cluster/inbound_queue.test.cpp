@@ -9,14 +9,14 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   test_cluster cluster;
   cluster.settings.arrived_bytes_max = std::size_t{80} * 1024 * 1024;
   cluster.start_all(2);
-  bytes probe;
+  bytes ping_frame;
   cluster.network.on_send = [&](const std::string& from, const std::string&, channel, const bytes& frame) {
     const auto decoded = decode_frame(frame);
     if (from != "at-B" || !decoded || decoded->header.layer != channel::membership) return;
     const auto message = membership::decode(decoded->payload);
-    if (message && std::holds_alternative<membership::ping>(message->body)) probe = frame;
+    if (message && std::holds_alternative<membership::ping>(message->body)) ping_frame = frame;
   };
-  ASSERT_TRUE(cluster.run_until([&] { return !probe.empty(); }, seconds{5}));
+  ASSERT_TRUE(cluster.run_until([&] { return !ping_frame.empty(); }, seconds{5}));
   cluster.run(milliseconds{50});
   const auto b = cluster.at("B").handle->self();
   const auto inject_frame = [&](channel layer, std::uint64_t number) {
@@ -31,14 +31,14 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
         encode_frame(
             {.layer = layer, .cluster = cluster_key("shop"), .name = b.name, .incarnation = b.incarnation.value()},
             payload),
-        "B");
+        /*authenticated_name=*/"B");
   };
   constexpr std::uint64_t frame_count = 2048;
   for (std::uint64_t i = 1; i <= frame_count; ++i) {
     inject_frame(channel::actors, i);
     inject_frame(channel::gossip, i);
   }
-  cluster.network.inject("at-A", probe, "B");
+  cluster.network.inject("at-A", ping_frame, /*authenticated_name=*/"B");
   std::size_t answers = 0;
   cluster.network.on_send = [&](const std::string& from, const std::string& to, channel channel, const bytes&) {
     answers += from == "at-A" && to == "at-B" && channel == channel::membership ? 1U : 0U;
@@ -94,10 +94,10 @@ TEST(node, does_not_drop_a_large_membership_frame_while_the_urgent_queue_is_empt
   cluster.settings.arrived_bytes_max = frame_bytes_least;
   cluster.start_all(1);
   cluster.run(seconds{1});
-  // Membership frames wait in the urgent queue, which gets an eighth of `arrived_bytes_max`. This frame is larger. It
-  // is also malformed, so the counter `malformed` shows that it was not dropped.
+  // Membership frames wait in the urgent queue, which gets an eighth of `arrived_bytes_max`. The frame below exceeds
+  // that share. It is also malformed, so the counter `malformed` rises if the queue has accepted it.
   bytes frame(cluster.settings.membership.message_bytes_max);
-  frame.at(1) = static_cast<std::uint8_t>(channel::membership);
+  frame.at(1) = static_cast<std::uint8_t>(channel::membership);  // `frame_header::layer`
   cluster.network.inject("at-A", frame, "B");
   cluster.run(seconds{1});
   EXPECT_EQ(cluster.inspect("A", [](const node_core& core) { return core.counters().malformed; }), 1U);

@@ -14,10 +14,12 @@
 
 namespace muster::cluster {
 
-/// Looks up the actor at a local path. Also keeps two kinds of watches by other nodes: a watch of whichever actor is at
-/// a path (`any_incarnation`), and a watch that ends when a `path_answer` is outdated (path_messages.hpp). Both count
-/// towards `options::watches_per_node_max`, so this object's size is bounded. Only the cluster node's actor may use it.
-/// Internal to this folder.
+/// Tells other nodes which actor lives at a local path, and keeps their watches of paths. There are two kinds:
+/// - A watch with `any_incarnation` ends when the actor that was at the path is gone.
+/// - A watch with `answer_prefix` (path_messages.hpp) ends when `answer` no longer returns the watched incarnation.
+///
+/// Both kinds count towards `options::watches_per_node_max`, so this object's size is bounded. Only the cluster node's
+/// actor may use this class. Internal to this folder.
 class local_paths {
  public:
   /// `recheck` is called, on any thread, when a watch of a path may have ended. It must make the node call `take_ended`
@@ -33,13 +35,13 @@ class local_paths {
   /// Whether a watch of `target` is of one of the two kinds that this class keeps.
   [[nodiscard]] static bool is_path_watch(const actor_key& target);
   void set_watched(const actor_key& target, bool is_watched);
-  /// Removes and returns the watched targets of this path that have ended.
+  /// Removes the watches of this path that have ended, and returns their targets.
   [[nodiscard]] std::vector<actor_key> take_ended(const std::string& path);
 
  private:
   struct watched_path {
     std::optional<actor_kernel::path_observation> observation;
-    std::map<actor_key, actor_incarnation> targets;  ///< from target to the path's occupant when the watch began
+    std::map<actor_key, actor_incarnation> targets;  ///< for each target: the actor at the path when the watch began
   };
 
   [[nodiscard]] actor_incarnation occupant(const std::string& path) const;

@@ -11,7 +11,7 @@
 
 namespace muster::cluster {
 
-/// The changes of a member's state.
+/// What happened to a member: `up`, `unreachable`, `reachable`, `left` or `removed`.
 using member_event_kind = membership::event_kind;
 
 /// A member of the cluster, as this node sees it.
@@ -28,16 +28,16 @@ struct member {
   friend bool operator==(const member&, const member&) = default;
 };
 
-/// In `ended` the node is no longer a member: it has left or was forced to leave.
+/// A node is `joining`, `joined`, `leaving` or `ended`. An ended node has left the cluster or was forced to leave.
 using phase = membership::phase;
 
 /// A snapshot of all members including this node, sorted by name. Immutable and shared.
 struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
-  std::string why_ended;  ///< in `ended`: the reason; empty after a graceful leave
+  std::string why_ended;  ///< why the node was forced to leave; otherwise empty
   /// Normally true. With the option `keep_majority`, it is false while this node has had no recent contact with a
-  /// majority. The receptionist's listings on this node then have no `refs`.
+  /// majority. The receptionist's listings on this node then offer no actors (`refs` is empty).
   bool serves{true};
   std::vector<member> members;
 
@@ -52,13 +52,13 @@ struct member_event {
   friend bool operator==(const member_event&, const member_event&) = default;
 };
 
-/// The message to subscribers. The first message has the current snapshot and no events. Another message follows each
-/// change.
+/// The message that `node::subscribe` sends to a subscriber. The first one has the current snapshot and no events.
+/// Another message follows each change.
 struct member_news {
   static constexpr std::string_view message_name = "muster.cluster.member_news";
   static constexpr bool skips_dead_letter = true;  ///< no dead letter if the subscriber has just stopped
 
-  std::shared_ptr<const member_snapshot> now;
+  std::shared_ptr<const member_snapshot> now;  ///< the snapshot after `events`
   std::vector<member_event> events;  ///< since the previous message; empty if only `phase`, `self` or `serves` changed
 };
 

@@ -53,7 +53,8 @@ void node::leave(std::function<void()> when_left) const {
 
 namespace {
 
-/// Wraps a function so that it fulfils the promise. Exceptions are also rethrown, for the log.
+/// Wraps `callback` so that its outcome is stored in `promise`. An exception is also rethrown, so that the node's actor
+/// logs it.
 template <typename Argument>
 std::function<void(Argument&)> with_promise(std::function<void(Argument&)> callback,
                                             std::shared_ptr<std::promise<void>> promise) {
@@ -68,7 +69,7 @@ std::function<void(Argument&)> with_promise(std::function<void(Argument&)> callb
   };
 }
 
-/// Sends the function to the node as an `Input`.
+/// Sends `callback` to the node's actor, in a message of type `Input`.
 template <typename Input, typename Argument>
 std::future<void> tell_function(const node_state& state, std::function<void(Argument&)> callback) {
   auto promise = std::make_shared<std::promise<void>>();
@@ -108,8 +109,8 @@ result<void> node::set_gossip_interval(duration interval) const {
                 "interval in only one place",
                 ms(interval), self().name, ms(configured));
   }
-  // Gossip refuses a removed incarnation for at least ten intervals. With too long an interval, it would still refuse
-  // an incarnation that the membership protocol already accepts again.
+  // After a member is removed, its gossip is refused for at least ten intervals. With too long an interval, that
+  // refusal would continue after the membership protocol has accepted the member again.
   if (interval > state()->gossip_interval_max) {
     return fail(errc::invalid_argument,
                 "cluster.receptionist.gossip-interval is {}; it must be from 1ms to {} (a twelfth of "
@@ -128,19 +129,20 @@ namespace {
 
 constexpr std::string_view node_actor_name = "cluster/node";
 
-/// Returns the actor system's previous node if that node has ended, else null. Waits for that node's actor to stop.
-std::shared_ptr<node_state> await_former(const actor_system& system) {
-  const auto former_route = std::dynamic_pointer_cast<route>(system.kernel()->route());
-  if (former_route == nullptr) return nullptr;
-  std::shared_ptr<node_state> former = former_route->state();
-  if (former->members.with([](const auto& snapshot) { return snapshot->phase; }) != phase::ended) return nullptr;
+/// If the system has a node that has ended, waits for the node's actor to stop and returns the node's state.
+/// Otherwise returns null.
+std::shared_ptr<node_state> await_ended_node(const actor_system& system) {
+  const auto current_route = std::dynamic_pointer_cast<route>(system.kernel()->route());
+  if (current_route == nullptr) return nullptr;
+  std::shared_ptr<node_state> ended_node = current_route->state();
+  if (ended_node->members.with([](const auto& snapshot) { return snapshot->phase; }) != phase::ended) return nullptr;
   actor_executor& executor = system.kernel()->executor();
   const std::atomic<bool> never_set{false};
   const instant deadline = executor.now() + std::chrono::seconds{5};
   while (system.find(node_path) && executor.now() < deadline) {
     (void)executor.wait(never_set, executor.now() + std::chrono::milliseconds{1});
   }
-  return former;
+  return ended_node;
 }
 
 }  // namespace
@@ -153,12 +155,12 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
   if (options.cluster.empty()) options.cluster = system.name();
   if (auto valid = validate(options); !valid) return fail(std::move(valid).error());
 
-  const std::shared_ptr<node_state> former = await_former(system);
-  if (former && options.name != system.node().name) {
+  const std::shared_ptr<node_state> ended_node = await_ended_node(system);
+  if (ended_node && options.name != system.node().name) {
     return fail(errc::invalid_argument, "the node of '{}' was called '{}' and cannot join again as '{}'", system.name(),
                 system.node().name, options.name);
   }
-  if (former) options.membership.former_size = former->former_size;
+  if (ended_node) options.membership.former_size = ended_node->former_size;
   auto state = std::make_shared<node_state>();
   state->transport = dependencies.over;
   state->frame_bytes_max = options.frame_bytes_max;
@@ -183,32 +185,32 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
   state->gossip_interval.store(state->gossip_options.gossip_interval.count(), std::memory_order_relaxed);
   // Tell the actor system its node's name and incarnation before the node actor first runs.
   const auto members = parts.core->members();
-  const actor_node previous_node = system.node();
+  const actor_node previous_identity = system.node();
   system.set_node(members->self);
   state->members.with([&](auto& snapshot) { snapshot = members; });
 
-  if (former) {
-    former->listeners.with([&](node_listeners& listeners) { parts.listeners = std::exchange(listeners, {}); });
+  if (ended_node) {
+    ended_node->listeners.with([&](node_listeners& listeners) { parts.listeners = std::exchange(listeners, {}); });
   }
   auto spawned =
       system.try_spawn_system<node_actor>({.name = std::string{node_actor_name}, .is_brief = true}, std::ref(system),
                                           state, std::move(dependencies.codecs), std::move(parts));
   if (!spawned) {
     dependencies.over->stop();
-    system.set_node(previous_node);
+    system.set_node(previous_identity);
     return fail(std::move(spawned).error());
   }
   state->actor.with([&](auto& ref) { ref = *spawned; });
-  (void)state->tell(node_input::wake_up{});  // handles urgent inputs that arrived before the actor existed
+  (void)state->tell(node_input::wake_up{});  // membership frames may have arrived before the actor existed
   system.set_route(std::make_shared<route>(state));
-  std::shared_ptr<node> handle = former ? former->handle.lock() : nullptr;
+  std::shared_ptr<node> handle = ended_node ? ended_node->handle.lock() : nullptr;
   if (handle) {
     handle->set_state(state);
   } else {
     handle = std::make_shared<node>(state);
   }
   state->handle = handle;
-  if (former) (void)state->tell(node_input::adopt_listeners{});
+  if (ended_node) (void)state->tell(node_input::adopt_listeners{});
   return handle;
 }
 

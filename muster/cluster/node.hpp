@@ -24,36 +24,37 @@ struct attachment;
 struct node_state;
 struct tenant_news;
 
-/// A thread-safe handle to an actor system's node in a cluster. The node itself is the actor /system/cluster/node,
-/// which ends when it leaves or the system stops. If the system joins again, the same handle refers to the new node,
-/// and keeps its subscribers and its `registration_observer`s.
+/// A thread-safe handle to an actor system's node in a cluster. The node itself is the actor /system/cluster/node.
+/// The node ends when it leaves the cluster or the system stops. If the system joins again after a leave, the same
+/// handle refers to the new node, which takes over the subscribers and the observers of registrations.
 class node {
  public:
   explicit node(std::shared_ptr<node_state> state);
 
-  /// This node's current name and incarnation. The incarnation changes when the node rejoins.
+  /// This node's current name and incarnation. The incarnation changes if the node is removed and rejoins.
   [[nodiscard]] actor_node self() const;
   /// Whether both handles refer to the same node.
   [[nodiscard]] bool is_same(const node& other) const { return state() == other.state(); }
   /// The address at which other nodes reach this one.
   [[nodiscard]] const std::string& address() const noexcept;
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
-  /// Sends the current members and then each change, until the actor stops or is unsubscribed.
+  /// Sends `subscriber` the current members and then each change, until it stops or is unsubscribed.
   void subscribe(actor_ref<member_news> subscriber) const;
   void unsubscribe(const actor_ref<member_news>& subscriber) const;
 
-  /// Adds a *tenant*, an actor that runs singletons or entities (see tenant.hpp). It must live until the system stops.
+  /// Adds a *tenant*, an actor that runs singletons or entities (see tenant.hpp). The tenant must live until the system
+  /// stops.
   void add_tenant(actor_ref<tenant_news> tenant) const;
 
   /// Leaves gracefully. The node hands over its singletons and entities, withdraws its registrations and keeps handling
   /// messages until peers stop sending (for at most `options::drain_timeout`). It then announces the leave (for at most
   /// `membership::options::leave_timeout`) and calls `when_left` from the node's actor. If the node has already ended,
-  /// `when_left` is called immediately. The actors keep running.
+  /// `when_left` is called immediately. The system's other actors keep running.
   void leave(std::function<void()> when_left = {}) const;
 
   /// Runs a function inside the node's actor, where it may read, change and observe registrations. The function must
-  /// not block. The future holds any exception from the function (which is also logged), or `refused` if the node has
-  /// ended. You may ignore the future; never wait for it inside an actor.
+  /// not block. The future holds any exception from the function (which is also logged), or a `refused` exception if
+  /// the node has ended. You may ignore the future; never wait for it inside an actor.
   std::future<void> post(std::function<void(registrations&)> callback) const;
   /// Like `post`, with read access to the node's whole state.
   std::future<void> inspect(std::function<void(const node_core&)> callback) const;
@@ -67,7 +68,7 @@ class node {
 
  private:
   friend class registrar;
-  /// Like `post`, for a function that calls no user code. It may run on the caller's thread.
+  /// Like `post`, but `callback` may run on the caller's thread, and must not call user code.
   void change(std::function<void(registrations&)> callback) const;
 
   friend result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment dependencies);
@@ -81,15 +82,15 @@ class node {
 
 /// The dependencies of a node, besides its options.
 struct attachment {
-  std::shared_ptr<transport> over{};
+  std::shared_ptr<transport> over{};               ///< the transport over which the node talks to its peers
   std::shared_ptr<const inbound_codecs> codecs{};  ///< if null, this node's actors accept no remote messages
-  /// The inputs for making incarnations. The caller reads the wall clock and draws `seed` from entropy.
+  /// The current wall-clock time and a random seed. The node makes its incarnation numbers from them.
   std::uint64_t wall_clock_ms{0};
   std::uint64_t seed{0};
 };
 
-/// Makes the system a node of a cluster and starts joining. Sets the system's node name, incarnation and remote route.
-/// A system may join again after its node has ended, under the same name.
+/// Makes the system a node of a cluster and starts joining. Sets the system's node name and incarnation, and lets its
+/// actors send to other nodes. A system may join again after its node has ended, under the same name.
 ///
 /// Does not wait for the cluster. Registrations and members can be used immediately, and `member_news` reports when the
 /// cluster is found. Fails with `invalid_argument` for bad options, or with the transport's error.

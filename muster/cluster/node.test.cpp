@@ -7,6 +7,9 @@ namespace {
 
 using kind = member_event_kind;
 
+// `everywhere("api", 1)` is true if every node sees exactly one reachable registration of the key "api".
+// `view_of("A").rows` holds all registrations that node A knows. "at-A" is A's address, and "shop" the cluster's name.
+
 TEST(node, without_peers_serves_its_own_registrations_immediately) {
   test_cluster cluster;
   cluster.start("A");
@@ -211,8 +214,8 @@ TEST(node, cut_off_for_longer_than_removals_are_remembered_is_a_member_again) {
 TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     test_cluster cluster{seed};
-    // Membership remembers only the latest removal. So once C and D are removed too, A and B accept each other as
-    // members again, while each still refuses the other's gossip.
+    // Each node's membership protocol remembers only its latest removal. Below, A and B remove each other, and then
+    // remove C and D. So A and B accept each other as members again, while each still refuses the other's gossip.
     cluster.settings.membership.removed_max = 1;
     cluster.start_all(4);
     cluster.add("A", "of A");
@@ -272,8 +275,8 @@ TEST(node, that_rejoined_ignores_stale_news_of_an_earlier_incarnation_of_a_peer)
   })) << "B's news of the earlier incarnation is stale";
 }
 
-/// Sets up two incarnations of C. Only A knows the dead one, which has the higher number because its clock was ahead.
-/// Only B knows the live one. A then rejoins through B. Returns the live and the dead incarnation.
+/// Sets up two incarnations of C. The dead one has the higher number, because its clock was ahead. Only A knows the
+/// dead one, and only B knows the live one. A then rejoins through B. Returns the live and the dead incarnation.
 std::pair<actor_node, actor_node> rejoin_knowing_a_dead_later_incarnation(test_cluster& cluster) {
   cluster.start_all(2);
   cluster.network.cut("at-A", "at-B");

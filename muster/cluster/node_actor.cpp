@@ -17,8 +17,8 @@
 namespace muster::cluster {
 namespace {
 
-/// Interns a message's wire name for dead letters, for the life of the process. Peers can send arbitrary names, so
-/// at most `names_max` are kept.
+/// Returns a copy of a message's name that lives as long as the process, for use in dead letters. Peers can send
+/// arbitrary names, so at most `names_max` are kept.
 std::string_view interned_name(const std::string& name) {
   constexpr std::size_t names_max = 1024;
   constexpr std::string_view fallback = "a message between nodes";
@@ -85,8 +85,9 @@ void node_actor::handle(context& self, node_input::adopt_listeners&) {
 }
 
 void node_actor::receive(context& self, node_message message) {
-  // `handle_urgent` may call user code, so skip it while this actor runs inside `tell`, on the sender's thread. Urgent
-  // inputs come with a `wake_up` message, which this actor handles on a thread of the pool.
+  // `handle_urgent` may call user code, so skip it while this actor runs inside `tell`, on the sender's thread. No
+  // urgent input is missed: a `wake_up` message follows it, and this actor handles that message on a thread of the
+  // pool.
   if (!self.is_at_teller()) handle_urgent(self);
   std::visit([&](auto& item) { handle(self, item); }, message);
   // Have `on_drained` poll the core. A `wake_up` does not need that, because `handle_urgent` has polled if necessary.
@@ -96,8 +97,8 @@ void node_actor::receive(context& self, node_message message) {
 void node_actor::on_stop(context& self) {
   tenant_group_.end();
   finish_drain(self);
-  // Announce the leave once, without waiting. Peers that miss it find out through failure detection.
   if (state_->is_shutting_down) {
+    // Announce the leave once, without waiting. Peers that miss it find out through failure detection.
     core_->handle_leave(self.now());
   } else {
     // The program keeps running, so it must learn that its node is gone.
@@ -158,7 +159,7 @@ void node_actor::handle(context&, node_input::frame_lost& input) {
 
 void node_actor::handle(context&, node_input::remote_tell& input) {
   if (const member* const to = members_ ? members_->find(input.to.node) : nullptr) {
-    // Check for room before the message gets its sequence number, so that a refusal leaves no gap.
+    // Check for room before the message gets its sequence number, so that dropping it leaves no gap.
     std::size_t& unsent = unsent_bytes_[to->address];
     const std::size_t size =
         input.content.size() + tell_overhead_bytes_max(input.to.path, input.type_name) + frame_overhead_bytes_max;
@@ -404,8 +405,8 @@ void node_actor::publish(context& self, ready& effects) {
   }
   if (members_ && members_->phase == phase::ended && !has_ended_) {
     has_ended_ = true;
-    // This code may run on a thread of the transport, and stopping the transport waits for all its threads. So stop the
-    // transport in a later turn.
+    // This code may run on a thread of the transport, and stopping the transport waits for all its threads. So leave
+    // that to the handler of `core_ended`, which runs on a thread of the pool.
     self.self().tell(node_input::core_ended{});
   }
 }
@@ -432,10 +433,10 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
   registration_news snapshot;
   snapshot.reopened = is_inherited;
   core_->registrations().for_each_origin([&](const gossip::origin_status& origin) {
-    core_->registrations().for_each_registration(origin.origin.node,
-                                                 [&](const gossip::shared_text& key, const gossip::entry& entry) {
-                                                   snapshot.changes.push_back({key, origin.origin, entry, false});
-                                                 });
+    core_->registrations().for_each_registration(
+        origin.origin.node, [&](const gossip::shared_text& key, const gossip::entry& entry) {
+          snapshot.changes.push_back({key, origin.origin, entry, /*vanished=*/false});
+        });
   });
   for (const actor_node& node : core_->reported_unreachable()) {
     snapshot.nodes.push_back({node, registration_news::reach::unreachable});
@@ -453,10 +454,11 @@ void node_actor::update_routes(const member_snapshot& snapshot) {
       if (member.node == snapshot.self) continue;
       const auto found = routes.find(member.node.name);
       const bool is_same_incarnation = found != routes.end() && found->second.incarnation == member.node.incarnation;
-      node_state::peer_route peer = is_same_incarnation
-                                        ? found->second
-                                        : node_state::peer_route{member.node.incarnation, member.address,
-                                                                 std::make_shared<std::atomic<std::size_t>>(0), true};
+      node_state::peer_route peer =
+          is_same_incarnation
+              ? found->second
+              : node_state::peer_route{member.node.incarnation, member.address,
+                                       std::make_shared<std::atomic<std::size_t>>(0), /*is_reachable=*/true};
       peer.is_reachable = member.is_reachable;
       new_routes.emplace(member.node.name, std::move(peer));
     }
@@ -466,10 +468,10 @@ void node_actor::update_routes(const member_snapshot& snapshot) {
 
 void node_actor::report_lost(const lost_message& message) const {
   if (tenant_group_.handle_lost(message)) return;
-  // This internal notice tells an asking actor that no answer will come. A node of an older version of Muster rejects
-  // the notice. Do not report that as a dead letter.
+  // The internal message `unanswered_name` tells an asking actor that no answer will come. A node with an older version
+  // of Muster rejects that message. Do not report the rejection as a dead letter.
   if (message.name == actor_kernel::unanswered_name) return;
-  // A `path_question` is repeated while its answer is needed, so a lost question or answer is not reported.
+  // The sender repeats a `path_question` as long as it needs the answer, so do not report a lost question or answer.
   if (message.name == path_question::message_name || message.name == path_answer::message_name) return;
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), message.to}};
   const actor_kernel::message_type type{interned_name(message.name), {}};
@@ -503,8 +505,8 @@ bool node_actor::remove(const gossip::shared_text& key, const gossip::entry& ent
 }
 
 void node_actor::withdraw_own() {
-  constexpr std::size_t per_turn_max = 1024;
-  is_withdrawing_ = core_->remove_oldest(per_turn_max) > 0;  // it returns how many remain
+  constexpr std::size_t removals_per_call_max = 1024;
+  is_withdrawing_ = core_->remove_oldest(removals_per_call_max) > 0;  // `remove_oldest` returns how many remain
 }
 
 void node_actor::for_each_entry(

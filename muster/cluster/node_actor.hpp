@@ -30,8 +30,9 @@ struct node_parts {
   node_listeners listeners{};  ///< from the previous node, if this actor system joins a cluster again
 };
 
-/// The actor /system/cluster/node, which owns and drives a `node_core`. It usually polls the core's effects only after
-/// it has emptied its mailbox, so one frame to a peer can carry many changes of registrations. Internal to this folder.
+/// The actor /system/cluster/node, which owns and drives a `node_core`. The actor usually handles its whole mailbox
+/// before it polls the core's effects. So one frame to a peer can carry many changes of registrations. Internal to this
+/// folder.
 class node_actor final : public actor<node_message>, private registrations {
  public:
   node_actor(std::reference_wrapper<actor_system> system, std::shared_ptr<node_state> state,
@@ -39,7 +40,7 @@ class node_actor final : public actor<node_message>, private registrations {
 
   void on_start(context& self) override;
   void receive(context& self, node_message message) override;
-  void on_drained(context& self) override { poll_core(self); }  // the mailbox is drained; unrelated to `finish_drain`
+  void on_drained(context& self) override { poll_core(self); }  // called when the mailbox is empty
   void on_stop(context& self) override;
 
  private:
@@ -84,7 +85,8 @@ class node_actor final : public actor<node_message>, private registrations {
   void deliver(context& self, const delivery& delivery);
   void answer_path_question(const delivery& question);
   void set_watched(context& self, const local_watch& request);
-  /// Reports changes of members and registrations to handles, observers, pending asks and subscribers.
+  /// Reports changes of members and registrations to `cluster::node` handles, observers and subscribers. Fails the
+  /// pending `ask` calls to members that are unreachable or gone.
   void publish(context& self, ready& effects);
   void stop_transport(context& self);
   /// Runs the callbacks that wait for the end of the drain period, in which a leaving node handles its last messages.
@@ -100,7 +102,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void report_dropped_frames(context& self);
   void arm_timer(context& self);
 
-  // registrations
+  // The interface `registrations`.
   [[nodiscard]] actor_node self() const override { return core_->self(); }
   [[nodiscard]] result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) override;
   bool remove(const gossip::shared_text& key, const gossip::entry& entry) override;
@@ -121,21 +123,21 @@ class node_actor final : public actor<node_message>, private registrations {
   const std::shared_ptr<const inbound_codecs> codecs_;
   const std::unique_ptr<prng> random_;
   const std::unique_ptr<node_core> core_;
-  tenant_group tenant_group_;
+  tenant_group tenant_group_;  // the actors that run singletons and entities
   local_paths paths_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
-  std::vector<std::shared_ptr<registration_observer>> new_observers_;  // added to `observers_` at the end of the turn
-  node_listeners inherited_;                                           // from the previous node, until adopted
+  std::vector<std::shared_ptr<registration_observer>> new_observers_;  // `poll_core` moves them to `observers_`
+  node_listeners inherited_;                                           // from the previous node; see `adopt_listeners`
   std::vector<actor_ref<member_news>> subscribers_;
   std::vector<std::function<void()>> drain_callbacks_;
   std::vector<std::function<void()>> leave_callbacks_;
   std::shared_ptr<const member_snapshot> members_;
-  /// The number of bytes accepted in this turn and not yet sent, by address.
+  /// For each address, the size of the messages that were passed to the core since the last `send`.
   std::unordered_map<std::string, std::size_t> unsent_bytes_;
-  /// The functions posted while `is_withdrawing_`, in order.
+  /// The functions from `node::post` and `node::change` that wait until `is_withdrawing_` is false, in order.
   std::deque<std::function<void(registrations&)>> deferred_callbacks_;
-  bool is_withdrawing_{false};
+  bool is_withdrawing_{false};  // `withdraw_own` has more registrations to remove
   bool has_ended_{false};
   timer_id timer_;
   instant timer_deadline_{instant_never};
