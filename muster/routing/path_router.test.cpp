@@ -167,6 +167,21 @@ TEST_F(path_routing, limits_its_questions_when_watches_are_refused) {
   EXPECT_LT(frames_to("B"), 50U);
 }
 
+TEST_F(path_routing, does_not_skip_a_member_forever_after_the_limit_on_watches_was_reached) {
+  cluster.settings.watches_per_node_max = 2;
+  start_workers(2);
+  const auto watcher =
+      cluster.system("A").spawn<any_ref>("watcher", [](auto& self, const any_ref& target) { self.watch(target); });
+  for (const char* name : {"x", "y"}) watcher.tell(cluster.remote_ref_to("A", nodes.actor("B", name).ref()));
+  cluster.run(seconds{1});
+  const auto workers = router_on("A");
+  cluster.run(seconds{1});
+  ASSERT_EQ(workers.routees().view().size(), 1U) << "the watcher uses up the watches between A and B";
+
+  cluster.system("A").stop(watcher);
+  EXPECT_TRUE(settles_on(workers, "AB"));
+}
+
 TEST_F(path_routing, removes_its_actor_and_its_watches_when_destroyed) {
   start_workers(2);
   const std::size_t actors_before = cluster.system("A").actor_count();

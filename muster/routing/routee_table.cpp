@@ -46,7 +46,10 @@ void routee_table::handle_members(const cluster::member_news& update) {
 
 void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
-  if (found == candidates_.end() || !is_awaited(answer.node, found->second)) return;
+  if (found == candidates_.end()) return;
+  // An old build never answers. So this member ended the watch only because it has reached its limit on watches.
+  if (found->second.stage == query_stage::unsupported) found->second.stage = query_stage::asked;
+  if (!is_awaited(answer.node, found->second)) return;
   // The answer says which actor, if any, the member has at `path_`. The table watches that answer, and asks again when
   // the watch ends. Normally it ends because the answer has changed. But it also ends if the member refuses the watch,
   // and then the next question gets the same answer. Ignore that answer until the next retry, or questions and watches
@@ -61,7 +64,7 @@ void routee_table::handle_watch_ended(const actor_address& target) {
   if (found == candidates_.end()) return;
   query_stage& stage = found->second.stage;
   if (target == node_actor_of(target.node)) {
-    stage = query_stage::unsupported;
+    if (stage != query_stage::answered) stage = query_stage::unsupported;
   } else if (stage == query_stage::answered) {
     stage = query_stage::asked;
     ask(target.node);

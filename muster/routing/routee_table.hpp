@@ -50,7 +50,7 @@ class routee_table {
     presumed,  ///< was asked, and counts as a routee until it answers
     asked,
     answered,
-    unsupported,  ///< the member's version of the library does not support path routers
+    unsupported,  ///< has not answered, and seems to run a build without path routers
   };
   struct candidate {
     query_stage stage{query_stage::asked};
