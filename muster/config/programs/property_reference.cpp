@@ -23,7 +23,7 @@ std::string_view unit_text(value_kind kind) {
     case value_kind::integer: return "number";
     case value_kind::seconds: return "s";
     case value_kind::milliseconds: return "ms";
-    case value_kind::mebibytes: return "MB";
+    case value_kind::mebibytes: return "MiB";
     case value_kind::bytes: return "bytes";
     case value_kind::percent: return "%";
     case value_kind::text: return "text";
@@ -60,13 +60,17 @@ bool shows_allowed_range(const property_spec& spec) {
   }
 }
 
+/// The cell of the column "value": the unit, and the range of a number.
+std::string value_text(const property_spec& spec) {
+  return fmt::format("{}{}", unit_text(spec.kind), shows_allowed_range(spec) ? range_suffix(spec) : "");
+}
+
 void append_table(std::string& out, std::span<const property_spec> specs) {
   out += "| property | value | default | supported | meaning |\n| --- | --- | --- | --- | --- |\n";
   for (const property_spec& spec : specs) {
     std::string description = escape_markup(spec.description);
-    if (shows_allowed_range(spec)) description += fmt::format(" Allowed: {}.", allowed_values(spec));
     if (!spec.alternative.empty()) description += fmt::format(" *{}*", spec.alternative);
-    out += fmt::format("| `{}` | {} | {} | {} | {} |\n", spec.name, unit_text(spec.kind),
+    out += fmt::format("| `{}` | {} | {} | {} | {} |\n", spec.name, value_text(spec),
                        spec.default_value.empty() ? std::string{} : fmt::format("`{}`", spec.default_value),
                        support_text(spec.support_level), description);
   }
@@ -87,7 +91,7 @@ std::string property_reference() {
 
 Give properties in files named by `--Ice.Config=FILE,…` (or the environment variable `ICE_CONFIG`), or on the command
 line as `--Name=Value`. A later file overrides an earlier one, and the command line overrides all files, without a
-warning. An empty value counts as unset.
+warning. An empty value counts as unset. Numbers must be whole.
 
 The registry checks all values before it opens anything. It also checks the files, certificates and hosts that they
 name. At the first invalid value it exits with status 1. One line on standard error then names the property, its value

@@ -144,13 +144,7 @@ result<void> check_form(const property_spec& spec, std::string_view value) {
 }
 
 std::string number_range(const property_spec& spec, std::string_view unit) {
-  constexpr auto unbounded = std::int64_t{std::numeric_limits<std::int32_t>::max()};
-  if (spec.min <= -unbounded && spec.max >= unbounded) return fmt::format("a whole number{}", unit);
-  if (spec.min <= -unbounded) return fmt::format("a whole number{} up to {}", unit, spec.max);
-  if (spec.max >= unbounded && spec.max <= unbounded + 1) {
-    return fmt::format("a whole number{} from {}", unit, spec.min);
-  }
-  return fmt::format("a whole number{} from {} to {}", unit, spec.min, spec.max);
+  return fmt::format("a whole number{}{}", unit, range_suffix(spec));
 }
 
 }  // namespace
@@ -180,6 +174,14 @@ std::optional<std::string> nearest_property(std::string_view name) {
     }
   });
   return nearest;
+}
+
+std::string range_suffix(const property_spec& spec) {
+  constexpr auto unbounded = std::int64_t{std::numeric_limits<std::int32_t>::max()};
+  if (spec.min <= -unbounded && spec.max >= unbounded) return {};
+  if (spec.min <= -unbounded) return fmt::format(" up to {}", spec.max);
+  if (spec.max >= unbounded && spec.max <= unbounded + 1) return fmt::format(" from {}", spec.min);
+  return fmt::format(" from {} to {}", spec.min, spec.max);
 }
 
 std::string allowed_values(const property_spec& spec) {
