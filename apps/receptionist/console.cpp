@@ -138,9 +138,9 @@ void console::handle(const end_console&) { begin_shutdown({}); }
 
 void console::handle(const output_failed& report) { begin_shutdown({/*is_failure=*/true, report.reason}); }
 
-void console::handle(const node_left&) {
+void console::handle(const node_left& notice) {
   show_left({});
-  if (is_shutting_down_) finish();
+  if (notice.is_for_shutdown) finish();
 }
 
 void console::handle(const stats_snapshot& stats) {
@@ -421,6 +421,7 @@ void console::run(std::size_t line, const watch_key& command) {
 }
 
 void console::run(std::size_t line, const show_keys& command) {
+  if (was_asked_to_leave_) return show_error(line, "keys: not available after leave; find still works");
   options_->node->inspect([to = self_->self(), line, prefix = command.prefix](const cluster::node_core& node) {
     keys_snapshot out{line, {}};
     node.registrations().for_each_key([&](const gossip::shared_text& key, std::size_t registrations) {
@@ -444,7 +445,8 @@ void console::run(std::size_t line, const show_members&) {
   show({"members", std::move(fields)});
 }
 
-void console::run(std::size_t, const show_stats&) {
+void console::run(std::size_t line, const show_stats&) {
+  if (was_asked_to_leave_) return show_error(line, "stats: not available after leave; ask before you leave");
   options_->node->inspect([to = self_->self()](const cluster::node_core& node) {
     to.tell(stats_snapshot{.cluster = node.counters(),
                            .members = node.members()->members.size(),
@@ -472,9 +474,8 @@ void console::run(std::size_t line, const show_commands&) {
 void console::begin_shutdown(console_result outcome) {
   if (std::exchange(is_shutting_down_, true)) return;
   result_ = std::move(outcome);
-  if (has_shown_left_) return finish();
   was_asked_to_leave_ = true;
-  self_->after(leave_timeout, node_left{});
+  self_->after(leave_timeout, node_left{.is_for_shutdown = true});
   // Send a dummy `find` as a barrier. The receptionist answers in order, so when this answer arrives, the console has
   // shown the answers to all earlier commands.
   self_->ask<any_listing>(
@@ -483,7 +484,9 @@ void console::begin_shutdown(console_result outcome) {
         return receptionist::find{any_key{}, reply_to};
       },
       pending_answers_timeout,
-      [this](const result<any_listing>&) { options_->node->leave([to = self_->self()] { to.tell(node_left{}); }); });
+      [this](const result<any_listing>&) {
+        options_->node->leave([to = self_->self()] { to.tell(node_left{.is_for_shutdown = true}); });
+      });
 }
 
 void console::finish() {

@@ -39,7 +39,9 @@ struct output_failed {
   std::string reason;
 };
 /// The node has left the cluster, or the console has given up waiting for that.
-struct node_left {};
+struct node_left {
+  bool is_for_shutdown{false};  ///< all commands are answered, so the console may end
+};
 /// Reminds the console to print how many events it dropped while the output buffer was full.
 struct lost_events_timer {};
 

@@ -492,6 +492,22 @@ TEST_F(at_a_console, pending_requests_are_answered_before_the_exit) {
   EXPECT_EQ(text_of(out_->events.back(), "event"), "left");
 }
 
+TEST_F(at_a_console, quit_after_leave_does_not_lose_the_answer_to_find) {
+  enter("leave");
+  cluster_.run(seconds{3});
+  enter_at_once({"find k", "quit"});
+  cluster_.run(seconds{3});
+  ASSERT_TRUE(result_);
+  EXPECT_EQ(events_named("listing").size(), 1U);
+  EXPECT_EQ(events_named("left").size(), 1U);
+}
+
+TEST_F(at_a_console, keys_and_stats_after_leave_do_not_stay_unanswered) {
+  enter_at_once({"leave", "keys", "stats"});
+  cluster_.run(seconds{3});
+  EXPECT_EQ(events_named("error").size(), 2U);
+}
+
 TEST_F(at_a_console, a_broken_output_is_a_failure) {
   console_.tell(console_message{output_failed{"the output cannot be written: Broken pipe"}});
   cluster_.run(seconds{3});
