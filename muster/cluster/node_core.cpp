@@ -37,12 +37,13 @@ node_core::node_core(options options, std::string address, std::uint64_t wall_cl
               }} {}
 
 result<void> node_core::start(instant now) {
-  if (auto started = start_participant(membership::incarnation{self_.incarnation.value()}, options_.seeds, {}, now);
+  if (auto started = start_participant(membership::incarnation{self_.incarnation.value()}, options_.seeds,
+                                       /*invited_by=*/{}, now);
       !started) {
     return started;
   }
-  // Gossip must not refuse a removed incarnation for longer than membership does. Otherwise two nodes could be members
-  // and still refuse each other's gossip.
+  // Gossip and membership each refuse a removed incarnation for a time, their `*_horizon`. Gossip's time must not be
+  // the longer one, or two nodes could be members and still refuse each other's gossip.
   if (options_.gossip.forgotten_horizon > options_.membership.removed_horizon) {
     options_.gossip.forgotten_horizon =
         std::max(options_.membership.removed_horizon - 2 * options_.gossip.gossip_interval,
@@ -103,7 +104,7 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
     log_offence("frame_of_other_cluster", header.name,
                 fmt::format("it does not belong to the cluster '{}'; give it other seeds, or the same cluster name",
                             options_.cluster));
-    // Drop the frame unless it is for membership, whose handshake works across clusters and answers with a refusal.
+    // Let membership frames through, so that the membership protocol can tell the sender that it may not join.
     if (header.layer != channel::membership) return;
   }
   switch (header.layer) {
@@ -134,7 +135,7 @@ void node_core::handle_gossip(const frame_view& frame, instant now) {
     return;
   }
   gossip_->handle_message(sender->origin, *decoded, now);
-  // An answer to this node's greeting confirms the withdrawal; see `ask_to_confirm`.
+  // `ask_to_confirm` greets the peers. A peer's answer shows that it has seen this node withdraw its registrations.
   if (const auto* greeting = std::get_if<gossip::greeting>(&*decoded);
       drain_ && greeting != nullptr && !greeting->wants_reply) {
     drain_->handle_confirmed(sender->node, now);
@@ -183,21 +184,22 @@ void node_core::log_offence(std::string_view offence, std::string_view offender,
                          .with("why", reason));
 }
 
-// --- from the owner ---
+// --- from the driver ---
 
 void node_core::handle_drain(instant now) {
   if (phase_ == phase::ended || drain_) {
-    // No new drain starts. If there is nothing left to wait for, report that to this caller too.
+    // The node has ended or is already draining. If the wait is over, set `is_quiet` again for this caller.
     out_.is_quiet = out_.is_quiet || phase_ == phase::ended || is_quiet_reported_;
     return;
   }
-  // Before it leaves, this node waits for messages that peers may still send to its actors. If peers cannot find any of
-  // these actors through listings or path routers, it waits only for its own last messages to arrive.
-  const bool has_registrations = !peers_.empty() && gossip_->remove_oldest(0) > 0;  // only counts them
+  // Before it leaves, this node waits for messages that peers may still send to its actors. Peers find these actors
+  // through registrations, or through path routers, which watch paths that start with `answer_prefix`. If there are
+  // neither, the node waits only for its own last messages to arrive.
+  const bool has_registrations = !peers_.empty() && gossip_->remove_oldest(0) > 0;  // removes none; returns the count
   const bool can_be_found = has_registrations || actors_.is_prefix_watched(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);
   set_phase(phase::leaving);
-  close(fmt::format("this node is leaving the cluster '{}'", options_.cluster), /*is_failure=*/false);
+  close_registrations(fmt::format("this node is leaving the cluster '{}'", options_.cluster), /*is_failure=*/false);
 }
 
 void node_core::handle_leave(instant now) {
@@ -208,7 +210,7 @@ void node_core::handle_leave(instant now) {
 
 void node_core::handle_abort(std::string reason, instant now) {
   if (phase_ == phase::ended) return;
-  // A node without reachable peers ends inside `poll_membership`, so set the reason first.
+  // If no peer is reachable, `poll_membership` ends the node and reads `end_reason_`. So set the reason first.
   end_reason_ = std::move(reason);
   handle_leave(now);
   poll_membership(now);

@@ -35,21 +35,21 @@ struct node_counters {
   std::uint64_t oversized{0};
   std::uint64_t malformed{0};
   std::uint64_t other_cluster{0};
-  std::uint64_t impersonated{0};      ///< the sender's name differs from its certificate
+  std::uint64_t impersonated{0};      ///< the sender's name is not the one in its certificate
   std::uint64_t from_non_members{0};  ///< gossip and actor frames from non-members
   std::uint64_t rejoins{0};           ///< rejoins under a new incarnation
   remote_actors::message_counters actors;
 };
 
-/// A cluster node: membership, gossip and remote actors under one identity. A sans-IO object owned by one strand.
-/// Inputs are `handle_*` and changes of registrations; `poll_ready` returns the effects as data. After any number of
-/// inputs (a *turn*) the owner, also called the *driver*, runs:
+/// A cluster node: membership, gossip and remote actors under one identity. It does no I/O and is not thread-safe. Its
+/// owner, the *driver*, passes in inputs (`handle_*`, `add`, `remove`). After any number of inputs, the driver fetches
+/// the effects and sets its timer:
 ///
 ///     auto effects = core.poll_ready(now());      // carry them out in the order of the fields
 ///     wake_at(core.next_deadline());              // then handle_tick
 ///
 /// Invariants:
-/// - all three parts use the same incarnations: every visible registration, delivery and watch belongs to a member;
+/// - every visible registration, delivery and watch belongs to an incarnation that is a member;
 /// - when a node ends, each watch on one of its actors yields exactly one `terminated`;
 /// - all input is bounded, checked and counted, and each kind of bad input is logged once per sender.
 class node_core {
@@ -70,12 +70,12 @@ class node_core {
   /// An outgoing frame was never sent. An actor's message in it becomes a dead letter.
   void handle_frame_lost(std::string_view address, byte_view frame);
 
-  // --- from the owner ---
+  // --- from the driver ---
 
-  /// Starts draining before a leave. The node refuses new registrations, and the driver withdraws the existing ones.
-  /// `ready::is_quiet` follows when the peers have confirmed the withdrawal, and no actor message has been sent or
-  /// received for `options::drain_quiet`. A node that peers cannot find through a registration or a path router reports
-  /// `is_quiet` at once, unless it has sent a message within the last `drain_quiet`.
+  /// Prepares a leave. The node refuses new registrations, and the driver withdraws the existing ones. The node sets
+  /// `ready::is_quiet` when the peers have confirmed the withdrawal and no actor message has been sent or received for
+  /// `options::drain_quiet`, or after `options::drain_timeout`. If peers cannot find any of its actors (through a
+  /// registration or a path router), the quiet time starts at the last message that the node has sent.
   void handle_drain(instant now);
   /// Leaves gracefully. The node notifies its peers, and `members()->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
@@ -116,7 +116,7 @@ class node_core {
   void handle_local_ended(const actor_key& key, instant now);
   /// A message from `ready::deliveries` could not be delivered.
   void handle_undelivered(const delivery& delivery, delivery_failure reason);
-  /// The transport refused an `outgoing` that carried a message for the actor at this address.
+  /// The transport refused a frame from `ready::frames`, which carried a message for `recipient`.
   void handle_refused(const actor_address& recipient);
 
   // --- reads ---
@@ -127,24 +127,22 @@ class node_core {
   /// Includes unreachable members, but not this node.
   [[nodiscard]] bool is_member(const actor_node& node) const;
   [[nodiscard]] bool is_reachable(const actor_node& node) const;
-  /// The members that have been reported to observers as unreachable. This may lag behind membership; see
-  /// `registration_news::nodes`.
+  /// The members that `registration_news::nodes` has reported as unreachable. This may lag behind `is_reachable`.
   [[nodiscard]] const std::set<actor_node>& reported_unreachable() const noexcept { return reported_unreachable_; }
   /// In a small cluster a node is connected to every peer.
   [[nodiscard]] bool is_small_cluster() const noexcept { return peers_.size() <= options_.gossip.push_peers_max; }
-  /// Whether this node *serves*: it may do work that only one side of a network split may do. Only with `keep_majority`
-  /// can this be false.
+  /// Whether this node *serves*: it may do work that only one side of a network split may do. Always true without the
+  /// option `membership.keep_majority`.
   [[nodiscard]] bool serves() const noexcept { return serves_; }
-  /// See `tenant_news::seed_count`.
+  /// With `keep_majority`, the number of seed nodes; otherwise 0.
   [[nodiscard]] std::size_t seed_count() const noexcept {
     return options_.membership.keep_majority ? options_.seeds.size() : 0;
   }
   [[nodiscard]] duration majority_delay() const noexcept { return options_.membership.majority_delay; }
   /// The time at which this node stops serving if it gets no more input. Returns `now` if it is not serving.
   [[nodiscard]] instant serves_until(instant now) const { return serves_ ? participant_->serves_until(now) : now; }
-  /// The time until which this node has a quorum. A quorum is more than `seed_count() / 2` votes for this node,
-  /// including its own. A member votes for this node, for a limited time, by answering its ping without calling it
-  /// unreachable.
+  /// The time until which this node has a quorum: more than `seed_count() / 2` votes, including its own. A member votes
+  /// for this node by answering its ping, unless the answer says that this node is unreachable. Each vote expires.
   [[nodiscard]] instant quorum_expiry() const { return participant_->supported_until(seed_count() / 2); }
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
   [[nodiscard]] node_counters counters() const;
@@ -175,32 +173,31 @@ class node_core {
   void poll_actors(instant now);
   void send(const std::string& to_address, channel channel, const shared_frame& frame,
             std::optional<actor_address> recipient = {});
-  /// Sends a frame that only members may send. Until the peer has shown that it knows this node, an introduction
-  /// precedes the frame on the same connection.
+  /// Sends a gossip or actor frame, which a peer accepts only from a member. If the peer may not know this node yet,
+  /// first sends a membership message that introduces this node, on the same connection.
   void send_to_member(const known_node& to, channel channel, const shared_frame& frame,
                       std::optional<actor_address> recipient = {});
   [[nodiscard]] shared_frame make_frame(channel layer, byte_view payload) const;
 
   // Members.
-  void handle_member(const membership::event& event, instant now);
+  void handle_member_event(const membership::event& event, instant now);
   void handle_member_up(const membership::member_ptr& member, instant now);
   void set_reachable(const known_node& peer, bool is_reachable, instant now);
   void set_serves(bool serves);
-  /// Tells the observers that this member's registrations are unreachable. With `keep_majority`, membership asks for
-  /// this only once the member has certainly stopped serving.
-  void silence(const actor_node& node);
-  /// Notifies the observers if the reachability of this member's registrations has changed.
+  /// Adds the member to `silenced_`, and reports it as unreachable.
+  void mark_silenced(const actor_node& node);
+  /// Updates `reported_unreachable_` for this member, and reports a change in `ready::news`.
   void report_reachability(const actor_node& node);
   void remove_peer(std::string_view name, member_event_kind kind, instant now);
   [[nodiscard]] known_node_ptr take_peer(std::string_view name, member_event_kind kind);
   void expire_stale_peers(instant now);
   /// If the membership protocol knows a member with this name, adds that member as a peer.
   void add_if_member(std::string_view name, instant now);
-  void rejoin(std::uint64_t above, std::vector<std::string> seeds, std::string_view invited_by, std::string_view reason,
-              instant now);
+  void rejoin(std::uint64_t refused_incarnation, std::vector<std::string> seeds, std::string_view invited_by,
+              std::string_view reason, instant now);
   void end(std::string reason, instant now);
   /// Refuses all further registrations, with this reason.
-  void close(std::string reason, bool is_failure);
+  void close_registrations(std::string reason, bool is_failure);
   void set_phase(cluster::phase next);
   [[nodiscard]] std::uint64_t wall_clock_ms(instant now) const;
   [[nodiscard]] std::size_t frame_bytes_max() const noexcept;
@@ -223,11 +220,13 @@ class node_core {
   remote_actors actors_;
   peer_table peers_;
   bool serves_{true};
+  /// The unreachable members whose work may be taken over. With `keep_majority`, they have stopped serving.
   std::set<actor_node> silenced_;
   std::set<actor_node> reported_unreachable_;
-  early_frames early_frames_;
-  std::set<std::pair<const known_node*, channel>> introduced_;  ///< checked for an introduction in this `poll_ready`
-  std::uint64_t highest_refused_{0};                            // the next incarnation must exceed this
+  early_frames early_frames_;  ///< frames whose sender is not a member yet
+  /// The connections on which `send_to_member` needs no further introduction during this `poll_ready`.
+  std::set<std::pair<const known_node*, channel>> introduced_;
+  std::uint64_t highest_refused_{0};  ///< an incarnation of this node; the next one must exceed it
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;
   node_counters counters_;

@@ -16,7 +16,7 @@ ready node_core::poll_ready(instant now) {
   // Membership first, because gossip and actors send only to members.
   do {
     poll_membership(now);
-  } while (poll_gossip(now));  // again after a rejoin
+  } while (poll_gossip(now));  // true if this node had to rejoin
   poll_actors(now);
   introduced_.clear();
   if (drain_ && !is_quiet_reported_ && drain_->is_over(now)) {
@@ -31,8 +31,8 @@ ready node_core::poll_ready(instant now) {
 
 void node_core::ask_to_confirm(instant now) {
   if (drain_->has_requested_confirmations() || drain_->is_over(now) || gossip_->remove_oldest(0) > 0) return;
-  // No registration is left (`remove_oldest(0)` only counts them). Send the peers a gossip greeting, which they answer.
-  // It follows the withdrawals on the same connection, so an answer shows that the withdrawals have arrived.
+  // No registration is left (`remove_oldest(0)` only counts them). Send the peers a gossip greeting. It follows the
+  // withdrawals on the same connection, so a peer's answer shows that the withdrawals have arrived.
   std::set<actor_node> asked_peers;
   peers_.for_each([&](const known_node& peer) {
     const bool is_worth_asking = is_small_cluster() || actors_.has_conversation(peer.node);
@@ -77,11 +77,11 @@ void node_core::poll_membership(instant now) {
       send(message.destination(), channel, make_frame(channel::membership, message.content));
     }
     for (const auto& event : effects.events) {
-      handle_member(event, now);
+      handle_member_event(event, now);
     }
     if (effects.serves) set_serves(*effects.serves);
     for (const auto& member : effects.silenced) {
-      if (const actor_node node = to_node(*member); is_member(node)) silence(node);
+      if (const actor_node node = to_node(*member); is_member(node)) mark_silenced(node);
     }
     for (const auto& refusal : effects.refusals) {
       log_offence("refused_to_let_join", refusal.address, refusal.message);
@@ -94,7 +94,7 @@ void node_core::poll_membership(instant now) {
                              .with("members", peers_.size() + 1));
     }
     if (effects.left) {
-      end(end_reason_, now);  // empty, unless `handle_abort` has begun this leave
+      end(end_reason_, now);  // the reason is empty, unless `handle_abort` has begun this leave
     } else if (effects.must_leave) {
       end(*std::move(effects.must_leave), now);
     } else if (effects.replaced) {
@@ -182,8 +182,8 @@ void node_core::handle_member(const membership::event& event, instant now) {
   if (peer == nullptr) return;
   switch (event.kind) {
     case membership::event_kind::up: return;
-    case membership::event_kind::reachable: set_reachable(*peer, true, now); return;
-    case membership::event_kind::unreachable: set_reachable(*peer, false, now); return;
+    case membership::event_kind::reachable: set_reachable(*peer, /*is_reachable=*/true, now); return;
+    case membership::event_kind::unreachable: set_reachable(*peer, /*is_reachable=*/false, now); return;
     case membership::event_kind::left:
     case membership::event_kind::removed: remove_peer(node.name, event.kind, now); return;
   }
@@ -192,7 +192,7 @@ void node_core::handle_member(const membership::event& event, instant now) {
 void node_core::handle_member_up(const membership::member_ptr& member, instant now) {
   const known_node* peer = peers_.find(member->name);
   if (peer != nullptr && peer->node.incarnation.value() > member->incarnation.value()) {
-    return;  // outdated: before this node rejoined, it met a later incarnation of the member
+    return;  // this node already knows a later incarnation of the member, from before its own rejoin
   }
   if (peer != nullptr && peer->node.incarnation.value() != member->incarnation.value()) {
     remove_peer(member->name, member_event_kind::removed, now);
@@ -200,7 +200,7 @@ void node_core::handle_member_up(const membership::member_ptr& member, instant n
   }
   if (peer != nullptr) {
     peers_.clear_stale(member->name);
-    set_reachable(*peer, true, now);
+    set_reachable(*peer, /*is_reachable=*/true, now);
   } else {
     peers_.add(options_.known_nodes == nullptr ? make_known_node(member) : options_.known_nodes->share(member));
     peer = peers_.find(member->name);
@@ -245,7 +245,7 @@ void node_core::set_serves(bool serves) {
   serves_ = serves;
   members_changed_ = true;
   out_.news.serves = serves;
-  silenced_.clear();  // membership reports the silenced members again when this node has the majority again
+  silenced_.clear();  // when this node regains the majority, `poll_membership` fills the set anew
   peers_.for_each([&](const known_node& peer) { report_reachability(peer.node); });
   out_.log.push_back(event{serves ? severity::info : severity::warning, serves ? "majority_found" : "majority_lost"}
                          .with("node", self_.name)
@@ -286,20 +286,20 @@ known_node_ptr node_core::take_peer(std::string_view name, member_event_kind kin
   return peer;
 }
 
+// A peer is *stale* if this node knew it before rejoining, and has not met it since.
 void node_core::expire_stale_peers(instant now) {
   for (const std::string& name : peers_.overdue_stale(now)) {
     if (peers_.is_reachable(name)) {
-      set_reachable(*peers_.find(name), false, now);
-      silence(peers_.find(name)->node);
+      set_reachable(*peers_.find(name), /*is_reachable=*/false, now);
+      mark_silenced(peers_.find(name)->node);
       peers_.set_stale(name, now + options_.membership.removal_timeout);
     } else {
-      // The cluster has not removed the member. This node has rejoined, and just has not met the member since then. The
-      // same incarnation may still return.
+      // Only this node has lost the member; the cluster has not removed it. So allow the same incarnation to return.
       const known_node_ptr peer = take_peer(name, member_event_kind::removed);
       gossip_->drop_member(peer->origin);
       actors_.handle_node_dropped(peer->node);
-      // Incarnations come from the wall clock. If the member restarted after its clock was set back, the cluster may
-      // know it under a lower incarnation, which is then the live one.
+      // Incarnations come from the wall clock. If the member restarted after its clock was set back, it is alive under
+      // a lower incarnation, which `handle_member_up` has ignored so far.
       add_if_member(name, now);
     }
   }
@@ -310,16 +310,17 @@ void node_core::add_if_member(std::string_view name, instant now) {
   if (member == nullptr) return;
   handle_member_up(member, now);
   if (participant_->state_of(name, member->incarnation) == membership::member_state::unreachable) {
-    set_reachable(*peers_.find(name), false, now);
-    silence(peers_.find(name)->node);
+    set_reachable(*peers_.find(name), /*is_reachable=*/false, now);
+    mark_silenced(peers_.find(name)->node);
   }
 }
 
 // --- rejoining and ending ---
 
-void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std::string_view invited_by,
+void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::string> seeds, std::string_view invited_by,
                        std::string_view reason, instant now) {
-  const std::uint64_t incarnation_min = std::max({above, highest_refused_, self_.incarnation.value()}) + 1;
+  const std::uint64_t incarnation_min =
+      std::max({refused_incarnation, highest_refused_, self_.incarnation.value()}) + 1;
   const auto next = membership::make_incarnation(wall_clock_ms(now), random_, membership::incarnation{incarnation_min});
   for (const auto& seed : options_.seeds) {
     if (std::ranges::find(seeds, seed) == seeds.end()) seeds.push_back(seed);
@@ -332,13 +333,13 @@ void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std:
     return;
   }
   ++counters_.rejoins;
-  set_serves(true);  // a new `participant_` starts as serving, but may report otherwise within this `poll_ready`
+  set_serves(/*serves=*/true);  // a new `participant_` starts as serving, and reports only changes
   actors_.flush_inboxes(now);
-  poll_actors(now);  // pending messages were numbered for the old incarnation, so send them before it changes
+  poll_actors(now);  // the pending messages carry sequence numbers of the old incarnation, so send them now
   self_.incarnation = node_incarnation{next.value()};
   out_.renamed = self_;
   out_.news.renamed = self_;
-  actors_.handle_renamed(self_);
+  actors_.handle_new_incarnation(self_);
   // The peers are probably still members. Keep them for a while, so that the restarted membership protocol can find
   // them again.
   peers_.for_each([&](const known_node& peer) {
@@ -361,9 +362,10 @@ void node_core::close(std::string reason, bool is_failure) {
 void node_core::end(std::string reason, instant now) {
   set_phase(phase::ended);
   end_reason_ = std::move(reason);
-  close(end_reason_.empty() ? fmt::format("this node has left the cluster '{}'", options_.cluster)
-                            : fmt::format("this node had to leave the cluster '{}': {}", options_.cluster, end_reason_),
-        !end_reason_.empty());
+  close_registrations(end_reason_.empty()
+                          ? fmt::format("this node has left the cluster '{}'", options_.cluster)
+                          : fmt::format("this node had to leave the cluster '{}': {}", options_.cluster, end_reason_),
+                      /*is_failure=*/!end_reason_.empty());
   while (!peers_.empty()) {
     const std::string name = peers_.any().node.name;
     remove_peer(name, member_event_kind::removed, now);

@@ -20,9 +20,10 @@
 
 /// The messages of the actor that runs a cluster node. Internal to this folder.
 ///
-/// Types marked `may_run_inline` carry changes of registrations and may be handled inside `tell`, on the
-/// sender's thread. The other types must not be handled there, because they may call user code, or stop the transport,
-/// which waits for its own threads. Types marked `skips_dead_letter` do not become dead letters when the actor stops.
+/// The actor may handle a message marked `may_run_inline` inside `tell`, on the sender's thread. Only messages that
+/// change registrations have this mark. Handling the other messages there is unsafe: it may call user code, or stop the
+/// transport from one of the transport's own threads. A message marked `skips_dead_letter` does not become a dead
+/// letter when the actor stops.
 namespace muster::cluster {
 
 class node_core;
@@ -53,7 +54,7 @@ struct frame_received {
   std::string authenticated_name;
   counted_bytes queued_bytes;
 };
-/// A small frame of gossip.
+/// Like `frame_received`, for a small gossip frame.
 struct gossip_received {
   static constexpr bool skips_dead_letter = true;
   static constexpr bool may_run_inline = true;
@@ -102,7 +103,7 @@ struct local_ended {
   static constexpr bool skips_dead_letter = true;
   actor_key target;
 };
-/// Asks the node to check whether the actor at this path has changed, and if so to notify the watchers of the path.
+/// The actor at this local path may have changed. If it has, the node notifies the other nodes that watch the path.
 struct recheck_path {
   static constexpr bool skips_dead_letter = true;
   std::string path;
@@ -127,26 +128,27 @@ struct subscription {
   actor_ref<member_news> subscriber;
   bool is_wanted{true};  ///< false: unsubscribe
 };
+/// A *tenant* is an actor that runs singletons or entities.
 struct add_tenant {
   actor_ref<tenant_news> tenant;
 };
-/// The node wants to leave, and the tenants (see tenant.hpp) have handed over their work. The drain period can start.
+/// The node wants to leave, and its tenants have handed their work over to other nodes. See `drain`.
 struct handed_over {
   static constexpr bool skips_dead_letter = true;
 };
 struct gossip_interval {
   duration interval{};
 };
-/// Lets the tenants hand over their work, and then starts the drain period, in which a node that is about to leave
-/// waits for its last messages. `on_done` is called when that period ends.
+/// Prepares a leave: the tenants hand over their work, and then the node waits for the last messages from its peers.
+/// After that wait, the node calls `on_done`.
 struct drain {
   std::function<void()> on_done;
 };
 struct leave {
   std::function<void()> when_left;
 };
-/// When an actor system joins again, takes over the subscribers, observers and tenants from its earlier join. They may
-/// react by calling their `cluster::node` object, so this is sent only once that object refers to the new node actor.
+/// When an actor system joins again, tells the new node actor to take over the old one's subscribers, observers and
+/// tenants. They may react by calling `cluster::node`, so this is sent only once that object refers to the new actor.
 struct adopt_listeners {
   static constexpr bool skips_dead_letter = true;
 };

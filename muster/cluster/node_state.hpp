@@ -32,7 +32,7 @@ struct node_listeners {
 
 /// The state that a node shares with other threads. Internal to this folder.
 struct node_state {
-  /// Where messages for a member go, and how many bytes of them are queued until this node's actor sends them.
+  /// A member's address, and the size of the messages for it that wait in the mailbox of this node's actor.
   struct peer_route {
     node_incarnation incarnation;
     std::string address;
@@ -43,7 +43,7 @@ struct node_state {
   std::string address;
   std::shared_ptr<cluster::transport> transport;
   gossip::options gossip_options;                 ///< the gossip options at the time of joining
-  std::atomic<duration::rep> gossip_interval{0};  ///< the current value
+  std::atomic<duration::rep> gossip_interval{0};  ///< the current interval
   duration gossip_interval_max{0};                ///< the limit for `node::set_gossip_interval`
   std::size_t frame_bytes_max{0};
   std::size_t waiting_bytes_max{0};
@@ -56,17 +56,18 @@ struct node_state {
   };
   actor_kernel::guarded<urgent_inputs> urgent;
   std::atomic<bool> has_urgent{false};
-  /// A membership frame up to this size is urgent. Larger frames carry parts of member tables.
+  /// A membership frame up to this size is urgent. Larger ones only transfer the list of members, and can wait.
   std::size_t urgent_frame_bytes_max{0};
 
   actor_kernel::guarded<actor_ref<node_message>> actor;  ///< null before the node has begun and after it has stopped
   actor_kernel::guarded<std::shared_ptr<const member_snapshot>> members;
   actor_kernel::guarded<std::unordered_map<std::string, peer_route>> routes;
-  actor_kernel::guarded<node_listeners> listeners;  ///< stored here when the node stops
-  std::weak_ptr<node> handle;                       ///< for reuse in the next join; only `try_join` accesses it
+  actor_kernel::guarded<node_listeners> listeners;  ///< filled when the node stops, for the next join
+  std::weak_ptr<node> handle;                       ///< only for `try_join`, which reuses it on the next join
+  /// The size of the incoming frames that wait in the mailbox of the node's actor.
   const std::shared_ptr<std::atomic<std::size_t>> arrived_bytes{std::make_shared<std::atomic<std::size_t>>(0)};
-  /// Set if this node was forced to leave: the size of the cluster. If the actor system joins again, its new node gets
-  /// this value as `membership::options::former_size`.
+  /// If this node was forced to leave: how many members the cluster had. If the actor system joins again, its new node
+  /// gets this value as `membership::options::former_size`.
   std::atomic<std::size_t> former_size{0};
   /// How many incoming frames were dropped for lack of room since this count was last logged.
   std::atomic<std::uint64_t> dropped_frames{0};

@@ -22,21 +22,21 @@ inline constexpr std::size_t frame_bytes_most = std::size_t{256} * 1024 * 1024;
 
 /// A node's identity, seeds and limits.
 struct options {
-  /// Unique in the cluster, at most membership::name_bytes_max. If empty, the node takes the actor system's node name.
+  /// Unique in the cluster; at most membership::name_bytes_max bytes. If empty, the actor system's node name is used.
   std::string name;
   std::string cluster;  ///< nodes of another cluster are refused; empty: the actor system's name
   /// The addresses to join; may include this node's own. If the list is empty, the node starts a cluster that others
   /// may join.
   std::vector<std::string> seeds;
-  bytes meta;  ///< shown to all members; membership::meta_bytes_max at most
+  bytes meta;  ///< user data, shown to all members; at most membership::meta_bytes_max bytes
   /// This node's roles, such as "worker". Shown to all members. They count towards the size of `meta`.
   std::vector<std::string> roles{};
 
   /// The timing and limits of the membership protocol. The node overwrites the fields `name`, `incarnation`, `address`,
   /// `cluster`, `seeds`, `meta`, `invited_by` and `has_just_started`; when it joins again, also `former_size`.
   membership::options membership;
-  /// The node lowers `gossip.forgotten_horizon` if it exceeds `membership.removed_horizon`. Otherwise gossip could
-  /// still refuse a removed node that membership has accepted again.
+  /// Gossip refuses a removed node for `gossip.forgotten_horizon`. The node lowers that time if it exceeds
+  /// `membership.removed_horizon`, so that gossip does not refuse a node that membership has accepted again.
   gossip::options gossip;
 
   // Actors of other nodes.
@@ -46,11 +46,11 @@ struct options {
   /// Limits the queued incoming frames. Above the limit, frames are dropped, and the event `frames_dropped` gives
   /// their number. A part of the limit is reserved for membership frames.
   std::size_t arrived_bytes_max{std::size_t{64} * 1024 * 1024};
-  std::size_t watches_per_node_max{100'000};             ///< between this node and one other, in each direction
-  duration gap_timeout{std::chrono::milliseconds{200}};  ///< how long a message waits for a missing earlier one
-  std::size_t gap_frames_max{4096};                      ///< messages waiting behind a gap, per node
-  std::size_t gap_bytes_max{std::size_t{4} * 1024 * 1024};
-  duration watch_retry{std::chrono::milliseconds{500}};  ///< before an unconfirmed watch message is resent
+  std::size_t watches_per_node_max{100'000};                ///< between this node and one other, in each direction
+  duration gap_timeout{std::chrono::milliseconds{200}};     ///< how long a message waits for a missing earlier one
+  std::size_t gap_frames_max{4096};                         ///< how many messages of one node may wait like that
+  std::size_t gap_bytes_max{std::size_t{4} * 1024 * 1024};  ///< the limit for their total size
+  duration watch_retry{std::chrono::milliseconds{500}};     ///< the delay before resending an unconfirmed watch
   /// A watched actor counts as terminated if its node stays unknown for this long.
   duration unknown_node_timeout{std::chrono::seconds{10}};
   /// Before leaving, a node withdraws its registrations and keeps running until no message has been sent or received
@@ -61,8 +61,8 @@ struct options {
   /// unreachable unless the restarted membership protocol reports it as up within this time.
   duration reunion_timeout{std::chrono::seconds{3}};
 
-  /// Shared by the nodes of a simulation, like `membership.pool`. If null, every node creates its own `known_node`
-  /// objects.
+  /// Saves memory in a simulation: its nodes share their records of peers through this pool. If null, every node
+  /// creates its own records.
   known_node_pool* known_nodes{nullptr};
 };
 

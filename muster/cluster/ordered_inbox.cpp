@@ -24,7 +24,7 @@ void ordered_inbox::push(std::uint64_t sequence, actor_message message, std::siz
 }
 
 void ordered_inbox::handle_tick(instant now, std::vector<actor_message>& out) {
-  // A gap's timeout runs from the arrival of the message right behind it, so the delays of several gaps overlap.
+  // A gap's timeout starts when the message right behind the gap arrives. So several gaps may be overdue at once.
   while (next_deadline() <= now) {
     skip_gap(out);
   }

@@ -13,7 +13,7 @@ namespace muster::cluster {
 /// The path of the node's own actor.
 inline constexpr std::string_view node_path = "/system/cluster/node";
 
-/// Asks which actor lives at the path to which it is sent (with `any_incarnation`). The node answers, not the actor.
+/// Asks which actor lives at a path. It is sent to that path, with `any_incarnation`, but the node answers it.
 struct path_question {
   static constexpr std::string_view message_name = "muster.path.question";
   actor_address address;  ///< the address of the asking actor
@@ -26,8 +26,8 @@ struct path_answer {
 };
 inline constexpr actor_incarnation no_actor{0};
 
-/// To learn when a `path_answer` becomes outdated, watch its address with this prefix before the path. The watch ends
-/// as soon as the node would give a different answer.
+/// To learn when a `path_answer` becomes outdated, watch the address in it, with this prefix before the path:
+/// "?/user/worker". The watch ends as soon as the node would give a different answer.
 inline constexpr std::string_view answer_prefix = "?";
 
 template <typename Message>

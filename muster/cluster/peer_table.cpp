@@ -42,7 +42,7 @@ known_node_ptr peer_table::take(std::string_view name) {
   MUSTER_INVARIANT(found != peers_.end(), "the peer to remove is in the table");
   known_node_ptr out = *found;
   peers_.erase(found);
-  set_reachable(out->node.name, true);  // erases it from `unreachable_`
+  set_reachable(out->node.name, /*is_reachable=*/true);  // erases it from `unreachable_`
   clear_stale(out->node.name);
   return out;
 }

@@ -23,8 +23,8 @@
 
 namespace muster::cluster {
 
-/// A peer's identity in three forms: as the membership protocol, the actors and the gossip protocol each represent it.
-/// Immutable, and shared only within one strand.
+/// A peer's identity in three forms: for the membership protocol, for actors, and for the gossip protocol. Immutable,
+/// but its reference count is not thread-safe.
 struct known_node : boost::intrusive_ref_counter<known_node, boost::thread_unsafe_counter> {
   known_node(membership::member_ptr as_member, actor_node as_actor_node, gossip::origin_id as_origin)
       : member{std::move(as_member)}, node{std::move(as_actor_node)}, origin{std::move(as_origin)} {}
@@ -43,14 +43,14 @@ class known_node_pool {
   [[nodiscard]] known_node_ptr share(const membership::member_ptr& member);
 
  private:
-  std::unordered_map<const membership::member*, known_node_ptr> nodes_;  // each value keeps its key alive
+  std::unordered_map<const membership::member*, known_node_ptr> nodes_;  // the value keeps the member alive
   std::size_t prune_at_size_{1024};
 };
 
 [[nodiscard]] known_node_ptr make_known_node(const membership::member_ptr& member);
 
-/// The other members of the cluster, by name. A healthy peer costs 9 bytes in an index; unreachable and stale peers
-/// (see `is_stale`) have an additional entry. Internal to this folder.
+/// The other members of the cluster, by name. Each peer takes a 9-byte slot in a hash set. Only unreachable and stale
+/// peers (see `is_stale`) need more room in the table. Internal to this folder.
 class peer_table {
  public:
   [[nodiscard]] const known_node* find(std::string_view name) const;
@@ -69,8 +69,8 @@ class peer_table {
   [[nodiscard]] bool is_reachable(std::string_view name) const { return !unreachable_.contains(name); }
   void set_reachable(std::string_view name, bool is_reachable);
 
-  /// A *stale* peer was known before this node rejoined the cluster, and the membership protocol has not reported it as
-  /// up since. It has a deadline, at which it becomes unreachable; at a second deadline it is removed.
+  /// A peer is *stale* if this node knew it before rejoining the cluster, and has not met it since. At the peer's
+  /// deadline, `node_core` marks it as unreachable and sets a second deadline, at which it removes the peer.
   [[nodiscard]] bool is_stale(std::string_view name) const { return stale_until_.contains(name); }
   void set_stale(std::string_view name, instant deadline) {
     stale_until_.insert_or_assign(std::string{name}, deadline);

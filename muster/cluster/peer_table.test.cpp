@@ -27,7 +27,7 @@ TEST(peer_table, finds_members_by_name_and_by_incarnation) {
 TEST(peer_table, clears_the_state_of_a_removed_peer) {
   peer_table table;
   table.add(make_known_node(member_of("a", 7)));
-  table.set_reachable("a", false);
+  table.set_reachable("a", /*is_reachable=*/false);
   table.set_stale("a", instant{seconds{3}});
   EXPECT_EQ(table.take("a")->node.name, "a");
   EXPECT_TRUE(table.empty());
@@ -55,7 +55,7 @@ TEST(known_node_pool, shares_one_object_per_member) {
   auto first = pool.share(member);
   EXPECT_EQ(pool.share(member), first);
   first.reset();
-  member = member_of("b", 2);  // could get the memory address of member a, if the pool did not keep a alive
+  member = member_of("b", 2);  // if the pool did not keep "a" alive, "b" could reuse its memory address
   EXPECT_EQ(pool.share(member)->node.name, "b");
 }
 

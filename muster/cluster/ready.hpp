@@ -38,8 +38,8 @@ struct local_stop {
   stop_when when{};
 };
 
-/// Starts or stops watching a local actor for other nodes. Report the actor's end with `node_core::handle_local_ended`.
-/// If it has already ended, report that immediately.
+/// Tells the caller to start (`is_wanted`) or stop watching a local actor on behalf of other nodes. Report the actor's
+/// end with `node_core::handle_local_ended`, immediately if the actor has already ended.
 struct local_watch {
   actor_key target;
   bool is_wanted{true};
@@ -49,23 +49,23 @@ struct local_watch {
 struct lost_message {
   actor_address to;
   dead_letter_reason reason{};
-  std::string name{};  ///< the message's name; empty if unknown
+  std::string name{};  ///< the `message_name` of the message's type; empty if unknown
 };
 
 /// The next steps for the caller of `node_core`, in the order of the fields. This order ensures that the actor system
 /// learns this node's new incarnation before frames use it, and that a watcher gets a remote actor's messages before
 /// its `terminated`.
 struct ready {
-  std::optional<actor_node> renamed;  ///< the first or a new incarnation, for `actor_system::set_node`
+  std::optional<actor_node> renamed;  ///< set at the start and after a rejoin; pass it to `actor_system::set_node`
   std::vector<outgoing> frames;
   std::vector<delivery> deliveries;
   std::vector<local_watch> watches;
   std::vector<local_stop> stops;
-  std::vector<death_watch> terminated;  ///< each is reported exactly once
+  std::vector<death_watch> terminated;  ///< watches that have ended; each appears only once
   std::vector<lost_message> lost_messages;
   registration_news news;
   std::vector<member_event> events;
-  /// The result of `node_core::members()` has changed. That call takes time linear in the number of members.
+  /// The result of `node_core::members()` has changed. Call that function only then, because it copies all members.
   bool members_changed{false};
   std::vector<event> log;
   /// The wait for the last actor messages (see `node_core::handle_drain`) is over, so this node can leave the cluster.

@@ -14,14 +14,13 @@
 
 namespace muster::cluster {
 
-/// Changes a cluster node's own registrations from outside the actor that runs the node. A registrar has one user,
-/// which calls it on one strand and remembers what it has registered. The limits per node are checked immediately, so
-/// the user can answer a request without waiting for the node. The node's actor checks the cluster-wide limits later,
-/// in the order of the changes.
+/// Changes a cluster node's own registrations from outside the actor that runs the node. Not thread-safe. The caller
+/// must remember what it has registered. `add` checks the limits per node immediately, so the caller need not wait for
+/// the node. The node's actor checks the cluster-wide limits later, in the order of the changes.
 class registrar {
  public:
-  /// The node's actor calls this for a registration that it has refused. A thread that calls `tell` on a receptionist
-  /// may run the node's actor inside that call, so the callback must not take a lock that such a thread may hold.
+  /// The node's actor calls this for a registration that it has refused. The call may happen inside another thread's
+  /// `tell` to a receptionist, so the callback must not take a lock that the caller of `tell` may hold.
   using refusal_handler = std::function<void(const gossip::registration& registration, const error& reason)>;
 
   explicit registrar(std::shared_ptr<node> node, refusal_handler on_refused = {})
@@ -29,7 +28,7 @@ class registrar {
 
   /// The registration must be new. Fails with `limit_exceeded` or `invalid_argument`, and then changes nothing.
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry);
-  /// The registration must have been added. Does nothing if the node has refused it.
+  /// The registration must have been added. It is harmless to remove one that the node has refused.
   void remove(const gossip::shared_text& key, const gossip::entry& entry);
   /// Call this when the node has joined again and has no registrations.
   void reset() {

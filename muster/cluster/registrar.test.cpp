@@ -5,7 +5,9 @@
 namespace muster::cluster::testing {
 namespace {
 
-gossip::entry entry_at(std::string_view path) { return {gossip::shared_text{path}, 1, gossip::shared_text{"test"}}; }
+gossip::entry entry_at(std::string_view path) {
+  return {gossip::shared_text{path}, /*incarnation=*/1, gossip::shared_text{"test"}};
+}
 gossip::shared_text text(std::string_view text) { return gossip::shared_text{text}; }
 
 TEST(registrar, commits_changes_as_one_batch) {

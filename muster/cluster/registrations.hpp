@@ -15,13 +15,13 @@
 
 namespace muster::cluster {
 
-/// The changes of the visible registrations in one *turn*, in which the node's actor handles a batch of inputs. Apply
-/// all of them before showing a new listing.
+/// How the registrations that this node sees have changed in one *turn*. In a turn, the node's actor handles a batch of
+/// inputs. Apply all the changes before showing the registrations to anyone.
 struct registration_news {
   enum class reach : std::uint8_t {
     reachable,
     unreachable,
-    gone,  ///< left or removed; `changes` removes its registrations. If it returns, it counts as reachable
+    gone,  ///< the node has left or was removed. If it returns, it counts as reachable
   };
   struct reachability {
     actor_node node;
@@ -36,11 +36,11 @@ struct registration_news {
 
   /// The changes, in the order in which they happened. They include the removal of departed nodes' registrations.
   std::vector<gossip::change> changes;
-  /// A node is reachable until an entry here says otherwise. With `keep_majority`, a node that does not answer counts
-  /// as reachable until its own `serves` is certainly false, so that no other node takes its place too early.
+  /// A node is reachable until an entry here says otherwise. With the option `keep_majority`, a silent node is reported
+  /// only once it has certainly set its own `serves` (below) to false. So no other node takes over its work too early.
   std::vector<reachability> nodes;
-  /// With `keep_majority`: whether this node's own registrations are valid; initially true. False while the node cannot
-  /// be sure of a majority. All other nodes are then reported as unreachable.
+  /// With `keep_majority`: whether this node's own registrations are valid; initially true. While this node cannot be
+  /// sure of a majority, they are invalid, and `nodes` reports all peers as unreachable.
   std::optional<bool> serves;
   /// Set when this node continues under a new incarnation. `changes` then removes each of its registrations from the
   /// old incarnation and adds it to the new one.
@@ -54,7 +54,7 @@ struct registration_news {
   }
 };
 
-/// Observes the registrations of the cluster. It is called on the node's turn, which may run inside a `tell` to a
+/// Observes the registrations of the cluster. The node's actor calls it, possibly inside another thread's `tell` to a
 /// receptionist. So the observer must not block, or take a lock that the caller of `tell` may hold. It must copy any
 /// data that it keeps.
 class registration_observer {
@@ -67,8 +67,8 @@ class registration_observer {
   virtual void handle_news(const registration_news& news) = 0;
 };
 
-/// Reads the cluster's registrations and changes this node's own. Only for use on the node's turn: within `node::post`
-/// and `registration_observer::handle_news`.
+/// Reads the cluster's registrations and changes this node's own. Use it only inside the node's actor: in a function
+/// passed to `node::post`, or in `registration_observer::handle_news`.
 ///
 /// A change is visible through this object immediately. Other nodes and the observers are notified at the end of the
 /// turn.
@@ -81,15 +81,15 @@ class registrations {
 
   [[nodiscard]] virtual actor_node self() const = 0;
   /// See `gossip::replicator::add` and `remove`. Both work before the node has joined. Once it is leaving, `add` fails
-  /// with `unavailable` and the reason.
+  /// with `unavailable`.
   [[nodiscard]] virtual result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   [[nodiscard]] result<bool> add(std::string_view key, const gossip::entry& entry) {
     return add(gossip::shared_text{key}, entry);
   }
   virtual bool remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   bool remove(std::string_view key, const gossip::entry& entry) { return remove(gossip::shared_text{key}, entry); }
-  /// Removes this node's registrations, oldest first, over several turns if necessary. Functions that are passed to
-  /// `node::post` in the meantime wait until this is done, so the registrations that they add stay.
+  /// Removes this node's registrations, oldest first, over several turns if necessary. Meanwhile the node defers the
+  /// functions passed to `node::post`, so that it does not remove the registrations that they add.
   virtual void withdraw_own() = 0;
 
   virtual void for_each_entry(

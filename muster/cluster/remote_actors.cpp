@@ -6,8 +6,7 @@
 namespace muster::cluster {
 namespace {
 
-/// The maximum number of messages that one retry resends. The rest follow in later retries, once the first ones are
-/// confirmed.
+/// Limits the messages that one `retry` resends. Later retries resend the rest, once the first are confirmed.
 constexpr std::size_t retries_at_once_max = 4096;
 
 actor_key key_of(const actor_address& address) { return {address.path, address.incarnation.value()}; }
@@ -30,14 +29,14 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
   auto peer = conversations_.find(node);
   const bool had_conversation = peer != conversations_.end();
   if (had_conversation) peer->second.is_reachable = true;
-  if (const auto waiting = awaited_.find(node); waiting != awaited_.end()) {
-    const auto entry = awaited_.extract(waiting);
+  if (const auto waiting = pending_watches_.find(node); waiting != pending_watches_.end()) {
+    const auto entry = pending_watches_.extract(waiting);
     peer = conversation_with(node);
     for (const auto& watcher : entry.mapped().watchers) {
       add_watch(peer, watcher, now);
     }
   }
-  terminate_awaited_before(node);
+  terminate_pending_before(node);
   // Erase the conversations with earlier incarnations of `node`, which can no longer return.
   conversations_.erase(conversations_.lower_bound({node.name, node_incarnation{0}}), conversations_.lower_bound(node));
   if (had_conversation) retry(peer, now);
@@ -45,7 +44,7 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
 
 remote_actors::conversations::iterator remote_actors::conversation_with(const actor_node& node) {
   // A node that is not a member may still have a conversation, which `handle_node_dropped` has kept in case the node
-  // returns. That conversation must not be used until then.
+  // returns. Such a conversation must not be used, so check membership first.
   const std::optional<bool> reachability = reachability_of_(node);
   if (!reachability) return conversations_.end();
   const auto [peer, is_new] = conversations_.try_emplace(node, options_);
@@ -61,7 +60,7 @@ void remote_actors::handle_node_unreachable(const actor_node& node) {
 }
 
 void remote_actors::handle_node_removed(const actor_node& node, instant now) {
-  terminate_awaited_before({node.name, node_incarnation{node.incarnation.value() + 1}});  // including `node` itself
+  terminate_pending_before({node.name, node_incarnation{node.incarnation.value() + 1}});  // including `node` itself
   const auto peer = conversations_.find(node);
   if (peer == conversations_.end()) return;
   flush_inbox(peer, now);
@@ -80,7 +79,7 @@ void remote_actors::handle_node_dropped(const actor_node& node) {
 }
 
 void remote_actors::handle_cluster_left() {
-  for (auto& [peer, waiting] : std::exchange(awaited_, {})) {
+  for (auto& [peer, waiting] : std::exchange(pending_watches_, {})) {
     std::ranges::move(waiting.watchers, std::back_inserter(out_.terminated));
   }
 }
@@ -90,7 +89,7 @@ void remote_actors::end_watches(const actor_node& node, conversation& peer_state
     std::ranges::move(state.watchers, std::back_inserter(out_.terminated));
   }
   peer_state.unconfirmed.clear();
-  drop_watched_by(node, peer_state);
+  drop_incoming_watches(node, peer_state);
 }
 
 void remote_actors::flush_inboxes(instant now) {
@@ -107,10 +106,10 @@ void remote_actors::flush_inbox(conversations::iterator peer, instant now) {
   }
 }
 
-void remote_actors::handle_renamed(actor_node self) {
+void remote_actors::handle_new_incarnation(actor_node self) {
   self_ = std::move(self);
   for (auto& [peer, peer_state] : conversations_) {
-    drop_watched_by(peer, peer_state);
+    drop_incoming_watches(peer, peer_state);
     peer_state.last_sequence = 0;
     counters_.duplicates += peer_state.inbox.counters().duplicates;
     counters_.skipped += peer_state.inbox.counters().skipped;
@@ -151,7 +150,7 @@ void remote_actors::watch(const death_watch& watcher, bool is_known_gone, instan
   }
   // An actor may get a ref before this node learns that the ref's node has joined. So the watch waits for a while.
   const auto waiting =
-      awaited_.try_emplace(target.node, pending_watches{now + options_.unknown_node_timeout, {}}).first;
+      pending_watches_.try_emplace(target.node, pending_watches{now + options_.unknown_node_timeout, {}}).first;
   wake_at(waiting->second.deadline);
   auto& watchers = waiting->second.watchers;
   if (watchers.size() >= options_.watches_per_node_max) {
@@ -164,7 +163,7 @@ void remote_actors::watch(const death_watch& watcher, bool is_known_gone, instan
 
 void remote_actors::unwatch(const death_watch& watcher, instant now) {
   const actor_address target = watcher.target();
-  if (const auto waiting = awaited_.find(target.node); waiting != awaited_.end()) {
+  if (const auto waiting = pending_watches_.find(target.node); waiting != pending_watches_.end()) {
     std::erase(waiting->second.watchers, watcher);
   }
   const auto peer = conversations_.find(target.node);
@@ -195,7 +194,7 @@ void remote_actors::handle_local_ended(const actor_key& key, instant now) {
     const std::uint64_t round = ++peer->second.rounds;
     peer->second.watched_by[key] = watched_state::ended;
     peer->second.unconfirmed_ends[key] = round;
-    expect_answer(peer->second, now + options_.watch_retry);
+    schedule_retry(peer->second, now + options_.watch_retry);
     send(peer, ended{key, round});
   }
 }
@@ -243,7 +242,7 @@ void remote_actors::handle_tick(instant now) {
     if (peer->second.retry_at <= now) retry(peer, now);
     wake_at(std::min(peer->second.retry_at, peer->second.inbox.next_deadline()));
   }
-  std::erase_if(awaited_, [&](auto& entry) {
+  std::erase_if(pending_watches_, [&](auto& entry) {
     if (entry.second.deadline > now) {
       wake_at(entry.second.deadline);
       return false;
@@ -311,7 +310,7 @@ void remote_actors::handle(conversations::iterator from, cluster::watch& message
   if (const auto found = peer_state.watched_by.find(message.target); found != peer_state.watched_by.end()) {
     if (found->second == watched_state::ended) {
       send(from, ended{message.target, peer_state.unconfirmed_ends.at(message.target)});
-      expect_answer(peer_state, now + options_.watch_retry);
+      schedule_retry(peer_state, now + options_.watch_retry);
     } else {
       send(from, watching{message.target, message.round});
     }
@@ -414,7 +413,7 @@ void remote_actors::start_round(conversations::iterator peer, const actor_key& k
   peer->second.unconfirmed.insert(key);
   peer->second.watches.at(key).round = ++peer->second.rounds;
   if (!peer->second.is_reachable) return;
-  expect_answer(peer->second, now + options_.watch_retry);
+  schedule_retry(peer->second, now + options_.watch_retry);
   send_request(peer, key);
 }
 
@@ -445,12 +444,12 @@ void remote_actors::retry(conversations::iterator peer, instant now) {
 }
 
 void remote_actors::terminate_awaited_before(const actor_node& node) {
-  const auto first = awaited_.lower_bound({node.name, node_incarnation{0}});
-  const auto last = awaited_.lower_bound(node);
+  const auto first = pending_watches_.lower_bound({node.name, node_incarnation{0}});
+  const auto last = pending_watches_.lower_bound(node);
   for (auto it = first; it != last; ++it) {
     std::ranges::move(it->second.watchers, std::back_inserter(out_.terminated));
   }
-  awaited_.erase(first, last);
+  pending_watches_.erase(first, last);
 }
 
 void remote_actors::terminate_watch(conversation& peer_state, const actor_key& key) {

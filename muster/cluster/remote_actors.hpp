@@ -37,10 +37,10 @@ class remote_actors {
   struct message_counters {
     std::uint64_t sent{0};
     std::uint64_t delivered{0};    ///< handed over to this node's actors
-    std::uint64_t undelivered{0};  ///< addressed to a stopped actor or a full mailbox, unhandled, or undecodable
+    std::uint64_t undelivered{0};  ///< received, but not delivered; see `delivery_failure`
     std::uint64_t misdirected{0};  ///< meant for another incarnation of this node, or sent by a non-member
     std::uint64_t duplicates{0};
-    std::uint64_t skipped{0};
+    std::uint64_t skipped{0};  ///< missing messages that this node has stopped waiting for
     std::uint64_t watches_refused{0};
   };
   struct effects {
@@ -68,18 +68,19 @@ class remote_actors {
   /// This node has rejoined the cluster and has not found `node` again. Ends the watches between the two. `node` may
   /// still return, so the sequence numbers of the messages to and from it are kept.
   void handle_node_dropped(const actor_node& node);
-  /// This node has left the cluster. Ends the watches that wait for unknown nodes.
+  /// This node has left the cluster. Ends the watches on actors whose node is still unknown.
   void handle_cluster_left();
-  /// Delivers all received messages that are waiting for an earlier, missing message. It is called before this node
-  /// gets a new incarnation, for which the peers number their messages from the start.
+  /// Delivers all received messages that are waiting for an earlier, missing message. Call it before this node gets a
+  /// new incarnation, because the peers then restart their sequence numbers.
   void flush_inboxes(instant now);
   /// This node has a new incarnation, so peers have forgotten its watches. Call `flush_inboxes` first.
-  void handle_renamed(actor_node self);
+  void handle_new_incarnation(actor_node self);
 
   // --- from this node's actors ---
 
   /// Returns false if the target's node is unknown.
   bool tell(const actor_address& to, std::string_view name, bytes content);
+  /// `is_known_gone`: this node will never meet the target's node, so the watch ends at once.
   void watch(const death_watch& watcher, bool is_known_gone, instant now);
   void unwatch(const death_watch& watcher, instant now);
   void stop(const actor_address& address, stop_when when);
@@ -126,6 +127,7 @@ class remote_actors {
     instant retry_at{instant_never};
   };
   using conversations = std::map<actor_node, conversation>;
+  /// The watches on the actors of a node that is not known as a member yet.
   struct pending_watches {
     instant deadline;
     std::vector<death_watch> watchers;
@@ -152,7 +154,7 @@ class remote_actors {
   /// Sends or resends the current `watch` or `unwatch` request.
   void send_request(conversations::iterator peer, const actor_key& key);
   void retry(conversations::iterator peer, instant now);
-  void expect_answer(conversation& peer_state, instant deadline) {
+  void schedule_retry(conversation& peer_state, instant deadline) {
     peer_state.retry_at = std::min(peer_state.retry_at, deadline);
     wake_at(deadline);
   }
@@ -161,19 +163,19 @@ class remote_actors {
   [[nodiscard]] static outgoing_watch* find_watch(conversation& peer_state, const actor_key& key, std::uint64_t round);
   /// Reports `terminated` to all local watchers and removes the watch.
   void terminate_watch(conversation& peer_state, const actor_key& key);
-  /// Ends the watches that wait for earlier incarnations of `node`.
-  void terminate_awaited_before(const actor_node& node);
+  /// Ends the pending watches on earlier incarnations of `node`.
+  void terminate_pending_before(const actor_node& node);
   void end_watches(const actor_node& node, conversation& peer_state);
   void add_watch(conversations::iterator peer, const death_watch& watcher, instant now);
-  void drop_watched_by(const actor_node& node, conversation& peer_state);
+  void drop_incoming_watches(const actor_node& node, conversation& peer_state);
   void remove_watching_node(const actor_node& watcher, const actor_key& key);
 
   const options& options_;
   actor_node self_;
   reachability_lookup reachability_of_;
   conversations conversations_;
-  std::map<actor_node, pending_watches> awaited_;             ///< watches that wait for an unknown node
-  std::map<actor_key, std::set<actor_node>> watching_nodes_;  ///< for each watched local actor
+  std::map<actor_node, pending_watches> pending_watches_;
+  std::map<actor_key, std::set<actor_node>> watching_nodes_;  ///< for each local actor, the nodes that watch it
   instant next_deadline_{instant_never};                      // a lower bound on the next deadline
   effects out_;
   message_counters counters_;

@@ -471,32 +471,33 @@ TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other
   test_cluster cluster;
   cluster.start_all(2);
   const probe<test_message> target{cluster.system("B")};
-  const watcher before{cluster.system("A")};
-  before.watch(cluster.remote_ref_to("A", target.ref()));
+  const watcher observer{cluster.system("A")};
+  observer.watch(cluster.remote_ref_to("A", target.ref()));
   cluster.run(seconds{1});
-  // A rejoins while isolated, so it does not find B again. A then reports B as removed, although the cluster has never
-  // removed B.
+  // Isolate A, and fake a message in which B refuses A's incarnation. A rejoins, but cannot find B again. A then
+  // reports B as removed, although the cluster has never removed B.
   cluster.split({"A"});
   cluster.refuse(/*target=*/"A", /*sender=*/"B");
   ASSERT_TRUE(
       cluster.run_until([&] { return cluster.at("A").count(kind::removed, "B") == 1; },
                         cluster.settings.reunion_timeout + cluster.settings.membership.removal_timeout + seconds{1}));
   cluster.run(milliseconds{10});
-  EXPECT_EQ(before.terminations().size(), 1U);
-  const watcher after{cluster.system("A")};
-  after.watch(cluster.remote_ref_to("A", target.ref()));
+  EXPECT_EQ(observer.terminations().size(), 1U);
+  const watcher second_observer{cluster.system("A")};
+  second_observer.watch(cluster.remote_ref_to("A", target.ref()));
   cluster.run(cluster.settings.unknown_node_timeout + seconds{1});
-  EXPECT_EQ(after.terminations().size(), 1U) << "a watch on a dropped node must time out";
+  EXPECT_EQ(second_observer.terminations().size(), 1U) << "a watch on a dropped node must time out";
 }
 
-/// Drops the `number`-th actor frame that A sends from now on, by cutting the link to B until `run_briefly_and_heal`.
+/// Drops the `number`-th actor frame that A sends from now on, by cutting the link to B. `run_briefly_and_heal`
+/// restores the link.
 void drop_frame(test_cluster& cluster, std::size_t number) {
   cluster.network.on_send = [&cluster, remaining = number](const auto& from, const auto&, channel channel,
                                                            const bytes&) mutable {
     if (channel == channel::actors && from == "at-A" && --remaining == 0) cluster.network.cut("at-A", "at-B");
   };
 }
-/// Runs for less than the network delay, then restores the link.
+/// Lets A send, but stops before any frame arrives. Then restores the link from A to B.
 void run_briefly_and_heal(test_cluster& cluster) {
   cluster.run(std::chrono::microseconds{10});
   cluster.network.heal("at-A", "at-B");
@@ -506,20 +507,20 @@ TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   test_cluster cluster;
   cluster.start_all(2);
   const probe<test_message> target{cluster.system("B")};
-  const watcher before{cluster.system("A")};
-  const watcher after{cluster.system("A")};
-  drop_frame(cluster, 3);
-  before.watch(cluster.remote_ref_to("A", target.ref()));
+  const watcher observer{cluster.system("A")};
+  const watcher second_observer{cluster.system("A")};
+  drop_frame(cluster, /*number=*/3);  // the second watch request
+  observer.watch(cluster.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(cluster);
-  before.unwatch(cluster.remote_ref_to("A", target.ref()));
+  observer.unwatch(cluster.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(cluster);
-  after.watch(cluster.remote_ref_to("A", target.ref()));
+  second_observer.watch(cluster.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(cluster);
   cluster.run(seconds{2});
   cluster.system("B").stop(target.ref());
   cluster.run(seconds{2});
-  EXPECT_EQ(after.terminations().size(), 1U) << "B was never asked a second time";
-  EXPECT_TRUE(before.terminations().empty());
+  EXPECT_EQ(second_observer.terminations().size(), 1U) << "B was never asked a second time";
+  EXPECT_TRUE(observer.terminations().empty());
 }
 
 TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
@@ -529,7 +530,7 @@ TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_
   const watcher observer{cluster.system("A")};
   observer.watch(cluster.remote_ref_to("A", target.ref()));
   cluster.run(seconds{1});
-  drop_frame(cluster, 3);
+  drop_frame(cluster, /*number=*/3);  // the second unwatch request
   observer.unwatch(cluster.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(cluster);
   observer.watch(cluster.remote_ref_to("A", target.ref()));
