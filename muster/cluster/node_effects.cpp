@@ -169,7 +169,7 @@ void node_core::poll_actors(instant now) {
 
 // --- members ---
 
-void node_core::handle_member(const membership::event& event, instant now) {
+void node_core::handle_member_event(const membership::event& event, instant now) {
   const actor_node node = to_node(*event.member);
   if (node.name == self_.name) {
     return;  // an earlier incarnation of this node; the current one has taken over its registrations
@@ -252,7 +252,7 @@ void node_core::set_serves(bool serves) {
                          .with("cluster", options_.cluster));
 }
 
-void node_core::silence(const actor_node& node) {
+void node_core::mark_silenced(const actor_node& node) {
   silenced_.insert(node);
   report_reachability(node);
 }
@@ -354,7 +354,7 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
                          .with("why", reason));
 }
 
-void node_core::close(std::string reason, bool is_failure) {
+void node_core::close_registrations(std::string reason, bool is_failure) {
   closed_reason_ = std::move(reason);
   out_.news.closed = registration_news::closing{closed_reason_, is_failure};
 }

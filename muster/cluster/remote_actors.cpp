@@ -443,7 +443,7 @@ void remote_actors::retry(conversations::iterator peer, instant now) {
   }
 }
 
-void remote_actors::terminate_awaited_before(const actor_node& node) {
+void remote_actors::terminate_pending_before(const actor_node& node) {
   const auto first = pending_watches_.lower_bound({node.name, node_incarnation{0}});
   const auto last = pending_watches_.lower_bound(node);
   for (auto it = first; it != last; ++it) {
@@ -460,7 +460,7 @@ void remote_actors::terminate_watch(conversation& peer_state, const actor_key& k
   peer_state.watches.erase(found);
 }
 
-void remote_actors::drop_watched_by(const actor_node& node, conversation& peer_state) {
+void remote_actors::drop_incoming_watches(const actor_node& node, conversation& peer_state) {
   for (const auto& [target, state] : peer_state.watched_by) {
     remove_watching_node(node, target);
   }
