@@ -12,8 +12,8 @@
 
 namespace muster {
 
-/// Writes Muster's byte formats: little-endian fixed integers, LEB128 sizes, length-prefixed strings and bytes.
-/// `byte_reader` reads them back. Each format has a version in its first byte.
+/// Writes Muster's byte formats: fixed-width integers in little-endian order, sizes as varints, and strings and blobs
+/// with a length prefix. `byte_reader` reads them back. By convention, the caller writes a format version first.
 class byte_writer {
  public:
   /// Allocates room for this many bytes in total. The writer still grows if it needs more.
@@ -21,7 +21,7 @@ class byte_writer {
 
   void u8(std::uint8_t value);
   void u64(std::uint64_t value);
-  /// Unsigned LEB128: one byte below 128, ten at most.
+  /// Writes a varint (unsigned LEB128) of 1 to 10 bytes. A value below 128 takes one byte.
   void size(std::uint64_t value);
   void string(std::string_view text);
   void blob(byte_view content);
@@ -36,24 +36,24 @@ class byte_writer {
   bytes out_;
 };
 
-/// Reads the output of `byte_writer`. Every read is bounds-checked. After one read fails, all later reads return empty
-/// values, so a caller can read a whole record and check once.
+/// Reads the output of `byte_writer`. Every read is bounds-checked. After one read fails, all later reads return zero
+/// or an empty value, so a caller can read a whole record and check once.
 class byte_reader {
  public:
   explicit byte_reader(byte_view input) noexcept : rest_{input} {}
 
   [[nodiscard]] std::uint8_t u8() noexcept;
   [[nodiscard]] std::uint64_t u64() noexcept;
-  [[nodiscard]] std::uint64_t size() noexcept;  ///< reads a LEB128 number
-  /// These two return views into the input.
+  [[nodiscard]] std::uint64_t size() noexcept;  ///< reads a varint
+  /// `string` and `blob` return views into the input.
   [[nodiscard]] std::string_view string() noexcept;
   [[nodiscard]] byte_view blob() noexcept;
   [[nodiscard]] uuid id() noexcept;
   /// Consumes the remaining input.
   [[nodiscard]] byte_view rest() noexcept { return std::exchange(rest_, {}); }
 
-  /// Reads a count of items of at least `item_bytes_min` bytes each. Fails if the remaining input is too short for
-  /// them, so a forged count cannot cause a large allocation.
+  /// Reads how many items follow. Each item takes at least `item_bytes_min` bytes. Fails if the remaining input is too
+  /// short for that many items, so a forged count cannot cause a large allocation.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min = 1) noexcept;
 
   void set_failed() noexcept {
@@ -62,7 +62,7 @@ class byte_reader {
   }
   [[nodiscard]] bool failed() const noexcept { return failed_; }
   [[nodiscard]] bool at_end() const noexcept { return rest_.empty(); }
-  /// Fails with `corrupt` if a read failed or input remains. The message begins with `subject`.
+  /// Fails with `corrupt` if a read failed or input remains. `subject` names the input in the error message.
   [[nodiscard]] result<void> finish(std::string_view subject) const;
 
  private:

@@ -15,19 +15,19 @@ using muster::bytes;
 using muster::errc;
 
 RC_GTEST_PROP(byte_codec, values_survive_a_round_trip,
-              (std::uint8_t small, std::uint64_t fixed, std::uint64_t size, const std::string& text,
+              (std::uint8_t u8_value, std::uint64_t u64_value, std::uint64_t size, const std::string& text,
                const std::vector<std::uint8_t>& blob)) {
   byte_writer writer;
-  writer.u8(small);
-  writer.u64(fixed);
+  writer.u8(u8_value);
+  writer.u64(u64_value);
   writer.size(size);
   writer.string(text);
   writer.blob(blob);
   const bytes encoded = std::move(writer).take();
 
   byte_reader reader{encoded};
-  RC_ASSERT(reader.u8() == small);
-  RC_ASSERT(reader.u64() == fixed);
+  RC_ASSERT(reader.u8() == u8_value);
+  RC_ASSERT(reader.u64() == u64_value);
   RC_ASSERT(reader.size() == size);
   RC_ASSERT(reader.string() == text);
   const auto decoded_blob = reader.blob();
@@ -36,9 +36,9 @@ RC_GTEST_PROP(byte_codec, values_survive_a_round_trip,
 }
 
 RC_GTEST_PROP(byte_codec, any_truncation_is_corrupt_and_never_read_beyond_the_end,
-              (std::uint64_t fixed, const std::string& text)) {
+              (std::uint64_t u64_value, const std::string& text)) {
   byte_writer writer;
-  writer.u64(fixed);
+  writer.u64(u64_value);
   writer.string(text);
   bytes encoded = std::move(writer).take();
   encoded.resize(*rc::gen::inRange<std::size_t>(0, encoded.size()));
@@ -76,7 +76,7 @@ TEST(byte_codec, a_count_too_large_for_the_remaining_input_is_refused) {
   writer.u8(7);
   const bytes encoded = std::move(writer).take();
   byte_reader reader{encoded};
-  EXPECT_EQ(reader.count(4), 0U);
+  EXPECT_EQ(reader.count(/*item_bytes_min=*/4), 0U);
   EXPECT_TRUE(reader.failed());
 }
 

@@ -56,7 +56,7 @@ std::optional<duration> parse_duration(std::string_view text) {
   if (integer_part.empty()) return std::nullopt;
   std::string_view unit_name = text.substr(position);
   while (unit_name.starts_with(' ') || unit_name.starts_with('\t')) unit_name.remove_prefix(1);
-  // The default unit applies only if nothing follows the number, not even a blank.
+  // "250" means 250 ms, but "250 " with a trailing blank is malformed.
   const unit* found_unit = find_unit(text.substr(position).empty() ? "ms" : unit_name);
   if (found_unit == nullptr) return std::nullopt;
 

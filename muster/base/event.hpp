@@ -28,13 +28,13 @@ struct event {
 
   event(severity event_level, std::string_view event_name) : level{event_level}, name{event_name} {}
 
-  /// Adds a value: `event{severity::info, "slave_active"}.with("slave", name).with("serial", serial)`.
+  /// Adds a value: `event{severity::info, "slave_dropped"}.with("slave", name).with("serial", serial)`.
   template <typename T>
   event&& with(std::string_view key, const T& value) && {
     fields.push_back({key, fmt::format("{}", value)});
     return std::move(*this);
   }
-  /// The same for an event in a variable. Do not write `e = std::move(e).with(...)`: the self-move loses the fields.
+  /// Adds a value to an event in a variable. Avoid `e = std::move(e).with(...)`: the self-move loses the fields.
   template <typename T>
   event& with(std::string_view key, const T& value) & {
     fields.push_back({key, fmt::format("{}", value)});

@@ -23,12 +23,12 @@ class executor {
   /// and destroys the function. Any thread may call it.
   virtual bool post(task function) = 0;
 
-  /// Sets a hook that runs at the end of each turn. A turn runs the functions that were queued when it began. Call this
-  /// on the strand, or before the first `post`.
+  /// The strand works in *turns*: it takes a batch of functions from its queue and runs them. `hook` runs at the end of
+  /// each turn. Call this method on the strand, or before the first `post`.
   virtual void at_turn_end(task hook) = 0;
 
-  /// Makes sure that a turn runs no later than `deadline`, so that the hook is called. Replaces the previous request.
-  /// Call this on the strand.
+  /// Makes the strand run a turn, and with it the `at_turn_end` hook, by `deadline`, even if nothing is posted.
+  /// Replaces the previous deadline. Call this method on the strand.
   virtual void wake_at(instant deadline) = 0;
 
   [[nodiscard]] virtual instant now() const = 0;

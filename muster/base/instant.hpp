@@ -6,7 +6,8 @@ namespace muster {
 
 using duration = std::chrono::nanoseconds;
 
-/// The clock of the sans-IO cores. It has no `now()`, so a core can get the time only as an argument.
+/// The clock type for *cores*, the objects that hold Muster's logic and do no I/O. It has no `now()`, so a core can get
+/// the time only as an argument.
 struct core_clock {
   using duration = muster::duration;
   using rep = duration::rep;

@@ -32,7 +32,7 @@ void append_escaped(std::string& out, char c) {
   }
 }
 
-/// Truncates at a UTF-8 character boundary.
+/// Cuts a value that is longer than `value_bytes_max`, without splitting a UTF-8 character.
 std::string_view truncated(std::string_view value) {
   std::size_t length = value_bytes_max;
   while (length > 0 && (static_cast<unsigned char>(value[length]) & 0xc0U) == 0x80U) --length;

@@ -10,7 +10,7 @@ namespace {
 using muster::prng;
 
 TEST(prng, the_same_seed_gives_the_same_sequence_on_every_machine) {
-  prng source{1};
+  prng source{/*seed=*/1};
   EXPECT_EQ(source(), 0xb3f2af6d0fc710c5U);
   EXPECT_EQ(source(), 0x853b559647364ceaU);
 }
@@ -22,7 +22,7 @@ RC_GTEST_PROP(prng, below_stays_below_its_bound, (std::uint64_t seed)) {
 }
 
 TEST(prng, below_reaches_every_member_of_a_small_range_about_equally_often) {
-  prng source{7};
+  prng source{/*seed=*/7};
   std::array<int, 6> histogram{};
   for (int i = 0; i < 60'000; ++i) ++histogram[source.below(6)];
   for (const auto count : histogram) EXPECT_NEAR(count, 10'000, 500);

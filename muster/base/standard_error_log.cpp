@@ -26,7 +26,7 @@ class standard_error final : public event_log {
 }  // namespace
 
 event_log& standard_error_log() noexcept {
-  // The log is constructed in static storage, so it needs no allocation and is never destroyed.
+  // Placement new into a static buffer needs no heap allocation, and the log's destructor never runs.
   alignas(standard_error) static std::array<std::byte, sizeof(standard_error)> storage;
   static event_log& instance = *new (storage.data()) standard_error;
   return instance;

@@ -6,7 +6,7 @@
 
 #include "muster/base/codec.hpp"
 
-/// Readers of one-byte tags, shared by the message codecs.
+/// Functions that read enumerators, booleans and variants. The message codecs share them.
 namespace muster {
 
 /// Reads a one-byte enumerator. For a value above `last`, it marks the reader as failed and returns `Enum{}`.
@@ -27,8 +27,8 @@ template <typename Enum>
   return value == 1;
 }
 
-/// Constructs alternative number `kind` in `out` and fills it with `get(in, alternative)`. Returns false if `kind` is
-/// out of range.
+/// Makes the variant `out` hold the alternative whose index is `kind`. Then calls `get(in, alternative)` to read the
+/// alternative's content. Returns false if `kind` is out of range.
 template <typename Variant, typename Get, std::size_t Index = 0>
 [[nodiscard]] bool get_alternative(byte_reader& in, std::uint8_t kind, Variant& out, const Get& get) {
   if constexpr (Index == std::variant_size_v<Variant>) {

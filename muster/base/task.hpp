@@ -11,8 +11,8 @@
 
 namespace muster {
 
-/// A move-only `std::function<void()>`, for callables that own a reply, a promise or a session. Callables up to
-/// `inline_bytes` are stored inline, larger ones on the heap.
+/// A move-only `std::function<void()>`, for callables that cannot be copied, such as a lambda that owns a promise.
+/// Callables up to `inline_bytes` are stored inline, larger ones on the heap.
 class task {
  public:
   static constexpr std::size_t inline_bytes = 48;
@@ -21,7 +21,7 @@ class task {
 
   template <typename Callable>
   requires(!std::same_as<std::remove_cvref_t<Callable>, task> && std::invocable<std::remove_cvref_t<Callable>&>)
-      // Implicit on purpose: callers can pass a lambda directly to `post`.
+      // Implicit on purpose: callers can pass a lambda wherever a `task` is expected.
       task(Callable&& callable) {  // NOLINT(google-explicit-constructor,bugprone-forwarding-reference-overload)
     using stored_type = std::remove_cvref_t<Callable>;
     if constexpr (fits_inline<stored_type>) {

@@ -13,7 +13,7 @@ std::size_t utf8_length(std::string_view text) noexcept {
   const std::uint8_t first = byte_at(0);
   if (first < 0x80) return 1;
   if (first >= 0xc2 && first <= 0xdf) return is_continuation(1) ? 2 : 0;
-  // The range of the second byte rules out overlong forms, surrogates and code points above U+10FFFF.
+  // The range checks on the second byte reject overlong forms, surrogates and code points above U+10FFFF.
   if (first >= 0xe0 && first <= 0xef) {
     const bool is_in_range = first == 0xe0 ? byte_at(1) >= 0xa0 : first == 0xed ? byte_at(1) <= 0x9f : true;
     return is_in_range && is_continuation(1) && is_continuation(2) ? 3 : 0;

@@ -6,8 +6,8 @@
 
 namespace muster {
 
-/// The length of only the first character of `text`: 1 to 4 bytes. Returns 0 if the text is empty or that character is
-/// invalid (RFC 3629: an overlong form, a surrogate, or above U+10FFFF).
+/// The length in bytes (1 to 4) of the first character of `text`. Returns 0 if the text is empty or that character is
+/// invalid. RFC 3629 forbids, for example, overlong forms, surrogates and code points above U+10FFFF.
 [[nodiscard]] std::size_t utf8_length(std::string_view text) noexcept;
 
 /// The length in bytes of the longest prefix that is valid UTF-8.

@@ -7,10 +7,10 @@ namespace muster {
 namespace {
 
 RC_GTEST_PROP(utf8, accepts_every_encoded_character_and_refuses_it_when_truncated, ()) {
-  auto number = *rc::gen::inRange<std::uint32_t>(0, 0x110000);
-  if (number >= 0xd800 && number <= 0xdfff) number = 0xfffd;
+  auto code_point = *rc::gen::inRange<std::uint32_t>(0, 0x110000);
+  if (code_point >= 0xd800 && code_point <= 0xdfff) code_point = 0xfffd;
   std::string text;
-  append_utf8(text, static_cast<char32_t>(number));
+  append_utf8(text, static_cast<char32_t>(code_point));
   RC_ASSERT(utf8_length(text) == text.size());
   RC_ASSERT(utf8_length(std::string_view{text}.substr(0, text.size() - 1)) == 0U);
 }

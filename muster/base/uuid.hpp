@@ -12,7 +12,7 @@
 
 namespace muster {
 
-/// A permanent, random identifier of 128 bits. All zero means "none".
+/// A random identifier of 128 bits. The default value, with all bits zero, means "none".
 class uuid {
  public:
   constexpr uuid() noexcept = default;

@@ -11,13 +11,13 @@ using muster::prng;
 using muster::uuid;
 
 TEST(uuid, random_ones_are_version_4_and_read_back_from_their_text) {
-  prng source{42};
+  prng source{/*seed=*/42};
   std::set<uuid> ids;
   for (int i = 0; i < 1000; ++i) {
     const auto id = uuid::random(source);
     const auto text = id.str();
-    EXPECT_EQ(text[14], '4') << text;
-    EXPECT_NE(std::string_view{"89ab"}.find(text[19]), std::string_view::npos) << text;
+    EXPECT_EQ(text[14], '4') << text;                                                    // the version digit
+    EXPECT_NE(std::string_view{"89ab"}.find(text[19]), std::string_view::npos) << text;  // the RFC 4122 variant
     const auto parsed = uuid::parse(text);
     ASSERT_TRUE(parsed.has_value());
     EXPECT_EQ(*parsed, id);
