@@ -24,27 +24,27 @@ struct node_trace_settings {
 struct node_settings {
   std::string name;
   std::string instance_name;
-  std::string endpoints;  ///< not listened on; if all are ssl or wss, the node connects to replicas only with TLS
+  /// The node does not listen on these endpoints. If all are ssl or wss, it connects to replicas only with TLS.
+  std::string endpoints;
   std::string data_directory;
   std::string output_directory;  ///< empty: servers share the node's standard output and error
   bool redirects_error_to_output{};
   std::chrono::seconds wait_time{};  ///< default activation and deactivation timeout of servers
-  /// How long a failed server stays disabled. With zero it is never disabled. With a negative value it stays disabled
-  /// until an administrator enables it.
+  /// How long a failed server stays disabled. Zero: not at all. Negative: until an administrator enables it.
   std::chrono::seconds disable_on_failure{};
   property_map properties_override;
   bool allows_endpoints_override{};  ///< an active server's adapter may register again with other endpoints
-  bool allows_root{};                ///< AllowRunningServersAsRoot
+  bool allows_root{};                ///< servers may run as root
   std::int32_t processor_sockets{};  ///< 0: the node counts the machine's CPU sockets
-  std::string user_account_mapper;   ///< a proxy; may be empty
-  std::string user_accounts;         ///< a file with lines `account user`; empty if there is a `user_account_mapper`
-  std::string servers_ready_token;   ///< PrintServersReady: if not empty, the node prints "<token> ready"
+  std::string user_account_mapper;   ///< proxy of an IceGrid::UserAccountMapper; may be empty
+  std::string user_accounts;         ///< a file that maps users to OS accounts; empty if `user_account_mapper` is set
+  std::string servers_ready_token;   ///< if set, the node prints "<token> ready" when its servers are installed
   locator_settings locator;          ///< how to find the replicas; may be empty only if `registry` is set
   /// The IceLocatorDiscovery properties that servers inherit, so that they find the same replicas as the node.
   property_map discovery;
   node_trace_settings trace;
   log_settings log;
-  std::optional<registry_settings> registry;  ///< set with IceGrid.Node.CollocateRegistry=1
+  std::optional<registry_settings> registry;  ///< present if IceGrid.Node.CollocateRegistry=1
 
   friend bool operator==(const node_settings&, const node_settings&) = default;
 };

@@ -11,6 +11,7 @@ std::span<const property_spec> process_properties() {
   using enum support;
   constexpr std::int64_t int_max = std::numeric_limits<std::int32_t>::max();
   constexpr std::string_view other_platforms = "This property is for other platforms.";
+  // Columns: name, kind, default, min, max, support, description, what Muster does instead.
   static constexpr auto process_rows = std::to_array<property_spec>({
       {"Ice.LogFile", path, "", 0, 0, supported, "The log file. Its directory must exist.", ""},
       {"Ice.LogFile.SizeMax", value_kind::bytes, "0", -int_max, std::int64_t{1} << 40U, supported,
@@ -51,9 +52,9 @@ std::optional<int> parse_syslog_facility(std::string_view name) {
   if (const auto* found = std::ranges::find(facilities, name); found != facilities.end()) {
     return static_cast<int>(found - facilities.begin());
   }
-  constexpr int first_local = 16;
+  constexpr int local0_number = 16;
   for (int local = 0; local < 8; ++local) {
-    if (name == fmt::format("LOG_LOCAL{}", local)) return first_local + local;
+    if (name == fmt::format("LOG_LOCAL{}", local)) return local0_number + local;
   }
   return std::nullopt;
 }
@@ -66,17 +67,17 @@ result<void> check_process_properties(const property_map& properties, const star
     return fail(errc::invalid_argument,
                 "Ice.SyslogFacility={}: expected a facility of syslog(3), such as LOG_DAEMON or LOG_LOCAL0", name);
   }
-  const auto warn_unless = [&](std::string_view name, bool has_effect, std::string_view reason) {
+  const auto warn_if_no_effect = [&](std::string_view name, bool has_effect, std::string_view reason) {
     const std::string value = value_of(properties, name);
     if (!has_effect && !value.empty() && value != "0") {
       warnings.push_back(fmt::format("{} has no effect, because {}", name, reason));
     }
   };
-  warn_unless("Ice.LogFile", log->target == log_target::file, "the log goes to syslog or the journal");
-  warn_unless("Ice.LogFile.SizeMax", log->target == log_target::file, "the log does not go to Ice.LogFile");
-  warn_unless("Muster.Log.ArchivesMax", log->file_bytes_max != 0, "Ice.LogFile.SizeMax is not set");
-  warn_unless("Ice.UseSyslog", log->target == log_target::syslog, "the log goes to the journal");
-  warn_unless("Ice.SyslogFacility", log->target == log_target::syslog, "the log does not go to syslog");
+  warn_if_no_effect("Ice.LogFile", log->target == log_target::file, "the log goes to syslog or the journal");
+  warn_if_no_effect("Ice.LogFile.SizeMax", log->target == log_target::file, "the log does not go to Ice.LogFile");
+  warn_if_no_effect("Muster.Log.ArchivesMax", log->file_bytes_max != 0, "Ice.LogFile.SizeMax is not set");
+  warn_if_no_effect("Ice.UseSyslog", log->target == log_target::syslog, "the log goes to the journal");
+  warn_if_no_effect("Ice.SyslogFacility", log->target == log_target::syslog, "the log does not go to syslog");
   for (const property_spec& spec : process_properties()) {
     const std::string file = value_of(properties, spec.name);
     if (spec.kind != value_kind::path || !start.changes_directory || file.empty() || file.starts_with('/')) continue;

@@ -17,7 +17,7 @@ namespace muster::config {
 /// Returns the number of a syslog facility, such as 16 for "LOG_LOCAL0", or nullopt for an unknown name.
 [[nodiscard]] std::optional<int> parse_syslog_facility(std::string_view name);
 
-/// Checks that the process properties are consistent, and adds a warning for each one that has no effect.
+/// Refuses invalid log settings. Warns of log properties that have no effect, and of relative paths in a daemon.
 [[nodiscard]] result<void> check_process_properties(const property_map& properties, const start_options& start,
                                                     std::vector<std::string>& warnings);
 

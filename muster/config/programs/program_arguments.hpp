@@ -14,9 +14,9 @@
 /// For use inside this folder only.
 namespace muster::config {
 
-/// Passes options to `app`, and returns the properties among the arguments, in order. Fails with `invalid_argument`
-/// and a message that names the first invalid argument. `stray_message` is the message for an argument that is neither
-/// an option nor a property.
+/// Returns the arguments that set properties (`--A.B=1`), in order, and lets `app` parse the others. Fails with
+/// `invalid_argument` and a message that names the first invalid argument. `stray_message` is the message for an
+/// argument that is neither an option nor a property.
 [[nodiscard]] result<std::vector<std::pair<std::string, std::string>>> parse_arguments(
     CLI::App& app, std::string_view program, std::span<const std::string> arguments, std::string_view stray_message);
 

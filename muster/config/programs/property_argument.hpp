@@ -6,8 +6,8 @@
 
 namespace muster::config {
 
-/// Reads a property from an argument `--Name=Value`. As in Ice, `--Name` alone means 1. Returns nullopt if the name has
-/// no dot. Such an argument is an option: every property has a dot in its name, and no option does.
+/// Reads a property from an argument `--Name=Value`. As in Ice, `--Name` alone means 1. Returns nullopt for an option
+/// such as `--daemon`: every property has a dot in its name, and no option does.
 [[nodiscard]] inline std::optional<std::pair<std::string, std::string>> as_property(const std::string& argument) {
   if (!argument.starts_with("--")) return std::nullopt;
   const std::size_t equals = argument.find('=');

@@ -7,9 +7,9 @@
 
 namespace muster::config {
 
-/// Reads properties from a list in Ice's form: `A.B=1, --C.D='two words' E.F`. Spaces and commas outside quotes
-/// separate the entries. A name without `=` gets the value 1, and an empty value counts as unset. A malformed list
-/// fails with `invalid_argument`.
+/// Reads properties from a list such as `A.B=1, --C.D='two words' E.F`. Spaces and commas outside quotes separate the
+/// entries. A name without `=` gets the value 1. A property with an empty value is left out. A malformed list fails
+/// with `invalid_argument`.
 [[nodiscard]] result<property_map> parse_property_list(std::string_view list);
 
 }  // namespace muster::config

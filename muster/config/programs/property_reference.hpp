@@ -4,11 +4,10 @@
 
 namespace muster::config {
 
-/// The reference of a registry's properties as Markdown. `--list-properties` prints it, and docs/properties.md contains
-/// it.
+/// Returns the text of docs/properties.md, which describes the registry's properties. `--list-properties` prints it.
 [[nodiscard]] std::string property_reference();
 
-/// The reference of a node's properties. docs/node-properties.md contains it.
+/// Returns the text of docs/node-properties.md, which describes a node's properties.
 [[nodiscard]] std::string node_property_reference();
 
 }  // namespace muster::config

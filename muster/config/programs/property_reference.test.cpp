@@ -12,7 +12,7 @@
 namespace muster::config {
 namespace {
 
-void expect_page(const std::string& path, const std::string& generated) {
+void expect_file_equals(const std::string& path, const std::string& generated) {
   if (std::getenv("MUSTER_REWRITE_EXPECTED") != nullptr) std::ofstream{path} << generated;
   std::ifstream file{path};
   std::stringstream text;
@@ -21,8 +21,8 @@ void expect_page(const std::string& path, const std::string& generated) {
 }
 
 TEST(property_reference, equals_the_pages_in_docs) {
-  expect_page(MUSTER_DOCS "/properties.md", property_reference());
-  expect_page(MUSTER_DOCS "/node-properties.md", node_property_reference());
+  expect_file_equals(MUSTER_DOCS "/properties.md", property_reference());
+  expect_file_equals(MUSTER_DOCS "/node-properties.md", node_property_reference());
 }
 
 TEST(property_reference, has_one_row_for_each_name) {

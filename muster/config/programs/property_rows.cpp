@@ -1,4 +1,5 @@
-// The tables of all properties. The functions that use them are in property_table.cpp.
+// The tables of the registry's and the node's properties. The functions that search them are in property_table.cpp.
+// Columns: name, kind, default, min, max, support, description, what Muster does instead.
 
 #include <array>
 
@@ -11,9 +12,9 @@ using enum value_kind;
 using enum support;
 
 constexpr std::int64_t int_max = 2'147'483'647;
-constexpr std::int64_t day_s = 86'400;
-constexpr std::int64_t hour_ms = 3'600'000;
-constexpr std::int64_t tebibyte_mib = 1'048'576;
+constexpr std::int64_t seconds_per_day = 86'400;
+constexpr std::int64_t ms_per_hour = 3'600'000;
+constexpr std::int64_t mib_per_tib = 1'048'576;
 
 constexpr auto registry_rows = std::to_array<property_spec>({
     // The replica.
@@ -46,9 +47,9 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "Required. Directory of the database. It is created if it is missing and its parent exists. A database of stock "
      "IceGrid is refused and left unchanged.",
      ""},
-    {"IceGrid.Registry.LMDB.MapSize", mebibytes, "100", -int_max, tebibyte_mib, supported,
+    {"IceGrid.Registry.LMDB.MapSize", mebibytes, "100", -int_max, mib_per_tib, supported,
      "Initial size of the LMDB memory map; 0 or less means the default. The map grows automatically.", ""},
-    {"Muster.Registry.LMDB.MapSizeMax", mebibytes, "16384", 1, tebibyte_mib, supported,
+    {"Muster.Registry.LMDB.MapSizeMax", mebibytes, "16384", 1, mib_per_tib, supported,
      "Largest size of the map. A change that does not fit is refused, but the replica continues to serve. The default "
      "is 16384 or LMDB.MapSize, whichever is larger.",
      ""},
@@ -56,7 +57,7 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "Log a warning when this percentage of the space for data is in use. That space is "
      "Muster.Registry.LMDB.MapSizeMax minus a reserve for deletions.",
      ""},
-    {"Muster.Registry.EventLogSizeMax", mebibytes, "256", 0, tebibyte_mib, supported,
+    {"Muster.Registry.EventLogSizeMax", mebibytes, "256", 0, mib_per_tib, supported,
      "Largest size of the event log, which is in the database's directory. When the log is full, the oldest events are "
      "deleted. 0 turns the event log off.",
      ""},
@@ -66,16 +67,16 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "Allow servers that are not part of any application to register their adapters with this replica. If this replica "
      "is a slave, its master must also allow it.",
      ""},
-    {"IceGrid.Registry.SessionTimeout", seconds, "30", -int_max, day_s, supported,
+    {"IceGrid.Registry.SessionTimeout", seconds, "30", -int_max, seconds_per_day, supported,
      "A session ends when its client is silent for 1.5 times this value. With 0 or less, a session ends only when its "
      "connection closes.",
      ""},
-    {"IceGrid.Registry.ReplicaSessionTimeout", seconds, "30", 1, day_s, supported,
+    {"IceGrid.Registry.ReplicaSessionTimeout", seconds, "30", 1, seconds_per_day, supported,
      "A slave searches for another master when its master is silent for this time, or for "
      "Muster.Registry.MasterSilenceTimeout if that is shorter. A master drops a silent slave sooner: see "
      "Muster.Registry.ReplicationTimeout.",
      ""},
-    {"IceGrid.Registry.NodeSessionTimeout", seconds, "30", 0, day_s, supported,
+    {"IceGrid.Registry.NodeSessionTimeout", seconds, "30", 0, seconds_per_day, supported,
      "A node's session ends when the node is silent for this time. With 0, it ends only when its connection closes.",
      ""},
     {"Muster.Registry.SessionsMax", integer, "10000", 1, 1'000'000, supported,
@@ -85,7 +86,7 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "An observer is dropped when more than this number of changes are queued for it. A change of an application "
      "counts as 100.",
      ""},
-    {"Muster.Registry.ObserverTimeout", milliseconds, "60000", 1, hour_ms, supported,
+    {"Muster.Registry.ObserverTimeout", milliseconds, "60000", 1, ms_per_hour, supported,
      "An observer is dropped when one call to it takes longer than this.", ""},
 
     // Discovery.
@@ -142,17 +143,17 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "XML file with the templates that an application gets if it sets import-default-templates.", ""},
 
     // Replication.
-    {"Muster.Registry.ReplicationTimeout", milliseconds, "2000", 1, hour_ms, supported,
+    {"Muster.Registry.ReplicationTimeout", milliseconds, "2000", 1, ms_per_hour, supported,
      "How long the master waits for a slave to acknowledge a change. A slower slave becomes inactive: the master stops "
      "waiting for it, and the slave catches up later.",
      ""},
-    {"Muster.Registry.HeartbeatInterval", milliseconds, "500", 10, hour_ms, supported,
+    {"Muster.Registry.HeartbeatInterval", milliseconds, "500", 10, ms_per_hour, supported,
      "Time between the heartbeats of master and slave while there are no changes.", ""},
-    {"Muster.Registry.MasterSilenceTimeout", milliseconds, "3000", 20, hour_ms, supported,
+    {"Muster.Registry.MasterSilenceTimeout", milliseconds, "3000", 20, ms_per_hour, supported,
      "A slave searches for another master when its master is silent for this time, or for ReplicaSessionTimeout if "
      "that is shorter.",
      ""},
-    {"Muster.Registry.DiscoveryTimeout", milliseconds, "2000", 1, hour_ms, supported,
+    {"Muster.Registry.DiscoveryTimeout", milliseconds, "2000", 1, ms_per_hour, supported,
      "How long a replica waits for the answers of other replicas. This applies to a slave that searches for the "
      "master, and to a master that checks the other replicas at its start. If a replica has not answered twice in a "
      "row, the next attempt uses a new connection to it.",
@@ -177,13 +178,13 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      ""},
 
     // Limits for requests.
-    {"Muster.Registry.ProbeTimeout", milliseconds, "5000", 1, hour_ms, supported,
+    {"Muster.Registry.ProbeTimeout", milliseconds, "5000", 1, ms_per_hour, supported,
      "How long addObject waits when it asks the object for its type.", ""},
-    {"Muster.Registry.VerifierTimeout", milliseconds, "10000", 1, hour_ms, supported,
+    {"Muster.Registry.VerifierTimeout", milliseconds, "10000", 1, ms_per_hour, supported,
      "How long the registry waits for a permissions verifier to answer, or for a Glacier2 router to set a session's "
      "filter.",
      ""},
-    {"Muster.Registry.ForwardTimeout", milliseconds, "10000", 1, hour_ms, supported,
+    {"Muster.Registry.ForwardTimeout", milliseconds, "10000", 1, ms_per_hour, supported,
      "How long a slave waits when it forwards a registration to the master.", ""},
     {"Muster.Registry.ChangesWaitingMax", integer, "8192", 1, 65'536, supported,
      "Maximum number of changes that may wait for their commit. Further changes are refused immediately.", ""},
@@ -309,6 +310,7 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "Muster does not patch servers."},
 });
 
+// Suffixes that may follow the name of an object adapter, as in IceGrid.Registry.Client.Endpoints.
 constexpr auto adapter_rows = std::to_array<property_spec>({
     {"Endpoints", endpoints, "", 0, 0, passed_to_ice,
      "Endpoints on which the adapter listens. See the row <adapter>.Endpoints above.", ""},
@@ -345,6 +347,7 @@ constexpr auto adapter_rows = std::to_array<property_spec>({
     {"ThreadPool.ThreadPriority", integer, "", -int_max, int_max, passed_to_ice, "Priority of the threads.", ""},
 });
 
+// Suffixes that may follow the name of a property that holds a proxy.
 constexpr auto proxy_rows = std::to_array<property_spec>({
     {"EndpointSelection", text, "", 0, 0, passed_to_ice, "Order in which endpoints are tried: Random or Ordered.", ""},
     {"ConnectionCached", boolean, "", 0, int_max, passed_to_ice, "The proxy keeps its connection.", ""},

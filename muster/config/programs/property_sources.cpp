@@ -39,14 +39,14 @@ property_line split_line(std::string_view line) {
   return out;
 }
 
-std::string leading_name(const std::string& text) { return text.substr(0, text.find_first_of(" \t=:")); }
+std::string first_word(const std::string& text) { return text.substr(0, text.find_first_of(" \t=:")); }
 
 bool is_quoted(std::string_view value) {
   return value.size() >= 2 && (value.front() == '"' || value.front() == '\'') &&
          value.find(value.front(), 1) == value.size() - 1;
 }
 
-/// Whether the value is in quotes by mistake. Some values may be quoted, such as the identity in a proxy.
+/// Whether the value is in quotes by mistake. For a proxy, `"a b"` is a valid identity, but `"a:tcp"` is a mistake.
 bool has_stray_quotes(std::string_view name, std::string_view value) {
   if (!is_quoted(value)) return false;
   const property_spec* spec = find_property(name);
@@ -66,8 +66,8 @@ bool has_known_prefix(const property_map& properties, const std::string& name) {
          properties.contains("Ice.Plugin." + prefix) || properties.contains("Ice.Plugin." + prefix + ".cpp");
 }
 
-/// Whether Ice reads the property as a number. If the value is not a number, Ice warns only on standard error, and does
-/// not name the file and line.
+/// Whether Ice reads the property as a number. Muster checks such values itself, because Ice's own warning about a bad
+/// number goes only to standard error and names no file and line.
 bool is_numeric_ice_property(std::string_view name) {
   constexpr auto prefixes = std::to_array<std::string_view>({"Ice.ACM",
                                                              "Ice.Admin.ACM",
@@ -105,14 +105,14 @@ bool is_numeric_ice_property(std::string_view name) {
          std::ranges::any_of(prefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
-bool is_whole_number(std::string_view value) {
+bool is_int32(std::string_view value) {
   const auto number = parse_integer(value);
   return number && std::in_range<std::int32_t>(*number);
 }
 
 /// Returns why a known property with a valid value has no effect, or an empty string if it has an effect.
 std::string no_effect_reason(const property_map& properties, std::string_view name, std::string_view value) {
-  // LMDB.Path shows that this program runs a registry.
+  // Only a registry has LMDB.Path. The value 3 means CloseOnInvocationAndIdle.
   if (name == "Ice.ACM.Server.Close" && value != "3" && properties.contains("IceGrid.Registry.LMDB.Path")) {
     return "a registry always uses 3";
   }
@@ -154,8 +154,8 @@ void property_sources::add_file(std::string_view file, std::string_view text) {
     if (!value) {
       // Quote only the first word, because the rest of the line may be a password.
       warnings_.push_back(fmt::format("{}: the line that begins with '{}' has no effect, because it has no '='",
-                                      location, leading_name(name)));
-      locations_without_value_[leading_name(name)] = location;
+                                      location, first_word(name)));
+      locations_without_value_[first_word(name)] = location;
     } else if (name.empty()) {
       warnings_.push_back(location + ": the line has no effect, because it has no name before '='");
     } else if (name == "Ice.Config") {
@@ -172,9 +172,9 @@ void property_sources::add_file(std::string_view file, std::string_view text) {
 }
 
 std::string property_sources::explain(std::string message, const property_map& properties) const {
-  // The name may be more than the message's first word: the line "export A.B=1" sets the property "export A.B".
+  // A property's name may contain spaces: the line "export A.B=1" sets the property "export A.B".
   std::string name = message.substr(0, message.find(" has no effect"));
-  if (!locations_.contains(name)) name = leading_name(message);
+  if (!locations_.contains(name)) name = first_word(message);
   if (is_quoted(value_of(properties, name))) message += "; Ice takes the quotes literally, so remove them";
   if (const auto location = locations_.find(name); location != locations_.end()) {
     message += fmt::format(" ({})", location->second);
@@ -187,7 +187,7 @@ std::string property_sources::explain(std::string message, const property_map& p
 void warn_of_unused_properties(const property_map& properties, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
     if (has_stray_quotes(name, value)) warnings.push_back(fmt::format("{}={} is in quotes", name, value));
-    if (is_numeric_ice_property(name) && !is_whole_number(value)) {
+    if (is_numeric_ice_property(name) && !is_int32(value)) {
       warnings.push_back(fmt::format("{}={} has no effect, because it is not a whole number", name, value));
     } else if (const std::string reason = no_effect_reason(properties, name, value); !reason.empty()) {
       warnings.push_back(fmt::format("{} has no effect, because {}", name, reason));

@@ -9,20 +9,20 @@
 
 namespace muster::config {
 
-/// Records the file and line of each property, for messages. Ice reads the values, but does not record where they are
-/// written.
+/// Records the file and line of each property, so that errors and warnings can name them. Ice's own parser keeps only
+/// the values.
 class property_sources {
  public:
   /// Adds a file in Ice's format. Its properties override those of earlier files.
   void add_file(std::string_view file, std::string_view text);
-  /// Records that the command line sets this property, so messages name no file for it.
+  /// Records that the command line sets this property. `explain` then names no file for it.
   void add_argument(const std::string& name) { locations_.erase(name); }
 
   /// One warning for each line that sets nothing, or that a later line of the same file overrides.
   [[nodiscard]] const std::vector<std::string>& warnings() const noexcept { return warnings_; }
 
   /// Takes a message that begins with the name of a property, and appends the property's file and line. If the value is
-  /// in quotes or the line lacks `=`, it also names that as the likely cause.
+  /// in quotes or the line lacks `=`, the result points that out too.
   [[nodiscard]] std::string explain(std::string message, const property_map& properties) const;
 
  private:
@@ -31,8 +31,8 @@ class property_sources {
   std::vector<std::string> warnings_;
 };
 
-/// Adds warnings about properties that nothing reads, properties of disabled features, values that are ignored, and
-/// names or paths in quotes.
+/// Adds a warning for each property that has an unknown prefix, belongs to a disabled feature, or has a value that is
+/// ignored or is in quotes by mistake.
 void warn_of_unused_properties(const property_map& properties, std::vector<std::string>& warnings);
 
 }  // namespace muster::config

@@ -56,7 +56,7 @@ EXIT STATUS
 /// The parser for the options, with the variables for their values.
 struct receptionist_parser {
   explicit receptionist_parser(std::string_view program) : app{receptionist_description, std::string{program}} {
-    app.set_help_flag();  // removes CLI11's own --help
+    app.set_help_flag();  // without arguments, this removes CLI11's own --help
     app.add_flag("-h,--help", shows_help, "Show this text.");
     app.add_flag("-v,--version", shows_version, "Show the version.");
     app.add_option("--name", out.name, "Name of this node, unique in the cluster.")->type_name("NAME");
@@ -123,7 +123,7 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
                   log_level_property);
     }
   }
-  // On a terminal, log lines mix with the program's regular output, so the default log level is `warning`.
+  // By default, log only warnings and errors. On a terminal, routine log lines would clutter the program's output.
   merged.try_emplace(std::string{log_level_property}, "warning");
   const auto name = merged.find("cluster.node-name");
   if (name == merged.end() || name->second.empty()) {

@@ -22,18 +22,18 @@ struct receptionist_command_line {
   std::vector<std::string> seeds;   ///< --seed, in order
   std::optional<std::string> file;  ///< --config
   bool writes_json{};               ///< --json
-  /// `--Name=Value`, in order. As in Ice, `--Name` alone means 1.
+  /// The arguments of the form `--Name=Value`, in order. As in Ice, `--Name` alone means 1.
   std::vector<std::pair<std::string, std::string>> properties;
 };
 
-/// Parses the arguments after the verb. `program` is the program's name in error messages. Fails with
+/// Parses the arguments after `muster receptionist`. `program` is the program's name in error messages. Fails with
 /// `invalid_argument` and one sentence about the first invalid argument.
 [[nodiscard]] result<receptionist_command_line> parse_receptionist_command_line(std::string_view program,
                                                                                 std::span<const std::string> arguments);
 
 /// Merges the properties from files with the command line. Options such as `--name` override `--Name=Value` arguments,
 /// and both override the files. The default log level is `warning`. Fails with `invalid_argument` if the node has no
-/// name, if a seed is not a single endpoint, or if a property does not belong to the cluster, to Ice or to the log.
+/// name, if a seed is not a single endpoint, or if a property is not `cluster.*`, `Ice*` or Muster.Log.Level.
 [[nodiscard]] result<property_map> merge_receptionist_properties(property_map from_files,
                                                                  const receptionist_command_line& line);
 

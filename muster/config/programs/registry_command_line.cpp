@@ -54,6 +54,7 @@ EXIT STATUS
 
 result<registry_command_line> parse_registry_command_line(std::string_view program,
                                                           std::span<const std::string> arguments) {
+  // `registry_heading` is the heading under which --help lists the options that only a registry uses.
   return daemon_parser{program, registry_description, /*registry_heading=*/"Options"}.parse(arguments);
 }
 

@@ -24,14 +24,14 @@ struct registry_command_line {
   enum class action { run, show_help, show_version, list_properties };
 
   action requested{action::run};
-  /// `--Name=Value`, in order. As in Ice, `--Name` alone means 1. These properties take precedence over those in
-  /// configuration files, which `Ice.Config` may name.
+  /// The arguments of the form `--Name=Value`, in order. As in Ice, `--Name` alone means 1. These properties override
+  /// those in configuration files.
   std::vector<std::pair<std::string, std::string>> properties;
   start_options start;
   daemon_request daemon;
 };
 
-/// Parses the arguments after the name of the program or subcommand. `program` is the name for messages. Fails with
+/// Parses the arguments after the name of the program or subcommand. `program` appears in error messages. Fails with
 /// `invalid_argument` and one sentence about the first invalid argument.
 [[nodiscard]] result<registry_command_line> parse_registry_command_line(std::string_view program,
                                                                         std::span<const std::string> arguments);

@@ -118,7 +118,7 @@ std::optional<http_settings> read_http(value_reader& reader) {
   const std::string endpoint = reader.text("Muster.Registry.Http.Endpoint");
   if (endpoint.empty()) return std::nullopt;
   auto parsed = parse_host_port(endpoint);
-  if (!parsed) return std::nullopt;  // not expected: `reader.text` has checked the form
+  if (!parsed) return std::nullopt;  // cannot happen: `reader.text` returns only valid values
   return http_settings{std::move(parsed->host), parsed->port};
 }
 

@@ -14,7 +14,7 @@
 
 namespace muster::config {
 
-/// The name of every master. As in IceGrid, a slave cannot have it.
+/// As in IceGrid, the replica with exactly this name is the master.
 inline constexpr std::string_view master_replica_name = "Master";
 
 /// Endpoints in Ice's syntax, already validated. If a string is empty, its adapter is not opened.
@@ -28,8 +28,8 @@ struct endpoint_settings {
 };
 
 struct database_settings {
-  std::string path;  ///< as configured: it may be relative, and the directory may not exist yet
-  std::uint64_t map_bytes{};
+  std::string path;                     ///< as configured: it may be relative, and the directory may not exist yet
+  std::uint64_t map_bytes{};            ///< initial size of LMDB's memory map
   std::uint64_t map_bytes_max{};        ///< the map grows automatically up to this size; at least `map_bytes`
   unsigned map_warn_percent{};          ///< warn when the map (at its largest size) or the disk is this full
   std::uint64_t event_log_bytes_max{};  ///< zero: no event log
@@ -37,23 +37,24 @@ struct database_settings {
 };
 
 struct session_settings {
-  std::optional<std::chrono::seconds> session_timeout;  ///< if unset, sessions end only with their connection
-  std::chrono::seconds node_session_timeout{};          ///< zero: sessions end only with their connection
+  std::optional<std::chrono::seconds> session_timeout;  ///< unset: a session lasts until its connection closes
+  std::chrono::seconds node_session_timeout{};          ///< zero: a session lasts until its connection closes
   std::chrono::seconds replica_session_timeout{};
   std::size_t sessions_max{};
-  bool filters_clients{};  ///< set Glacier2's filters, which limit the objects that a client session may call
-  bool filters_administrators{};
+  bool filters_clients{};         ///< make Glacier2 routers limit the objects that a client session may call
+  bool filters_administrators{};  ///< the same for administrative sessions
   std::size_t observer_queue_max{};
   std::chrono::milliseconds observer_timeout{};
   friend bool operator==(const session_settings&, const session_settings&) = default;
 };
 
+/// Where the replica answers the multicast look-ups of IceLocatorDiscovery.
 struct discovery_settings {
   bool enabled{};
   std::string address;
   std::uint16_t port{};
   std::string interface;
-  std::string endpoints;  ///< as configured, or built from the three members above
+  std::string endpoints;  ///< as configured, or built from `address`, `port` and `interface`
   friend bool operator==(const discovery_settings&, const discovery_settings&) = default;
 };
 
@@ -89,12 +90,13 @@ struct locator_settings {
 };
 
 struct replication_settings {
-  /// The master waits this long for a slave to acknowledge a change. A slave that takes longer becomes inactive.
+  /// The master waits this long for a slave to acknowledge a change. A slower slave becomes inactive: the master stops
+  /// waiting for it.
   std::chrono::milliseconds acknowledge_timeout{};
   std::chrono::milliseconds heartbeat_interval{};
   /// A slave searches for another master when its master is silent for this time. At most ReplicaSessionTimeout.
   std::chrono::milliseconds master_silence_timeout{};
-  std::chrono::milliseconds discovery_timeout{};  ///< how long a replica waits for the answers of the others
+  std::chrono::milliseconds discovery_timeout{};  ///< how long a replica waits when it asks the others for their state
   std::size_t active_slaves_min{};                ///< the master refuses changes while fewer slaves are active
   std::size_t slaves_max{};
   std::uint64_t log_changes_max{};  ///< changes kept so that slaves can catch up
@@ -107,9 +109,9 @@ struct replication_settings {
 
 struct request_settings {
   std::chrono::milliseconds probe_timeout{};     ///< for addObject, which asks the object for its type
-  std::chrono::milliseconds verifier_timeout{};  ///< for permissions verifiers that are Ice objects
+  std::chrono::milliseconds verifier_timeout{};  ///< for calls to permissions verifiers and Glacier2 routers
   std::chrono::milliseconds forward_timeout{};   ///< for registrations that a slave forwards to the master
-  std::size_t changes_waiting_max{};             ///< while this many changes wait, the master refuses more
+  std::size_t changes_waiting_max{};             ///< at most this many changes may await their commit
   friend bool operator==(const request_settings&, const request_settings&) = default;
 };
 
@@ -126,8 +128,8 @@ struct log_settings {
   log_target target{log_target::standard_error};
   std::string file;                ///< for `log_target::file`
   std::string program;             ///< Ice.ProgramName, or "muster"
-  std::uint64_t file_bytes_max{};  ///< 0: the file is never archived
-  std::size_t archives_max{};      ///< 0: all are kept
+  std::uint64_t file_bytes_max{};  ///< the file is archived at this size; 0: never
+  std::size_t archives_max{};      ///< archived files to keep; 0: all
   int syslog_facility{1};          ///< the facility's number in RFC 5424
   std::string output_file{};       ///< Ice.StdOut
   std::string error_file{};        ///< Ice.StdErr
@@ -136,10 +138,10 @@ struct log_settings {
 
 /// Command-line options that affect only this start of the process.
 struct start_options {
-  bool warns_of_security{true};  ///< false: --nowarn
+  bool warns_of_security{true};  ///< --nowarn turns this off
   bool read_only{};
   bool force{};  ///< start as master even if another replica has a higher term or more changes
-  std::optional<std::string> initialise_from_replica{};
+  std::optional<std::string> initialise_from_replica{};  ///< copy the database of the replica with this name
   bool changes_directory{};        ///< the process is a daemon, and its working directory becomes /
   bool closes_file_descriptors{};  ///< the process is a daemon, and closes standard error
   friend bool operator==(const start_options&, const start_options&) = default;
@@ -156,7 +158,7 @@ struct registry_settings {
   discovery_settings discovery;
   permission_settings client_permissions;
   permission_settings admin_permissions;
-  std::string user_accounts;      ///< a file with lines `account user`; if empty, there is no user account mapper
+  std::string user_accounts;      ///< a file that maps the users in descriptors to OS accounts; may be empty
   std::string default_templates;  ///< an XML file; may be empty
   bool require_replica_certificate_name{};
   bool require_node_certificate_name{};
@@ -168,7 +170,6 @@ struct registry_settings {
   log_settings log;
   start_options start;
 
-  /// IceGrid's rule: the replica named exactly `Master` is the master.
   [[nodiscard]] bool is_master() const { return replica_name == master_replica_name; }
   friend bool operator==(const registry_settings&, const registry_settings&) = default;
 };
@@ -184,12 +185,12 @@ struct settings_with_warnings {
 /// gives the same error as in `read_registry_settings`.
 [[nodiscard]] result<log_settings> read_log_settings(const property_map& properties);
 
-/// Validates all properties of the registry before anything is opened.
+/// Validates all properties of the registry. Opens no file or endpoint.
 ///
-/// - An invalid value: `invalid_argument`, with one line that names the property, its value and the allowed values.
-/// - An unknown name below `IceGrid.` or `Muster.`: `invalid_argument`, with the most similar known name.
+/// - An invalid value gives `invalid_argument`. The message names the property, its value and the allowed values.
+/// - An unknown `IceGrid.*` or `Muster.*` name gives `invalid_argument`. The message suggests a similar known name.
 ///   A warning would not be enough, because the misspelt property may be a security setting.
-/// - A property of a node, or an IceGrid property that has no effect in Muster: a warning.
+/// - A property of a node, or an IceGrid property that has no effect in Muster, gives a warning.
 /// - Properties of other subsystems (`Ice.`, `IceSSL.` …) are ignored unless the registry needs them.
 [[nodiscard]] result<settings_with_warnings> read_registry_settings(const property_map& properties,
                                                                     const start_options& start = {});

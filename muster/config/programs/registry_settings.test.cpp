@@ -121,7 +121,7 @@ TEST(registry_settings, fill_in_the_defaults_of_ice) {
 }
 
 /// An allowed value that is not the default.
-std::string other_value(const property_spec& spec) {
+std::string non_default_value(const property_spec& spec) {
   switch (spec.kind) {
     case value_kind::boolean: return spec.default_value == "0" ? "1" : "0";
     case value_kind::endpoints:
@@ -147,12 +147,13 @@ TEST(registry_settings, let_every_supported_property_have_an_effect) {
     }
     if (spec.support_level != support::supported) continue;
     property_map changed = base;
-    changed[std::string{spec.name}] = spec.name == "IceGrid.InstanceName" ? "Third" : other_value(spec);
+    // `base` already takes the instance name "Other" from its locator.
+    changed[std::string{spec.name}] = spec.name == "IceGrid.InstanceName" ? "Third" : non_default_value(spec);
     EXPECT_FALSE(settings_of(changed) == before) << spec.name;
   }
 }
 
-// Names.
+// Property names.
 
 TEST(registry_settings, refuse_a_misspelt_name_and_suggest_the_nearest) {
   EXPECT_EQ(
@@ -417,7 +418,7 @@ TEST(registry_settings, warn_about_a_null_verifier_of_another_instance) {
               Contains(HasSubstr("which has H/NullPermissionsVerifier")));
 }
 
-// Access.
+// Security warnings.
 
 TEST(registry_settings, warn_about_unprotected_endpoints_except_with_nowarn) {
   const property_map unprotected = master_with(R"(IceGrid.Registry.Client.Endpoints=tcp -p 4061
