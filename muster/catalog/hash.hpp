@@ -6,9 +6,9 @@
 
 namespace muster::catalog {
 
-/// Hashes bytes with one wide multiplication for every eight of them. The hash is the same in every process. So the
-/// order in which the catalog's hash maps are iterated depends only on their content, and the trace of a simulation is
-/// reproducible. Collisions make the maps slower, but not wrong.
+/// A hash function that needs one 128-bit multiplication per eight bytes. It has no random seed. So the catalog's maps
+/// iterate in the same order in every process, which keeps simulations reproducible. Collisions make the maps slower,
+/// but not wrong.
 [[nodiscard]] inline std::uint64_t hash_bytes(std::string_view text, std::uint64_t seed = 0) noexcept {
   constexpr std::uint64_t odd_a = 0x9e3779b97f4a7c15U;
   constexpr std::uint64_t odd_b = 0xd1b54a32d192ed03U;

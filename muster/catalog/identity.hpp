@@ -8,7 +8,7 @@
 
 namespace muster::catalog {
 
-/// A view of the identity of an Ice object. The null proxy has an identity with two empty parts.
+/// A view of the identity of an Ice object.
 struct identity_view {
   std::string_view name;
   std::string_view category;
@@ -16,6 +16,7 @@ struct identity_view {
   friend bool operator==(const identity_view&, const identity_view&) = default;
   friend auto operator<=>(const identity_view&, const identity_view&) = default;
 
+  /// True for the identity of the null proxy.
   [[nodiscard]] bool is_none() const noexcept { return name.empty() && category.empty(); }
 };
 
@@ -24,8 +25,8 @@ struct identity_view {
   return {std::string{id.name}, std::string{id.category}};
 }
 
-/// `category/name` with the escapes of Ice's text form (mode "Unicode"). The pattern of `Admin::getAllObjectInfos` is
-/// matched against this text.
+/// Returns `category/name`, escaped as by Ice's `identityToString` in Unicode mode. `Admin::getAllObjectInfos` matches
+/// its pattern against this text.
 [[nodiscard]] std::string to_text(identity_view id);
 
 }  // namespace muster::catalog

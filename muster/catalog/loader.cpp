@@ -18,17 +18,17 @@ namespace {
   const auto parsed = read_object_row(value);
   if (!parsed) return fail(parsed.error());
   state_editor editor{loaded};
-  const auto before = editor.put_object(object::make(editor.intern_type(parsed->type), parsed->proxy, key));
-  if (before != nullptr) return fail(errc::corrupt, "object `{}' already exists", to_text(before->identity()));
+  const auto replaced = editor.put_object(object::make(editor.intern_type(parsed->type), parsed->proxy, key));
+  if (replaced != nullptr) return fail(errc::corrupt, "object `{}' already exists", to_text(replaced->identity()));
   return {};
 }
 
 [[nodiscard]] result<void> add_adapter_row(state& loaded, std::uint64_t key, byte_view value) {
   const auto parsed = read_adapter_row(value);
   if (!parsed) return fail(parsed.error());
-  const auto before =
+  const auto replaced =
       state_editor{loaded}.put_adapter(adapter::make(parsed->id, parsed->replica_group, parsed->proxy, key));
-  if (before != nullptr) return fail(errc::corrupt, "adapter `{}' already exists", parsed->id);
+  if (replaced != nullptr) return fail(errc::corrupt, "adapter `{}' already exists", parsed->id);
   return {};
 }
 
@@ -55,8 +55,8 @@ result<void> loader::add(std::uint8_t table_number, std::uint64_t key, byte_view
 }
 
 result<state> loader::finish() {
-  // Applications are inserted after all other rows. If an application defines an adapter or object with the same id as
-  // a dynamically registered one, the dynamic one keeps the id.
+  // Applications are inserted last, because a dynamically registered adapter or object keeps its id even if an
+  // application defines the same id.
   std::vector<ref<application>> expanded;
   std::set<std::string_view> names;
   for (const auto& [key, info] : applications_) {

@@ -11,16 +11,16 @@
 
 namespace muster::catalog {
 
-/// Rebuilds a `state` from its rows, which may come in any order. A replica uses it to load its store at the start, and
-/// a slave uses it to load a snapshot from the master.
+/// Rebuilds a `state` from its database rows, which may come in any order. A replica loads its database this way when
+/// it starts, and a slave loads the master's snapshot this way.
 class loader {
  public:
   /// Fails with `corrupt` for an invalid row, and with `incompatible` for an unknown table or version. The message
   /// names the row's table and key. The loader is unusable after an error.
   [[nodiscard]] result<void> add(std::uint8_t table, std::uint64_t key, byte_view value);
 
-  /// Returns the state of all added rows and leaves the loader empty. `corrupt` if two applications have the same name.
-  /// An application that is invalid, or clashes with other rows, is loaded together with a list of its problems.
+  /// Returns the state of all added rows and leaves the loader empty. Fails with `corrupt` if two applications have the
+  /// same name. An application that is invalid, or uses ids that are taken, is loaded with a list of its problems.
   [[nodiscard]] result<state> finish();
 
  private:

@@ -17,7 +17,7 @@
 namespace muster::catalog {
 namespace {
 
-/// The content of a store.
+/// A database: maps (table, key) to the value of the row.
 using row_store = std::map<std::pair<std::uint8_t, std::uint64_t>, bytes>;
 
 void write(row_store& store, const std::vector<row>& rows) {
@@ -47,7 +47,7 @@ void write(row_store& store, const std::vector<row>& rows) {
   return rows;
 }
 
-/// Checks the rules in the class comment of `state`.
+/// Checks that the maps of `current` agree with each other.
 void expect_consistent(const state& current) {
   std::size_t indexed_objects = 0;
   for (const auto& type : current.types()) {
@@ -144,36 +144,37 @@ TEST(loader, returns_an_empty_state_without_rows) {
 TEST(row, keeps_its_format) {
   // Existing databases contain these bytes. A change of the layout needs a new version (docs/protocols/catalog.md).
   const auto proxy = encoded_proxy::indirect({"o", ""}, "A");
-  const bytes encoded{13, 1, 'o', 0, 0, 0, 0, 1, 0, 1, 1, 0, 1, 'A'};
+  const bytes proxy_field{13, 1, 'o', 0, 0, 0, 0, 1, 0, 1, 1, 0, 1, 'A'};
   bytes object_value{1, 1, 'T'};
-  object_value.insert(object_value.end(), encoded.begin(), encoded.end());
-  EXPECT_EQ(row_of(*object::make(interned::make("T"), proxy.content(), 7)), (row{1, 7, object_value}));
+  object_value.insert(object_value.end(), proxy_field.begin(), proxy_field.end());
+  EXPECT_EQ(row_of(*object::make(interned::make("T"), proxy.content(), /*row_key=*/7)), (row{1, 7, object_value}));
   bytes adapter_value{1, 1, 'A', 1, 'G'};
-  adapter_value.insert(adapter_value.end(), encoded.begin(), encoded.end());
-  EXPECT_EQ(row_of(*adapter::make("A", "G", proxy.content(), 8)), (row{2, 8, adapter_value}));
+  adapter_value.insert(adapter_value.end(), proxy_field.begin(), proxy_field.end());
+  EXPECT_EQ(row_of(*adapter::make("A", "G", proxy.content(), /*row_key=*/8)), (row{2, 8, adapter_value}));
 }
 
 TEST(loader, refuses_a_row_that_is_damaged_and_names_it) {
   loader row_loader;
-  const auto refused = row_loader.add(1, 77, bytes{1, 200});
+  const auto refused = row_loader.add(/*table=*/1, /*key=*/77, bytes{1, 200});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::corrupt);
   EXPECT_EQ(refused.error().message.find("table 1, key 77: "), 0U) << refused.error().message;
 }
 
 TEST(loader, refuses_tables_and_versions_that_it_does_not_know) {
-  EXPECT_EQ(loader{}.add(9, 1, bytes{1}).error().code, errc::incompatible);
-  EXPECT_EQ(loader{}.add(1, 1, bytes{2, 0, 0}).error().code, errc::incompatible);
+  EXPECT_EQ(loader{}.add(/*table=*/9, /*key=*/1, bytes{1}).error().code, errc::incompatible);
+  // The first byte of a value is its version.
+  EXPECT_EQ(loader{}.add(/*table=*/1, /*key=*/1, bytes{2, 0, 0}).error().code, errc::incompatible);
 }
 
 TEST(loader, refuses_the_same_record_twice) {
   loader row_loader;
   const auto object = row_of(*object::make(interned::make("::T"), sample::direct({"o", ""}, 1).content(), 1));
-  ASSERT_TRUE(row_loader.add(object.table, 1, *object.value));
-  EXPECT_EQ(row_loader.add(object.table, 2, *object.value).error().code, errc::corrupt);
+  ASSERT_TRUE(row_loader.add(object.table, /*key=*/1, *object.value));
+  EXPECT_EQ(row_loader.add(object.table, /*key=*/2, *object.value).error().code, errc::corrupt);
   const auto adapter = row_of(*adapter::make("A", "", sample::direct({"o", ""}, 1).content(), 1));
-  ASSERT_TRUE(row_loader.add(adapter.table, 1, *adapter.value));
-  EXPECT_EQ(row_loader.add(adapter.table, 2, *adapter.value).error().code, errc::corrupt);
+  ASSERT_TRUE(row_loader.add(adapter.table, /*key=*/1, *adapter.value));
+  EXPECT_EQ(row_loader.add(adapter.table, /*key=*/2, *adapter.value).error().code, errc::corrupt);
 }
 
 TEST(loader, refuses_two_applications_with_one_name) {
@@ -181,10 +182,10 @@ TEST(loader, refuses_two_applications_with_one_name) {
   std::vector<row> rows;
   const auto descriptor =
       std::make_shared<const IceGrid::ApplicationDescriptor>(sample::descriptors::application("app"));
-  ASSERT_TRUE(apply(current, add_application{"u", {}, descriptor}, 1, rows));
+  ASSERT_TRUE(apply(current, add_application{"u", {}, descriptor}, /*serial=*/1, rows));
   loader row_loader;
-  ASSERT_TRUE(row_loader.add(rows[0].table, 1, *rows[0].value));
-  ASSERT_TRUE(row_loader.add(rows[0].table, 2, *rows[0].value));
+  ASSERT_TRUE(row_loader.add(rows[0].table, /*key=*/1, *rows[0].value));
+  ASSERT_TRUE(row_loader.add(rows[0].table, /*key=*/2, *rows[0].value));
   EXPECT_EQ(row_loader.finish().error().code, errc::corrupt);
 }
 
@@ -192,7 +193,7 @@ RC_GTEST_PROP(loader, reads_damaged_rows_without_harm, ()) {
   auto damaged = row_of(*adapter::make("A", "G", sample::direct({"o", ""}, 1).content(), 1)).value.value();
   damaged[*rc::gen::inRange<std::size_t>(0, damaged.size())] = *rc::gen::arbitrary<std::uint8_t>();
   loader row_loader;
-  const auto added = row_loader.add(*rc::gen::inRange<std::uint8_t>(0, 5), 1, damaged);
+  const auto added = row_loader.add(*rc::gen::inRange<std::uint8_t>(0, 5), /*key=*/1, damaged);
   const auto finished = row_loader.finish();
   if (finished) expect_consistent(*finished);
   RC_ASSERT((added.has_value() || !added.error().message.empty()));
@@ -207,7 +208,9 @@ TEST(row_cursor, reads_its_own_copy_while_the_catalog_changes) {
   row_cursor cursor{current};
   std::set<std::uint64_t> keys;
   keys.insert(cursor.next()->key);
-  for (int i = 1; i <= 100; ++i) ASSERT_TRUE(apply(current, remove_object{{std::to_string(i), ""}}, 200, rows));
+  for (int i = 1; i <= 100; ++i) {
+    ASSERT_TRUE(apply(current, remove_object{{std::to_string(i), ""}}, /*serial=*/200, rows));
+  }
   row_cursor moved = std::move(cursor);
   while (const auto next_row = moved.next()) keys.insert(next_row->key);
   EXPECT_EQ(keys.size(), 100U);
@@ -231,8 +234,8 @@ TEST(state, is_read_by_other_threads_while_it_changes) {
     }};
     for (std::uint64_t i = 0; i != 20; ++i) {
       const auto port = static_cast<std::uint16_t>(round * 20 + static_cast<int>(i));
-      EXPECT_TRUE(
-          apply(current, set_adapter{std::to_string(i * 7), "G", sample::direct({"d", ""}, port)}, 1'000, rows));
+      EXPECT_TRUE(apply(current, set_adapter{std::to_string(i * 7), "G", sample::direct({"d", ""}, port)},
+                        /*serial=*/1'000, rows));
     }
     reader.join();
   }

@@ -11,8 +11,8 @@
 
 namespace muster::catalog {
 
-/// A well-known object. It is one heap block: a header of 24 bytes, followed by the encoded proxy. The proxy begins
-/// with the identity.
+/// A well-known object: one that clients look up by its identity. It is one heap block: a header of 24 bytes, followed
+/// by the encoded proxy, which begins with the identity.
 class object final : public counted<object> {
  public:
   /// An object that was registered directly, not by an application. `row_key` is the serial number of the change that
@@ -27,33 +27,33 @@ class object final : public counted<object> {
   [[nodiscard]] const ref<interned>& type_ref() const noexcept { return type_; }
   /// The encoded proxy, as Ice writes it.
   [[nodiscard]] byte_view proxy() const noexcept {
-    return {reinterpret_cast<const std::uint8_t*>(this + 1), proxy_bytes_ & ~deployed_bit};
+    return {reinterpret_cast<const std::uint8_t*>(this + 1), proxy_size_and_flag_ & ~deployed_flag};
   }
 
-  [[nodiscard]] bool is_deployed() const noexcept { return (proxy_bytes_ & deployed_bit) != 0; }
+  [[nodiscard]] bool is_deployed() const noexcept { return (proxy_size_and_flag_ & deployed_flag) != 0; }
   /// The application that the object belongs to; empty if there is none.
   [[nodiscard]] std::string_view application() const noexcept {
     return is_deployed() ? owner_.application->text() : "";
   }
-  /// 0 for an object of an application.
+  /// The key of the database row; 0 if an application defines the object.
   [[nodiscard]] std::uint64_t row_key() const noexcept { return is_deployed() ? 0 : owner_.row_key; }
 
  private:
-  static constexpr std::uint32_t deployed_bit = 0x80000000U;
+  static constexpr std::uint32_t deployed_flag = 0x80000000U;
 
-  /// `application` is the active member if `deployed_bit` is set in `proxy_bytes_`.
+  /// `application` is the active member if `deployed_flag` is set in `proxy_size_and_flag_`.
   union owner {
     std::uint64_t row_key;
     const interned* application;  // holds one reference, which `destroy` releases
   };
 
-  object(ref<interned> type, std::uint32_t proxy_bytes, std::uint64_t row_key) noexcept
-      : proxy_bytes_{proxy_bytes}, type_{std::move(type)}, owner_{.row_key = row_key} {}
-  object(ref<interned> type, std::uint32_t proxy_bytes, const interned* application) noexcept
-      : proxy_bytes_{proxy_bytes | deployed_bit}, type_{std::move(type)}, owner_{.application = application} {}
+  object(ref<interned> type, std::uint32_t proxy_size, std::uint64_t row_key) noexcept
+      : proxy_size_and_flag_{proxy_size}, type_{std::move(type)}, owner_{.row_key = row_key} {}
+  object(ref<interned> type, std::uint32_t proxy_size, const interned* application) noexcept
+      : proxy_size_and_flag_{proxy_size | deployed_flag}, type_{std::move(type)}, owner_{.application = application} {}
   ~object() = default;
 
-  std::uint32_t proxy_bytes_;
+  std::uint32_t proxy_size_and_flag_;
   ref<interned> type_;
   owner owner_;
 };

@@ -19,20 +19,20 @@ struct claimant {
   ref<application> record;
   descriptor::contents owned{};
   std::map<std::string_view, std::size_t> server_positions{};  // from id to index in `owned.servers`
-  bool has_lost{false};
+  bool has_lost_an_id{false};
 };
 
 /// Grants each id to the first entry that claims it. The maps record the owner of each id: the name of an application,
 /// or an empty string for a dynamic registration.
-class name_grants {
+class id_arbiter {
  public:
-  name_grants(const state& dynamic, disputed_names& disputed) : dynamic_{dynamic}, disputed_{disputed} {}
+  id_arbiter(const state& dynamic, disputed_names& disputed) : dynamic_{dynamic}, disputed_{disputed} {}
 
   void claim_groups(claimant& app) {
     for (const auto& group : app.record->expanded->replica_groups) {
       const claim_context context{app, location_text(app.record->id(), group)};
       if (!claim_adapter_id(context, "replica group", group.id)) continue;
-      owned_groups_.insert(group.id);
+      granted_groups_.insert(group.id);
       auto& owned = app.owned.replica_groups.emplace_back(group);
       std::vector<descriptor::object_entry> no_allocatables;
       claim_objects(context, owned.objects, no_allocatables);
@@ -58,7 +58,7 @@ class name_grants {
 
   void record_loss(const claim_context& context, const std::string& name, const error& reason) {
     disputed_.insert(name);
-    context.app.has_lost = true;
+    context.app.has_lost_an_id = true;
     if (context.app.owned.problems.size() < descriptor::diagnostics_max) {
       context.app.owned.problems.push_back(reason.message);
     }
@@ -66,7 +66,7 @@ class name_grants {
   }
 
   void claim_server(claimant& app, const descriptor::server_entry& server) {
-    if (const auto [owner, is_new] = servers_.emplace(server.id, app.record->id()); !is_new) {
+    if (const auto [owner, is_new] = server_owners_.emplace(server.id, app.record->id()); !is_new) {
       const claim_context context{app, location_text(app.record->id(), server)};
       record_loss(context, server.id, name_taken(context.location, "server", server.id, owner->second));
       return;
@@ -79,10 +79,10 @@ class name_grants {
     const auto position = app.server_positions.find(adapter.server);
     if (position == app.server_positions.end()) return;  // the adapter's server has lost its id to another server
     const claim_context context{app, location_text(app.record->id(), adapter), &app.owned.servers[position->second]};
-    // The nodes differ if the application defines this server id twice, and the adapter belongs to the losing server.
+    // An application may define the same server id on two nodes. Skip the adapters of the server that lost the id.
     if (context.server->node != adapter.node || !claim_adapter_id(context, "adapter", adapter.id)) return;
     auto& owned = app.owned.adapters.emplace_back(adapter);
-    if (!adapter.replica_group.empty() && !owned_groups_.contains(adapter.replica_group)) {
+    if (!adapter.replica_group.empty() && !granted_groups_.contains(adapter.replica_group)) {
       record_loss(context, adapter.replica_group, group_missing(context.location, adapter.replica_group));
       owned.replica_group.clear();
     }
@@ -90,19 +90,21 @@ class name_grants {
   }
 
   [[nodiscard]] bool claim_adapter_id(const claim_context& context, std::string_view kind, const std::string& id) {
-    if (dynamic_.find_adapter(id) != nullptr || dynamic_.find_replica_group(id) != nullptr) adapters_.emplace(id, "");
-    const auto [owner, is_new] = adapters_.emplace(id, context.app.record->id());
+    if (dynamic_.find_adapter(id) != nullptr || dynamic_.find_replica_group(id) != nullptr) {
+      adapter_owners_.emplace(id, "");
+    }
+    const auto [owner, is_new] = adapter_owners_.emplace(id, context.app.record->id());
     if (!is_new) record_loss(context, id, name_taken(context.location, kind, id, owner->second));
     return is_new;
   }
 
-  /// Removes the objects that already have an owner, and claims the rest. An object in both lists is no clash.
+  /// Removes the objects that already have an owner, and claims the rest. The same object may be in both lists.
   void claim_objects(const claim_context& context, std::vector<descriptor::object_entry>& objects,
                      std::vector<descriptor::object_entry>& allocatables) {
     const auto is_lost = [&](const descriptor::object_entry& entry) {
-      if (dynamic_.find_object(view_of(entry.id)) != nullptr) objects_.emplace(entry.id, "");
-      const auto owner = objects_.find(entry.id);
-      if (owner == objects_.end()) return false;
+      if (dynamic_.find_object(view_of(entry.id)) != nullptr) object_owners_.emplace(entry.id, "");
+      const auto owner = object_owners_.find(entry.id);
+      if (owner == object_owners_.end()) return false;
       record_loss(context, entry.id.name,
                   name_taken(context.location, "object", to_text(view_of(entry.id)), owner->second));
       return true;
@@ -110,16 +112,16 @@ class name_grants {
     std::erase_if(objects, is_lost);
     std::erase_if(allocatables, is_lost);
     for (const auto* list : {&objects, &allocatables}) {
-      for (const auto& entry : *list) objects_.emplace(entry.id, context.app.record->id());
+      for (const auto& entry : *list) object_owners_.emplace(entry.id, context.app.record->id());
     }
   }
 
   const state& dynamic_;
   disputed_names& disputed_;
-  std::map<std::string_view, std::string_view> servers_;
-  std::map<std::string_view, std::string_view> adapters_;  // also the replica groups
-  std::map<Ice::Identity, std::string_view> objects_;
-  std::set<std::string_view> owned_groups_;
+  std::map<std::string_view, std::string_view> server_owners_;
+  std::map<std::string_view, std::string_view> adapter_owners_;  // includes replica groups
+  std::map<Ice::Identity, std::string_view> object_owners_;
+  std::set<std::string_view> granted_groups_;
 };
 
 }  // namespace
@@ -136,14 +138,14 @@ ownership decide_ownership(const state& dynamic, std::vector<ref<application>> a
     owned.problems = record->expanded->problems;
   }
   ownership decision;
-  name_grants grants{dynamic, decision.disputed};
-  for (auto& app : claimants) grants.claim_groups(app);
+  id_arbiter arbiter{dynamic, decision.disputed};
+  for (auto& app : claimants) arbiter.claim_groups(app);
   for (const bool from_templates : {false, true}) {
-    for (auto& app : claimants) grants.claim_servers(app, from_templates);
+    for (auto& app : claimants) arbiter.claim_servers(app, from_templates);
   }
   for (auto& app : claimants) {
     auto owned =
-        app.has_lost ? std::make_shared<const descriptor::contents>(std::move(app.owned)) : app.record->expanded;
+        app.has_lost_an_id ? std::make_shared<const descriptor::contents>(std::move(app.owned)) : app.record->expanded;
     decision.applications.emplace_back(new application{*app.record, std::move(owned)});
   }
   return decision;

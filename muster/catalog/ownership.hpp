@@ -11,14 +11,14 @@ struct ownership {
   disputed_names disputed;
 };
 
-/// Gives each id of a server, adapter, replica group or object one owner. The database may come from an earlier version
-/// of Muster, which did not expand templates. So stored applications may clash with each other, within themselves, or
-/// with the dynamic registrations in `dynamic`. `dynamic` must have no applications.
+/// Gives each id one owner among the *entries* (servers, adapters, replica groups and objects) of `applications` and
+/// the dynamic registrations in `dynamic`. `dynamic` must have no applications. Ids can clash because an earlier
+/// version of Muster ignored templates: it accepted an application without checking the ids in its templates.
 ///
-/// Dynamic registrations rank first, then entries that do not come from a template. Entries from templates rank last:
-/// the earlier version ignored them, and they must not displace an entry that it served. At equal rank the older
-/// application wins. An entry that loses its id is left out, and a problem is recorded for its application and its
-/// server. The result depends only on the stored rows, not on their history.
+/// Dynamic registrations rank first, then entries that do not come from a template. Entries from templates rank last,
+/// so that an upgrade displaces no entry that was in use. At equal rank the older application wins. An entry that loses
+/// its id is left out, and a problem is recorded for its application and its server. The result depends only on the
+/// stored rows, not on the changes that led to them.
 [[nodiscard]] ownership decide_ownership(const state& dynamic, std::vector<ref<application>> applications);
 
 }  // namespace muster::catalog

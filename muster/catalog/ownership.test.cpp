@@ -9,8 +9,8 @@
 namespace muster::catalog {
 namespace {
 
-/// A catalog that replays the log of a master that did not expand server templates. Such a master could not see that a
-/// templated server uses a name that is taken, so its log may contain clashes of names.
+/// An earlier version of Muster did not expand server templates, so it accepted templated servers whose names were
+/// taken. `apply_logged` replays a change as if that version had logged it. `propose` validates the change first.
 class clashes : public ::testing::Test {
  protected:
   using descriptor_ptr = std::shared_ptr<IceGrid::ApplicationDescriptor>;

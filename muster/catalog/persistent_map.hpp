@@ -12,20 +12,20 @@
 
 namespace muster::catalog {
 
-/// A map with value semantics from keys to shared records. A copy only increments one reference count. After a change,
+/// Maps keys to shared records, and has value semantics. A copy only increments one reference count. After a change,
 /// the copy still shares all nodes with the original, except those on the path to the changed record. The map is a hash
-/// trie with 32 branches (Bagwell, "Ideal Hash Trees", 2001), in canonical form as in Steindorfer and Vinju,
-/// "Optimizing Hash-Array Mapped Tries" (2015). So maps with equal content iterate in the same order, even if they
-/// were built by different changes.
+/// trie with 32 branches (Bagwell, "Ideal Hash Trees", 2001). The trie is *canonical*: its shape depends only on its
+/// content (Steindorfer and Vinju, "Optimizing Hash-Array Mapped Tries", 2015). So maps with equal content iterate in
+/// the same order.
 ///
-/// `Index` defines the records and their keys: the types `record` (a `counted`) and `key`, and the functions
-/// `key_of(record)` and `hash(key)`. Keys must be comparable and cheap to copy, such as views into the record.
+/// `Index` defines the records and their keys: the types `record` and `key`, and the functions `key_of(record)` and
+/// `hash(key)`. Records derive from `counted`. Keys must be comparable and cheap to copy, like a `string_view`.
 ///
 /// Any thread may read a map, or copy it. Only one thread may change a given copy. Nodes that are not shared are
 /// changed in place, so loading many records copies nothing, and a series of changes copies each shared node at most
 /// once.
 ///
-/// Memory: a slot of 8 bytes per record, and about the same again for nodes. find, set and erase are O(log32 n).
+/// The trie takes about 16 bytes per record, including an 8-byte slot. `find`, `set` and `erase` are O(log32 n).
 template <typename Index>
 class persistent_map {
  public:
@@ -50,16 +50,16 @@ class persistent_map {
   [[nodiscard]] bool empty() const noexcept { return root_ == nullptr; }
   /// Whether one map is an unchanged copy of the other. O(1).
   [[nodiscard]] bool is_same_as(const persistent_map& other) const noexcept { return root_ == other.root_; }
-  /// Null if the map is empty. For traversals that skip the nodes which two maps share.
+  /// Null if the map is empty. With the roots, a comparison of two maps can skip their shared nodes.
   [[nodiscard]] const trie_node<record>* root() const noexcept { return root_; }
 
-  /// The record, or null. It lives as long as any map that contains it.
+  /// Returns null if the key is missing. A record lives as long as any map that contains it.
   [[nodiscard]] const record* find(const key& search_key) const noexcept {
     return lookup</*OnlyUnshared=*/false>(root_, search_key);
   }
 
-  /// The record, to be changed in place except for its key. Null if the record or a node above it is shared; then `set`
-  /// a changed copy instead.
+  /// Like `find`, but the caller may change the record, except for its key. Also returns null if the record or a node
+  /// above it is shared. In that case, copy the record and pass the copy to `set`.
   [[nodiscard]] record* find_unshared(const key& search_key) noexcept {
     return const_cast<record*>(lookup</*OnlyUnshared=*/true>(root_, search_key));
   }
@@ -69,7 +69,7 @@ class persistent_map {
     const auto hash = Index::hash(Index::key_of(*added));
     const record* leaf = added.detach();
     if (root_ == nullptr) {
-      root_ = node::make(bit_at(hash, 0), /*slots=*/1, /*records=*/1);
+      root_ = node::make(bit_at(hash, /*shift=*/0), /*slots=*/1, /*records=*/1);
       root_->at(0) = slot{leaf};
       return {};
     }
@@ -87,13 +87,13 @@ class persistent_map {
     } else if (rest.leaf() == nullptr) {
       root_ = nullptr;
     } else {
-      root_ = node::make(bit_at(Index::hash(Index::key_of(*rest.leaf())), 0), /*slots=*/1, /*records=*/1);
+      root_ = node::make(bit_at(Index::hash(Index::key_of(*rest.leaf())), /*shift=*/0), /*slots=*/1, /*records=*/1);
       root_->at(0) = rest;
     }
     return ref<record>{removed, /*add_ref=*/false};
   }
 
-  /// The k-th record of the iteration, k < size(), in O(32 log32 n). With a random k this is a uniform choice.
+  /// Returns the k-th record in iteration order; k must be less than `size()`. Reads up to 32 slots per level.
   [[nodiscard]] const record& nth(std::size_t k) const noexcept {
     MUSTER_INVARIANT(k < size(), "k is less than the size");
     const node* current = root_;
@@ -162,7 +162,7 @@ class persistent_map {
     return nullptr;
   }
 
-  /// Takes over the references to `current` and `leaf`. Sets `leaf` to the replaced record, or to null.
+  /// Takes ownership of one reference each to `current` and `leaf`. Sets `leaf` to the replaced record, or to null.
   [[nodiscard]] static node* insert(node* current, unsigned shift, std::uint64_t hash, const record*& leaf) noexcept {
     if (shift >= hash_bits) return insert_colliding(current, leaf);
     const auto bit = bit_at(hash, shift);
@@ -223,7 +223,7 @@ class persistent_map {
 
   /// Removes `search_key` from `current`, which must contain it, and takes over the reference to `current`. Returns the
   /// remainder of `current`: a node, a single record, or an empty slot. A single record is returned without its node,
-  /// to keep the canonical form.
+  /// because in a canonical trie only the root may hold just one record.
   [[nodiscard]] static slot remove(node* current, unsigned shift, std::uint64_t hash, const key& search_key,
                                    const record*& removed) noexcept {
     const std::uint32_t bit = shift < hash_bits ? bit_at(hash, shift) : 0;
@@ -251,8 +251,8 @@ class persistent_map {
   node* root_{nullptr};
 };
 
-/// Visits the records in an order that their hashes determine. It holds no reference, so the map must not be changed or
-/// destroyed while the iterator is in use.
+/// Visits the records in an order that their hashes determine. The iterator does not keep the nodes alive, so the map
+/// must not be changed or destroyed while the iterator is in use.
 template <typename Index>
 class persistent_map<Index>::iterator {
  public:

@@ -18,7 +18,7 @@ struct entry final : counted<entry> {
   int value;
 };
 
-/// Hashes with only `Bits` significant bits, so that a test can choose how often small keys collide.
+/// Keeps only the lowest `Bits` bits of each hash. The fewer bits, the more keys collide.
 template <unsigned Bits>
 struct by_key {
   using record = entry;
@@ -53,8 +53,8 @@ void put(Map& map, int key, int value) {
   map.set(ref<entry>{new entry{key, value}});
 }
 
-/// A step n >= 0 sets the key n, and a step -n erases the key n. After each step whose key is a multiple of 8, the test
-/// keeps a copy of the map.
+/// Applies `steps` to a `persistent_map` and a `std::map`, and compares them. For example, 5 sets the key 5, and -5
+/// erases it. Copies taken along the way must keep their content.
 template <unsigned Bits>
 void behaves_like_a_map(const std::vector<int>& steps) {
   persistent_map<by_key<Bits>> map;

@@ -43,8 +43,8 @@ struct group_deployment {
 using adapter_map = persistent_map<by_id<adapter>>;
 using deployed_adapter_map = persistent_map<by_id<deployed_adapter>>;
 
-/// A replica group. It is either deployed by an application or formed by the dynamic adapters that name it. A dynamic
-/// group is removed with its last member.
+/// A replica group is *deployed* if an application describes it. Otherwise it is *dynamic*: its members are adapters
+/// that registered themselves with the group's id, and it is removed with its last member.
 struct replica_group final : counted<replica_group> {
   explicit replica_group(std::string_view id) : name{id} {}
   replica_group(const replica_group& other)
@@ -59,8 +59,8 @@ struct replica_group final : counted<replica_group> {
 
   std::string name;
   std::shared_ptr<const group_deployment> deployment;  ///< null for a dynamic group
-  adapter_map members;                                 ///< dynamic adapters
-  deployed_adapter_map deployed_members;               ///< adapters of the applications' servers
+  adapter_map members;                                 ///< adapters of a dynamic group
+  deployed_adapter_map deployed_members;               ///< adapters of a deployed group
 };
 
 }  // namespace muster::catalog

@@ -7,13 +7,13 @@
 
 namespace muster::catalog {
 
-/// The tables of the store. The numbers are part of the format on disk and between replicas.
+/// The tables of the database. The numbers are part of the format on disk and between replicas.
 enum class table : std::uint8_t { objects = 1, adapters = 2, applications = 3 };
 
-/// A write to the store: a record with its key, or the erasure of the record if there is no value.
+/// A write to the database. It stores `value` under `key`, or erases the record if there is no value.
 ///
 /// The key is the serial number of the change that created the record; each change creates at most one record. Later
-/// changes of the record keep the key. So the store needs no names as keys (names can be long), and new rows are always
+/// changes of the record keep the key. Unlike names, serial numbers are short and increasing, so new rows are always
 /// appended at the end of a table.
 struct row {
   std::uint8_t table{0};

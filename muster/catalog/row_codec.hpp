@@ -12,7 +12,7 @@
 
 namespace muster::catalog {
 
-/// The row of a record. The first byte of the value is the version of its format:
+/// Encodes a record as a database row. The first byte of the value is the version of its format:
 ///
 ///     object        1, type, proxy
 ///     adapter       1, id, replica group, proxy
@@ -27,8 +27,7 @@ namespace muster::catalog {
 /// The row that erases a record.
 [[nodiscard]] row erasure_row(table target_table, std::uint64_t key);
 
-/// The decoded value of a row; the members point into the value's bytes. The functions below fail with `corrupt` for
-/// malformed bytes, and with `incompatible` for another version.
+/// The decoded values of rows. The members point into the encoded bytes.
 struct object_row {
   std::string_view type;
   byte_view proxy;  ///< known to be well formed
@@ -38,6 +37,7 @@ struct adapter_row {
   std::string_view replica_group;
   byte_view proxy;  ///< known to be well formed
 };
+/// These functions fail with `corrupt` for malformed bytes, and with `incompatible` for an unknown version.
 [[nodiscard]] result<object_row> read_object_row(byte_view value);
 [[nodiscard]] result<adapter_row> read_adapter_row(byte_view value);
 [[nodiscard]] result<std::shared_ptr<const IceGrid::ApplicationInfo>> read_application_row(byte_view value);

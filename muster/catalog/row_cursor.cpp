@@ -15,7 +15,7 @@ row_cursor::row_cursor(state snapshot)
 
 std::optional<row> row_cursor::next() {
   for (; object_ != std::default_sentinel; ++object_) {
-    if (object_->is_deployed()) continue;  // it is part of its application's row
+    if (object_->is_deployed()) continue;  // the object is stored in its application's row
     auto next_row = row_of(*object_);
     ++object_;
     return next_row;

@@ -8,13 +8,13 @@
 namespace muster::catalog {
 
 /// Returns the rows of a state one by one, for a snapshot or a backup. It holds its own copy of the state, so the
-/// catalog may change meanwhile. The rows are ordered by table, then by the hash of their identity, id or name.
+/// catalog may change meanwhile. Objects come first, then adapters, then applications, each in hash order.
 class row_cursor {
  public:
   explicit row_cursor(state snapshot);
   row_cursor(const row_cursor&) = delete;
   row_cursor& operator=(const row_cursor&) = delete;
-  // A move is safe, because the iterators point to the tree nodes of the state's maps, which are on the heap.
+  // A move is safe, because the iterators point to the trie nodes of the state's maps, which are on the heap.
   row_cursor(row_cursor&&) noexcept = default;
   row_cursor& operator=(row_cursor&&) noexcept = default;
   ~row_cursor() = default;

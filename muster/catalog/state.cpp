@@ -25,8 +25,8 @@ namespace {
          (left.info == right.info || descriptor::encode(*left.info) == descriptor::encode(*right.info));
 }
 
-// The following records are indexes, derived from the objects, adapters and applications that the functions above
-// compare in full. So comparing a few sizes and names is enough to detect an inconsistent index.
+// The functions above compare objects, adapters and applications in full. All other records are derived from those, so
+// the functions below only spot-check a few fields.
 
 [[nodiscard]] bool same(const objects_of_type& left, const objects_of_type& right) {
   return left.objects.size() == right.objects.size();

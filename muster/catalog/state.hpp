@@ -19,7 +19,7 @@ using server_map = persistent_map<by_id<deployed_server>>;
 using group_map = persistent_map<by_id<replica_group>>;
 using application_map = persistent_map<by_id<application>>;
 
-/// The objects of one type. The entry is removed with its last object.
+/// The objects of one type. The state drops this record when its last object is removed.
 struct objects_of_type final : counted<objects_of_type> {
   explicit objects_of_type(ref<interned> in_type) noexcept : type{std::move(in_type)} {}
   objects_of_type(const objects_of_type& other) noexcept
@@ -43,13 +43,13 @@ using disputed_names = std::set<std::string, std::less<>>;
 /// Only `apply` and `replay` (apply.hpp) change a state, and only `loader` (loader.hpp) rebuilds it from the database's
 /// rows.
 ///
-/// An entry is *deployed* if an application defines it, and *dynamic* if it was registered directly. These rules always
-/// hold:
+/// An object, adapter or replica group is *deployed* if an application defines it, and *dynamic* if it was registered
+/// directly. These rules always hold:
 /// - Identities, adapter ids, server ids, group ids and application names are each unique.
 /// - No other adapter or group has the id of a deployed adapter or group. A dynamic adapter and a dynamic group may
-///   have the same id; a search then finds the adapter.
+///   have the same id; a locate request for that id then finds the adapter.
 /// - Every object is listed under its type, and every dynamic adapter is a member of the group that it names.
-/// - Every deployed entry belongs to an existing application.
+/// - Everything deployed belongs to an existing application.
 class state {
  public:
   // Well-known objects, registered directly or by applications.
@@ -88,7 +88,7 @@ class state {
   /// Null if no name is disputed. Disputes arise only from changes that an earlier version of Muster has accepted.
   [[nodiscard]] const disputed_names* disputed() const noexcept { return disputed_.get(); }
 
-  /// Compares all records, including their row keys. Two replicas at the same serial must have equal states. O(N).
+  /// Compares all records and their row keys, in O(N). Replicas that applied the same changes must have equal states.
   friend bool operator==(const state& left, const state& right);
 
  private:

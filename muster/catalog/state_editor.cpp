@@ -9,8 +9,8 @@ namespace muster::catalog {
 
 namespace {
 
-/// The record with this key, to be changed in place. If another copy of the map shares the record, this map first gets
-/// its own copy of the record. The record must exist.
+/// Returns the record with this key, which must exist, so that the caller can change it. If the record is shared, it is
+/// first replaced in `map` by a copy.
 template <typename Index>
 [[nodiscard]] typename Index::record& editable(persistent_map<Index>& map, const typename Index::key& key) {
   if (auto* unshared = map.find_unshared(key)) return *unshared;
@@ -48,17 +48,17 @@ ref<interned> state_editor::intern_type(std::string_view type) const {
 }
 
 ref<object> state_editor::put_object(const ref<object>& record) {
-  auto before = state_.objects_.set(record);
-  if (before != nullptr && before->type() != record->type()) drop_from_type(*before);
+  auto replaced = state_.objects_.set(record);
+  if (replaced != nullptr && replaced->type() != record->type()) drop_from_type(*replaced);
   if (auto* type = state_.types_.find_unshared(record->type())) {
     type->objects.set(record);
-    return before;
+    return replaced;
   }
   if (state_.types_.find(record->type()) == nullptr) {
     state_.types_.set(ref<objects_of_type>{new objects_of_type{record->type_ref()}});
   }
   editable(state_.types_, record->type()).objects.set(record);
-  return before;
+  return replaced;
 }
 
 void state_editor::erase_object(identity_view id) {
@@ -72,10 +72,10 @@ void state_editor::drop_from_type(const object& record) {
 }
 
 ref<adapter> state_editor::put_adapter(const ref<adapter>& record) {
-  auto before = state_.adapters_.set(record);
-  if (before != nullptr && before->replica_group() != record->replica_group()) drop_from_group(*before);
+  auto replaced = state_.adapters_.set(record);
+  if (replaced != nullptr && replaced->replica_group() != record->replica_group()) drop_from_group(*replaced);
   if (!record->replica_group().empty()) editable_group(state_.groups_, record->replica_group()).members.set(record);
-  return before;
+  return replaced;
 }
 
 void state_editor::erase_adapter(std::string_view id) {
@@ -89,7 +89,7 @@ void state_editor::drop_from_group(const adapter& record) {
 }
 
 void state_editor::put_application(const ref<application>& application) {
-  if (const auto before = state_.applications_.set(application)) undeploy(*before);
+  if (const auto replaced = state_.applications_.set(application)) undeploy(*replaced);
   deploy(*application);
 }
 

@@ -8,8 +8,8 @@
 namespace muster::catalog {
 
 /// Changes a state record by record, and updates its indexes: the objects of each type, the members of groups, and the
-/// *entries* of applications (the servers, adapters, groups and objects that they deploy). It does no checks; `apply`
-/// and `loader` check first.
+/// *entries* of applications (the servers, adapters, groups and objects that they deploy). The editor validates
+/// nothing; its callers do.
 class state_editor {
  public:
   explicit state_editor(state& target) noexcept : state_{target} {}
@@ -17,15 +17,15 @@ class state_editor {
   /// The name of a type, shared with existing objects of this type.
   [[nodiscard]] ref<interned> intern_type(std::string_view type) const;
 
-  /// These functions insert a record. If one with the same name exists, they replace it and return the old record.
+  /// These functions insert a record. If one with the same id exists, they replace it and return the old record.
   ref<object> put_object(const ref<object>& record);
   ref<adapter> put_adapter(const ref<adapter>& record);
 
   void erase_object(identity_view id);
   void erase_adapter(std::string_view id);
 
-  /// Inserts an application with all its entries, or replaces the one with the same name. A group that both the old and
-  /// the new version deploy keeps its members from other applications.
+  /// Inserts an application with all its entries, or replaces the one with the same name. Adapters of other
+  /// applications stay in the replica groups that both the old and the new version define.
   void put_application(const ref<application>& application);
   void erase_application(std::string_view name);
 

@@ -16,7 +16,7 @@ template <typename Record>
 class trie_node;
 
 /// A slot of a trie node. It points to a record or to a child node; the lowest bit of the pointer is set for a child
-/// node. The slot owns nothing: the node that contains it does.
+/// node. The reference is owned by the node that contains the slot, not by the slot.
 template <typename Record>
 class trie_slot {
  public:
@@ -54,9 +54,9 @@ class trie_slot {
 
 /// A node of the trie in `persistent_map`: one heap block with a header of 16 bytes, followed by the slots.
 ///
-/// A node with a bitmap has one slot for each set bit, in the order of the bits. A node without a bitmap holds records
-/// with equal hashes, in the order of their keys. Functions that change a node take over the caller's reference and
-/// return a reference to the changed node. That node is a copy if the original was shared or had to grow.
+/// A node has one slot for each set bit of its bitmap, in the order of the bits. The exception is a *collision node*:
+/// its bitmap is 0, and it holds records with equal hashes, sorted by key. `unshare`, `insert_at` and `remove_at` take
+/// over the caller's reference and return one to the changed node, which is a copy if the original was shared or full.
 template <typename Record>
 class trie_node {
  public:
@@ -65,8 +65,8 @@ class trie_node {
   /// Creates a node with `slots` empty slots and one reference. If memory runs out, the process ends, because a
   /// half-applied change would be worse.
   [[nodiscard]] static trie_node* make(std::uint32_t bitmap, std::size_t slots, std::size_t records) noexcept {
-    // glibc's allocator gives blocks of 16 n + 8 usable bytes, and a slot has 8 bytes. So rounding the capacity up to
-    // an odd number costs no memory.
+    // glibc's allocator gives blocks of 16 * n + 8 usable bytes, which fit the header and an odd number of slots. So
+    // rounding the capacity up to an odd number costs no memory.
     const auto capacity = static_cast<std::uint32_t>(slots | 1U);
     void* memory = ::operator new(sizeof(trie_node) + capacity * sizeof(slot));
     return new (memory) trie_node{bitmap, static_cast<std::uint32_t>(records), capacity};
@@ -98,7 +98,7 @@ class trie_node {
     return is_unshared() ? this : move_to(make(bitmap_, slots(), records_));
   }
 
-  /// Inserts `added` at `position`, and takes over its reference. `bit` is 0 in a node of equal hashes.
+  /// Inserts `added` at `position`, and takes over its reference. `bit` is 0 in a collision node.
   [[nodiscard]] trie_node* insert_at(std::size_t position, std::uint32_t bit, slot added) noexcept {
     const std::size_t slots_before = slots();
     trie_node* result = this;
@@ -123,7 +123,7 @@ class trie_node {
     return result;
   }
 
-  /// Replaces a slot of an unshared node; the slot had `records_before` records. The caller manages the references.
+  /// Overwrites a slot that led to `records_before` records. The node must be unshared. No reference count changes.
   void replace(std::size_t position, slot replacement, std::size_t records_before) noexcept {
     at(position) = replacement;
     records_ = static_cast<std::uint32_t>(records_ - records_before + replacement.records());
