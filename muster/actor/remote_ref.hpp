@@ -11,7 +11,7 @@
 
 namespace muster {
 
-/// A codec that names and serialises messages of type M.
+/// A codec that provides the type name and the bytes of a message of type M.
 template <typename Codec, typename M>
 concept message_writer = requires(const M& message, byte_writer& out) {
   { Codec::name(message) } -> std::convertible_to<std::string_view>;
@@ -31,7 +31,7 @@ class outbound final : public outbound_message {  // NOLINT(cppcoreguidelines-vi
   const M& message_;
 };
 
-/// An actor of another node that takes messages of type M.
+/// The target of a ref to an actor on another node. The actor takes messages of type M.
 template <typename M, typename Codec>
 class remote_endpoint final : public remote_target {
  public:
@@ -40,8 +40,8 @@ class remote_endpoint final : public remote_target {
 
   template <typename A>
   static tell_outcome accept(endpoint& to, A&& message, on_refusal refusal_mode) {
-    const M widened = widen<M>(std::forward<A>(message));
-    return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{widened}, type_of<A>, refusal_mode);
+    const M converted = widen<M>(std::forward<A>(message));
+    return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{converted}, type_of<A>, refusal_mode);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
     return select_acceptor<M, remote_endpoint>(type);
@@ -50,10 +50,10 @@ class remote_endpoint final : public remote_target {
 
 }  // namespace actor_kernel
 
-/// Returns the ref for an address that was received from another node. The address of an actor on this node resolves as
-/// in `actor_system::resolve`, and may fail with `incompatible`. A remote ref serialises each message with
-/// `Codec::write`, and sends `Codec::name(message)` as its type. If M is a variant, that is the name of the alternative
-/// that the message holds.
+/// Returns the ref for an address that was received from another node. If the actor is on this node, the function calls
+/// `actor_system::resolve`, which fails with `incompatible` if the actor does not accept M. Otherwise the ref
+/// serialises each message with `Codec::write`, and sends `Codec::name(message)` as the type name. If M is a variant,
+/// the type name is that of the alternative that the message holds.
 template <typename M, typename Codec>
 requires message_writer<Codec, M>
 [[nodiscard]] result<actor_ref<M>> remote_ref(const actor_system& system, const actor_address& address) {

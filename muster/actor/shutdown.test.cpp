@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Records its messages and its stop.
+/// Records "path: message" for each message. When it stops, it records just "path".
 class recorder : public actor<int> {
  public:
   explicit recorder(std::vector<std::string>& lines) : lines_{lines} {}

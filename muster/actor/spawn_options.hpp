@@ -12,10 +12,10 @@
 namespace muster {
 
 /// Limits the messages queued for an actor. When the mailbox is full, `try_tell` fails with `limit_exceeded` and `tell`
-/// makes a dead letter. Stop requests, `terminated`, timers and answers to the actor's asks do not count towards the
-/// limit and are never refused.
+/// turns the message into a dead letter. Stop requests, `terminated` notices, timer messages and replies to the actor's
+/// `ask` calls do not count towards the limit and are never refused.
 struct mailbox_options {
-  /// Both values behave the same. They exist for source compatibility.
+  /// Has no effect: a full mailbox always rejects the new message. The enum remains only so that old code compiles.
   enum class overflow : std::uint8_t { drop_newest, refuse };
 
   std::size_t capacity{0};  ///< 0: no bound
@@ -26,22 +26,22 @@ struct mailbox_options {
 enum class actor_threads : std::uint8_t {
   shared,    ///< the common pool, for actors that do not block
   blocking,  ///< a separate pool, for actors that often wait for a database, a file or another process
-  own,       ///< one dedicated thread for the actor's lifetime, for code that depends on its thread
+  own,       ///< one dedicated thread for the actor's lifetime, for code that must always run on the same thread
 };
 
 struct spawn_options {
-  /// The last part of the path, unique among the running actors with the same parent. If it is empty, a name is
-  /// generated. With `spawn_system` it may have several parts: "cluster/receptionist".
+  /// The last part of the actor's path: "api" in "/user/api". It must be unique among the running actors with the same
+  /// parent. If it is empty, a name is generated. Only `spawn_system` allows slashes, as in "cluster/receptionist".
   std::string name{};
   mailbox_options mailbox{};
   supervision on_failure{};
-  /// The most messages that the actor handles in one *turn*, that is, before it gives up its thread. 0 uses the
-  /// system's setting.
+  /// The most messages that the actor handles in one *turn*, that is, before it gives up its thread. With 0,
+  /// `actor_system_options::batch_max` applies.
   std::size_t batch_max{0};
-  /// Promises that the actor's turns are short and never block. The receiver of the first message that the actor sends
-  /// in a turn may then run next on the same thread, so a chain of brief actors wakes no other thread. If a brief actor
-  /// was made by `spawn_system` and is idle, it may even handle a message on the sender's thread, inside `tell`. For
-  /// that, the message's type must declare `static constexpr bool may_run_inline = true;`.
+  /// Promises that the actor's turns are short and never block. If such a *brief* actor sends messages during a turn,
+  /// the first receiver may run next on the same thread. So a chain of brief actors wakes no other thread.
+  /// A brief actor from `spawn_system` may even handle a message on the sender's thread, inside `tell`. For that, the
+  /// actor must be idle, and the message's type must declare `static constexpr bool may_run_inline = true;`.
   bool is_brief{false};
   /// The threads that run the actor. An executor without threads (see test_system.hpp) ignores this option.
   actor_threads threads{actor_threads::shared};

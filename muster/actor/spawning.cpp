@@ -8,7 +8,7 @@
 namespace muster::actor_kernel {
 namespace {
 
-result<void> check_parts(std::string_view name, cell::level tree_level) {
+result<void> check_actor_name(std::string_view name, cell::level tree_level) {
   // Only the name of a system actor may have several parts, separated by slashes.
   while (tree_level == cell::level::system) {
     const auto slash = name.find('/');
@@ -19,7 +19,7 @@ result<void> check_parts(std::string_view name, cell::level tree_level) {
   return check_name("the name of an actor", name);
 }
 
-std::string_view prefix_of(const spawn_location& location) {
+std::string_view parent_path_of(const spawn_location& location) {
   switch (location.tree_level) {
     case cell::level::user: return "/user";
     case cell::level::system: return "/system";
@@ -33,7 +33,7 @@ std::string_view prefix_of(const spawn_location& location) {
 result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
                                       std::string_view actor_type, bool can_restart) {
   if (!options.name.empty()) {
-    if (const auto checked = check_parts(options.name, location.tree_level); !checked) return fail(checked.error());
+    if (const auto valid = check_actor_name(options.name, location.tree_level); !valid) return fail(valid.error());
   }
   if (options.on_failure.on_failure == supervision::action::restart && !can_restart) {
     return fail(errc::invalid_argument,
@@ -54,8 +54,8 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
       .parent = location.parent,
       .tree_level = location.tree_level,
       // A name that the caller chooses cannot contain '$', so it never collides with a generated name.
-      .path = options.name.empty() ? fmt::format("{}/${}", prefix_of(location), incarnation.value())
-                                   : fmt::format("{}/{}", prefix_of(location), options.name),
+      .path = options.name.empty() ? fmt::format("{}/${}", parent_path_of(location), incarnation.value())
+                                   : fmt::format("{}/{}", parent_path_of(location), options.name),
       .incarnation = incarnation,
       .options = options,
       .actor_type = actor_type,
@@ -67,12 +67,12 @@ result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* par
     return fail(errc::unavailable, "{} is stopping and cannot spawn new children", parent->path());
   }
   auto& executor = new_cell->shared_kernel()->executor();
-  const bool has_thread = new_cell->turns() == turn_kind::own_thread;
-  if (has_thread) {
-    if (auto admitted = executor.admit(*new_cell); !admitted) return admitted;
+  const bool has_own_thread = new_cell->turns() == turn_kind::own_thread;
+  if (has_own_thread) {
+    if (auto admitted = executor.admit(*new_cell); !admitted) return admitted;  // creates the thread
   }
   if (auto added = new_cell->shared_kernel()->add(new_cell); !added) {
-    if (has_thread) executor.dismiss(*new_cell);
+    if (has_own_thread) executor.dismiss(*new_cell);  // ends the thread
     return added;
   }
   if (parent != nullptr) parent->add_child(new_cell);

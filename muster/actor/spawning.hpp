@@ -20,14 +20,14 @@ class actor_context;
 
 namespace actor_kernel {
 
-/// The position of a new actor in its system.
+/// The position of a new actor in the tree of actors.
 struct spawn_location {
-  std::shared_ptr<kernel_state> kernel;
-  boost::intrusive_ptr<cell> parent{};  ///< set for a child only
+  std::shared_ptr<kernel_state> kernel;  ///< the state of the actor system
+  boost::intrusive_ptr<cell> parent{};   ///< null for a top-level actor
   cell::level tree_level{cell::level::user};
 };
 
-/// Creates an actor's instances: the first, and one for each restart.
+/// Creates an actor's *instance*, the object of the user's actor class: once at the start, and again at each restart.
 template <typename M>
 class instance_factory {
  public:
@@ -36,7 +36,7 @@ class instance_factory {
   instance_factory& operator=(const instance_factory&) = delete;
   virtual ~instance_factory() = default;
   [[nodiscard]] virtual std::unique_ptr<actor<M>> make() = 0;
-  /// False if the first instance consumes the constructor arguments.
+  /// False if the constructor arguments cannot be copied, and so are moved into the first instance.
   [[nodiscard]] virtual bool can_restart() const noexcept = 0;
 };
 
@@ -48,11 +48,12 @@ template <typename M>
 
 /// The `spawn` functions of `actor_system` (top-level actors) and `actor_context` (children).
 ///
-/// - `spawn<api_actor>("api", args...)` constructs an instance from copies of the arguments, on the actor's first turn
+/// - `spawn<api_actor>("api", args...)` constructs an instance from copies of the arguments, when the actor first runs
 ///   and at each restart.
-/// - `spawn<message>("name", function)` calls `function(self, message)` or `function(message)` for each message. A
-///   restart begins with a fresh copy of the function.
-/// - `try_spawn` returns an error where `spawn` throws `refused`. Both accept `spawn_options` instead of the name.
+/// - `spawn<message>("name", function)` calls `function(self, message)` or `function(message)` for each message. `self`
+///   is the `actor_context`. A restart begins with a fresh copy of the function.
+/// - On failure, `spawn` throws `refused` and `try_spawn` returns an error.
+/// - Both accept `spawn_options` instead of the name.
 template <typename Derived>
 class spawning {
  public:
@@ -77,7 +78,7 @@ class spawning {
   spawning() = default;
   ~spawning() = default;
 
-  // Defined in typed_cell.hpp.
+  // Defined in typed_cell.hpp. The callers get `location` from `Derived::here()`.
   template <typename T, typename... Args>
   [[nodiscard]] static auto start(const spawn_location& location, const spawn_options& options, Args&&... args);
 

@@ -6,8 +6,8 @@
 
 namespace muster::actor_kernel {
 
-/// A placeholder for a local actor that has stopped. It is needed, for example, when another node sends back a ref to
-/// that actor.
+/// The target of a ref to a local actor that no longer exists. Such a ref arises, for example, when another node sends
+/// us the address of an actor that has meanwhile stopped.
 class stopped_target : public endpoint {
  public:
   stopped_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
@@ -29,7 +29,7 @@ class stopped_target : public endpoint {
   const actor_node node_;
 };
 
-/// Refuses messages of type M as `stopped`.
+/// A `stopped_target` for an `actor_ref<M>`. It refuses every message with `tell_outcome::stopped`.
 template <typename M>
 class stopped_endpoint final : public stopped_target {
  public:

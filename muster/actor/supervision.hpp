@@ -8,14 +8,14 @@
 
 namespace muster {
 
-/// The reaction to an exception from an actor's constructor, `on_start`, `receive` or a reply callback. The failure is
-/// always logged with the actor's path and type, the message type and the cause. The message that caused the failure is
-/// dropped.
+/// The reaction to an exception from an actor's constructor, `on_start`, `receive` or the callback of an `ask`. The
+/// failure is always logged with the actor's path and type, the message type and the cause. The message that caused the
+/// failure is dropped.
 struct supervision {
   enum class action : std::uint8_t {
     stop,  ///< the actor stops, and its watchers are notified
-    /// A new instance takes over the ref, the queued messages and the watchers. The old instance's timers, watches and
-    /// asks are cancelled, and its children stop before the new instance starts.
+    /// A new instance of the actor's class takes over the ref, the queued messages and the watchers. The old instance's
+    /// timers, watches and pending `ask` calls are cancelled, and its children stop before the new instance starts.
     restart,
   };
 

@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Records the actions of all instances of one actor.
+/// Records what the instances of one actor do. Each restart creates a new instance.
 struct instance_history {
   int created{0};
   int destroyed{0};
@@ -155,7 +155,7 @@ TEST(supervision, counts_failed_starts_towards_the_restart_limit) {
 TEST(supervision, keeps_messages_and_their_order_during_the_backoff) {
   instance_history history;
   test_system env;
-  const auto ref = env.system.spawn<fragile>(restart_options(10, /*backoff=*/5s), std::ref(history));
+  const auto ref = env.system.spawn<fragile>(restart_options(/*restarts_max=*/10, /*backoff=*/5s), std::ref(history));
   ref.tell(-1);
   ref.tell(1);
   env.run();
@@ -175,7 +175,7 @@ TEST(supervision, keeps_messages_and_their_order_during_the_backoff) {
 TEST(supervision, can_stop_an_actor_during_its_backoff) {
   instance_history history;
   test_system env;
-  const auto ref = env.system.spawn<fragile>(restart_options(10, /*backoff=*/5s), std::ref(history));
+  const auto ref = env.system.spawn<fragile>(restart_options(/*restarts_max=*/10, /*backoff=*/5s), std::ref(history));
   ref.tell(-1);
   ref.tell(1);
   env.run();
@@ -190,32 +190,34 @@ TEST(supervision, can_stop_an_actor_during_its_backoff) {
 
 TEST(supervision, restart_ends_timers_watches_asks_and_children) {
   test_system env;
-  struct busy : actor<int> {
-    explicit busy(std::vector<int>& received, actor_ref<int> slow) : received_{received}, slow_{std::move(slow)} {}
+  struct fails_with_pending_work : actor<int> {
+    explicit fails_with_pending_work(std::vector<int>& received, actor_ref<int> silent)
+        : received_{received}, silent_{std::move(silent)} {}
     void on_start(context& self) override {
       self.spawn<int>("child", [](int) {});
-      self.watch(slow_, /*notification=*/100);
+      self.watch(silent_, /*notification=*/100);
     }
     void receive(context& self, int message) override {
       received_.push_back(message);
       if (message != 1) return;
-      self.every(1s, 50);
+      self.every(1s, /*message=*/50);
       self.ask<int>(
-          slow_, [](const actor_ref<int>&) { return 1; }, 1s, [this](const result<int>&) { received_.push_back(999); });
+          silent_, [](const actor_ref<int>&) { return 1; }, /*timeout=*/1s,
+          [this](const result<int>&) { received_.push_back(999); });
       throw std::runtime_error{"now"};
     }
     std::vector<int>& received_;
-    const actor_ref<int> slow_;
+    const actor_ref<int> silent_;
   };
   std::vector<int> received;
-  probe<int> slow{env.system};
-  const auto ref = env.system.spawn<busy>(restart_options(), std::ref(received), slow.ref());
+  probe<int> silent{env.system};
+  const auto ref = env.system.spawn<fails_with_pending_work>(restart_options(), std::ref(received), silent.ref());
   ref.tell(1);
   env.run();
   env.advance(10s);
   EXPECT_EQ(received, std::vector{1}) << "neither timer nor answer of the first instance reaches the second";
   EXPECT_TRUE(env.system.find("/user/fragile/child")) << "the second instance has a new child of the same name";
-  env.system.stop(slow.ref());
+  env.system.stop(silent.ref());
   env.run();
   EXPECT_EQ(received, (std::vector{1, 100})) << "only the second instance's watch is still active";
 }

@@ -21,8 +21,8 @@
 namespace muster::testing {
 
 /// An executor for tests. A *turn* is one call of `runnable::run`, in which an actor handles messages. The executor
-/// runs turns on the calling thread, only on request, in virtual time. With a seed it picks the next turn at random, so
-/// a test can try many orders and reproduce each.
+/// runs turns on the calling thread, only on request, in virtual time. Given a seed, it picks the next turn at random,
+/// so a test can try many orders of turns and reproduce each order.
 class manual_executor final : public actor_executor {
  public:
   explicit manual_executor(std::optional<std::uint64_t> seed = std::nullopt) {
@@ -35,7 +35,7 @@ class manual_executor final : public actor_executor {
     std::erase_if(alarms_, [&](const auto& alarm) { return alarm.second == work; });
     if (wake_time != instant_never) alarms_.emplace(wake_time, std::move(work));
   }
-  /// Runs turns and advances the time as far as needed.
+  /// Does not block, but runs turns and advances the time until `flag` is set or `deadline` is reached.
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override {
     return run_until([&] { return flag.load(); }, deadline);
   }
@@ -60,7 +60,8 @@ class manual_executor final : public actor_executor {
     }
     return turns;
   }
-  /// Runs turns and alarms (see `wake_at`), advancing the time, until `done` returns true or `deadline` is reached.
+  /// Runs turns until `done` returns true or `deadline` is reached. Whenever no turn is ready, the time jumps to the
+  /// next *alarm*, which is work that `wake_at` has scheduled.
   bool run_until(const std::function<bool()>& done, instant deadline) {
     while (!done()) {
       // An actor that simulates slow work may have advanced the time past the deadline.
@@ -85,7 +86,7 @@ class manual_executor final : public actor_executor {
   std::optional<prng> random_;
 };
 
-/// Records all events.
+/// Records all log events.
 class recording_log final : public event_log {
  public:
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
@@ -105,9 +106,10 @@ class recording_log final : public event_log {
   std::vector<event> events;
 };
 
-using kept_log = recording_log;  ///< for source compatibility
+using kept_log = recording_log;  ///< remains only so that old code compiles
 
-/// A single-threaded actor system in virtual time. Actors run only when the test says so: `tell`, `run`, then check.
+/// A single-threaded actor system in virtual time. `tell` only queues a message; the actors run when the test calls
+/// `run`, `advance` or `run_until`.
 ///
 ///     test_system env;
 ///     auto api = env.system.spawn<api_actor>("api");

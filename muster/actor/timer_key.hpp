@@ -7,8 +7,8 @@
 
 namespace muster::actor_kernel {
 
-/// Identifies a timer within an actor system. Timers that expire at the same instant fire in the order of their
-/// numbers.
+/// Identifies a timer within an actor system. Timers that expire at the same instant fire in ascending order of
+/// `number`.
 struct timer_key {
   instant due{};
   std::uint64_t number{0};

@@ -6,12 +6,12 @@
 namespace muster::actor_kernel {
 
 void timer_queue::set_alarm(state& locked) {
-  // Only move the alarm earlier. An alarm for a cancelled timer is harmless, because `run` then just sets the next
-  // alarm.
+  // Never postpone the alarm. If the earliest timer was cancelled, the alarm goes off too soon. That is harmless: `run`
+  // finds no expired timer and sets the next alarm.
   if (locked.timers.empty() || locked.timers.begin()->first.due >= locked.alarm) return;
   locked.alarm = locked.timers.begin()->first.due;
-  // Call under the lock, so that concurrent calls reach the executor in order. This cannot deadlock, because `wake_at`
-  // only schedules `run` and does not call it.
+  // We hold the lock during `wake_at`, so that one thread cannot overwrite another thread's earlier alarm with a later
+  // one. This cannot deadlock, because `wake_at` only schedules `run` and does not call it.
   executor_.wake_at(locked.alarm, shared_from_this());
 }
 
@@ -24,7 +24,7 @@ void timer_queue::add(const timer_key& key, endpoint_ptr target) {
 }
 
 void timer_queue::cancel(const timer_key& key) {
-  // The entry may hold the last reference to the timer's owner, so destroy the entry outside the lock.
+  // The entry may hold the last reference to the timer's target, whose destructor should not run under the lock.
   std::map<timer_key, endpoint_ptr>::node_type cancelled;
   state_.with([&](state& locked) { cancelled = locked.timers.extract(key); });
 }
@@ -34,7 +34,7 @@ void timer_queue::close() {
   state_.with([&](state& locked) {
     locked.closed = true;
     dropped.swap(locked.timers);
-    executor_.wake_at(instant_never, shared_from_this());
+    executor_.wake_at(instant_never, shared_from_this());  // cancels the alarm
   });
 }
 
@@ -52,8 +52,8 @@ void timer_queue::run() noexcept {
     set_alarm(locked);
   });
   for (const auto& [number, target] : expired) {
-    // The previous timer may have scheduled its actor to run next on this thread. Move that actor to another thread, so
-    // that it need not wait for this loop.
+    // The previous iteration may have woken an actor, which now waits to run next on this thread. Move that actor to
+    // another thread, so that it need not wait for the end of this loop.
     executor_.hand_over();
     target->handle_timer(number);
   }

@@ -11,15 +11,15 @@
 
 namespace muster::actor_kernel {
 
-/// Holds all timers of an actor system. They share one *alarm*, which is a request to the executor's `wake_at`. Any
-/// thread may use the queue.
+/// Holds all timers of an actor system. The queue asks the executor (with `wake_at`) to call `run` when the earliest
+/// timer is due. This request is the *alarm*. Any thread may use the queue.
 class timer_queue final : public runnable, public std::enable_shared_from_this<timer_queue> {
  public:
   explicit timer_queue(actor_executor& runs_on) noexcept : runnable{turn_kind::system}, executor_{runs_on} {}
 
   /// `target->handle_timer(key.number)` is called once, at `key.due` or soon after.
   void add(const timer_key& key, endpoint_ptr target);
-  /// Does nothing if the timer has already fired. The timer's owner must then ignore the call of `handle_timer`.
+  /// Does nothing if the timer has already fired. Its target may then still get `handle_timer`, and must ignore it.
   void cancel(const timer_key& key);
   /// Drops all timers and ignores new ones.
   void close();
@@ -29,7 +29,7 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
  private:
   struct state {
     std::map<timer_key, endpoint_ptr> timers;
-    /// The time of the pending `wake_at`, or `instant_never`; never later than the first timer.
+    /// The time of the alarm, or `instant_never` if none is set. It is never later than the earliest timer.
     instant alarm{instant_never};
     bool closed{false};
   };

@@ -11,15 +11,15 @@ namespace {
 using namespace std::chrono_literals;
 using context = actor_context<int>;
 
-/// The test scripts the actor's reaction to its first message. The actor records the later ones, which come from
-/// timers.
+/// `start` spawns an actor that calls `set_timers` once. The actor records each message from a timer in
+/// `received_`, and then calls `on_timer`.
 class timers : public ::testing::Test {
  protected:
   static constexpr int start_message = 0;
 
-  actor_ref<int> start(std::function<void(context&)> on_first, std::function<void(context&, int)> on_timer = {}) {
-    const auto ref = env_.system.spawn<int>("timed", [this, on_first, on_timer](context& self, int message) {
-      if (message == start_message) return on_first(self);
+  actor_ref<int> start(std::function<void(context&)> set_timers, std::function<void(context&, int)> on_timer = {}) {
+    const auto ref = env_.system.spawn<int>("timed", [this, set_timers, on_timer](context& self, int message) {
+      if (message == start_message) return set_timers(self);
       received_.push_back(message);
       if (on_timer) on_timer(self, message);
     });
@@ -33,7 +33,7 @@ class timers : public ::testing::Test {
 };
 
 TEST_F(timers, fire_once_after_their_delay) {
-  start([](context& self) { self.after(2s, 7); });
+  start([](context& self) { self.after(2s, /*message=*/7); });
   env_.advance(1999ms);
   EXPECT_TRUE(received_.empty());
   env_.advance(1ms);
@@ -44,10 +44,10 @@ TEST_F(timers, fire_once_after_their_delay) {
 
 TEST_F(timers, fire_in_order_of_expiry_and_then_of_creation) {
   start([](context& self) {
-    self.after(2s, 3);
-    self.after(1s, 1);
-    self.after(1s, 2);
-    self.after(-1s, 10);
+    self.after(2s, /*message=*/3);
+    self.after(1s, /*message=*/1);
+    self.after(1s, /*message=*/2);
+    self.after(-1s, /*message=*/10);
   });
   env_.advance(3s);
   EXPECT_EQ(received_, (std::vector{10, 1, 2, 3}));
@@ -55,7 +55,7 @@ TEST_F(timers, fire_in_order_of_expiry_and_then_of_creation) {
 
 TEST_F(timers, that_repeat_fire_after_each_period_until_cancelled) {
   timer_id ticker;
-  start([&](context& self) { ticker = self.every(1s, 5); },
+  start([&](context& self) { ticker = self.every(1s, /*message=*/5); },
         [&](context& self, int) {
           if (received_.size() < 3) return;
           EXPECT_TRUE(self.cancel(ticker));
@@ -65,7 +65,7 @@ TEST_F(timers, that_repeat_fire_after_each_period_until_cancelled) {
 }
 
 TEST_F(timers, that_repeat_skip_missed_ticks) {
-  start([&](context& self) { self.every(1s, 5); },
+  start([&](context& self) { self.every(1s, /*message=*/5); },
         [&](context&, int) {
           // The actor is busy for three and a half periods.
           if (received_.size() == 1) {
@@ -83,8 +83,8 @@ TEST_F(timers, that_are_cancelled_deliver_nothing_even_if_already_expired) {
   timer_id second_timer;
   start(
       [&](context& self) {
-        self.after(1s, 1);
-        second_timer = self.after(1s, 2);
+        self.after(1s, /*message=*/1);
+        second_timer = self.after(1s, /*message=*/2);
       },
       [&](context& self, int) { EXPECT_TRUE(self.cancel(second_timer)); });
   env_.advance(2s);
@@ -93,7 +93,7 @@ TEST_F(timers, that_are_cancelled_deliver_nothing_even_if_already_expired) {
 
 TEST_F(timers, that_have_fired_cannot_be_cancelled) {
   timer_id timer;
-  start([&](context& self) { timer = self.after(1s, 1); },
+  start([&](context& self) { timer = self.after(1s, /*message=*/1); },
         [&](context& self, int) {
           EXPECT_FALSE(self.cancel(timer));
           EXPECT_FALSE(self.cancel(timer_id{}));
@@ -104,9 +104,9 @@ TEST_F(timers, that_have_fired_cannot_be_cancelled) {
 
 TEST_F(timers, end_with_their_actor) {
   const auto ref = start([](context& self) {
-    self.after(1s, 1);
-    self.every(1s, 2);
-    self.after(duration::max(), 3);
+    self.after(1s, /*message=*/1);
+    self.every(1s, /*message=*/2);
+    self.after(duration::max(), /*message=*/3);
     self.stop();
   });
   env_.advance(1h);
@@ -118,7 +118,7 @@ TEST_F(timers, reach_an_actor_whose_mailbox_is_full) {
   std::vector<int> received;
   const auto ref =
       env_.system.spawn<int>({.name = "full", .mailbox = {.capacity = 1}}, [&](context& self, int message) {
-        if (message == start_message) self.after(1s, 7);
+        if (message == start_message) self.after(1s, /*message=*/7);
         received.push_back(message);
       });
   ref.tell(start_message);

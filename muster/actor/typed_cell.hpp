@@ -18,7 +18,7 @@
 
 namespace muster::actor_kernel {
 
-/// The type to log. For a variant, this is the alternative that it holds.
+/// Returns the type of `message`. For a variant, returns the type of the alternative that it holds.
 template <typename M>
 [[nodiscard]] const message_type& held_type(const M& message) noexcept {
   if constexpr (is_variant<M>) {
@@ -32,7 +32,7 @@ template <typename M>
 template <typename M>
 class typed_cell;
 
-/// Delivers its message once, by moving it.
+/// An `envelope` is an entry in a mailbox. This one delivers its message once, by moving it.
 template <typename M>
 class message_envelope final : public envelope {
  public:
@@ -57,7 +57,8 @@ class repeated_envelope final : public envelope {
   const M message_;
 };
 
-/// Delivers the newest message of a `conflated_ref<A>` to an actor with message type M.
+/// Delivers the newest message of a `conflated_ref<A>` to an actor with message type M. That ref keeps the message in a
+/// *slot*, where a newer message can replace it, and queues only a *token* that points to the slot.
 template <typename M, typename A>
 class slot_envelope final : public envelope {
  public:
@@ -69,7 +70,8 @@ class slot_envelope final : public envelope {
   slot_token<A> token_;
 };
 
-/// Calls a function on the actor's turn, unless the actor has stopped or restarted meanwhile.
+/// Calls a function when the actor takes this envelope from its mailbox. The call is skipped if the actor has meanwhile
+/// stopped or restarted. A restart increases the actor's `generation`.
 template <typename Function>
 class call_envelope final : public envelope {
  public:
@@ -115,7 +117,7 @@ class typed_cell final : public cell {
     return nullptr;
   }
 
-  /// Passes a message to `instance_`, the user's actor object, which must exist. Call it only during the actor's turn.
+  /// Passes a message to the user's actor object, `instance_`, which must exist. Call it only within `cell::run`.
   void receive(M&& message) { instance_->receive(context_, std::move(message)); }
 
   using cell::publish_unhandled;
@@ -162,7 +164,7 @@ void slot_envelope<M, A>::deliver(cell& to) {
   if (const auto newest = token_.take()) static_cast<typed_cell<M>&>(to).receive(widen<M>(std::move(*newest)));
 }
 
-/// Checks the options, and chooses the path and incarnation of a new actor.
+/// Checks the options, and chooses a new actor's path and incarnation (a number that is unique in the actor system).
 [[nodiscard]] result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
                                                     std::string_view actor_type, bool can_restart);
 /// Adds the new actor to the actor system under its path, and starts it.

@@ -41,7 +41,7 @@ class watch : public ::testing::Test {
   test_system env_;
   actor_ref<watcher_message> watcher_{env_.system.spawn<recording_watcher>("watcher", std::ref(received_))};
   probe<int> watched_{env_.system, {.name = "watched"}};
-  const std::vector<std::string> one_notice_{"/user/watched"};
+  const std::vector<std::string> only_watched_terminated_{"/user/watched"};
 };
 
 TEST_F(watch, delivers_exactly_one_terminated_when_the_target_stops) {
@@ -51,7 +51,7 @@ TEST_F(watch, delivers_exactly_one_terminated_when_the_target_stops) {
   env_.system.stop(watched_.ref());
   env_.system.stop(watched_.ref());
   env_.run();
-  EXPECT_EQ(received_, one_notice_);
+  EXPECT_EQ(received_, only_watched_terminated_);
 }
 
 TEST_F(watch, of_a_stopped_actor_delivers_terminated_immediately) {
@@ -59,7 +59,7 @@ TEST_F(watch, of_a_stopped_actor_delivers_terminated_immediately) {
   env_.run();
   watcher_.tell(begin_watch{watched_.ref()});
   env_.run();
-  EXPECT_EQ(received_, one_notice_);
+  EXPECT_EQ(received_, only_watched_terminated_);
 }
 
 TEST_F(watch, of_a_null_ref_delivers_terminated_immediately) {
@@ -73,7 +73,7 @@ TEST_F(watch, called_twice_delivers_one_terminated) {
   watcher_.tell(begin_watch{watched_.ref()});
   env_.system.stop(watched_.ref());
   env_.run();
-  EXPECT_EQ(received_, one_notice_);
+  EXPECT_EQ(received_, only_watched_terminated_);
 }
 
 TEST_F(watch, delivers_nothing_after_unwatch) {
@@ -88,7 +88,7 @@ TEST_F(watch, delivers_nothing_after_unwatch) {
 TEST_F(watch, drops_an_already_queued_notice_after_unwatch) {
   watcher_.tell(begin_watch{watched_.ref()});
   env_.run();
-  // The watched actor takes its turn first, so its notice waits behind `end_watch` in the watcher's mailbox.
+  // The watched actor runs first and stops. So `terminated` is already queued when the watcher handles `end_watch`.
   env_.system.stop(watched_.ref());
   watcher_.tell(end_watch{watched_.ref()});
   env_.run();
@@ -101,7 +101,7 @@ TEST_F(watch, repeated_after_unwatch_delivers_exactly_one_terminated) {
   watcher_.tell(begin_watch{watched_.ref()});
   env_.system.stop(watched_.ref());
   env_.run();
-  EXPECT_EQ(received_, one_notice_);
+  EXPECT_EQ(received_, only_watched_terminated_);
 }
 
 TEST_F(watch, of_a_failing_actor_delivers_terminated) {
@@ -153,7 +153,7 @@ TEST_F(watch, name_is_free_again_when_terminated_arrives) {
 TEST_F(watch, with_a_custom_message_delivers_that_message) {
   std::vector<int> messages;
   const auto ref = env_.system.spawn<int>("w", [&](actor_context<int>& self, int message) {
-    if (message == 0) self.watch(watched_.ref(), 42);
+    if (message == 0) self.watch(watched_.ref(), /*notification=*/42);
     messages.push_back(message);
   });
   ref.tell(0);
@@ -193,7 +193,7 @@ RC_GTEST_PROP(watching, delivers_one_terminated_in_any_order_of_turns, (std::uin
   probe<int> watched{env.system, {.name = "watched"}};
   constexpr int watchers = 5;
   for (int i = 0; i < watchers; ++i) {
-    const auto watcher = env.system.spawn<recording_watcher>("", std::ref(received));
+    const auto watcher = env.system.spawn<recording_watcher>(/*name=*/"", std::ref(received));
     watcher.tell(begin_watch{watched.ref()});
     if (i % 2 == 0) watcher.tell(end_watch{watched.ref()});
     watcher.tell(begin_watch{watched.ref()});

@@ -7,8 +7,8 @@
 
 namespace muster::actor_kernel {
 
-/// The watchers of one `endpoint`, the target of an actor ref. Any thread may use the set. It holds no lock while it
-/// calls a watcher.
+/// The watchers to notify when one `endpoint` stops. An endpoint is what a ref points to, usually an actor. Any
+/// thread may use the set. The set holds no lock while it calls a watcher.
 class watcher_set {
  public:
   watcher_set() noexcept;
@@ -19,6 +19,7 @@ class watcher_set {
   /// Adds a watcher. If `notify_ended` was already called, notifies the watcher immediately instead.
   void add(const endpoint_ptr& watcher, endpoint& watched);
   void remove(const endpoint_ptr& watcher);
+  /// Tells every watcher that `watched` has stopped, and empties the set.
   void notify_ended(const endpoint_ptr& watched);
 
  private:
