@@ -11,7 +11,7 @@ using locator::node_presence;
 // of IceGrid.Node.WaitTime.
 constexpr duration default_server_timeout = std::chrono::seconds{60};
 
-// The id of the server whose process the command waits for. Null if the command waits for no process.
+// The id of the server that the command starts or stops. Null for other commands.
 const std::string* server_to_wait_for(const node_protocol::command& command) {
   if (const auto* activate = std::get_if<node_protocol::activate_adapter>(&command)) return &activate->server;
   if (const auto* start = std::get_if<node_protocol::start_server>(&command)) return &start->server;
@@ -19,9 +19,9 @@ const std::string* server_to_wait_for(const node_protocol::command& command) {
   return nullptr;
 }
 
-// Whether the command is a registration by a server, which shows that the server's node is running. After a pause of
-// this replica or of the network, the registration may arrive before the node has reconnected, and a refusal would make
-// the server exit. So the registration waits for the node for up to `silence_timeout`.
+// Whether the command registers a running server's adapter or process. After a pause of this replica or of the network,
+// a server may register before its node has reconnected. A refusal would make the server exit. So a registration waits
+// up to `silence_timeout` for the node, even if the node has no session.
 bool is_registration(const node_protocol::command& command) {
   if (const auto* adapter = std::get_if<node_protocol::register_adapter>(&command)) return !adapter->proxy.is_null();
   return std::holds_alternative<node_protocol::register_process>(command);
@@ -99,7 +99,7 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
     entry.deadline = shared_.now + timeout_for(entry.request.content);
     sessions_.send(node, entry.request);
   }
-  // `presence` is empty if the node is neither active nor awaited.
+  // `presence` is empty if the node is down and this replica does not expect it to connect soon.
   const bool may_succeed = entry.is_sent ? is_responsive : presence || is_registration(entry.request.content);
   if (may_succeed && shared_.now < entry.deadline) return true;
   finish(std::move(entry.owner), failure_origin::unreachable,
@@ -107,7 +107,7 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
   return false;
 }
 
-// A command that starts or stops a server gets the sum of the server's activation and deactivation timeouts,
+// The timeout for starting or stopping a server includes both the server's activation and deactivation timeouts,
 // because a start may have to wait for a stop, and a stop for a start.
 duration node_requests::timeout_for(const node_protocol::command& command) const {
   const auto base_timeout = shared_.settings.request_timeout;

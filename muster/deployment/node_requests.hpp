@@ -16,9 +16,9 @@ namespace muster::deployment {
 /// activation of an adapter, identified by the adapter's id.
 using requester = std::variant<ticket, std::string>;
 
-/// Sends requests to nodes, and finishes each exactly once within its time limit. A request is held back while its node
-/// has not yet reported the state of its servers, or does not answer pings. Otherwise the node might carry it out long
-/// after the caller has received a failure.
+/// Sends requests to nodes, and finishes each exactly once within its time limit. A request is sent only when its node
+/// is *responsive*: the node has reported the state of its servers, and answers pings. An unresponsive node might carry
+/// out the request long after the caller has received a failure.
 class node_requests {
  public:
   using finished = std::vector<std::pair<requester, request_outcome>>;
@@ -46,8 +46,8 @@ class node_requests {
   };
   using queue = std::map<std::uint64_t, pending_request>;
 
-  /// Sends the request if the node is responsive, and fails it if it has expired or cannot succeed. Returns whether it
-  /// is still pending.
+  /// Sends the request if the node is responsive. Fails the request if it has expired or cannot succeed. Returns
+  /// whether the request is still pending.
   [[nodiscard]] bool advance(const std::string& node, pending_request& entry);
   void advance_all(const std::string& node, queue& requests);
   [[nodiscard]] duration timeout_for(const node_protocol::command& command) const;

@@ -40,7 +40,7 @@ TEST_F(node_request, to_start_a_server_waits_for_its_timeouts_while_the_node_ans
   const auto signal = send_request(wire::signal_server{"a", "HUP"});
   pass(11s);
   EXPECT_TRUE(has_failed(signal, failure_origin::unreachable));
-  pass(78s);
+  pass(78s);  // the start may take 90 s: 10 s like any request, 60 s to activate, and 20 s to deactivate
   EXPECT_FALSE(answers.contains(start));
   pass(2s);
   EXPECT_TRUE(has_failed(start, failure_origin::unreachable));

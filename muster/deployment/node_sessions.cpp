@@ -44,10 +44,10 @@ void node_sessions::handle_hello(connecting_node node) {
     shared_.effects.links_to_close.push_back(existing->second.node.link);
     end_session(name, "it has connected again");
     open_session(std::move(node));
-    if (const auto open_challenge = challenges_.find(name); open_challenge != challenges_.end()) {
+    if (const auto pending_challenge = challenges_.find(name); pending_challenge != challenges_.end()) {
       send(name, node_protocol::ping{shared_.replica.status.log_position});
-      open_challenge->second.deciding_pong = 1;  // the new session counts its pongs from the start
-      open_challenge->second.deadline = shared_.now + shared_.settings.challenge_timeout;
+      pending_challenge->second.pongs_needed = 1;  // the ping above is the first of the new session
+      pending_challenge->second.deadline = shared_.now + shared_.settings.challenge_timeout;
     }
   } else if (challenges_.contains(name)) {
     refuse(node, {errc::unavailable, fmt::format("another process is claiming the name of node '{}'", name)});
@@ -127,26 +127,26 @@ std::optional<std::string> node_sessions::handle_traffic(node_protocol::link_id 
 void node_sessions::handle_pong(const std::string& node) {
   auto& peer = sessions_.at(node);
   ++peer.pongs_received;
-  const auto open_challenge = challenges_.find(node);
-  if (open_challenge == challenges_.end() || peer.pongs_received < open_challenge->second.deciding_pong) return;
-  refuse(open_challenge->second.rival,
+  const auto pending_challenge = challenges_.find(node);
+  if (pending_challenge == challenges_.end() || peer.pongs_received < pending_challenge->second.pongs_needed) return;
+  refuse(pending_challenge->second.rival,
          {errc::already_exists,
           fmt::format("node '{}' is already active, at {} on host '{}': stop it, or choose another IceGrid.Node.Name",
                       node, peer.node.address, peer.node.hello.facts.hostname)});
-  challenges_.erase(open_challenge);
+  challenges_.erase(pending_challenge);
 }
 
 void node_sessions::tick() {
   std::vector<node_protocol::link_id> timed_out;
-  for (const auto& [name, open_challenge] : challenges_) {
-    if (shared_.now >= open_challenge.deadline) timed_out.push_back(sessions_.at(name).node.link);
+  for (const auto& [name, pending_challenge] : challenges_) {
+    if (shared_.now >= pending_challenge.deadline) timed_out.push_back(sessions_.at(name).node.link);
   }
   for (const auto link : timed_out) close_link(link, "it does not answer, and a new process has its name");
   if (shared_.now >= next_ping_) ping_all();
 }
 
-// A node counts as silent, and its session times out, only if it has missed pings. Elapsed time is not enough: after
-// this replica's own process was paused, all nodes would seem silent.
+// Only a node that has missed pings can count as silent or lose its session here. If elapsed time alone decided, all
+// nodes would seem silent after a pause of this replica's own process.
 void node_sessions::ping_all() {
   next_ping_ = shared_.now + ping_interval();
   const auto timeout = shared_.settings.session_timeout;
@@ -177,7 +177,7 @@ duration node_sessions::ping_interval() const noexcept {
 
 instant node_sessions::next_deadline() const noexcept {
   auto next = sessions_.empty() ? instant_never : next_ping_;
-  for (const auto& [name, open_challenge] : challenges_) next = std::min(next, open_challenge.deadline);
+  for (const auto& [name, pending_challenge] : challenges_) next = std::min(next, pending_challenge.deadline);
   return next;
 }
 
@@ -215,10 +215,10 @@ void node_sessions::forget_link(node_protocol::link_id link, std::string_view re
   const auto entry = node_names_.extract(link);
   if (entry.empty()) return;
   const auto& name = entry.mapped();
-  const auto open_challenge = challenges_.extract(name);
+  const auto pending_challenge = challenges_.extract(name);
   if (sessions_.at(name).node.link != link) return;  // the link belonged to a second process that claimed the name
   end_session(name, reason);
-  if (!open_challenge.empty()) open_session(std::move(open_challenge.mapped().rival));
+  if (!pending_challenge.empty()) open_session(std::move(pending_challenge.mapped().rival));
 }
 
 void node_sessions::end_session(const std::string& node, std::string_view reason) {

@@ -41,7 +41,7 @@ class node_sessions {
   node_sessions(shared_state& shared, observer& in_observer) : shared_{shared}, observer_{in_observer} {}
 
   void handle_hello(connecting_node node);
-  /// Records that the link's node is alive, and returns its name. Closes a link that has no session.
+  /// Records that the link's node is alive, and returns the node's name. If the link has no session, closes it.
   [[nodiscard]] std::optional<std::string> handle_traffic(node_protocol::link_id link);
   void handle_pong(const std::string& node);
   void handle_closed(node_protocol::link_id link);
@@ -73,9 +73,9 @@ class node_sessions {
   /// Another process, the *rival*, claims the name of a node that has a session.
   struct challenge {
     connecting_node rival;
-    /// The number of the first pong that proves that the node is alive. An earlier pong proves nothing, because the
-    /// node may have sent it just before it died.
-    std::uint64_t deciding_pong{0};
+    /// When the rival appears, the replica pings the node. The node has answered that ping once `pongs_received`
+    /// reaches this number. A pong to an earlier ping proves nothing: the node may have sent it just before it died.
+    std::uint64_t pongs_needed{0};
     instant deadline{};
   };
 

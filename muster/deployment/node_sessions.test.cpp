@@ -6,10 +6,10 @@ namespace {
 using node_session = tracker_fixture;
 
 TEST_F(node_session, uses_the_newest_common_version_or_is_refused) {
-  send_from(1, wire::hello{.newest_version = 99, .facts = {.name = "n"}});
-  EXPECT_EQ(take<wire::welcome>(1).at(0).version, wire::version_newest);
-  send_from(2, wire::hello{.oldest_version = 98, .newest_version = 99, .facts = {.name = "m"}});
-  EXPECT_EQ(take<wire::refusal>(2).at(0).reason.code, errc::incompatible);
+  send_from(/*link=*/1, wire::hello{.newest_version = 99, .facts = {.name = "n"}});
+  EXPECT_EQ(take<wire::welcome>(/*link=*/1).at(0).version, wire::version_newest);
+  send_from(/*link=*/2, wire::hello{.oldest_version = 98, .newest_version = 99, .facts = {.name = "m"}});
+  EXPECT_EQ(take<wire::refusal>(/*link=*/2).at(0).reason.code, errc::incompatible);
   EXPECT_EQ(closed, std::set<link_number>{2});
 }
 
@@ -113,7 +113,7 @@ TEST_F(node_session, gets_a_replica_status_when_a_replica_joins_but_not_when_an_
 
 TEST_F(node_session, ends_when_the_node_breaks_the_protocol_or_a_limit) {
   restart({.nodes_max = 1, .servers_max = 1});
-  send_from(99, wire::pong{});
+  send_from(/*link=*/99, wire::pong{});
   EXPECT_TRUE(closed.contains(99));
   EXPECT_TRUE(closed.contains(send_hello("")));
   EXPECT_TRUE(closed.contains(connect("n", {inactive("a"), inactive("b")})));

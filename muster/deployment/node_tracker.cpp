@@ -6,8 +6,8 @@
 namespace muster::deployment {
 namespace {
 
-// All time limits are seconds long, so it is precise enough to check them together at this interval.
-constexpr duration sweep_interval = std::chrono::milliseconds{250};
+// How often the tracker looks for expired requests and rollouts. Their timeouts are seconds long, so this is enough.
+constexpr duration timeout_check_interval = std::chrono::milliseconds{250};
 
 bool is_same_term(const node_protocol::position& left, const node_protocol::position& right) {
   return left.database == right.database && left.term == right.term;
@@ -18,7 +18,8 @@ bool stays_master_in_term(const replica_state& previous, const replica_state& cu
          is_same_term(previous.status.log_position, current.status.log_position);
 }
 
-bool concerns_nodes(const node_protocol::replica_status& previous, const node_protocol::replica_status& current) {
+bool nodes_need_new_status(const node_protocol::replica_status& previous,
+                           const node_protocol::replica_status& current) {
   return previous.is_master != current.is_master || !is_same_term(previous.log_position, current.log_position) ||
          previous.replicas != current.replicas;
 }
@@ -58,7 +59,7 @@ void node_tracker::handle_replica_state(replica_state current, instant now) {
   } else if (!previous.is_serving) {
     for (const auto& node : nodes_named_in(replica.catalog)) grid_.expect(node);
   } else {
-    if (concerns_nodes(previous.status, replica.status)) sessions_.broadcast(replica.status);
+    if (nodes_need_new_status(previous.status, replica.status)) sessions_.broadcast(replica.status);
     if (applications_changed) handle_applications_changed(previous);
   }
 }
@@ -193,7 +194,7 @@ ready node_tracker::poll_ready(instant now) {
   if (is_due || grid_.has_changed() || requests_.has_finished()) {
     assignments_.send_withheld();
     do {
-      route_outcomes();
+      deliver_request_outcomes();
       activations_.advance_searches();
     } while (requests_.has_finished());
   }
@@ -202,14 +203,14 @@ ready node_tracker::poll_ready(instant now) {
 }
 
 void node_tracker::tick() {
-  next_sweep_ = shared_.now + sweep_interval;
+  next_timeout_check_ = shared_.now + timeout_check_interval;
   sessions_.tick();
   grid_.tick();
   requests_.tick();
   rollouts_.tick();
 }
 
-void node_tracker::route_outcomes() {
+void node_tracker::deliver_request_outcomes() {
   for (auto& [owner, outcome] : requests_.take_finished()) {
     if (const auto* caller = std::get_if<ticket>(&owner)) {
       shared_.effects.answers.emplace_back(*caller, std::move(outcome));
@@ -221,7 +222,7 @@ void node_tracker::route_outcomes() {
 
 instant node_tracker::next_deadline() const noexcept {
   const bool has_timers = grid_.has_timers() || requests_.has_timers() || rollouts_.has_timers();
-  return std::min(sessions_.next_deadline(), has_timers ? next_sweep_ : instant_never);
+  return std::min(sessions_.next_deadline(), has_timers ? next_timeout_check_ : instant_never);
 }
 
 }  // namespace muster::deployment

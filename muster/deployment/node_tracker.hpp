@@ -10,8 +10,8 @@
 namespace muster::deployment {
 
 /// A replica's side of the node protocol (docs/protocols/nodes.md). It keeps sessions with the nodes, collects their
-/// reports in a `grid_state`, assigns servers to them, forwards requests, and activates servers. Sans-IO, owned by one
-/// strand.
+/// reports in a `grid_state`, assigns servers to them, forwards requests, and activates servers. It does no I/O, and
+/// only one thread may use it at a time.
 ///
 /// Call `poll_ready` after any number of inputs, and at `next_deadline`. Each call that takes a `ticket` gets exactly
 /// one answer with that ticket.
@@ -23,25 +23,28 @@ class node_tracker final : private node_sessions::observer {
 
   /// Takes this replica's current state. This is cheap unless applications have changed.
   ///
-  /// The tracker awaits the outcome of a change on the nodes, and lets them delete the data of removed servers, only if
-  /// this replica has committed the change itself. That is the case if, in both the previous and the current state, it
-  /// is a master that accepts changes, with the same term.
+  /// The tracker waits for the nodes to carry out a change, and then lets them delete the data of removed servers. It
+  /// does so only for changes that this replica has committed itself: the replica must be a master that accepts changes
+  /// in both the previous and the current state, with the same term.
   void handle_replica_state(replica_state current, instant now);
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);
 
-  /// Answered in `ready::answers`.
+  /// Sends the command to the node. The answer comes in `ready::answers`.
   void handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now);
-  /// Answered in `ready::answers`, once one of the adapters is active or none is left to try.
+  /// Activates `candidates` for a client that asks for `id`, an adapter or replica group. The answer comes in
+  /// `ready::answers`, once one candidate is active or none is left to try.
   void handle_locate(ticket caller, const std::string& id, locator::activation_candidates candidates, instant now);
-  /// Activates the adapter on demand, without an answer.
+  /// Activates the adapter if it can be started. No caller waits for the outcome.
   void handle_activate(const std::string& adapter, instant now);
   /// A client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner, instant now);
-  /// Answered in `ready::rollouts`. `handle_replica_state` must already have seen the change with this serial.
+  /// Answers in `ready::rollouts` once the nodes have carried out the change with this serial (its number in the
+  /// replication log). `handle_replica_state` must already have seen that change.
   void handle_await_applied(ticket caller, std::uint64_t serial, instant now);
 
-  /// Ends all sessions, and fails pending and later calls. The last `grid_state` stays valid for requests in progress.
+  /// Ends all sessions, and fails pending and later requests. `poll_ready` returns no further `grid_state`, so clients'
+  /// calls in progress still see the nodes as they were.
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);
@@ -56,7 +59,7 @@ class node_tracker final : private node_sessions::observer {
   void handle_applications_changed(const replica_state& previous);
   void handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report);
   void tick();
-  void route_outcomes();
+  void deliver_request_outcomes();
   [[nodiscard]] request_failure stop_failure() const;
 
   shared_state shared_;
@@ -66,7 +69,7 @@ class node_tracker final : private node_sessions::observer {
   activations activations_{shared_, grid_, requests_};
   assignments assignments_{shared_, sessions_, grid_};
   rollouts rollouts_{shared_, grid_, assignments_};
-  instant next_sweep_{};
+  instant next_timeout_check_{};
   bool is_stopped_{false};
 };
 

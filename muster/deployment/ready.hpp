@@ -11,7 +11,7 @@
 
 namespace muster::deployment {
 
-/// Identifies a call that is answered later. The caller chooses the number.
+/// Identifies a call to the `node_tracker` that is answered later. The caller chooses the number.
 using ticket = strong<struct deployment_ticket_tag, std::uint64_t>;
 
 struct outgoing {
@@ -24,15 +24,15 @@ struct finished_activation {
   duration elapsed{};
 };
 
-/// The effects of the `node_tracker`. The code that calls `poll_ready` performs them in the order of these fields.
-/// So it publishes the new `grid_state` (this replica's knowledge of nodes and servers) before it delivers any answer.
+/// The effects of the `node_tracker`. The code that calls `poll_ready` must perform them in the order of these
+/// fields, so that the new `grid_state` (this replica's knowledge of nodes and servers) is published before any answer.
 struct ready {
   std::optional<deployment::grid_state> grid_state;
   std::vector<outgoing> messages;
   std::vector<node_protocol::link_id> links_to_close;
   std::vector<event> events;
-  std::vector<std::pair<ticket, request_outcome>> answers;  ///< to requests for nodes, and to locate requests
-  std::vector<std::pair<ticket, rollout_outcome>> rollouts;
+  std::vector<std::pair<ticket, request_outcome>> answers;   ///< to `handle_request` and `handle_locate`
+  std::vector<std::pair<ticket, rollout_outcome>> rollouts;  ///< the answers to `handle_await_applied`
 
   // For metrics.
   std::vector<finished_activation> activations;

@@ -8,9 +8,9 @@ namespace muster::deployment {
 namespace {
 
 constexpr std::size_t remembered_rollouts_max = 256;
-/// The caller of a change calls `await` once the change is replicated. Slow disks and busy threads may delay that call,
-/// so a rollout waits for it this much longer than `replication_timeout`.
-constexpr duration caller_margin = std::chrono::seconds{30};
+/// The code that makes a change calls `await` once the slaves have stored the change. Slow disks and busy threads may
+/// delay that call, so a rollout waits for the call up to `replication_timeout` plus this margin.
+constexpr duration await_margin = std::chrono::seconds{30};
 
 }  // namespace
 
@@ -28,7 +28,7 @@ void rollouts::await(ticket caller, std::uint64_t serial) {
   };
   if (const auto running = std::ranges::find_if(running_, covers_serial); running != running_.end()) {
     running->callers.push_back(caller);
-    return decide_and_answer();
+    return advance_all();
   }
   const auto finished = std::ranges::find_if(finished_, covers_serial);
   shared_.effects.rollouts.emplace_back(caller, finished != finished_.end() ? finished->outcome : rollout_outcome{});
@@ -37,14 +37,14 @@ void rollouts::await(ticket caller, std::uint64_t serial) {
 void rollouts::handle_confirmation(const std::string& node, const confirmation& confirmed) {
   for (auto& change : running_) {
     if (change.last_serial > confirmed.serial || !change.pending_nodes.contains(node)) continue;
-    if (change.is_decided) {
+    if (change.is_deletion_decided) {
       if (!assignments_.has_removals(node, change.last_serial)) change.pending_nodes.erase(node);
       continue;
     }
     std::ranges::copy(confirmed.failures, std::back_inserter(change.outcome.failures));
     if (!confirmed.is_partial) change.pending_nodes.erase(node);
   }
-  decide_and_answer();
+  advance_all();
 }
 
 void rollouts::tick() {
@@ -55,18 +55,18 @@ void rollouts::tick() {
     }
     for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
   }
-  decide_and_answer();
+  advance_all();
 }
 
 void rollouts::give_up_all() {
   for (auto& change : running_) {
     std::ranges::copy(change.pending_nodes, std::back_inserter(change.outcome.unconfirmed));
     change.pending_nodes.clear();
-    // Skip `decide_removals`: the nodes' sessions are about to end, so no node can be told to delete the data of
+    // Skip `decide_deletion`: the nodes' sessions are about to end, so no node can be told to delete the data of
     // removed servers.
-    change.is_decided = true;
+    change.is_deletion_decided = true;
   }
-  decide_and_answer();
+  advance_all();
 }
 
 duration rollouts::timeout_for(const std::string& node, const rollout& change) const {
@@ -77,24 +77,26 @@ duration rollouts::timeout_for(const std::string& node, const rollout& change) c
   return shared_.settings.assignment_timeout + change.longest_deactivation;
 }
 
-void rollouts::decide_removals(rollout& change) {
+void rollouts::decide_deletion(rollout& change) {
   const bool may_delete = change.outcome.failures.empty() && assignments_.has_removals(change.last_serial);
   if (may_delete && !change.callers.empty()) {  // `await` was called, so the slaves have stored the change
     change.phase_start = shared_.now;
     change.pending_nodes = assignments_.release_removals(change.last_serial);
     for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
-  } else if (may_delete && shared_.now - change.phase_start < shared_.settings.replication_timeout + caller_margin) {
-    return;  // The caller may still call `await`. It never does if too few slaves store its change.
+  } else if (may_delete && shared_.now - change.phase_start < shared_.settings.replication_timeout + await_margin) {
+    return;  // `await` may still be called. If too few slaves store the change, that call never comes.
   } else {
     change.outcome.has_kept_data = assignments_.cancel_removals(change.last_serial);
   }
-  change.is_decided = true;
+  change.is_deletion_decided = true;
 }
 
-void rollouts::decide_and_answer() {
-  const auto is_finished = [](const rollout& change) { return change.is_decided && change.pending_nodes.empty(); };
+void rollouts::advance_all() {
+  const auto is_finished = [](const rollout& change) {
+    return change.is_deletion_decided && change.pending_nodes.empty();
+  };
   for (auto& change : running_) {
-    if (change.pending_nodes.empty() && !change.is_decided) decide_removals(change);
+    if (change.pending_nodes.empty() && !change.is_deletion_decided) decide_deletion(change);
     if (!is_finished(change)) continue;
     for (const auto caller : change.callers) shared_.effects.rollouts.emplace_back(caller, change.outcome);
     if (finished_.size() >= remembered_rollouts_max) finished_.pop_front();

@@ -20,7 +20,7 @@ using name_set = std::set<std::string, std::less<>>;
 struct replica_state {
   catalog::state catalog{};
   node_protocol::replica_status status{};
-  bool is_serving{false};
+  bool is_serving{false};  ///< false while the replica starts or stops
   bool accepts_changes{false};
 };
 

@@ -19,7 +19,7 @@ using ::testing::HasSubstr;
 using names = std::vector<std::string>;
 using link_number = std::uint64_t;
 
-/// Each server has one adapter, and the same id as that adapter.
+/// An application named "app". Each server has one adapter, and the server's id equals the adapter's id.
 inline IceGrid::ApplicationDescriptor application_with(const std::vector<locator::testing::server>& servers) {
   auto application = locator::testing::application("app", /*group=*/"", /*policy=*/nullptr, servers);
   for (auto& [name, node] : application.nodes) {
@@ -39,8 +39,8 @@ inline wire::server_status active(const std::string& id) {
   return status;
 }
 
-/// The `node_tracker` of a master that serves clients, in virtual time. The test acts as the nodes, except that the
-/// fixture answers the tracker's pings for them.
+/// The `node_tracker` of a master that serves clients, in virtual time. The test plays the nodes. The fixture
+/// answers the tracker's pings on their behalf.
 class tracker_fixture : public ::testing::Test {
  public:
   tracker_fixture() { restart(); }
@@ -51,12 +51,13 @@ class tracker_fixture : public ::testing::Test {
     publish();
   }
 
+  /// Gives the tracker the current value of `replica`.
   void publish() {
     tracker->handle_replica_state(replica, now);
     poll();
   }
 
-  /// Makes this the catalog's only application. Returns the serial of the change.
+  /// Makes `application` the catalog's only application. Returns the serial of the change.
   std::uint64_t deploy(IceGrid::ApplicationDescriptor application) {
     const auto shared_application = std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(application));
     std::vector<catalog::row> rows;
@@ -68,8 +69,8 @@ class tracker_fixture : public ::testing::Test {
     return replica.status.log_position.serial;
   }
 
-  void send_from(link_number from, wire::to_replica message) {
-    tracker->handle_message(wire::link_id{from}, fmt::format("address {}", from), std::move(message), now);
+  void send_from(link_number link, wire::to_replica message) {
+    tracker->handle_message(wire::link_id{link}, fmt::format("address {}", link), std::move(message), now);
     poll();
   }
 
@@ -90,6 +91,7 @@ class tracker_fixture : public ::testing::Test {
     poll();
   }
 
+  /// Advances the virtual time, and polls the tracker at each of its deadlines.
   void pass(duration time) {
     const auto end = now + time;
     while (tracker->next_deadline() <= end) {
@@ -101,12 +103,12 @@ class tracker_fixture : public ::testing::Test {
 
   /// Removes the messages of this type from the link's inbox, and returns them.
   template <typename Message>
-  std::vector<Message> take(link_number to) {
+  std::vector<Message> take(link_number link) {
     std::vector<Message> messages;
-    for (const auto& message : inboxes[to]) {
+    for (const auto& message : inboxes[link]) {
       if (const auto* match = std::get_if<Message>(&message)) messages.push_back(*match);
     }
-    std::erase_if(inboxes[to], [](const auto& message) { return std::holds_alternative<Message>(message); });
+    std::erase_if(inboxes[link], [](const auto& message) { return std::holds_alternative<Message>(message); });
     return messages;
   }
 
@@ -119,10 +121,10 @@ class tracker_fixture : public ::testing::Test {
       EXPECT_TRUE(rollout_outcomes.insert(answer).second) << "a second answer";
     }
     for (const auto& entry : effects.events) log += fmt::format("{} {}\n", entry.name, entry.fields.back().value);
-    for (const auto& [to, message] : effects.messages) {
-      inboxes[to.value()].push_back(message);
-      if (std::holds_alternative<wire::ping>(message) && !paused.contains(to.value())) {
-        send_from(to.value(), wire::pong{});
+    for (const auto& [link, message] : effects.messages) {
+      inboxes[link.value()].push_back(message);
+      if (std::holds_alternative<wire::ping>(message) && !paused.contains(link.value())) {
+        send_from(link.value(), wire::pong{});
       }
     }
   }
