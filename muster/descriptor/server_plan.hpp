@@ -7,8 +7,7 @@
 /// Replicas and nodes exchange these types, so their members are part of the wire format (docs/protocols/nodes.md).
 namespace muster::descriptor {
 
-/// Describes a node's machine. These are the values of the variables `${node.*}`, and the result of
-/// `Admin::getNodeInfo`.
+/// Describes a node's machine. The variables `${node.*}` and `Admin::getNodeInfo` take their values from it.
 struct node_facts {
   std::string name{};
   std::string os{};
@@ -16,7 +15,7 @@ struct node_facts {
   std::string release{};
   std::string version{};
   std::string machine{};
-  std::string data_directory{};  ///< absolute
+  std::string data_directory{};  ///< an absolute path
   std::int32_t processors{1};
   std::int32_t processor_sockets{1};
 
@@ -25,7 +24,7 @@ struct node_facts {
 
 enum class activation_mode : std::uint8_t { manual, on_demand, always, session };
 
-/// One line of a configuration file, without escapes. A name that begins with `#` and has no value is a comment line.
+/// One line of a configuration file, without escapes. It is a comment if `name` begins with `#` and `value` is empty.
 struct property {
   std::string name{};
   std::string value{};
@@ -35,7 +34,7 @@ struct property {
 
 /// The configuration of a server or of one of its IceBox services.
 struct communicator_plan {
-  std::string service{};               ///< empty for the server itself
+  std::string service{};               ///< the service's name; empty for the server itself
   std::vector<property> properties{};  ///< if two have the same name, the later one wins
 
   friend bool operator==(const communicator_plan&, const communicator_plan&) = default;
@@ -50,19 +49,19 @@ struct adapter_plan {
   friend bool operator==(const adapter_plan&, const adapter_plan&) = default;
 };
 
-/// A `dbenv` whose directory the node makes, as `dbs/<name>`.
+/// A Berkeley DB environment (`<dbenv>`). The node creates `dbs/<name>` for it in the server's directory.
 struct database_plan {
   std::string name{};
-  std::vector<property> properties{};  ///< for its file DB_CONFIG
+  std::vector<property> properties{};  ///< the content of the environment's DB_CONFIG file
 
   friend bool operator==(const database_plan&, const database_plan&) = default;
 };
 
 /// The client session that has allocated a server.
 struct server_owner {
-  std::string session{};  ///< the value of `${session.id}`: the session's user
-  /// A new number for each allocation, so that each allocation gets its own process. 0 means that the server has no
-  /// owner.
+  std::string session{};  ///< the session's user name, which becomes the value of `${session.id}`
+  /// Each allocation gets a new number. The node stops the server when the number changes, so two allocations never
+  /// share a process. 0 means that the server has no owner.
   std::uint64_t allocation{0};
 };
 
@@ -80,18 +79,18 @@ struct server_plan {
   std::int32_t deactivation_timeout_s{0};          ///< 0: the node's IceGrid.Node.WaitTime
   std::int32_t ice_version{0};                     ///< 30603 for 3.6.3; 0: the node's version
   bool registers_process{true};                    ///< the node waits for the server to register its `Ice::Process`
-  std::vector<adapter_plan> adapters{};            ///< of the server and its services; only adapters with an id
+  std::vector<adapter_plan> adapters{};            ///< of the server and its services
   std::vector<communicator_plan> communicators{};  ///< the server first, then its services
   std::vector<database_plan> databases{};
   std::vector<std::string> logs{};
-  std::uint64_t allocation{0};  ///< see `server_owner`; only with session activation
+  std::uint64_t allocation{0};  ///< `server_owner::allocation` if `activation` is `session`, otherwise 0
 
   friend bool operator==(const server_plan&, const server_plan&) = default;
 };
 
-/// Whether a running server must stop for this change. Only properties can change without a restart: the node delivers
-/// them to the running server. But a change to an adapter's endpoints or a service's entry point needs a restart,
-/// because Ice reads these properties only once.
+/// Whether a running server must restart when its plan changes. Only properties can change without a restart: the node
+/// delivers them to the running server. But a change to an adapter's endpoints or a service's entry point needs a
+/// restart, because Ice reads these properties only once.
 [[nodiscard]] bool needs_restart(const server_plan& before, const server_plan& after);
 
 }  // namespace muster::descriptor

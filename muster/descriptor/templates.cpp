@@ -30,19 +30,19 @@ void check_definitions(const descriptor_scope& application, std::string_view kin
 
 /// Expands the parameters of an instance. Their values and defaults may use the variables of the enclosing scope, but
 /// not the other parameters of this instance.
-[[nodiscard]] variables::values parameters_of(const descriptor_scope& scope,
-                                              const IceGrid::TemplateDescriptor& definition,
-                                              const IceGrid::StringStringDict& arguments) {
+[[nodiscard]] variables::values expand_parameters(const descriptor_scope& scope,
+                                                  const IceGrid::TemplateDescriptor& definition,
+                                                  const IceGrid::StringStringDict& arguments) {
   variables::values parameters;
   for (const auto& name : definition.parameters) {
     if (!scope.spend(name.size())) break;
-    const descriptor_scope inner{scope, "parameter", name};
-    if (is_predefined(name)) inner.refuse("reserved variable name");
+    const descriptor_scope parameter_scope{scope, "parameter", name};
+    if (is_predefined(name)) parameter_scope.refuse("reserved variable name");
     const auto& source = arguments.contains(name) ? arguments : definition.parameterDefaults;
     if (const auto value = source.find(name); value != source.end()) {
-      parameters.emplace(name, inner.text(value->second, "value"));
+      parameters.emplace(name, parameter_scope.text(value->second, "value"));
     } else {
-      inner.refuse("it has no value and no default");
+      parameter_scope.refuse("it has no value and no default");
     }
   }
   for (const auto& [name, value] : arguments) {
@@ -61,7 +61,7 @@ template <typename Body, typename Instance>
     scope.refuse(fmt::format("unknown {} template {}", kind, quote_value(instance._cpp_template)));
     return nullptr;
   }
-  scope.visible_variables().set_parameters(parameters_of(scope, found->second, instance.parameterValues));
+  scope.visible_variables().set_parameters(expand_parameters(scope, found->second, instance.parameterValues));
   return dynamic_cast<const Body*>(found->second.descriptor.get());
 }
 

@@ -13,11 +13,11 @@ namespace muster::descriptor {
 
 namespace {
 
-/// Merges servers and groups. The id of a stored entry is expanded with the old variables, and the id of an entry in
-/// the update with the new variables.
-class entry_merge {
+/// Merges the servers and replica groups of an update into an application, matching them by id. The application's ids
+/// are expanded with the variables from before the update, and the update's ids with the variables from after it.
+class entry_merger {
  public:
-  explicit entry_merge(const IceGrid::ApplicationDescriptor& before) : old_scope_{before, old_state_} {}
+  explicit entry_merger(const IceGrid::ApplicationDescriptor& before) : old_scope_{before, old_state_} {}
 
   void merge_servers(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
                      const IceGrid::NodeUpdateDescriptor& update) {
@@ -47,8 +47,8 @@ class entry_merge {
     merge_sequence(node.serverInstances, update.serverInstances, should_remove);
   }
 
-  /// Call it after all calls of `merge_servers`. Ice's tools refer to a group by its unexpanded id, so both the
-  /// unexpanded and the expanded id match.
+  /// Must run after all calls of `merge_servers`. An update may name a group by its expanded id (`app-1`) or, as Ice's
+  /// tools do, by its unexpanded id (`${application}-1`).
   void merge_groups(IceGrid::ApplicationDescriptor& after, const IceGrid::ApplicationUpdateDescriptor& update) {
     const auto& scope = new_scope_.emplace(after, new_state_);
     std::set<std::string> ids_to_remove{update.removeReplicaGroups.begin(), update.removeReplicaGroups.end()};
@@ -85,11 +85,11 @@ result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDe
     return fail(errc::invalid_argument, "application {}: the update has node {} twice", quote_value(before.name),
                 quote_value(node.name));
   }
-  entry_merge entries{before};
-  auto after = merge_update(before, update, std::bind_front(&entry_merge::merge_servers, &entries));
+  entry_merger merger{before};
+  auto after = merge_update(before, update, std::bind_front(&entry_merger::merge_servers, &merger));
   if (!after) return after;
-  entries.merge_groups(*after, update);
-  if (const auto merged = entries.outcome(); !merged) return fail(merged.error());
+  merger.merge_groups(*after, update);
+  if (const auto merged = merger.outcome(); !merged) return fail(merged.error());
   return after;
 }
 
@@ -97,9 +97,9 @@ result<IceGrid::ApplicationUpdateDescriptor> make_instance_update(const IceGrid:
                                                                   const std::string& node,
                                                                   const IceGrid::ServerInstanceDescriptor& instance) {
   if (const auto existing = application.nodes.find(node); existing != application.nodes.end()) {
-    expansion_state ignored;  // the validation of the update reports these problems
-    const descriptor_scope outer{application, ignored};
-    const descriptor_scope scope{outer, node, existing->second};
+    expansion_state ignored;  // any problems are found again when the updated application is validated
+    const descriptor_scope application_scope{application, ignored};
+    const descriptor_scope scope{application_scope, node, existing->second};
     const auto id = server_id(scope, instance);
     const auto has_id = [&](const auto& server) { return !id.empty() && server_id(scope, server) == id; };
     if (std::ranges::any_of(existing->second.servers, has_id) ||

@@ -18,7 +18,7 @@ namespace {
   return ids;
 }
 
-[[nodiscard]] IceGrid::ApplicationUpdateDescriptor update_of_node(IceGrid::NodeUpdateDescriptor node) {
+[[nodiscard]] IceGrid::ApplicationUpdateDescriptor application_update_with(IceGrid::NodeUpdateDescriptor node) {
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = "app";
   update.nodes = {std::move(node)};
@@ -83,7 +83,7 @@ TEST(update, replaces_an_entry_that_it_both_removes_and_adds) {
 }
 
 TEST(update, removes_and_adds_nodes) {
-  auto update = update_of_node(node_update("node9"));
+  auto update = application_update_with(node_update("node9"));
   update.removeNodes = {"node1"};
   update.nodes[0].loadFactor = std::make_shared<IceGrid::BoxedString>("2.0");
   const auto nodes = updated(sample::application("app"), update).nodes;
@@ -95,7 +95,7 @@ TEST(update, keeps_a_node_that_it_removes_and_changes) {
   auto node = node_update("node1");
   node.removeServers = {"app-server1"};
   node.servers = {sample::server("app-server2")};
-  auto update = update_of_node(node);
+  auto update = application_update_with(node);
   update.removeNodes = {"node1"};
   auto before = sample::application("app");
   before.nodes.at("node1").loadFactor = "1.5";
@@ -108,7 +108,7 @@ TEST(update, changes_the_servers_of_a_node) {
   auto node = node_update("node1");
   node.removeServers = {"app-server1"};
   node.servers = {sample::server("app-server2"), sample::server("app-server3")};
-  const auto after = updated(sample::application("app"), update_of_node(node));
+  const auto after = updated(sample::application("app"), application_update_with(node));
   EXPECT_EQ(ids_of(after.nodes.at("node1").servers), (std::vector<std::string>{"app-server2", "app-server3"}));
   EXPECT_TRUE(after.nodes.at("node1").servers[0]->adapters.empty()) << "the new descriptor replaces the old one";
 }
@@ -118,13 +118,13 @@ TEST(update, identifies_template_instances_by_their_server_ids) {
   auto node = node_update("node2");
   node.serverInstances = {{"Template", {{"index", "7"}}, {{}, {{"new", "property"}}}, {}},
                           {"Template", {{"index", "8"}}, {}, {}}};
-  auto after = updated(before, update_of_node(node));
+  auto after = updated(before, application_update_with(node));
   ASSERT_EQ(after.nodes.at("node2").serverInstances.size(), 2U);
   EXPECT_EQ(after.nodes.at("node2").serverInstances[0].propertySet.properties.size(), 1U);
 
   node.serverInstances.clear();
   node.removeServers = {"app-7"};
-  after = updated(after, update_of_node(node));
+  after = updated(after, application_update_with(node));
   ASSERT_EQ(after.nodes.at("node2").serverInstances.size(), 1U);
   EXPECT_EQ(after.nodes.at("node2").serverInstances[0].parameterValues.at("index"), "8");
 }
@@ -132,14 +132,14 @@ TEST(update, identifies_template_instances_by_their_server_ids) {
 TEST(update, a_plain_server_replaces_an_instance_with_the_same_id) {
   auto node = node_update("node2");
   node.servers = {sample::server("app-7")};
-  const auto after = updated(sample::rich_application("app"), update_of_node(node));
+  const auto after = updated(sample::rich_application("app"), application_update_with(node));
   EXPECT_TRUE(after.nodes.at("node2").serverInstances.empty());
   EXPECT_EQ(ids_of(after.nodes.at("node2").servers), std::vector<std::string>{"app-7"});
 }
 
 TEST(update, refuses_to_remove_entries_from_an_unknown_node) {
   const auto error_for = [](const IceGrid::NodeUpdateDescriptor& node) {
-    const auto after = apply_update(sample::application("app"), update_of_node(node));
+    const auto after = apply_update(sample::application("app"), application_update_with(node));
     return after ? "not refused" : after.error().message;
   };
   auto node = node_update("mistaken");
@@ -159,7 +159,7 @@ TEST(update, of_a_variable_in_a_server_id_is_refused_unless_it_removes_the_serve
   auto before = sample::application("app");
   before.variables["v"] = "old";
   before.nodes["node1"].servers = {sample::server("${v}")};
-  auto update = update_of_node(node_update("node1"));
+  auto update = application_update_with(node_update("node1"));
   update.variables["v"] = "new";
   const std::string message =
       "application `app': node `node1': the update changes the id of server `old' to `new'; remove the server and add "
@@ -197,7 +197,7 @@ TEST(update, does_not_modify_the_original_application) {
   const auto encoded = encode(before);
   auto node = node_update("node1");
   node.removeServers = {"app-server1"};
-  static_cast<void>(updated(before, update_of_node(node)));
+  static_cast<void>(updated(before, application_update_with(node)));
   EXPECT_EQ(encode(before), encoded);
 }
 

@@ -13,10 +13,10 @@ namespace muster::descriptor {
 
 namespace {
 
-/// Expands variables by the rules for logged updates. If a scope defines a name twice, the first definition wins.
-class logged_variables {
+/// A scope that expands variables as earlier Muster versions do. If a name is defined twice, the first value wins.
+class legacy_variables {
  public:
-  explicit logged_variables(const logged_variables* outer) noexcept : outer_{outer} {}
+  explicit legacy_variables(const legacy_variables* outer) noexcept : outer_{outer} {}
 
   void define(const IceGrid::StringStringDict& values) { values_.insert(values.begin(), values.end()); }
 
@@ -53,28 +53,29 @@ class logged_variables {
     return true;
   }
 
-  const logged_variables* outer_;
+  const legacy_variables* outer_;
   IceGrid::StringStringDict values_;
 };
 
-/// The scope of an application or a node. It defines `values`, and `${application}` or `${node}` (`kind`) as `name`.
-[[nodiscard]] logged_variables logged_scope(const logged_variables* outer, const std::string& kind,
+/// The scope of an application or a node. `kind` is "application" or "node". The scope holds `values`, and a variable
+/// `${application}` or `${node}` whose value is `name`.
+[[nodiscard]] legacy_variables legacy_scope(const legacy_variables* outer, const std::string& kind,
                                             const std::string& name, const IceGrid::StringStringDict& values) {
-  logged_variables scope{outer};
+  legacy_variables scope{outer};
   scope.define({{kind, name}});
   scope.define(values);
   return scope;
 }
 
-/// The id of the instance's server, by the rules for logged updates.
-[[nodiscard]] std::optional<std::string> logged_id(const IceGrid::ApplicationDescriptor& application,
-                                                   const logged_variables& node,
-                                                   const IceGrid::ServerInstanceDescriptor& instance) {
+/// The id of the server that `instance` creates, as earlier Muster versions compute it.
+[[nodiscard]] std::optional<std::string> legacy_server_id(const IceGrid::ApplicationDescriptor& application,
+                                                          const legacy_variables& node,
+                                                          const IceGrid::ServerInstanceDescriptor& instance) {
   const auto found = application.serverTemplates.find(instance._cpp_template);
   if (found == application.serverTemplates.end()) return std::nullopt;
   const auto* server = dynamic_cast<const IceGrid::ServerDescriptor*>(found->second.descriptor.get());
   if (server == nullptr) return std::nullopt;
-  logged_variables scope{&node};
+  legacy_variables scope{&node};
   for (const auto& [name, value] : instance.parameterValues) {
     if (const auto resolved = node.substitute(value)) scope.define({{name, *resolved}});
   }
@@ -86,17 +87,18 @@ class logged_variables {
 /// expanded with the updated variables. A server or instance whose id cannot be expanded is kept.
 void replay_servers(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
                     const IceGrid::NodeUpdateDescriptor& update) {
-  const auto outer = logged_scope(nullptr, "application", after.name, after.variables);
-  const auto scope = logged_scope(&outer, "node", update.name, node.variables);
+  const auto outer = legacy_scope(/*outer=*/nullptr, "application", after.name, after.variables);
+  const auto scope = legacy_scope(&outer, "node", update.name, node.variables);
   const auto id_of = [&](const auto& server) { return server ? scope.substitute(server->id) : std::nullopt; };
   std::set<std::optional<std::string>> ids_to_remove(update.removeServers.begin(), update.removeServers.end());
   for (const auto& server : update.servers) ids_to_remove.insert(id_of(server));
-  for (const auto& instance : update.serverInstances) ids_to_remove.insert(logged_id(after, scope, instance));
+  for (const auto& instance : update.serverInstances) ids_to_remove.insert(legacy_server_id(after, scope, instance));
   ids_to_remove.erase(std::nullopt);
   merge_sequence(node.servers, update.servers,
                  [&](const auto& server) { return ids_to_remove.contains(id_of(server)); });
-  merge_sequence(node.serverInstances, update.serverInstances,
-                 [&](const auto& instance) { return ids_to_remove.contains(logged_id(after, scope, instance)); });
+  merge_sequence(node.serverInstances, update.serverInstances, [&](const auto& instance) {
+    return ids_to_remove.contains(legacy_server_id(after, scope, instance));
+  });
 }
 
 }  // namespace
@@ -105,7 +107,7 @@ result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationD
                                                      const IceGrid::ApplicationUpdateDescriptor& update) {
   auto after = merge_update(before, update, replay_servers);
   if (!after) return after;
-  const auto scope = logged_scope(nullptr, "application", after->name, after->variables);
+  const auto scope = legacy_scope(/*outer=*/nullptr, "application", after->name, after->variables);
   std::set<std::optional<std::string>> ids_to_remove(update.removeReplicaGroups.begin(),
                                                      update.removeReplicaGroups.end());
   for (const auto& group : update.replicaGroups) ids_to_remove.insert(scope.substitute(group.id));

@@ -5,9 +5,9 @@
 
 namespace muster::descriptor {
 
-/// Checks one application without regard to others. Fails with `invalid_argument`, whose message names the first of
-/// `contents::problems` and where in the application it is. The catalog checks for conflicts with other applications
-/// and for undefined replica groups.
+/// Checks one application without regard to others. If it has problems, the result is `invalid_argument`, with the
+/// first of `contents::problems` as the message. Conflicts with other applications and undefined replica groups are
+/// left for the catalog to find.
 [[nodiscard]] result<void> validate(const contents& expanded);
 [[nodiscard]] result<void> validate(const IceGrid::ApplicationDescriptor& application);
 

@@ -12,7 +12,7 @@ namespace {
 
 using application = IceGrid::ApplicationDescriptor;
 
-/// The error for the sample application after `modify` has changed it; empty if it is still valid.
+/// Applies `modify` to the sample application and validates it. Returns the error message, or "" if it is valid.
 [[nodiscard]] std::string error_after(const std::function<void(application&)>& modify) {
   auto modified = sample::rich_application("app");
   modify(modified);
@@ -50,7 +50,7 @@ TEST(validate, refuses_empty_required_attributes) {
   EXPECT_EQ(error_after([](auto& app) { app.name = ""; }), "invalid application: empty name");
   EXPECT_EQ(error_after([](auto& app) { app.replicaGroups[0].id = ""; }),
             application_prefix + "invalid value for attribute `replica group id': empty string");
-  // `app.nodes[""]` adds a node.
+  // `app.nodes[""]` adds a node with an empty name.
   EXPECT_EQ(error_after([](auto& app) { app.nodes[""]; }), application_prefix + "invalid node: empty name");
   EXPECT_EQ(error_after([](auto& app) { first_server(app).id = ""; }),
             node_prefix + "invalid value for attribute `server id': empty string");
@@ -77,6 +77,7 @@ TEST(validate, refuses_undefined_reserved_and_cyclic_variables) {
 
 TEST(validate, refuses_a_group_id_with_sixty_levels_of_doubling_variables) {
   EXPECT_EQ(error_after([](auto& app) {
+              // Each variable is the next one twice: `0` is "${1}${1}".
               for (int i = 0; i != 60; ++i) app.variables[std::to_string(i)] = fmt::format("${{{0}}}${{{0}}}", i + 1);
               app.replicaGroups[1].id = "${0}";
             }),

@@ -7,7 +7,7 @@
 
 #include "muster/descriptor/server_plan.hpp"
 
-/// Parsers for the values of attributes, which descriptors hold as text.
+/// Parsers for the attributes of a descriptor, such as a server's timeout. A descriptor stores their values as text.
 namespace muster::descriptor {
 
 [[nodiscard]] std::string_view trim_blanks(std::string_view text) noexcept;
@@ -15,12 +15,12 @@ namespace muster::descriptor {
 [[nodiscard]] std::optional<std::int32_t> parse_integer(std::string_view text) noexcept;
 /// Accepts only a finite number.
 [[nodiscard]] std::optional<float> parse_load_factor(std::string_view text) noexcept;
-/// 30603 for "3.6.3", 30600 for "3.6", 0 for an empty text.
+/// Returns 30603 for "3.6.3", 30600 for "3.6", and 0 for an empty text.
 [[nodiscard]] std::optional<std::int32_t> parse_ice_version(std::string_view text) noexcept;
-/// An empty text is `manual`.
+/// Returns `manual` for an empty text.
 [[nodiscard]] std::optional<activation_mode> parse_activation(std::string_view text) noexcept;
 
-/// Formats a name or value for a message: in quotes, on one line, and shortened if it is long.
+/// Formats a name or value for an error message or a warning: in quotes, on one line, and shortened if it is long.
 [[nodiscard]] std::string quote_value(std::string_view text);
 
 }  // namespace muster::descriptor

@@ -14,7 +14,7 @@ namespace {
 
 constexpr auto machine_variables = std::to_array<std::string_view>(
     {"node.os", "node.hostname", "node.release", "node.version", "node.machine", "node.data", "node.datadir"});
-constexpr auto scope_variables =
+constexpr auto other_predefined_variables =
     std::to_array<std::string_view>({"application", "application.distrib", "node", "server", "server.data",
                                      "server.distrib", "service", "service.data", "session.id"});
 
@@ -26,11 +26,11 @@ constexpr auto scope_variables =
 struct text_piece {
   std::string_view literal{};  // with its escapes removed
   std::optional<std::string_view> reference{};
-  std::size_t dollars{0};  // the length of the run of `$` before the `{` of the reference or escape
+  std::size_t dollars{0};  // the number of `$` directly before the `{`: 1 for `${a}`, 2 for the escape `$${`
   bool is_unclosed{false};
 };
 
-[[nodiscard]] std::size_t trailing_dollars(std::string_view text) noexcept {
+[[nodiscard]] std::size_t count_trailing_dollars(std::string_view text) noexcept {
   return text.size() - (text.find_last_not_of('$') + 1);
 }
 
@@ -39,7 +39,7 @@ struct text_piece {
   const auto last_dollar = text.find("${");
   if (last_dollar == std::string_view::npos) return {.literal = std::exchange(text, {})};
   const auto brace = last_dollar + 1;
-  text_piece piece{.dollars = trailing_dollars(text.substr(0, brace))};
+  text_piece piece{.dollars = count_trailing_dollars(text.substr(0, brace))};
   piece.literal = text.substr(0, brace - piece.dollars + piece.dollars / 2);  // each `$$` becomes one `$`
   text.remove_prefix(brace);
   if (piece.dollars % 2 == 0) return piece;
@@ -54,7 +54,7 @@ struct text_piece {
   return fail(errc::invalid_argument, "variable {} nests more than {} variables deep", quote_value(name), nesting_max);
 }
 
-/// Appends `name` to the variables that are being expanded, unless that makes a cycle or too long a chain.
+/// Appends `name` to `path`, the chain of variables being expanded. Fails on a cycle, or if the chain gets too long.
 [[nodiscard]] result<void> enter_variable(std::vector<std::string_view>& path, std::string_view name) {
   if (auto it = std::ranges::find(path, name); it != path.end()) {
     std::string cycle;
@@ -68,7 +68,7 @@ struct text_piece {
 
 }  // namespace
 
-/// Runs `substitute` on one text.
+/// The state of one call of `variables::substitute`, the first pass of expansion.
 class variables::substitution {
  public:
   substitution(const variables& scope, work_budget& budget, use usage)
@@ -83,9 +83,10 @@ class variables::substitution {
       if (piece.is_unclosed) {
         return fail(errc::invalid_argument, "`${{' has no closing `}}'; for a literal `${{', write `$${{'");
       }
-      // Earlier Muster versions expand three or more `$` before `{` differently, and all replicas must agree on ids.
+      // Earlier Muster versions expand three or more `$` before `{` differently, so replicas of different versions
+      // would disagree on such an id.
       if (usage_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
-      // A literal `$` before a literal `{` must not begin a reference in the second pass.
+      // If `out_` ends in `$` and this piece begins with `{`, the second pass would mistake them for a reference.
       if (piece.literal.starts_with('{')) escape_trailing_dollars();
       out_ += piece.literal;
       if (!piece.reference) continue;
@@ -98,21 +99,21 @@ class variables::substitution {
 
  private:
   [[nodiscard]] result<void> append_value(std::string_view name, bool sees_parameters) {
-    if (is_machine_variable(name)) return defer(name);
+    if (is_machine_variable(name)) return leave_for_second_pass(name);
     if (sees_parameters) {
       const auto parameter = scope_.parameters_->find(name);
       if (parameter != scope_.parameters_->end()) return append(parameter->second, /*sees_parameters=*/false);
     }
     const auto* value = scope_.find(name);
     if (value == nullptr) return fail(errc::invalid_argument, "undefined variable {}", quote_value(name));
-    if (name == "session.id") return defer(name);
+    if (name == "session.id") return leave_for_second_pass(name);
     if (auto entered = enter_variable(path_, name); !entered) return entered;
     auto appended = append(*value, /*sees_parameters=*/false);
     path_.pop_back();
     return appended;
   }
 
-  [[nodiscard]] result<void> defer(std::string_view name) {
+  [[nodiscard]] result<void> leave_for_second_pass(std::string_view name) {
     if (usage_ == use::id) {
       return fail(errc::invalid_argument, "variable {} is not allowed here, because it has no value at deployment",
                   quote_value(name));
@@ -122,7 +123,7 @@ class variables::substitution {
     return {};
   }
 
-  void escape_trailing_dollars() { out_.append(trailing_dollars(out_), '$'); }
+  void escape_trailing_dollars() { out_.append(count_trailing_dollars(out_), '$'); }
 
   const variables& scope_;
   work_budget& budget_;
@@ -132,7 +133,7 @@ class variables::substitution {
   std::string out_;
 };
 
-/// A depth-first search that reads each value once.
+/// Finds cycles and overlong chains of references among variables. It searches depth first and reads each value once.
 class variables::nesting_check {
  public:
   nesting_check(const variables& scope, work_budget& budget) : scope_{scope}, budget_{budget} {}
@@ -149,7 +150,7 @@ class variables::nesting_check {
     if (auto entered = enter_variable(path_, name); !entered) return fail(entered.error());
     budget_.spend(value->size());
     std::size_t child_depth = 0;
-    for (std::string_view rest = *value; !rest.empty() && budget_.spend(0);) {  // each piece costs one step
+    for (std::string_view rest = *value; !rest.empty() && budget_.spend(0);) {  // `spend(0)` charges a fixed cost
       const auto piece = take_piece(rest);
       if (!piece.reference) continue;
       auto depth = depth_of(*piece.reference);
@@ -195,7 +196,8 @@ const std::string* variables::find(std::string_view name) const {
 }
 
 bool is_predefined(std::string_view name) noexcept {
-  return is_machine_variable(name) || std::ranges::find(scope_variables, name) != scope_variables.end();
+  return is_machine_variable(name) ||
+         std::ranges::find(other_predefined_variables, name) != other_predefined_variables.end();
 }
 
 std::string substitute_deferred(std::string_view text, const variables::values& facts, work_budget& budget) {

@@ -13,16 +13,16 @@ namespace muster::descriptor {
 /// The variables of one scope of an application (Ice manual, "Using Descriptor Variables and Parameters"). They hide
 /// those of the outer scope, which must outlive this one.
 ///
-/// Expansion has two passes, because only a running node knows the values that describe its machine. `substitute` is
-/// the first pass, and `substitute_deferred` the second. Both passes use the same escapes. In a run of `$` characters
-/// before `{`, each `$$` stands for one `$`, and a remaining single `$` begins a reference.
+/// Expansion has two passes, because values such as `${node.os}` are unknown until the node runs. `substitute` is the
+/// first pass, and `substitute_deferred` the second. Both use the same escape: in a run of `$` characters before `{`,
+/// each `$$` stands for one `$`. So `$${a}` is the literal text `${a}`, and `$$${a}` is `$` plus the value of `a`.
 class variables {
  public:
   using values = std::map<std::string, std::string, std::less<>>;
   enum class use { text, id };
 
   variables() noexcept = default;
-  /// Not a copy: an empty scope inside `outer`, with the same parameters.
+  /// Creates an empty scope inside `outer`, not a copy. The new scope sees the template parameters of `outer`.
   explicit variables(const variables& outer) noexcept : outer_{&outer}, parameters_{outer.parameters_} {}
   variables& operator=(const variables&) = delete;
   ~variables() = default;
@@ -35,8 +35,8 @@ class variables {
   void defer_session_id() { define("session.id", ""); }
 
   /// Replaces each `${name}` with its value, recursively. The result still contains escapes, and the references that
-  /// only the second pass can resolve, such as `${node.os}` and `${session.id}`. With `use::id` (the text is an id),
-  /// such a reference is an error. The error says what is wrong, but not where.
+  /// only the second pass can resolve, such as `${node.os}` and `${session.id}`. If `usage` is `use::id`, such a
+  /// reference is an error. An error message does not say where in the application the text is.
   [[nodiscard]] result<std::string> substitute(std::string_view text, work_budget& budget, use usage = use::text) const;
 
   /// Checks that the variables of this scope, used or not, form no cycle and do not nest too deeply.
@@ -57,11 +57,12 @@ class variables {
 /// Whether IceGrid defines this variable, in which case an application must not define it.
 [[nodiscard]] bool is_predefined(std::string_view name) noexcept;
 
-/// Removes the escapes from a result of `substitute`, and replaces each `${name}` that `facts` has a value for. The
-/// values are not expanded. Other references remain. The result is incomplete if the budget is spent.
+/// Removes the escapes from a result of `substitute`, and replaces each `${name}` with its value from `facts`. It does
+/// not expand these values further. A reference that is not in `facts` remains. If `budget` runs out, the result is
+/// incomplete.
 [[nodiscard]] std::string substitute_deferred(std::string_view text, const variables::values& facts,
                                               work_budget& budget);
-/// Only removes the escapes. All references remain.
+/// Removes the escapes from a result of `substitute`, but replaces no `${name}`.
 [[nodiscard]] std::string without_escapes(std::string_view text);
 
 }  // namespace muster::descriptor
