@@ -28,7 +28,7 @@ class bounds : public ::testing::Test {
     net_.on_send = nullptr;
     return out;
   }
-  /// Expects that the nodes send only the hashes of their whole states, as they do when they find no difference.
+  /// Expects that the nodes send only `root` messages (a hash of their whole state), as they do when they all agree.
   void expect_idle() {
     const auto kinds = kinds_sent_in(seconds{20});
     EXPECT_EQ(kinds.size(), 1U);
@@ -100,7 +100,7 @@ TEST_F(bounds, excess_registrations_of_a_peer_are_reported_left_out_and_not_requ
   ASSERT_EQ(net_.event_count("B", event_kind::over_bound), 1U);
   EXPECT_EQ(net_.at("B").events.back().origin, net_.at("A").id);
   expect_idle();
-  // A node never passes on an incomplete copy: D, which reaches only B, gets none of A's registrations.
+  // B has only some of A's registrations, and never passes on such a copy. D reaches only B, so it gets none.
   start("D");
   net_.introduce("D", "B");
   net_.introduce("B", "D");
@@ -172,16 +172,15 @@ TEST_F(bounds, a_copy_of_an_origin_with_a_wrong_checksum_is_reported_and_fetched
   net_.start_all(2);
   net_.add("A", "right");
   net_.settle();
-  // Inject an operation that the origin never made, with a wrong `summary` (the count and checksum of its
-  // registrations).
+  // Send B an operation that A never made, with a wrong count and checksum of A's registrations.
   net_.inject("B", net_.at("A").id,
-              update{0,
+              update{/*hops=*/0,
                      {{net_.at("A").id,
                        /*is_snapshot=*/false,
                        /*base=*/version{1},
                        {{{shared_text{"wrong"}, some_entry("/x")}, /*removes=*/false}},
-                       /*after=*/{version{2}, 9, 9},
-                       0}}});
+                       /*after=*/{version{2}, /*count=*/9, /*checksum=*/9},
+                       /*remaining=*/0}}});
   EXPECT_EQ(net_.event_count("B", event_kind::diverged), 1U);
   net_.add("A", "second");
   net_.add("A", "third");
@@ -199,8 +198,13 @@ TEST_F(bounds, an_origin_whose_checksums_never_match_is_requested_again_only_rar
   net_.on_send = [&](const origin_id&, const origin_id& to, const message& content) {
     request_count += to == faulty && std::holds_alternative<want>(content) ? 1U : 0U;
   };
-  const update inconsistent{
-      0, {{faulty, true, version{0}, {{{shared_text{"k"}, some_entry("/x")}, false}}, {version{5}, 3, 3}, 0}}};
+  const update inconsistent{/*hops=*/0,
+                            {{faulty,
+                              /*is_snapshot=*/true,
+                              version{0},
+                              {{{shared_text{"k"}, some_entry("/x")}, /*removes=*/false}},
+                              {version{5}, /*count=*/3, /*checksum=*/3},
+                              /*remaining=*/0}}};
   for (int i = 0; i < 120; ++i) {
     net_.inject("B", faulty, inconsistent);
     net_.run(seconds{1});

@@ -11,8 +11,8 @@ bool change_set::position_equal::operator()(const probe& left, std::uint32_t rig
 }
 
 void change_set::record(change change, std::uint64_t hash) {
-  // An addition and a removal of the same registration cancel each other. A removal must always look for the addition.
-  // An addition must look for the removal only if the set holds any removal.
+  // A removal (`vanished`) may cancel a pending addition. An addition may cancel only a pending removal, so it needs no
+  // lookup while `removal_count_` is 0.
   const bool may_cancel = !pending_.empty() && (change.vanished || removal_count_ > 0);
   if (may_cancel && !is_indexed_) {
     index_.reserve(pending_.size());
@@ -42,7 +42,7 @@ std::vector<change> change_set::take() {
   for (pending_change& entry : pending_) {
     if (!entry.cancelled) out.push_back(std::move(entry.change));
   }
-  // Replace the containers instead of clearing them, so that a large set of changes does not keep its memory.
+  // Replace the containers instead of clearing them, because `clear` would not free their memory.
   index_ = decltype(index_){0, position_hash{&pending_}, position_equal{&pending_}};
   pending_ = std::vector<pending_change>{};
   removal_count_ = 0;

@@ -11,7 +11,8 @@
 
 namespace muster::gossip {
 
-/// The net changes of the visible registrations since the last `take`. Opposite changes cancel out.
+/// The registrations that have appeared or vanished since the last `take`. An addition and a removal of the same
+/// registration cancel out.
 class change_set {
  public:
   change_set() = default;
@@ -32,7 +33,7 @@ class change_set {
     std::uint64_t hash;
     bool cancelled{false};
   };
-  /// A lookup key for the index, which itself stores only positions in `pending_`.
+  /// The key for looking up a change in `index_`, which stores only positions in `pending_`.
   struct probe {
     const gossip::change& change;
     std::uint64_t hash;
@@ -53,7 +54,7 @@ class change_set {
 
   std::vector<pending_change> pending_;
   std::size_t removal_count_{0};
-  /// The index is built only when a change may cancel another. Between two calls of `take`, there are usually only
+  /// `index_` is built only when a change may cancel another. Between two calls of `take`, there are usually only
   /// additions.
   bool is_indexed_{false};
   boost::unordered_flat_set<std::uint32_t, position_hash, position_equal> index_{0, position_hash{&pending_},

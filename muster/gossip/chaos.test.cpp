@@ -1,5 +1,5 @@
-// Random changes, faults, crashes, restarts and removals. A node is checked each time that it has handled its input.
-// After the faults stop, every node must end up with exactly the registrations that the running nodes have made.
+// Runs gossip with random registrations, network faults, restarts and removals of nodes. Checks a node's invariants
+// after each input. Once the faults stop, every node must end up with exactly the running nodes' registrations.
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -71,8 +71,8 @@ class random_faults {
   }
 
  private:
-  /// Starts a node. With `trust_mode_` 0, all nodes of a run use `news_source::any_member`. With 1, all use
-  /// `origin_only`. With 2, each node picks at random.
+  /// Starts a node. `trust_mode_` decides from whom it accepts registrations: 0 from any member, 1 only from the node
+  /// that made them, 2 one of these at random.
   void start(const std::string& name) {
     const bool is_origin_only = trust_mode_ == 2 ? random_.chance(1, 2) : trust_mode_ == 1;
     net_.settings.taken_from = is_origin_only ? news_source::origin_only : news_source::any_member;
@@ -139,7 +139,7 @@ class random_faults {
     }
   }
 
-  /// Makes some nodes forget the node `name`, although it still runs.
+  /// Makes some nodes treat the node `name` as removed from the cluster, although it still runs.
   void forget_on_some_nodes(const std::string& name) {
     const origin_id origin = net_.at(name).id;
     for (const std::string& other : names_) {

@@ -1,6 +1,5 @@
-// Incarnations: removing members, refusing stale data, and notifying a forgotten node. An *origin* is one incarnation
-// of a node. A node that *forgets* an origin drops its registrations, and refuses it until `forgotten_horizon` has
-// passed.
+// Tests how gossip treats removed and restarted nodes. An *origin* is one incarnation of a node. To *forget* an origin
+// is to drop its registrations and to refuse its messages until `options::forgotten_horizon` has passed.
 
 #include <gtest/gtest.h>
 
@@ -17,12 +16,16 @@ using std::chrono::seconds;
 
 class incarnations : public ::testing::Test {
  protected:
-  /// An update whose only operation, the first of `origin`, adds a registration under `key`.
+  /// An update that takes `origin` from version 0 to 1 by adding a registration under `key`.
   [[nodiscard]] update update_adding(const origin_id& origin, std::string_view key) {
     const registration registration{shared_text{key}, some_entry("/user/x")};
-    return {
-        0,
-        {{origin, false, version{0}, {{registration, false}}, {version{1}, 1, hash_of(key, registration.entry)}, 0}}};
+    return {/*hops=*/0,
+            {{origin,
+              /*is_snapshot=*/false,
+              version{0},
+              {{registration, /*removes=*/false}},
+              {version{1}, /*count=*/1, hash_of(key, registration.entry)},
+              /*remaining=*/0}}};
   }
   network net_;
 };
@@ -49,7 +52,11 @@ TEST_F(incarnations, a_late_message_about_a_forgotten_incarnation_changes_nothin
   net_.gossip("A").forget(removed, net_.now());
   net_.inject("A", net_.at("B").id, update_adding(removed, "late"));
   net_.inject("A", net_.at("B").id,
-              chunk{removed, {version{1}, 1, 0}, 0, 1, {{shared_text{"late"}, some_entry("/x")}}});
+              chunk{removed,
+                    {version{1}, /*count=*/1, /*checksum=*/0},
+                    /*index=*/0,
+                    /*count=*/1,
+                    {{shared_text{"late"}, some_entry("/x")}}});
   net_.inject("A", removed, update_adding(removed, "late"));
   EXPECT_FALSE(net_.has_key("A", "late"));
   EXPECT_EQ(net_.gossip("A").counters().origins_refused, 2U);  // the third message counts in `messages_dropped`
@@ -232,13 +239,13 @@ TEST_F(incarnations, a_later_incarnation_replaces_the_earlier_one_immediately) {
   net_.start_all(3);
   net_.add("C", "of-the-first");
   net_.settle();
-  net_.start("C", 2);
+  net_.start("C", /*incarnation_number=*/2);
   net_.introduce("A", "C");
   EXPECT_FALSE(net_.has_key("A", "of-the-first"));
   EXPECT_EQ(net_.event_count("A", event_kind::origin_superseded), 1U);
   net_.add("C", "of-the-second");
   net_.introduce("C", "A");
-  // B still knows only C's first incarnation. Neither A nor B corrupts the other's view.
+  // B still knows only C's first incarnation. Gossip between A and B must not mix the two incarnations.
   net_.run(seconds{5});
   EXPECT_FALSE(net_.has_key("A", "of-the-first"));
   EXPECT_TRUE(net_.has_key("A", "of-the-second"));
@@ -250,7 +257,7 @@ TEST_F(incarnations, a_later_incarnation_replaces_the_earlier_one_immediately) {
 
 TEST_F(incarnations, an_earlier_incarnation_changes_nothing_once_a_later_one_is_known) {
   net_.start_all(2);
-  net_.start("C", 5);
+  net_.start("C", /*incarnation_number=*/5);
   net_.introduce("A", "C");
   net_.gossip("A").handle_member_up(make_origin("C", 4), net_.now());
   net_.gossip("A").forget(make_origin("C", 4), net_.now());
@@ -295,7 +302,7 @@ TEST_F(incarnations, no_old_registration_remains_after_all_nodes_restart_togethe
   }
   net_.run(seconds{2});
   for (int i = 0; i < 5; ++i) {
-    net_.start(network::name_of(static_cast<std::size_t>(i)), 2);
+    net_.start(network::name_of(static_cast<std::size_t>(i)), /*incarnation_number=*/2);
   }
   net_.join_all();
   for (auto& [name, node_entry] : net_.nodes()) {

@@ -30,7 +30,7 @@ class node_id {
   shared_text name_;
 };
 
-/// Distinguishes the runs of a node: a later run has a higher number. Zero means none.
+/// Distinguishes the runs of a node: a later run has a higher number. No run has the number 0.
 using incarnation = strong<struct origin_incarnation_tag, std::uint64_t>;
 /// How many operations (additions and removals of registrations) a node has made in one run. Operation n leads from
 /// version n-1 to version n.
@@ -53,14 +53,14 @@ struct origin_id {
 /// A registered actor. Gossip does not interpret the fields.
 struct entry {
   shared_text path;              ///< the actor's path within its node
-  std::uint64_t incarnation{0};  ///< of the actor; an actor respawned at the same path has another one
+  std::uint64_t incarnation{0};  ///< distinguishes actors that were spawned at the same path
   shared_text type;              ///< the name of the message type
 
   friend bool operator==(const entry&, const entry&) = default;
   friend auto operator<=>(const entry&, const entry&) = default;
 };
 
-/// An entry under a key. An origin has each registration at most once.
+/// An actor that is registered under a key. An origin's registrations contain no duplicates.
 struct registration {
   shared_text key;
   gossip::entry entry;

@@ -42,7 +42,7 @@ std::vector<origin_id> members::pick(std::size_t count, prng& random, const orig
     out.resize(std::min(count, out.size()));
     return out;
   }
-  // Many candidates: draw at random, because few draws hit an excluded or already picked member.
+  // Many candidates: draw at random, and draw again if the member is excluded or already picked.
   while (out.size() < count) {
     const origin_id& peer = up[random.below(up.size())];
     if (is_allowed(peer) && std::ranges::find(out, peer) == out.end()) out.push_back(peer);
@@ -52,8 +52,8 @@ std::vector<origin_id> members::pick(std::size_t count, prng& random, const orig
 
 void members::swap_positions(position left, position right) {
   if (left == right) return;
-  // `by_node_` holds positions in `members_`, and hashes each by the member stored there. So a swap must reinsert both
-  // positions.
+  // `by_node_` holds positions in `members_`, and hashes each position by the name of the member there. A swap changes
+  // both hashes, so reinsert both.
   by_node_.erase(left);
   by_node_.erase(right);
   std::swap(members_[left], members_[right]);
@@ -127,7 +127,7 @@ void members::clear_forgotten() {
 
 void members::drop_oldest_forgotten() {
   const auto found = forgotten_.find(by_age_.front().origin.node);
-  // If the node was forgotten again, its refusal stays until its newer entry in `by_age_` is dropped.
+  // If `forget` was called again for this node, keep refusing it until that later entry of `by_age_` is dropped.
   if (found != forgotten_.end() && found->second.until <= by_age_.front().until) {
     forgotten_.erase(found);
   }

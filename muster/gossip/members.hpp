@@ -36,7 +36,7 @@ class members {
   [[nodiscard]] std::size_t up_count() const noexcept { return up_count_; }
   /// The members that are up, in no particular order.
   [[nodiscard]] std::span<const origin_id> up() const noexcept { return {members_.data(), up_count_}; }
-  /// Picks up to `count` distinct random members that are up, excluding the two given ones.
+  /// Picks at most `count` distinct random members that are up, excluding the two given ones.
   [[nodiscard]] std::vector<origin_id> pick(std::size_t count, prng& random, const origin_id& excluded,
                                             const origin_id& also_excluded) const;
 
@@ -49,7 +49,7 @@ class members {
   /// the oldest refusals.
   void forget(const origin_id& origin, instant now, instant until, std::size_t nodes_max);
   [[nodiscard]] bool is_forgotten(const origin_id& origin) const;
-  /// The highest refused incarnation of the node. The node needs a higher one to return.
+  /// The highest refused incarnation of the node. To rejoin, the node needs a higher one.
   [[nodiscard]] origin_id highest_forgotten(const node_id& node) const;
   void clear_forgotten();
   /// Drops the refusals that have expired.
@@ -89,7 +89,7 @@ class members {
 
   [[nodiscard]] position position_of(const node_id& node) const;
   void swap_positions(position left, position right);
-  /// Moves the member behind those that are up, if it is one of them. Returns its new position.
+  /// If the member is up, moves it out of the first `up_count_` positions. Returns its new position.
   position remove_from_up(position index);
   void drop_oldest_forgotten();
 
@@ -98,7 +98,7 @@ class members {
   boost::unordered_flat_set<position, position_hash, position_equal> by_node_{0, position_hash{this},
                                                                               position_equal{this}};
   boost::unordered_flat_map<node_id, refusal_entry, text_hash> forgotten_;
-  std::deque<by_age_entry> by_age_;  ///< has stale entries for nodes that were forgotten again
+  std::deque<by_age_entry> by_age_;  ///< one entry per call of `forget`, oldest first; a node may have several
 };
 
 }  // namespace muster::gossip

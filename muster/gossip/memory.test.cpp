@@ -1,8 +1,8 @@
-// Bounds the memory used per registration.
+// Tests how much memory a registration takes.
 //
-// The test program counts allocations by replacing the global operators. Unlike malloc's statistics, this also works
-// under AddressSanitizer. Clang's ThreadSanitizer does not allow replacing the operators, so that build has no tests
-// from this file.
+// The test program counts allocations by replacing the global `new` and `delete`. Unlike malloc's statistics, this also
+// works under AddressSanitizer. Clang's ThreadSanitizer does not allow replacing these operators, so that build has no
+// tests from this file.
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -45,7 +45,7 @@ void operator delete[](void* block, std::size_t) noexcept { ::operator delete(bl
 namespace muster::gossip::testing {
 namespace {
 
-// Not reduced under sanitizers: with fewer registrations, the log of recent operations would distort the average.
+// Sanitizer builds need this many too. With fewer, the log of recent operations would distort the average.
 constexpr std::size_t registration_total = 100'000;
 
 class memory : public ::testing::Test {
@@ -97,11 +97,11 @@ class memory : public ::testing::Test {
 };
 
 TEST_F(memory, of_a_registration_is_small_when_each_has_its_own_path) {
-  expect_below(200, /*has_distinct_paths=*/true);
+  expect_below(/*bytes_per_registration_max=*/200, /*has_distinct_paths=*/true);
 }
 
 TEST_F(memory, of_a_registration_is_smaller_when_actors_have_many_keys) {
-  expect_below(150, /*has_distinct_paths=*/false);
+  expect_below(/*bytes_per_registration_max=*/150, /*has_distinct_paths=*/false);
 }
 
 TEST_F(memory, is_freed_when_the_node_that_made_the_registrations_is_forgotten) {

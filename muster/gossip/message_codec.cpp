@@ -11,18 +11,18 @@ namespace muster::gossip {
 
 namespace {
 
-// --- parts ---
+// --- the fields of messages ---
 
 // `out.size(n)` writes, and `in.size()` reads, any unsigned integer as LEB128.
 
-/// A flag byte precedes each operation: whether it removes, and which fields repeat the previous operation's.
+/// Each operation starts with flags that say whether it is a removal, and which fields equal the previous operation's.
 constexpr std::uint8_t flag_removes = 1U << 0U;
 constexpr std::uint8_t flag_same_path = 1U << 1U;
 constexpr std::uint8_t flag_same_incarnation = 1U << 2U;
 constexpr std::uint8_t flag_same_type = 1U << 3U;
 constexpr std::uint8_t flags_all = 0x0fU;
 
-// Minimum encoded sizes, for checking a count before allocating.
+// Minimum encoded sizes. `in.count` uses them to reject a list length that the remaining input cannot hold.
 constexpr std::size_t operation_bytes_min = 2;
 constexpr std::size_t origin_bytes_min = 2;
 

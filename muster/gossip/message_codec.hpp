@@ -12,7 +12,7 @@ namespace muster::gossip {
 /// The first byte of every message.
 inline constexpr std::uint8_t wire_version = 1;
 
-/// No text on the wire is longer, whatever the options say.
+/// The longest text that `decode` accepts, regardless of `gossip::options`.
 inline constexpr std::size_t wire_text_bytes_max = 65'535;
 /// The largest number of `chunk` messages in the transfer of one node's registrations.
 inline constexpr std::uint32_t wire_chunks_max = 1U << 20U;
@@ -23,15 +23,15 @@ inline constexpr std::uint32_t wire_chunks_max = 1U << 20U;
 [[nodiscard]] bytes encode(const message& content);
 
 /// Decodes a message. Fails with `incompatible` for an unknown version or kind, and with `corrupt` for malformed input.
-/// Allocates at most a small multiple of the input. Consecutive operations share the memory of equal paths and types.
+/// Allocates at most a small multiple of the input's size. Consecutive operations share equal paths and types.
 [[nodiscard]] result<message> decode(byte_view input);
 
 /// An upper bound on the encoded size.
 [[nodiscard]] std::size_t encoded_bytes_max(const registration& registration) noexcept;
 [[nodiscard]] std::size_t encoded_bytes_max(const origin_id& origin) noexcept;
 
-/// An upper bound on the size of a message without its list items (such as operations) and without the `origin_id` that
-/// they are about. A message with several `origin_update`s needs this much for each.
+/// An upper bound on the size of a message's fixed fields. It excludes the `origin_id` and list items such as
+/// operations. A message with several `origin_update`s needs this much for each.
 inline constexpr std::size_t message_overhead_bytes = 64;
 
 }  // namespace muster::gossip

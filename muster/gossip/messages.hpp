@@ -14,8 +14,8 @@
 /// there. Its *version* counts its operations; each operation adds or removes one registration.
 namespace muster::gossip {
 
-/// A summary of an origin at one version: it has `count` registrations, whose hashes add up to `checksum`. A copy that
-/// does not match the summary is wrong or incomplete.
+/// At `version`, the origin has `count` registrations, whose hashes add up to `checksum`. Other nodes use this to check
+/// that their copy of the registrations is correct and complete.
 struct summary {
   gossip::version version;
   std::uint64_t count{0};
@@ -34,11 +34,11 @@ struct operation {
 /// An update of one origin: operations `base`+1 to `after.version`, or all its registrations at `after.version`.
 struct origin_update {
   origin_id origin;
-  bool is_snapshot{false};  ///< the operations are additions that replace the origin's content; `base` is 0
+  bool is_snapshot{false};  ///< `operations` adds all registrations, replacing the receiver's copy; `base` is 0
   version base;
   std::vector<operation> operations;
   summary after;
-  std::uint64_t remaining{0};  ///< how many later operations the sender left out for size; the receiver requests them
+  std::uint64_t remaining{0};  ///< how many later operations did not fit; the receiver requests them
 
   friend bool operator==(const origin_update&, const origin_update&) = default;
 };
@@ -57,8 +57,8 @@ struct root {
   friend bool operator==(const root&, const root&) = default;
 };
 
-/// The answer to a differing `root` when a `digest` of all origins would be large. The origins are divided into buckets
-/// by their node's name, and this message has one hash for each bucket.
+/// Answers a `root` whose hash differs from this node's, if a `digest` of all origins would be large.
+/// The origins are divided into buckets by their node's name, and this message has one hash for each bucket.
 struct buckets {
   std::array<std::uint64_t, bucket_count> hashes{};
   friend bool operator==(const buckets&, const buckets&) = default;
@@ -72,8 +72,7 @@ struct digest_line {
   friend bool operator==(const digest_line&, const digest_line&) = default;
 };
 
-/// Lists each origin that the sender knows, if the hash of its node's name is between `first` and `last`,
-/// inclusive.
+/// Lists the sender's versions of the origins whose node names hash to a value from `first` to `last`, inclusive.
 struct digest {
   node_hash first;
   node_hash last;
@@ -81,7 +80,7 @@ struct digest {
   friend bool operator==(const digest&, const digest&) = default;
 };
 
-/// Gives a new peer the sender's own summary.
+/// Gives a new peer the summary of the sender's own registrations.
 struct greeting {
   summary own;
   bool wants_reply{false};  ///< requests a greeting in return
@@ -101,7 +100,7 @@ struct want {
   friend bool operator==(const want&, const want&) = default;
 };
 
-/// One piece of a snapshot of an origin.
+/// One piece of a snapshot of an origin's registrations.
 struct chunk {
   origin_id origin;
   gossip::summary summary;
@@ -111,7 +110,7 @@ struct chunk {
   friend bool operator==(const chunk&, const chunk&) = default;
 };
 
-/// Asks for some chunks of a transfer that has begun.
+/// Requests more chunks of a snapshot after the first chunk has arrived.
 struct want_chunks {
   origin_id origin;
   gossip::version version;
@@ -119,8 +118,8 @@ struct want_chunks {
   friend bool operator==(const want_chunks&, const want_chunks&) = default;
 };
 
-/// Tells a node that the sender refuses `origin` and all earlier incarnations of that node. The node must continue
-/// under a higher incarnation.
+/// Sent to the node that `origin` names. The sender refuses that incarnation and all earlier ones, so the receiver must
+/// continue under a higher incarnation.
 struct forgotten {
   origin_id origin;
   friend bool operator==(const forgotten&, const forgotten&) = default;

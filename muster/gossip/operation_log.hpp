@@ -12,12 +12,12 @@ namespace muster::gossip {
 
 /// The recent operations (changes of registrations) of all origins, in arrival order. An *origin* is one incarnation of
 /// a node. The oldest operations are dropped when the log exceeds `operations_max` or `bytes_max`. Each operation links
-/// to the previous one of its origin, so a lookup does not scan those of other origins.
+/// to its origin's previous operation, so a lookup skips the other origins.
 class operation_log {
  public:
   struct record {
     gossip::operation operation;
-    summary after;
+    summary after;           ///< the origin's summary after the operation
     std::uint64_t previous;  ///< position of the origin's previous operation, or 0
   };
   /// A position in the log; 0 means none.
@@ -29,9 +29,9 @@ class operation_log {
   /// Returns the new operation's position. `previous` is the position of the origin's previous operation, or 0.
   position append(operation operation, const summary& after, position previous);
 
-  /// Returns an origin's operations after version `base`, oldest first. `last` is the position of its latest operation.
-  /// Returns `nullopt` if there are none, or if the log does not reach back to `base`. The pointers are valid until the
-  /// next `append`.
+  /// Returns an origin's operations after version `base`, oldest first. `last` is the position of the origin's latest
+  /// operation. Returns `nullopt` if no operation follows `base`, or if the log does not reach back to `base`. The
+  /// pointers are valid until the next `append`.
   [[nodiscard]] std::optional<std::vector<const record*>> since(position last, version base) const;
 
   [[nodiscard]] std::size_t size() const noexcept { return records_.size(); }

@@ -37,8 +37,8 @@ result<void> options::check() const {
       {"path_bytes_max", path_bytes_max, 1, 2048},
       {"type_bytes_max", type_bytes_max, 1, 2048},
       {"node_bytes_max", node_bytes_max, 1, 1024},
-      // The minimum has room for the largest item that cannot be split across messages. The maximum stays far below the
-      // largest frame that a cluster can be configured to send.
+      // The minimum has room for one registration with the longest key, path, type and node name. The maximum stays far
+      // below the largest frame that a cluster can be configured to send.
       {"message_bytes_max", message_bytes_max, 8192, std::size_t{64} * 1024 * 1024},
       {"reply_bytes_max", reply_bytes_max, message_bytes_max, count_max},
       {"log_operations_max", log_operations_max, 0, count_max},

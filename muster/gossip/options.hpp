@@ -19,22 +19,22 @@ enum class news_source : std::uint8_t {
 /// describes the effect if they differ. A *transfer* sends a snapshot of one origin's registrations in chunks.
 struct options {
   // Timing.
-  duration gossip_interval{std::chrono::seconds{1}};  ///< the time between comparisons with a random peer
-  /// After an incarnation (one run of a node) has been removed, its updates are refused for this long. Must exceed the
-  /// lifetime of stale messages and state, which includes process pauses and partitions.
+  duration gossip_interval{std::chrono::seconds{1}};  ///< how often to compare state with a random peer
+  /// After an incarnation (one run of a node) has been removed, its updates are refused for this long. Must be longer
+  /// than stale messages and state can survive, even in a paused or disconnected peer.
   duration forgotten_horizon{std::chrono::hours{24}};
   duration want_timeout{std::chrono::milliseconds{500}};  ///< time until an unanswered request is repeated
-  duration transfer_timeout{std::chrono::seconds{1}};     ///< time between the 3 retries of a stalled transfer
-  duration frozen_timeout{std::chrono::seconds{10}};      ///< time until a sender drops an idle transfer's snapshot
+  duration transfer_timeout{std::chrono::seconds{1}};     ///< time until a stalled transfer is retried (3 times)
+  duration frozen_timeout{std::chrono::seconds{10}};      ///< how long a sender keeps a snapshot that is not used
 
   /// From whom registrations are accepted. This setting may differ between nodes. With TLS, `cluster::join` defaults to
   /// `origin_only`, so that no node can forge another's registrations.
   news_source taken_from{news_source::any_member};
 
   // Dissemination.
-  std::size_t push_peers_max{64};  ///< if more peers than this are up, changes spread epidemically: peers relay them
-  std::size_t push_fan_out{8};     ///< epidemic: peers to which the origin sends a change
-  std::size_t relay_fan_out{4};    ///< epidemic: peers to which a receiver relays it, once
+  std::size_t push_peers_max{64};  ///< if more peers than this are up, peers relay changes (`any_member` only)
+  std::size_t push_fan_out{8};     ///< when peers relay: to how many peers the origin sends a change
+  std::size_t relay_fan_out{4};    ///< when peers relay: to how many peers each receiver forwards a new change
 
   // Size limits.
   std::size_t registrations_per_origin_max{1'000'000};
@@ -50,7 +50,7 @@ struct options {
   std::size_t log_bytes_max{std::size_t{4} * 1024 * 1024};
   std::size_t transfer_window_chunks{4};  ///< chunks in flight per transfer
   std::size_t transfers_max{8};           ///< concurrent chunked transfers, in each direction
-  std::size_t forgotten_max{100'000};     ///< removed nodes to refuse; beyond this, the oldest refusal ends
+  std::size_t forgotten_max{100'000};     ///< how many removed nodes are refused; the oldest refusals end first
 
   /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.
   [[nodiscard]] result<void> check() const;
