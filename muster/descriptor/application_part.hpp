@@ -9,8 +9,8 @@
 
 namespace muster::descriptor {
 
-/// Identifies a part of one `ApplicationDescriptor` object. It stays valid when the descriptor is moved, but does not
-/// apply to a copy of the descriptor.
+/// Identifies a part of one `ApplicationDescriptor` object. `node` points into that object. The pointer stays valid
+/// when the descriptor is moved, but does not match the nodes of a copy.
 struct application_part {
   enum class kind : std::uint8_t { application, replica_group, node, server, server_instance };
 
@@ -21,8 +21,8 @@ struct application_part {
   friend auto operator<=>(const application_part&, const application_part&) = default;
 };
 
-/// Expands the application's templates and variables, and returns the part in which each problem was found. The order
-/// is that of the messages in `contents::problems`.
+/// Expands the application's templates and variables, and returns where each problem was found. Element i is the
+/// part that caused message i of `expand_application(application).problems`.
 [[nodiscard]] std::vector<application_part> parts_with_problems(const IceGrid::ApplicationDescriptor& application);
 
 }  // namespace muster::descriptor

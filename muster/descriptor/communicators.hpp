@@ -15,8 +15,8 @@ namespace muster::descriptor {
   return box != nullptr ? box->services : none;
 }
 
-/// Finds properties by name. If two have the same name, the later one wins. The index is valid only while the sequence
-/// is unchanged.
+/// Finds properties by name. If two have the same name, the later one wins. The index points into the
+/// constructor's argument, which must stay alive and unchanged.
 class property_index {
  public:
   explicit property_index(const IceGrid::PropertyDescriptorSeq& properties) {

@@ -16,10 +16,10 @@ namespace muster::descriptor {
 
 namespace {
 
-/// Collects the entries of one application, and finds those that are defined twice.
+/// Collects the replica groups, servers and adapters of one application, and finds ids that are defined twice.
 class contents_builder {
  public:
-  /// Call it once.
+  /// A builder can build only once.
   contents build(const IceGrid::ApplicationDescriptor& application) {
     if (application.name.empty()) state_.problems.emplace_back("invalid application: empty name");
     descriptor_scope scope{application, state_};
@@ -33,7 +33,7 @@ class contents_builder {
     blame_new_problems_on({});  // the application itself
     for (std::size_t index = 0; const auto& group : application.replicaGroups) {
       add_group(scope, expand_group(scope, group));
-      blame_new_problems_on({application_part::kind::replica_group, nullptr, index++});
+      blame_new_problems_on({application_part::kind::replica_group, /*node=*/nullptr, index++});
     }
     for (const auto& [name, node] : application.nodes) {
       state_.first_problem = shared_problem;
@@ -51,23 +51,25 @@ class contents_builder {
   /// Records `part` as the cause of the problems found since the previous call.
   void blame_new_problems_on(const application_part& part) { problem_parts_.resize(state_.problems.size(), part); }
 
-  void add_group(const descriptor_scope& application, replica_group_entry group) {
+  void add_group(const descriptor_scope& application_scope, replica_group_entry group) {
     if (group.id.empty()) return;
     if (!adapter_owners_.emplace(group.id, "a replica group").second) {
-      application.refuse(fmt::format("duplicate replica group {}", quote_value(group.id)));
+      application_scope.refuse(fmt::format("duplicate replica group {}", quote_value(group.id)));
     }
-    if (!application.spend(group.objects.size() * group.id.size())) return;  // each object's proxy holds the group id
-    claim_objects({application, "replica group", group.id}, group.objects, {});
+    // Charge the work budget for the objects' proxies, each of which contains the group's id.
+    if (!application_scope.spend(group.objects.size() * group.id.size())) return;
+    claim_objects({application_scope, "replica group", group.id}, group.objects, /*allocatables=*/{});
     out_.replica_groups.push_back(std::move(group));
   }
 
-  void add_node(const descriptor_scope& application, const std::string& name, const IceGrid::NodeDescriptor& node) {
-    if (name.empty()) application.refuse("invalid node: empty name");
+  void add_node(const descriptor_scope& application_scope, const std::string& name,
+                const IceGrid::NodeDescriptor& node) {
+    if (name.empty()) application_scope.refuse("invalid node: empty name");
     out_.nodes.push_back(name);
-    if (!application.spend(application.application().name.size())) return;
-    descriptor_scope scope{application, name, node};
+    if (!application_scope.spend(application_scope.application().name.size())) return;
+    descriptor_scope scope{application_scope, name, node};
     scope.define_property_sets(node.propertySets);
-    server_entry base_entry;
+    server_entry base_entry;  // the fields that all servers of this node share
     base_entry.node = name;
     base_entry.application = scope.application().name;
     base_entry.problem = state_.first_problem;
@@ -93,19 +95,19 @@ class contents_builder {
     add_servers(node.serverInstances, application_part::kind::server_instance);
   }
 
-  void add_server(const descriptor_scope& node, server_entry entry, const expanded_server& expanded) {
+  void add_server(const descriptor_scope& node_scope, server_entry entry, const expanded_server& expanded) {
     if (!expanded.server) return;
     entry.id = without_escapes(expanded.server->id);
     entry.server = expanded.server;
     entry.is_from_template = expanded.is_from_template;
     entry.encoded = std::make_shared<const bytes>(encode(expanded.server));
-    const descriptor_scope scope{node, "server", entry.id};
+    const descriptor_scope scope{node_scope, "server", entry.id};
     if (entry.encoded->size() > server_bytes_max) {
       scope.refuse(fmt::format("it expands to more than {} MiB", server_bytes_max >> 20U));
     }
     if (const auto [existing, is_new] = server_nodes_.emplace(entry.id, entry.node); !is_new) {
-      node.refuse(fmt::format("duplicate server {}: node {} already has it", quote_value(entry.id),
-                              quote_value(existing->second)));
+      node_scope.refuse(fmt::format("duplicate server {}: node {} already has it", quote_value(entry.id),
+                                    quote_value(existing->second)));
     }
     add_adapters(scope, entry, *entry.server, entry.is_from_template);
     for (const auto& instance : services_of(*entry.server)) {
@@ -117,10 +119,10 @@ class contents_builder {
     out_.servers.push_back(std::move(entry));
   }
 
-  void add_adapters(const descriptor_scope& communicator, const server_entry& server,
+  void add_adapters(const descriptor_scope& owner_scope, const server_entry& server,
                     const IceGrid::CommunicatorDescriptor& expanded, bool is_from_template) {
     for (const auto& adapter : expanded.adapters) {
-      const descriptor_scope scope{communicator, "adapter", adapter.name};
+      const descriptor_scope scope{owner_scope, "adapter", adapter.name};
       const auto proxy_bytes = (adapter.objects.size() + adapter.allocatables.size()) * adapter.id.size();
       if (!scope.spend(sizeof(adapter_entry) + server.id.size() + server.node.size() + proxy_bytes)) return;
       adapter_entry entry{.id = without_escapes(adapter.id),
@@ -141,8 +143,8 @@ class contents_builder {
     }
   }
 
-  /// Refuses identities that are already in use. One adapter may list the same object both as well-known and as
-  /// allocatable.
+  /// Records the objects' identities as used, and reports a problem for each that is already in use. One adapter may
+  /// list the same object both as well-known and as allocatable.
   void claim_objects(const descriptor_scope& owner, const std::vector<object_entry>& objects,
                      const std::vector<object_entry>& allocatables) {
     std::set<Ice::Identity> owner_ids;
@@ -161,8 +163,8 @@ class contents_builder {
   contents out_;
   std::vector<application_part> problem_parts_;
   std::map<std::string, std::string> server_nodes_;  // server id -> its node
-  // Maps the id of an adapter or replica group to its owner. Both kinds share this map, because the id in a locate
-  // request may name either kind.
+  // Maps the id of an adapter or replica group to a phrase for messages that says who has the id. Adapters and groups
+  // share this map, because the id in a locate request may name either.
   std::map<std::string, std::string> adapter_owners_;
   std::set<Ice::Identity> object_ids_;
 };

@@ -11,7 +11,7 @@
 
 namespace muster::descriptor {
 
-/// A well-known object that an application defines. It is listed in the entry of its adapter or replica group.
+/// A well-known object that an application defines. An `adapter_entry` or a `replica_group_entry` lists it.
 struct object_entry {
   Ice::Identity id;
   std::string type;
@@ -35,16 +35,16 @@ struct server_entry {
   std::string id;
   std::string node;
   /// The descriptor with templates, property sets and variables expanded. `${node.*}`, `${session.id}` and the escape
-  /// `$$` are still in it; plan.hpp replaces them. Never null, and must not be changed.
+  /// `$$` are still in it; `resolved_descriptor` (plan.hpp) replaces them. Never null, and must not be changed.
   std::shared_ptr<IceGrid::ServerDescriptor> server;
   std::string application{};
   std::string load_factor{};               ///< its node's load factor: a number, or empty for the default
-  std::string problem{};                   ///< why the server cannot run; see `contents::problems`
+  std::string problem{};                   ///< the first problem that stops the server from running, or empty
   std::shared_ptr<const bytes> encoded{};  ///< `server` as bytes, for comparisons
   bool is_from_template{false};
 
-  /// If two entries are equal, a node runs the server in the same way. Compares the encoded descriptors, and ignores
-  /// the load factor.
+  /// Equal entries describe the same server with the same configuration. The descriptors are compared through
+  /// `encoded`. The load factor is ignored.
   friend bool operator==(const server_entry& left, const server_entry& right);
 };
 
@@ -53,9 +53,9 @@ struct adapter_entry {
   std::string server;
   std::string node;
   std::string replica_group;  ///< empty = none
-  int priority{0};            ///< lower comes first in an ordered group
+  int priority{0};            ///< an ordered replica group returns lower numbers first
   std::vector<object_entry> objects;
-  std::vector<object_entry> allocatables;  ///< not returned by locate requests, but their identities are reserved
+  std::vector<object_entry> allocatables;  ///< locate requests do not find them, but their ids must be unique too
   bool is_from_template{false};            ///< its server or its service comes from a template
 };
 
@@ -67,8 +67,8 @@ struct contents {
   std::vector<std::string> nodes;
   /// Messages about parts that are accepted, but have no effect or need the user's attention.
   std::vector<std::string> warnings;
-  /// Messages about invalid parts. A master refuses an application that has problems, but an earlier version of Muster
-  /// may have stored such an application.
+  /// Messages about invalid parts. The master registry refuses to deploy an application that has problems. A stored
+  /// application can still have some, if an earlier version of Muster accepted it.
   std::vector<std::string> problems;
 };
 

@@ -106,7 +106,7 @@ TEST(contents, expand_each_property_set_in_the_scope_that_defines_it) {
   const auto expanded = expand_application(application);
   std::string values;
   for (const auto& entry : expanded.servers.back().server->propertySet.properties) values += entry.value + ",";
-  // From the template; from the sets `root` and `left`; from `root` and `right`; from the instance.
+  // The values come, in this order, from the template, the sets `root`, `left`, `root` and `right`, and the instance.
   EXPECT_EQ(values, "tcp -h 127.0.0.1,4711,left,4711,1,7,");
   EXPECT_TRUE(expanded.problems.empty());
 }

@@ -16,8 +16,8 @@ namespace {
                                                  difference& lists) {
   if (before == after) return lists.untouched;
   if (before.node != after.node) return lists.restarted;
-  // The result must hold on any machine and for any client session that allocates the server. So both calls of
-  // `make_plan` get placeholders for the values of the machine and of the session.
+  // The result must hold on any machine and for any client session that allocates the server. So the
+  // variables `${node.*}` and `${session.id}` get placeholders as their values.
   const node_facts any_node{.name = after.node,
                             .os = "<node.os>",
                             .hostname = "<node.hostname>",
@@ -27,7 +27,7 @@ namespace {
                             .data_directory = "<node.data>"};
   const server_owner any_owner{.session = "<session.id>", .allocation = 1};
   const auto old_plan = make_plan(before, any_node, any_owner);
-  if (!old_plan) return lists.changed;  // without a valid plan the server is not running, so it needs no restart
+  if (!old_plan) return lists.changed;  // the old descriptor is invalid, so the server is not running
   const auto new_plan = make_plan(after, any_node, any_owner);
   return !new_plan || needs_restart(*old_plan, *new_plan) ? lists.restarted : lists.changed;
 }

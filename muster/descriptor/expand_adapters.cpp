@@ -23,8 +23,8 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
   return options;
 }
 
-/// The result has no name if the text is malformed.
-[[nodiscard]] Ice::Identity identity_or_none(const std::string& text) {
+/// Parses a stringified identity. Returns an identity with an empty name if the text is malformed.
+[[nodiscard]] Ice::Identity parse_identity_or_empty(const std::string& text) {
   try {
     return Ice::stringToIdentity(text);
   } catch (const Ice::Exception&) {
@@ -35,12 +35,12 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
 [[nodiscard]] Ice::Identity expand_identity(const descriptor_scope& scope, const Ice::Identity& raw_id) {
   Ice::Identity id{scope.required(raw_id.name, "identity", variables::use::id),
                    scope.text(raw_id.category, "identity", variables::use::id)};
-  const auto is_plain = [](std::string_view part) { return part.find_first_of("/\\") == std::string_view::npos; };
-  if (id.name.empty() || id == raw_id || (is_plain(id.name) && is_plain(id.category))) return id;
-  // A variable has expanded to a stringified identity, which may contain a category and escapes. Parse it in the same
-  // way as a server that reads the identity from a property.
+  const auto has_no_slashes = [](std::string_view part) { return part.find_first_of("/\\") == std::string_view::npos; };
+  if (id.name.empty() || id == raw_id || (has_no_slashes(id.name) && has_no_slashes(id.category))) return id;
+  // The value of a variable may be a whole stringified identity, such as "category/name". Parse the expanded text, as
+  // a server would if it read the identity from a property.
   const auto text = scope.text(Ice::identityToString(raw_id), "identity", variables::use::id);
-  auto parsed = identity_or_none(text);
+  auto parsed = parse_identity_or_empty(text);
   if (!parsed.name.empty()) return parsed;
   scope.refuse_value("identity", quote_value(text) + " is neither `name' nor `category/name'");
   return id;
@@ -66,7 +66,8 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
                                                 std::int32_t ice_version) {
   if (const auto options = properties[adapter + ".ProxyOptions"]; !options.empty()) return std::string{options};
   auto encoding = properties["Ice.Default.EncodingVersion"];
-  if (encoding.empty()) encoding = ice_version != 0 && ice_version < 30500 ? "1.0" : "1.1";  // 1.1 exists since Ice 3.5
+  // Encoding 1.1 needs Ice 3.5 (30500). `ice_version` is 0 if the descriptor names no version.
+  if (encoding.empty()) encoding = ice_version != 0 && ice_version < 30500 ? "1.0" : "1.1";
   return fmt::format("-e {}", encoding);
 }
 

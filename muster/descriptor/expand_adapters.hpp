@@ -8,8 +8,8 @@
 #include "muster/descriptor/contents.hpp"
 #include "muster/descriptor/scope.hpp"
 
-/// The first pass of expansion (see variables.hpp) for adapters, replica groups and their objects. If an adapter or
-/// replica group is returned with an empty id, its expansion has failed.
+/// Substitutes the variables in adapters, replica groups and their objects. `${node.*}` and `${session.id}` are left
+/// for later (see variables.hpp). If an adapter or replica group is returned with an empty id, it is invalid.
 namespace muster::descriptor {
 
 /// `owner_scope` and `properties` are those of the adapter's server or service. The properties and `ice_version`
@@ -21,7 +21,7 @@ namespace muster::descriptor {
 [[nodiscard]] replica_group_entry expand_group(const descriptor_scope& application_scope,
                                                const IceGrid::ReplicaGroupDescriptor& group);
 
-/// Converts objects to entries. The first pass must already have expanded the objects.
+/// Converts objects whose variables are already substituted, and removes their `$$` escapes.
 [[nodiscard]] std::vector<object_entry> entries_of(const IceGrid::ObjectDescriptorSeq& objects);
 
 /// `category/name`, for messages.

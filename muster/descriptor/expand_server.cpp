@@ -14,10 +14,10 @@ namespace muster::descriptor {
 
 namespace {
 
-// File names have up to 255 bytes, and the node adds prefixes and suffixes.
+// Less than the 255 bytes allowed in a file name, because the node adds prefixes and suffixes, such as "config_".
 constexpr std::size_t directory_name_bytes_max = 230;
 
-/// Expands a name that the node gives to a file or directory.
+/// Expands the name of a server, service or dbenv. The node uses such names for files and directories.
 [[nodiscard]] std::string expand_directory_name(const descriptor_scope& scope, std::string_view text,
                                                 std::string_view attribute) {
   auto name = scope.required(text, attribute, variables::use::id);
@@ -31,20 +31,20 @@ constexpr std::size_t directory_name_bytes_max = 230;
   return name;
 }
 
-[[nodiscard]] IceGrid::DbEnvDescriptor expand_database(const descriptor_scope& communicator,
+[[nodiscard]] IceGrid::DbEnvDescriptor expand_database(const descriptor_scope& owner_scope,
                                                        const IceGrid::DbEnvDescriptor& database) {
-  const auto name = expand_directory_name(communicator, database.name, "dbenv name");
-  const descriptor_scope scope{communicator, "dbenv", name};
+  const auto name = expand_directory_name(owner_scope, database.name, "dbenv name");
+  const descriptor_scope scope{owner_scope, "dbenv", name};
   scope.warn("Ice 3.8 has no dbenv; the server still gets its directory and its property");
   return {name, scope.description(database.description), scope.text(database.dbHome, "home"),
           scope.properties(database.properties)};
 }
 
-void check_endpoints(const descriptor_scope& communicator, const IceGrid::CommunicatorDescriptor& expanded) {
+void check_endpoints(const descriptor_scope& owner_scope, const IceGrid::CommunicatorDescriptor& expanded) {
   const property_index properties{expanded.propertySet.properties};
   for (const auto& adapter : expanded.adapters) {
     if (!properties[adapter.name + ".Endpoints"].empty()) continue;
-    descriptor_scope{communicator, "adapter", adapter.name}.refuse_value("endpoints", "empty string");
+    descriptor_scope{owner_scope, "adapter", adapter.name}.refuse_value("endpoints", "empty string");
   }
 }
 
@@ -63,7 +63,7 @@ class server_expansion {
     out_.server = is_box ? box : std::make_shared<IceGrid::ServerDescriptor>();
     out_.server->id = id;
     out_.is_from_template = !instance._cpp_template.empty();
-    expand_process(*out_.server);
+    expand_server_attributes(*out_.server);
     expand_communicator(scope_, source_, *out_.server);
     scope_.flatten(instance.propertySet, out_.server->propertySet.properties);
     check_endpoints(scope_, *out_.server);
@@ -78,7 +78,7 @@ class server_expansion {
   }
 
  private:
-  void expand_process(IceGrid::ServerDescriptor& out) {
+  void expand_server_attributes(IceGrid::ServerDescriptor& out) {
     out.activation = scope_.text(source_.activation, "activation");
     const auto mode = parse_activation(out.activation);
     if (!mode) {
@@ -87,11 +87,11 @@ class server_expansion {
     }
     if (mode == activation_mode::session) scope_.visible_variables().defer_session_id();
     out.iceVersion = scope_.text(source_.iceVersion, "ice-version");
-    const auto number = parse_ice_version(out.iceVersion);
-    if (!number) {
+    const auto parsed_version = parse_ice_version(out.iceVersion);
+    if (!parsed_version) {
       scope_.refuse_value("ice-version", quote_value(out.iceVersion) + " is not a version such as 3.6 or 3.7.8");
     }
-    ice_version_ = number.value_or(0);
+    ice_version_ = parsed_version.value_or(0);
     out.exe = scope_.required(source_.exe, "executable");
     out.pwd = scope_.text(source_.pwd, "pwd");
     out.user = scope_.text(source_.user, "user");
@@ -118,7 +118,7 @@ class server_expansion {
     scope.flatten(source.propertySet, out.propertySet.properties);
     const property_index properties{out.propertySet.properties};
     for (const auto& adapter : source.adapters) {
-      if (!scope.spend(0)) return;  // the budget is used up
+      if (!scope.spend(0)) return;  // stop if the expansion's work budget is used up
       auto expanded = expand_adapter(scope, adapter, properties, ice_version_);
       if (!expanded.id.empty()) out.adapters.push_back(std::move(expanded));
     }
@@ -149,7 +149,7 @@ class server_expansion {
     const auto* body = instance.descriptor ? instance.descriptor.get() : bind_template(scope, instance);
     if (body == nullptr) return nullptr;
     auto out = std::make_shared<IceGrid::ServiceDescriptor>();
-    // `scope` is still named after the template. If there is none, report an invalid name in the server's scope.
+    // Messages from `scope` begin with "instance of <template>", so a service without a template uses `scope_` here.
     out->name = expand_directory_name(instance.descriptor ? scope_ : scope, body->name, "service name");
     scope.set_place_name("service", out->name);
     scope.visible_variables().define("service", out->name);
@@ -175,28 +175,30 @@ class server_expansion {
 
 }  // namespace
 
-expanded_server expand_server(const descriptor_scope& node, const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
+expanded_server expand_server(const descriptor_scope& node_scope,
+                              const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
   if (!server) {
-    node.refuse("a server has no descriptor");
+    node_scope.refuse("a server has no descriptor");
     return {};
   }
-  descriptor_scope scope{node, "server", server->id};
-  return server_expansion{scope, *server}.run(expand_directory_name(node, server->id, "server id"), {});
+  descriptor_scope scope{node_scope, "server", server->id};
+  return server_expansion{scope, *server}.run(expand_directory_name(node_scope, server->id, "server id"),
+                                              /*instance=*/{});
 }
 
-expanded_server expand_server(const descriptor_scope& node, const IceGrid::ServerInstanceDescriptor& instance) {
-  descriptor_scope scope{node, "instance of", instance._cpp_template};
+expanded_server expand_server(const descriptor_scope& node_scope, const IceGrid::ServerInstanceDescriptor& instance) {
+  descriptor_scope scope{node_scope, "instance of", instance._cpp_template};
   const auto* body = bind_template(scope, instance);
   if (body == nullptr) return {};
   return server_expansion{scope, *body}.run(expand_directory_name(scope, body->id, "server id"), instance);
 }
 
-std::string server_id(const descriptor_scope& node, const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
-  return server ? without_escapes(node.text(server->id, "server id", variables::use::id)) : "";
+std::string server_id(const descriptor_scope& node_scope, const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
+  return server ? without_escapes(node_scope.text(server->id, "server id", variables::use::id)) : "";
 }
 
-std::string server_id(const descriptor_scope& node, const IceGrid::ServerInstanceDescriptor& instance) {
-  descriptor_scope scope{node, "instance of", instance._cpp_template};
+std::string server_id(const descriptor_scope& node_scope, const IceGrid::ServerInstanceDescriptor& instance) {
+  descriptor_scope scope{node_scope, "instance of", instance._cpp_template};
   const auto* body = bind_template(scope, instance);
   return body != nullptr ? without_escapes(scope.text(body->id, "server id", variables::use::id)) : "";
 }

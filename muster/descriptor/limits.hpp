@@ -8,8 +8,8 @@
 namespace muster::descriptor {
 
 constexpr std::size_t nesting_max = 30;      ///< the longest chain of references among variables or property sets
-constexpr std::size_t diagnostics_max = 20;  ///< problems reported per application, and likewise warnings
-constexpr std::size_t text_bytes_max = std::size_t{4} << 20U;  ///< one expanded value
+constexpr std::size_t diagnostics_max = 20;  ///< the most problems, and the most warnings, listed for an application
+constexpr std::size_t text_bytes_max = std::size_t{4} << 20U;  ///< the size of one value after expansion
 constexpr std::size_t server_bytes_max = std::size_t{4} << 20U;
 constexpr std::size_t application_bytes_max = std::size_t{128} << 20U;
 
@@ -18,15 +18,15 @@ class work_budget {
  public:
   explicit work_budget(std::size_t bytes_max) noexcept : bytes_left_{bytes_max} {}
 
-  /// Counts one step that handles `size` bytes. False if the budget is spent.
+  /// Deducts `size` bytes plus a fixed overhead. Returns false if nothing is left.
   bool spend(std::size_t size) noexcept {
-    bytes_left_ -= std::min(bytes_left_, size + step_bytes);
+    bytes_left_ -= std::min(bytes_left_, size + overhead_bytes);
     return bytes_left_ != 0;
   }
   [[nodiscard]] std::size_t left() const noexcept { return bytes_left_; }
 
  private:
-  static constexpr std::size_t step_bytes = 32;  // even an empty string takes time and memory
+  static constexpr std::size_t overhead_bytes = 32;  // even an empty string takes time and memory
 
   std::size_t bytes_left_;
 };

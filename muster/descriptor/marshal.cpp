@@ -82,7 +82,7 @@ class descriptor_writer {
           return (this->template try_write<typename decltype(candidates)::type>(instance, candidates.tag) || ...);
         },
         classes{});
-    if (!is_written) octet(0);
+    if (!is_written) octet(0);  // the tag for null
   }
 
   [[nodiscard]] bytes take() && { return std::move(out_).take(); }
@@ -158,10 +158,10 @@ class descriptor_reader {
   }
 
   template <typename Class, typename Base>
-  void try_read(std::shared_ptr<Base>& instance, bool is_this_class) {
-    // A class that does not derive from `Base` leaves `instance` null, so the read fails as for an unknown tag.
+  void try_read(std::shared_ptr<Base>& instance, bool tag_matches) {
+    // If the tag names a class that does not derive from `Base`, `instance` stays null and the caller reports failure.
     if constexpr (std::derived_from<Class, Base>) {
-      if (!is_this_class) return;
+      if (!tag_matches) return;
       auto read_instance = std::make_shared<Class>();
       read(*read_instance);
       instance = std::move(read_instance);

@@ -10,8 +10,8 @@ namespace muster::descriptor {
 
 /// Encodes descriptors in Muster's own format, because Ice's streams cannot read a class without a communicator. The
 /// format is a version byte, followed by the members in the order of their Slice definition. A class instance is
-/// written as a tag byte for its class (0 for null), followed by its members. Equal descriptors give equal bytes. An
-/// instance of a user's class that derives from an IceGrid class is written as that IceGrid class.
+/// written as a tag byte for its class (0 for null), followed by its members. Equal descriptors give equal bytes.
+/// If a program derives its own class from an IceGrid class, an instance is written as the IceGrid base class.
 [[nodiscard]] bytes encode(const IceGrid::ApplicationDescriptor& application);
 [[nodiscard]] bytes encode(const IceGrid::ApplicationInfo& application);
 [[nodiscard]] bytes encode(const IceGrid::ApplicationUpdateDescriptor& update);
@@ -19,8 +19,8 @@ namespace muster::descriptor {
 [[nodiscard]] bytes encode(const IceGrid::ReplicaGroupDescriptor& group);
 [[nodiscard]] bytes encode(const IceGrid::TemplateDescriptor& definition);
 
-/// These functions fail with `corrupt` for malformed bytes, and with `incompatible` for another format version. Any
-/// input is safe.
+/// These functions fail with `corrupt` for malformed bytes, and with `incompatible` for another format version. They
+/// may be given untrusted input.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> decode_application(byte_view input);
 [[nodiscard]] result<IceGrid::ApplicationInfo> decode_application_info(byte_view input);
 [[nodiscard]] result<IceGrid::ApplicationUpdateDescriptor> decode_application_update(byte_view input);

@@ -86,7 +86,7 @@ RC_GTEST_PROP(marshal, damaged_descriptors_do_not_crash_the_decoder, ()) {
     damaged[*rc::gen::inRange<std::size_t>(0, damaged.size())] = *rc::gen::arbitrary<std::uint8_t>();
   }
   const auto decoded = decode_application(damaged);
-  // Any readable input can be written and read again.
+  // If the damaged bytes still decode, the result must survive another round trip.
   if (decoded) RC_ASSERT(decode_application(encode(*decoded)).has_value());
 }
 
@@ -110,7 +110,7 @@ TEST(marshal, refuses_an_unknown_format_version) {
 }
 
 RC_GTEST_PROP(marshal, random_bytes_do_not_crash_the_decoder, (const bytes& content)) {
-  // Every encoded update has more than 6 bytes.
+  // Every encoded update has more than 6 bytes, so the decoder must refuse shorter input.
   RC_ASSERT((!decode_application_update(content).has_value() || content.size() > 6));
 }
 

@@ -21,9 +21,9 @@ void merge_node(IceGrid::NodeDescriptor& node, const IceGrid::NodeUpdateDescript
   update_dictionary(node.propertySets, update.propertySets, update.removePropertySets);
 }
 
-/// Checks the update of a node that is not in the application. An update that removes anything from such a node is
-/// refused, because the node's name is probably wrong.
-result<void> check_removals(std::string_view application, const IceGrid::NodeUpdateDescriptor& update) {
+/// `update` names a node that the application does not have yet. Fails if the update removes anything from that node,
+/// because the node's name is then probably misspelt.
+result<void> check_update_of_new_node(std::string_view application, const IceGrid::NodeUpdateDescriptor& update) {
   const char* entry_kind = !update.removeServers.empty()        ? "servers"
                            : !update.removeVariables.empty()    ? "variables"
                            : !update.removePropertySets.empty() ? "property sets"
@@ -51,7 +51,7 @@ result<IceGrid::ApplicationDescriptor> merge_update(const IceGrid::ApplicationDe
   for (const auto& node : update.nodes) {
     const auto existing = before.nodes.find(node.name);
     if (existing == before.nodes.end()) {
-      if (auto checked = check_removals(before.name, node); !checked) return fail(checked.error());
+      if (auto checked = check_update_of_new_node(before.name, node); !checked) return fail(checked.error());
     } else {
       after.nodes.insert(*existing);  // a node that is both removed and updated remains
     }

@@ -7,16 +7,16 @@
 
 #include "muster/base/result.hpp"
 
-/// The steps that `apply_update` and `replay_update` share. The two differ in how they compute the ids of servers and
-/// groups.
+/// Merges an update into an application's descriptor, for `apply_update` and `replay_update` (update.hpp). Those two
+/// compute the ids of servers and replica groups differently, so each merges the servers and groups itself.
 namespace muster::descriptor {
 
-/// Updates the servers of `node`. The node's other fields, and the variables and templates of `after`, are already
-/// updated.
+/// Updates the servers of `node`, which is a node of the new application `after`. At the time of the call, the node's
+/// other fields and the application's variables and templates are already updated.
 using server_merge = std::function<void(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
                                         const IceGrid::NodeUpdateDescriptor& update)>;
 
-/// Applies an update, except for its replica groups.
+/// Applies an update, but leaves the replica groups unchanged. Calls `merge_servers` for each node in the update.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> merge_update(const IceGrid::ApplicationDescriptor& before,
                                                                   const IceGrid::ApplicationUpdateDescriptor& update,
                                                                   const server_merge& merge_servers);

@@ -17,8 +17,7 @@ namespace muster::descriptor {
 namespace {
 
 /// The second pass of expansion (see variables.hpp): it substitutes the `${node.*}` variables and `${session.id}` in
-/// every string of a server's descriptor. It works on copies of the descriptors, because the catalog shares the
-/// originals.
+/// every string of a server's descriptor. It works on copies, because other threads may be reading the originals.
 class second_pass {
  public:
   second_pass(const node_facts& facts, const std::string& session)
@@ -33,7 +32,7 @@ class second_pass {
   }
 
   template <typename Class>
-  [[nodiscard]] std::shared_ptr<Class> resolve(const Class& source) {
+  [[nodiscard]] std::shared_ptr<Class> resolved_copy(const Class& source) {
     auto copy = std::make_shared<Class>(source);
     visit(*copy);
     return copy;
@@ -44,7 +43,9 @@ class second_pass {
   void visit(std::string& text) {
     if (text.find("${") != std::string::npos) text = substitute_deferred(text, facts_, budget_);
   }
-  void visit(IceGrid::ServiceInstanceDescriptor& instance) { instance.descriptor = resolve(*instance.descriptor); }
+  void visit(IceGrid::ServiceInstanceDescriptor& instance) {
+    instance.descriptor = resolved_copy(*instance.descriptor);
+  }
   template <typename Element>
   void visit(std::vector<Element>& elements) {
     for (auto& element : elements) visit(element);
@@ -70,7 +71,7 @@ class second_pass {
   for (const char byte : path) {
     if (byte == '\\' || byte == '#') out += '\\';
     out += byte;
-    if (byte == '\'') out += "\"'\"'";  // `byte` has closed the quotes: add a literal ' and reopen them
+    if (byte == '\'') out += "\"'\"'";  // the ' in the path ends the quoting: add "'", then quote again
   }
   return out + "'";
 }
@@ -87,7 +88,7 @@ class configuration_writer {
   void write() {
     plan_.communicators.emplace_back();
     set("# Server configuration");
-    write_administration();
+    write_admin_properties();
     set("Ice.ProgramName", server_.id);
     if (dynamic_cast<const IceGrid::IceBoxDescriptor*>(&server_) != nullptr) write_icebox();
     write_communicator(server_, "Server");
@@ -96,15 +97,15 @@ class configuration_writer {
       plan_.communicators.push_back({.service = instance.descriptor->name});
       write_communicator(*instance.descriptor, "Service");
     }
-    // If IceBox registers its process, the node does not use the adapters of the services to decide whether the server
-    // is active, because an administrator can stop a single service. The node need not wait for them at the start
-    // either: IceBox registers its process only after all services have started.
+    // An administrator can stop a single service, and the server must still count as active. So the node should ignore
+    // the services' adapters. That is safe if IceBox registers its `Ice::Process` object: the node waits for this
+    // registration, and IceBox registers only after all services have started.
     if (!has_admin_object() || !plan_.registers_process) return;
     for (auto i = first_service_adapter; i != plan_.adapters.size(); ++i) plan_.adapters[i].has_server_lifetime = false;
   }
 
  private:
-  /// Servers have an admin object since Ice 3.3. In older versions, an object adapter registers the process.
+  /// Servers have an admin object since Ice 3.3. Before that, an object adapter registered `Ice::Process`.
   [[nodiscard]] bool has_admin_object() const noexcept { return plan_.ice_version == 0 || plan_.ice_version >= 30300; }
 
   /// Appends a property, or a comment line if `name` begins with `#`.
@@ -118,7 +119,7 @@ class configuration_writer {
     return value;
   }
 
-  void write_administration() {
+  void write_admin_properties() {
     set(has_admin_object() ? "Ice.Admin.ServerId" : "Ice.ServerId", server_.id);
     if (!has_admin_object()) {
       plan_.registers_process = false;
@@ -200,7 +201,7 @@ result<std::shared_ptr<IceGrid::ServerDescriptor>> resolved_descriptor(const ser
   if (!entry.problem.empty()) return fail(error{errc::invalid_argument, entry.problem});
   second_pass pass{facts, session};
   const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get());
-  auto server = box != nullptr ? pass.resolve(*box) : pass.resolve(*entry.server);
+  auto server = box != nullptr ? pass.resolved_copy(*box) : pass.resolved_copy(*entry.server);
   if (pass.is_within_budget()) return server;
   return fail(errc::invalid_argument, "application {}: node {}: server {}: the node's variables add more than {} MiB",
               quote_value(entry.application), quote_value(entry.node), quote_value(entry.id), server_bytes_max >> 20U);
@@ -223,7 +224,7 @@ result<server_plan> make_plan(const server_entry& entry, const node_facts& facts
                    .ice_version = parse_ice_version(server.iceVersion).value_or(0)};
   configuration_writer{server, facts, plan}.write();
   if (has_session_activation(entry)) plan.allocation = owner.allocation;
-  // Without a session, `${session.id}` has no value, so the node could not map this user to an account.
+  // Until a session allocates the server, `${session.id}` stays unexpanded, so a `user` with it names no account.
   if (plan.allocation == 0 && entry.server->user.find("${session.id}") != std::string::npos) plan.user.clear();
   return plan;
 }

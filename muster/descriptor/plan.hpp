@@ -9,9 +9,9 @@
 
 namespace muster::descriptor {
 
-/// Returns the server's descriptor with the `${node.*}` variables filled in and escapes removed. `Admin::getServerInfo`
-/// returns this descriptor while the server's node runs, and `entry.server` otherwise. Fails with `invalid_argument` if
-/// `entry.problem` is set, or if the node's values make the descriptor too large.
+/// Returns the server's descriptor with the `${node.*}` variables filled in and escapes removed. A non-empty
+/// `session` replaces `${session.id}`. `Admin::getServerInfo` returns this descriptor while the server's node runs.
+/// Fails with `invalid_argument` if `entry.problem` is set, or if the substituted values make the descriptor too large.
 [[nodiscard]] result<std::shared_ptr<IceGrid::ServerDescriptor>> resolved_descriptor(const server_entry& entry,
                                                                                      const node_facts& facts,
                                                                                      const std::string& session = {});
@@ -22,8 +22,8 @@ namespace muster::descriptor {
 [[nodiscard]] result<server_plan> make_plan(const server_entry& entry, const node_facts& facts,
                                             const server_owner& owner = {});
 
-/// Whether the server has `activation="session"`. Only the plan of such a server depends on the client session that has
-/// allocated it (`server_owner`).
+/// Whether the server has `activation="session"`. For any other server, the `owner` argument of `make_plan` has no
+/// effect.
 [[nodiscard]] bool has_session_activation(const server_entry& entry);
 
 }  // namespace muster::descriptor

@@ -54,17 +54,17 @@ Dir=/data/servers/s/data
 }
 
 TEST(plan, expects_the_server_to_register_its_process_object_unless_ice_admin_is_off) {
-  const auto registers_with = [](const char* name, const char* value) {
+  const auto registers_process_with = [](const char* name, const char* value) {
     const auto server = sample::server("s");
     server->propertySet.properties.push_back({name, value});
     const auto plan = plan_for(server);
     EXPECT_EQ(lines_of(plan.communicators.at(0)).find("localhost"), std::string::npos);
     return plan.registers_process;
   };
-  EXPECT_TRUE(registers_with("Ice.Admin.Endpoints", "ssl"));
-  EXPECT_FALSE(registers_with("Ice.Admin.Endpoints", ""));
-  EXPECT_TRUE(registers_with("Ice.Admin.Enabled", "1"));
-  EXPECT_FALSE(registers_with("Ice.Admin.Enabled", "0"));
+  EXPECT_TRUE(registers_process_with("Ice.Admin.Endpoints", "ssl"));
+  EXPECT_FALSE(registers_process_with("Ice.Admin.Endpoints", ""));
+  EXPECT_TRUE(registers_process_with("Ice.Admin.Enabled", "1"));
+  EXPECT_FALSE(registers_process_with("Ice.Admin.Enabled", "0"));
 }
 
 TEST(plan, gives_each_service_a_file_and_leaves_the_entry_unchanged) {
@@ -77,7 +77,7 @@ TEST(plan, gives_each_service_a_file_and_leaves_the_entry_unchanged) {
   const auto box = sample::server<IceGrid::IceBoxDescriptor>("b");
   box->services.emplace_back().descriptor = service;
   const auto entry = entry_for(box);
-  ASSERT_TRUE(make_plan(entry, {.data_directory = "/other"}));
+  ASSERT_TRUE(make_plan(entry, {.data_directory = "/other"}));  // must not write "/other" into `entry`
   const auto plan = make_plan(entry, {.data_directory = "/data"}).value();
   EXPECT_TRUE(lines_of(plan.communicators.at(0))
                   .ends_with("IceBox.Service.One=lib:create --Ice.Config='/data/servers/b/config/config_One'\n"

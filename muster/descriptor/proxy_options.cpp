@@ -9,13 +9,13 @@ namespace muster::descriptor {
 
 namespace {
 
-/// Splits a text into words. White space separates words. A word that begins with a quote ends at the closing quote;
-/// in it, a backslash escapes the quote or a backslash.
+/// Splits a text into words. White space separates words. A word that begins with a quote ends at the closing quote.
+/// Inside the quotes, a backslash escapes the quote character or another backslash.
 class word_reader {
  public:
   explicit word_reader(std::string_view text) noexcept : rest_{text} {}
 
-  /// The next word, or nullopt at the end. `invalid_argument` for a quote that is not closed.
+  /// Returns the next word, or nullopt at the end. Fails with `invalid_argument` if a quote is not closed.
   [[nodiscard]] result<std::optional<std::string>> next() {
     const auto start = rest_.find_first_not_of(" \t\r\n");
     if (start == std::string_view::npos) return std::nullopt;

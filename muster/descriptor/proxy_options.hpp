@@ -8,7 +8,7 @@
 
 namespace muster::descriptor {
 
-/// The invocation mode of a proxy, with Ice's numbers.
+/// The invocation mode of a proxy. The values are those that Ice uses in an encoded proxy.
 enum class proxy_mode : std::uint8_t { twoway = 0, oneway = 1, batch_oneway = 2, datagram = 3, batch_datagram = 4 };
 
 struct version {
@@ -18,7 +18,7 @@ struct version {
   friend bool operator==(const version&, const version&) = default;
 };
 
-/// The proxy options of a descriptor.
+/// The parsed `proxy-options` attribute of an object, adapter or replica group.
 struct proxy_options {
   std::string facet;
   proxy_mode mode{proxy_mode::twoway};

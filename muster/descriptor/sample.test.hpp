@@ -16,7 +16,7 @@ namespace muster::descriptor::sample {
 [[nodiscard]] inline IceGrid::ReplicaGroupDescriptor group(std::string id, IceGrid::ObjectDescriptorSeq objects = {}) {
   IceGrid::ReplicaGroupDescriptor out;
   out.id = std::move(id);
-  out.loadBalancing = std::make_shared<IceGrid::RoundRobinLoadBalancingPolicy>("2");
+  out.loadBalancing = std::make_shared<IceGrid::RoundRobinLoadBalancingPolicy>(/*nReplicas=*/"2");
   out.objects = std::move(objects);
   return out;
 }
@@ -43,7 +43,7 @@ template <typename Server = IceGrid::ServerDescriptor>
   return out;
 }
 
-/// An application `name` with one replica group and two servers on one node. The group has two members and an object,
+/// An application with one replica group and two servers on one node. The group has two members and an object,
 /// and the second server has an object of its own. All ids begin with `name`.
 [[nodiscard]] inline IceGrid::ApplicationDescriptor application(const std::string& name) {
   IceGrid::ApplicationDescriptor out;
@@ -58,12 +58,12 @@ template <typename Server = IceGrid::ServerDescriptor>
   return out;
 }
 
-/// The same application, plus a variable, templates, an IceBox, a second node and an adaptive replica group.
+/// Like `application`, plus a variable, templates, an IceBox, a second node and an adaptive replica group.
 [[nodiscard]] inline IceGrid::ApplicationDescriptor rich_application(const std::string& name) {
   auto out = application(name);
   out.variables = {{"port", "4711"}};
   out.serverTemplates["Template"] = {
-      server(name + "-${index}", {adapter("${server}.Hello")}), {"index"}, {{"index", "0"}}};  // "0" is the default
+      server(name + "-${index}", {adapter("${server}.Hello")}), {"index"}, {{"index", "0"}}};  // index defaults to 0
   auto service = std::make_shared<IceGrid::ServiceDescriptor>();
   service->name = "Service";
   service->entry = "library:create";
@@ -76,7 +76,8 @@ template <typename Server = IceGrid::ServerDescriptor>
   out.nodes["node1"].servers.push_back(box);
   out.nodes["node2"].serverInstances.push_back({"Template", {{"index", "7"}}, {}, {}});
   auto adaptive_group = group(name + "-adaptive");
-  adaptive_group.loadBalancing = std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("0", "5");
+  adaptive_group.loadBalancing =
+      std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>(/*nReplicas=*/"0", /*loadSample=*/"5");
   out.replicaGroups.push_back(adaptive_group);
   return out;
 }

@@ -9,7 +9,7 @@ namespace muster::descriptor {
 
 namespace {
 
-constexpr std::size_t problem_cost_bytes = 512;
+constexpr std::size_t problem_cost_bytes = 512;  // what each problem deducts from the work budget
 
 /// Most values have no variables, and need no substitution.
 [[nodiscard]] bool is_plain_text(std::string_view value) noexcept {
@@ -54,7 +54,7 @@ void descriptor_scope::define_variables(const IceGrid::StringStringDict& definit
     }
   }
   const auto checked = variables_.check_nesting(state_.budget);
-  // If the check has used up the budget, `spend(0)` reports that instead.
+  // `check_nesting` also fails if it uses up the budget. In that case only `spend(0)` reports a problem.
   if (spend(0) && !checked) refuse(checked.error().message);
 }
 
@@ -160,18 +160,18 @@ void descriptor_scope::define_property_sets(const IceGrid::PropertySetDescriptor
   }
   // Check the references of every set, used or not.
   for (const auto& [name, set] : sets) {
-    std::vector<std::string_view> path;
+    std::vector<std::string_view> referrers;
     IceGrid::PropertyDescriptorSeq unused;
-    if (!append_property_set(name, path, unused)) return;
+    if (!append_property_set(name, referrers, unused)) return;
   }
 }
 
 void descriptor_scope::flatten(const IceGrid::PropertySetDescriptor& set, IceGrid::PropertyDescriptorSeq& out) const {
   for (const auto& reference : set.references) {
-    std::vector<std::string_view> path;
-    // IceGrid expands variables neither in this reference nor in the id of a set. To stay compatible, expand the
-    // reference only if no set has the unexpanded text as its id.
-    append_property_set(find_property_set(reference) != nullptr ? reference : text(reference, "refid"), path, out);
+    std::vector<std::string_view> referrers;
+    // In IceGrid, a reference such as "${x}" finds the set whose id is literally "${x}". To stay compatible, look for
+    // such a set first, and expand the reference's variables only if there is none.
+    append_property_set(find_property_set(reference) != nullptr ? reference : text(reference, "refid"), referrers, out);
   }
   for (auto& entry : properties(set.properties)) out.push_back(std::move(entry));
 }
@@ -181,30 +181,31 @@ const IceGrid::PropertySetDescriptor* descriptor_scope::find_property_set(const 
   return outer_ != nullptr ? outer_->find_property_set(name) : nullptr;
 }
 
-bool descriptor_scope::append_property_set(const std::string& name, std::vector<std::string_view>& path,
+bool descriptor_scope::append_property_set(const std::string& name, std::vector<std::string_view>& referrers,
                                            IceGrid::PropertyDescriptorSeq& out) const {
-  if (!spend(name.size() + path.size() * sizeof(std::string_view))) return false;
+  if (!spend(name.size() + referrers.size() * sizeof(std::string_view))) return false;
   const auto* set = find_property_set(name);
   if (set == nullptr) {
-    const auto referrer = path.empty() ? "" : fmt::format("property set {}: ", quote_value(path.back()));
-    refuse(fmt::format("{}unknown property set {}", referrer, quote_value(name)));
+    const auto message_prefix =
+        referrers.empty() ? "" : fmt::format("property set {}: ", quote_value(referrers.back()));
+    refuse(fmt::format("{}unknown property set {}", message_prefix, quote_value(name)));
     return false;
   }
-  if (auto it = std::ranges::find(path, name); it != path.end()) {
+  if (auto it = std::ranges::find(referrers, name); it != referrers.end()) {
     std::string cycle;
-    for (; it != path.end(); ++it) cycle += quote_value(*it) + " -> ";
+    for (; it != referrers.end(); ++it) cycle += quote_value(*it) + " -> ";
     refuse(fmt::format("property sets refer to themselves: {}{}", cycle, quote_value(name)));
     return false;
   }
-  if (path.size() == nesting_max) {
-    refuse(fmt::format("property set {} nests more than {} sets deep", quote_value(path.front()), nesting_max));
+  if (referrers.size() == nesting_max) {
+    refuse(fmt::format("property set {} nests more than {} sets deep", quote_value(referrers.front()), nesting_max));
     return false;
   }
-  path.emplace_back(name);
+  referrers.emplace_back(name);
   for (const auto& reference : set->references) {
-    if (!append_property_set(reference, path, out)) return false;
+    if (!append_property_set(reference, referrers, out)) return false;
   }
-  path.pop_back();
+  referrers.pop_back();
   for (const auto& entry : set->properties) {
     if (!spend(sizeof entry + entry.name.size() + entry.value.size())) return false;
     out.push_back(entry);
