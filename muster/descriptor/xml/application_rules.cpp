@@ -1,4 +1,4 @@
-// The elements that give an application its structure.
+// Reads the elements that give an application its structure.
 
 #include <memory>
 #include <set>
@@ -74,7 +74,7 @@ void replica_group(element_reader& reader, scope context) {
   group.id = reader.required("id");
   group.proxyOptions = reader.optional("proxy-options");
   group.filter = reader.optional("filter");
-  // Without <load-balancing>, a client gets the endpoints of all adapters in the group: "0" replicas means all.
+  // Without <load-balancing>, a client gets the endpoints of all adapters in the group. n-replicas="0" means all.
   group.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");
   context.replica_group = &group;
   context.description = &group.description;
@@ -86,15 +86,15 @@ void load_balancing(element_reader& reader, scope context) {
   reader.read_children(context);
 }
 
-void any_template(element_reader& reader, scope context) {
+void template_definition(element_reader& reader, scope context) {
   const bool is_server = reader.name() == "server-template";
   const std::string id = reader.required("id");
   auto& templates = is_server ? context.application->serverTemplates : context.application->serviceTemplates;
   if (templates.contains(id)) return reader.refuse("the {} '{}' is already defined", reader.name(), excerpt(id));
   IceGrid::TemplateDescriptor& definition = templates[id];
   (is_server ? context.server_template : context.service_template) = &definition;
-  std::set<std::string> parameters;
-  context.parameters = &parameters;
+  std::set<std::string> parameter_names;
+  context.parameter_names = &parameter_names;
   reader.read_children(context);
   if (!definition.descriptor) {
     reader.refuse("the template '{}' needs a {}", excerpt(id), is_server ? "<server> or <icebox>" : "<service>");
@@ -103,11 +103,11 @@ void any_template(element_reader& reader, scope context) {
 
 void parameter(element_reader& reader, scope context) {
   const std::string name = reader.required("name");
-  if (!context.parameters->insert(name).second) {
+  if (!context.parameter_names->insert(name).second) {
     return reader.refuse("the parameter '{}' is already defined", excerpt(name));
   }
-  context.any_template()->parameters.push_back(name);
-  if (reader.has("default")) context.any_template()->parameterDefaults[name] = reader.optional("default");
+  context.enclosing_template()->parameters.push_back(name);
+  if (reader.has("default")) context.enclosing_template()->parameterDefaults[name] = reader.optional("default");
   reader.read_children(context);
 }
 

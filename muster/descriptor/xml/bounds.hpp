@@ -11,7 +11,7 @@ inline constexpr std::size_t mebibyte = std::size_t{1} << 20U;
 inline constexpr std::size_t file_bytes_max = 16 * mebibyte;
 /// The memory for the elements, attributes and text of all files, after entities are replaced.
 inline constexpr std::size_t tree_bytes_max = 128 * mebibyte;
-/// The nesting of elements, counted through includes.
+/// The nesting depth of elements. An included file starts at the depth of its `<include>`.
 inline constexpr std::size_t depth_max = 64;
 inline constexpr std::size_t includes_max = 10'000;
 /// The total size of the `targets` attributes along one chain of nested `<include>` elements. It is bounded because
@@ -23,7 +23,7 @@ inline constexpr std::size_t element_warnings_max = 100;
 inline constexpr std::size_t databases_max = 256;
 /// Declarations of entities and attributes in the DOCTYPE of one file.
 inline constexpr std::size_t declarations_max = 1'000;
-/// Entities may grow a file to `entity_bytes_max`, or to `entity_factor_max` times its size if that is more.
+/// With its XML entities expanded, a file may have 4 MiB, or twice its original size if that is more.
 inline constexpr std::size_t entity_bytes_max = 4 * mebibyte;
 inline constexpr int entity_factor_max = 2;
 

@@ -1,4 +1,4 @@
-// The content that servers and services have in common: adapters, objects, properties, logs and databases.
+// Reads the elements that servers and services share: adapters, objects, properties, logs and databases.
 
 #include <algorithm>
 #include <string>
@@ -23,7 +23,7 @@ Ice::Identity parse_identity(element_reader& reader, const std::string& text) {
 }
 
 /// If the element has the attribute `property="NAME"`, sets the property NAME to `value`.
-void imply_property(element_reader& reader, const scope& context, const std::string& value) {
+void apply_property_attribute(element_reader& reader, const scope& context, const std::string& value) {
   if (reader.has("property")) context.implied_properties->push_back({reader.required("property"), value});
 }
 
@@ -82,13 +82,13 @@ void object(element_reader& reader, scope context) {
     context.replica_group->objects.push_back(std::move(new_object));
   } else {
     (is_allocatable ? context.adapter->allocatables : context.adapter->objects).push_back(std::move(new_object));
-    imply_property(reader, context, identity);
+    apply_property_attribute(reader, context, identity);
   }
   reader.read_children(context);
 }
 
 void log(element_reader& reader, scope context) {
-  imply_property(reader, context, context.communicator->logs.emplace_back(reader.required("path")));
+  apply_property_attribute(reader, context, context.communicator->logs.emplace_back(reader.required("path")));
   reader.read_children(context);
 }
 

@@ -15,11 +15,11 @@
 namespace muster::descriptor::xml {
 namespace {
 
-// This line is put before the text. Without `standalone`, expat would silently drop undefined entities from a file that
-// names an external DTD.
+// `tree_builder` puts this line before the file's text. Without `standalone`, expat would silently drop undefined
+// entities from a file that names an external DTD.
 constexpr std::string_view standalone_declaration = "<?xml version='1.0' standalone='yes'?>\n";
 
-/// Names the usual causes of expat's "invalid token". `rest` begins with the character that expat refused.
+/// Returns the likely cause of expat's "invalid token" error. `rest` begins with the character that expat refused.
 std::string explain_invalid_token(std::string_view before, std::string_view rest) {
   const std::size_t last_delimiter = before.find_last_of("&;<>\"' \t\r\n");
   if (last_delimiter != std::string_view::npos && before[last_delimiter] == '&') {
@@ -38,17 +38,18 @@ std::string explain_invalid_token(std::string_view before, std::string_view rest
   return fmt::format("this is not well-formed XML: unexpected '{}'", rest.substr(0, utf8_length(rest)));
 }
 
-/// Builds the tree from expat's callbacks, and stops expat at the first exceeded bound.
+/// Builds the tree from expat's callbacks, and stops expat when the file exceeds a limit in bounds.hpp.
 class tree_builder {
  public:
   tree_builder(std::string_view file, std::string_view text) : file_{file}, text_{text} {
     MUSTER_INVARIANT(parser_ != nullptr, "there is memory for an XML parser");
     XML_SetUserData(parser_.get(), this);
     XML_SetElementHandler(
-        parser_.get(), [](void* self, const char* name, const char** values) { builder_of(self).open(name, values); },
-        [](void* self, const char*) { builder_of(self).close(); });
+        parser_.get(),
+        [](void* self, const char* name, const char** values) { builder_of(self).open_element(name, values); },
+        [](void* self, const char*) { builder_of(self).close_element(); });
     XML_SetCharacterDataHandler(parser_.get(), [](void* self, const char* part, int size) {
-      builder_of(self).append({part, static_cast<std::size_t>(size)});
+      builder_of(self).append_text({part, static_cast<std::size_t>(size)});
     });
     XML_SetEntityDeclHandler(parser_.get(), [](void* self, auto...) { builder_of(self).count_declaration(); });
     XML_SetAttlistDeclHandler(parser_.get(), [](void* self, auto...) { builder_of(self).count_declaration(); });
@@ -80,8 +81,8 @@ class tree_builder {
     XML_StopParser(parser_.get(), XML_FALSE);
   }
 
-  /// Adds `size` to the memory in use. Returns false if the file has been refused.
-  bool charge(std::size_t size) {
+  /// Returns false if the file is refused, by this call or by an earlier one.
+  bool add_tree_bytes(std::size_t size) {
     tree_bytes_ += size;
     if (tree_bytes_ > tree_bytes_max) {
       refuse(fmt::format("the elements of the file need more than {} MiB of memory", tree_bytes_max / mebibyte));
@@ -95,27 +96,27 @@ class tree_builder {
     }
   }
 
-  void open(std::string_view name, const char** names_and_values) {
+  void open_element(std::string_view name, const char** names_and_values) {
     if (open_elements_.size() > depth_max) refuse(fmt::format("elements are nested more than {} deep", depth_max));
-    if (!charge(sizeof(element) + name.size())) return;
+    if (!add_tree_bytes(sizeof(element) + name.size())) return;
     open_elements_.push_back({.start = current_position(), .name = std::string{name}});
     for (; *names_and_values != nullptr; names_and_values += 2) {
       const auto& attribute = open_elements_.back().attributes.emplace_back(names_and_values[0], names_and_values[1]);
-      if (!charge(sizeof(attribute) + attribute.first.size() + attribute.second.size())) return;
+      if (!add_tree_bytes(sizeof(attribute) + attribute.first.size() + attribute.second.size())) return;
     }
   }
 
-  void close() {
-    if (error_message_) return;  // a stopped expat still reports the end of an empty element
+  void close_element() {
+    if (error_message_) return;  // after XML_StopParser, expat still reports the end of <a/>
     element closed = std::move(open_elements_.back());
     open_elements_.pop_back();
     open_elements_.back().children.push_back(std::move(closed));
   }
 
-  void append(std::string_view part) {
+  void append_text(std::string_view part) {
     auto& siblings = open_elements_.back().children;
     const bool is_new_text = siblings.empty() || !siblings.back().name.empty();
-    if (!charge(part.size() + (is_new_text ? sizeof(element) : 0))) return;
+    if (!add_tree_bytes(part.size() + (is_new_text ? sizeof(element) : 0))) return;
     if (is_new_text) siblings.push_back({.start = current_position()});
     siblings.back().text += part;
   }

@@ -44,19 +44,20 @@ TEST(xml_document, never_silently_drops_an_external_entity) {
   EXPECT_EQ(syntax_error_of("<!DOCTYPE a SYSTEM 'a.dtd'><a/>"), "not refused");
 }
 
-/// Each entity uses the one before it `uses` times.
-std::string nested_entities(int count, std::size_t uses) {
+/// Each entity consists of `copies` references to the previous entity.
+std::string nested_entities(int depth, std::size_t copies) {
   std::string text = "<!DOCTYPE a [<!ENTITY e0 'laughter'>";
-  for (int i = 1; i <= count; ++i) {
-    text += fmt::format("<!ENTITY e{} '{}'>", i, repeated(fmt::format("&e{};", i - 1), uses));
+  for (int i = 1; i <= depth; ++i) {
+    text += fmt::format("<!ENTITY e{} '{}'>", i, repeated(fmt::format("&e{};", i - 1), copies));
   }
-  return fmt::format("{}]><a b='&e{};'/>", text, count);
+  return fmt::format("{}]><a b='&e{};'/>", text, depth);
 }
 
 TEST(xml_document, bounds_entities_and_nesting) {
-  EXPECT_EQ(syntax_error_of(nested_entities(4, 10)), "not refused");
-  EXPECT_THAT(syntax_error_of(nested_entities(12, 10)), HasSubstr("entities expand the file to more than 4 MiB"));
-  EXPECT_THAT(syntax_error_of(nested_entities(5'000, 1)), HasSubstr("more than 1000 entities"));
+  EXPECT_EQ(syntax_error_of(nested_entities(/*depth=*/4, /*copies=*/10)), "not refused");
+  EXPECT_THAT(syntax_error_of(nested_entities(/*depth=*/12, /*copies=*/10)),
+              HasSubstr("entities expand the file to more than 4 MiB"));
+  EXPECT_THAT(syntax_error_of(nested_entities(/*depth=*/5'000, /*copies=*/1)), HasSubstr("more than 1000 entities"));
   EXPECT_EQ(syntax_error_of(repeated("<a>", 10'000)), "f:1:193: elements are nested more than 64 deep");
 }
 

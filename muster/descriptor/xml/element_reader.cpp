@@ -14,12 +14,12 @@ bool is_schema_attribute(std::string_view attribute) {
 
 }  // namespace
 
-bool element_reader::is_known(std::string_view attribute) const {
-  return std::find(known_attributes_.begin(), known_attributes_.end(), attribute) != known_attributes_.end();
+bool element_reader::was_asked_for(std::string_view attribute) const {
+  return std::find(asked_attributes_.begin(), asked_attributes_.end(), attribute) != asked_attributes_.end();
 }
 
 const std::string* element_reader::find(std::string_view attribute) {
-  if (!is_known(attribute)) known_attributes_.push_back(attribute);
+  if (!was_asked_for(attribute)) asked_attributes_.push_back(attribute);
   for (const auto& [key, value] : element_.attributes) {
     if (key == attribute) return &value;
   }
@@ -54,7 +54,7 @@ std::map<std::string, std::string> element_reader::other_attributes() {
   takes_any_attribute_ = true;
   std::map<std::string, std::string> others;
   for (const auto& [key, value] : element_.attributes) {
-    if (!is_known(key)) others.emplace(key, value);
+    if (!was_asked_for(key)) others.emplace(key, value);
   }
   return others;
 }
@@ -62,10 +62,10 @@ std::map<std::string, std::string> element_reader::other_attributes() {
 void element_reader::check_attributes() {
   if (takes_any_attribute_) return;
   for (const auto& [key, value] : element_.attributes) {
-    if (is_known(key) || is_schema_attribute(key)) continue;
-    if (known_attributes_.empty()) return refuse("<{}> takes no attribute here, but has '{}'", name(), excerpt(key));
+    if (was_asked_for(key) || is_schema_attribute(key)) continue;
+    if (asked_attributes_.empty()) return refuse("<{}> takes no attribute here, but has '{}'", name(), excerpt(key));
     return refuse("<{}> takes no attribute '{}' here; allowed: {}", name(), excerpt(key),
-                  fmt::join(known_attributes_, ", "));
+                  fmt::join(asked_attributes_, ", "));
   }
 }
 

@@ -10,10 +10,10 @@
 
 namespace muster::descriptor::xml {
 
-/// Gives access to the attributes and the content of one XML element. Its user is a *rule*: the function in grammar.hpp
-/// that handles this kind of element. A rule first asks for every attribute that it knows, and then reads the content
-/// once. Reading the content refuses any attribute that the rule has not asked for. A member function that finds an
-/// error reports it to the `traversal` and returns an empty value.
+/// Gives a *rule* access to the attributes and the content of one XML element. A rule is the function in grammar.hpp
+/// that handles this kind of element. The rule first asks for every attribute that it knows, and then calls
+/// `read_children` or `read_text` once. That call refuses any attribute that the rule has not asked for. A member
+/// function that finds an error reports it to the `traversal` and returns an empty value.
 class element_reader {
  public:
   element_reader(traversal& owner, const element& source) : traversal_{owner}, element_{source} {}
@@ -43,11 +43,11 @@ class element_reader {
 
  private:
   [[nodiscard]] const std::string* find(std::string_view attribute);
-  [[nodiscard]] bool is_known(std::string_view attribute) const;
+  [[nodiscard]] bool was_asked_for(std::string_view attribute) const;
 
   traversal& traversal_;
   const element& element_;
-  std::vector<std::string_view> known_attributes_;
+  std::vector<std::string_view> asked_attributes_;
   bool takes_any_attribute_{};
 };
 

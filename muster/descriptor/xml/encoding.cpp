@@ -19,7 +19,7 @@ using namespace std::string_view_literals;
 
 constexpr std::string_view utf8_bom = "\xEF\xBB\xBF";
 
-/// Detects the encoding from the first bytes (XML 1.0, appendix F). Returns an empty name if they do not determine it.
+/// Detects the encoding from the first bytes (XML 1.0, appendix F). Returns "" if these bytes do not reveal it.
 std::string_view detect_encoding(std::string_view content) {
   if (content.starts_with(utf8_bom)) return "UTF-8";
   if (content.size() < 4) return {};
@@ -49,11 +49,11 @@ std::string declared_encoding(std::string_view content) {
   const std::string_view declaration = find_declaration(content);
   const std::size_t quote = declaration.find_first_of("\"'", declaration.find("encoding"));
   if (quote == std::string_view::npos) return "UTF-8";
-  // The name ends at a slash, because iconv would read the rest as options.
+  // Cut the name at a slash, because iconv would read a suffix such as //IGNORE as an option.
   std::string name{declaration.substr(quote + 1, declaration.find_first_of("\"'/", quote + 1) - quote - 1)};
   for (char& character : name) character = static_cast<char>(std::toupper(static_cast<unsigned char>(character)));
   if (name == "LATIN-1") return "ISO-8859-1";
-  // The declaration was readable as ASCII, so the file is not UTF-16 or UTF-32, even if it declares that.
+  // The declaration was readable as ASCII, so the file is not UTF-16 or UTF-32, whatever the declaration says.
   return name.empty() || name.starts_with("UTF") ? "UTF-8" : name;
 }
 

@@ -8,12 +8,12 @@
 
 namespace muster::descriptor::xml {
 
-/// Converts the content of an XML file to UTF-8. UTF-16, UTF-32, and UTF-8 with a byte order mark are detected from the
-/// first bytes, because editors do not change the XML declaration when they save in another encoding. For other files
-/// the declaration names the encoding. Comments and empty lines may come before the declaration. The default is UTF-8.
+/// Converts the content of an XML file to UTF-8. If the first bytes show UTF-16, UTF-32 or a UTF-8 byte order mark, the
+/// XML declaration is ignored, because editors do not update it when they save in another encoding. Otherwise the
+/// declaration names the encoding; the default is UTF-8. Comments and empty lines may come before the declaration.
 ///
 /// In the result, spaces replace the declaration, so lines and columns stay as they were. Fails with `invalid_argument`
-/// for an unknown encoding, or with the position of the first byte that is not valid in the encoding.
+/// if the encoding is unknown or a byte is not valid in it. The error gives that byte's position.
 [[nodiscard]] result<std::string> decode_text(std::string_view file, std::string_view content,
                                               std::vector<std::string>& warnings);
 

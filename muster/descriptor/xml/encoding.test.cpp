@@ -19,7 +19,7 @@ std::string declaration_for(std::string_view encoding) {
   return fmt::format("<?xml version='1.0' encoding='{}'?>\n", encoding);
 }
 
-/// Converts Latin-1 to UTF-16 or UTF-32 by putting zeros around each byte.
+/// Converts Latin-1 to UTF-16 or UTF-32 by putting zeros around each byte; (0, 1) gives UTF-16LE.
 std::string widened(std::string_view latin1, std::size_t zeros_before, std::size_t zeros_after) {
   std::string wide;
   for (const char byte : latin1) wide.append(zeros_before, 0).append(1, byte).append(zeros_after, 0);

@@ -9,14 +9,14 @@
 namespace muster::descriptor::xml {
 namespace {
 
-/// Where an element is allowed: `parents` is the text for messages, and `allows` is the check.
-struct placement {
-  std::string_view parents;
+/// Where an element is allowed.
+struct allowed_place {
+  std::string_view parents;  ///< only for error messages
   bool (*allows)(const scope&);
 };
 
-bool is_top_of_application(const scope& context) {
-  return context.application && !context.node && !context.any_template() && !context.replica_group &&
+bool is_at_application_level(const scope& context) {
+  return context.application && !context.node && !context.enclosing_template() && !context.replica_group &&
          !context.property_set;
 }
 
@@ -28,16 +28,18 @@ bool takes_service(const scope& context) {
   return (context.icebox || context.service_template) && !context.service && !context.service_instance;
 }
 
+/// A plain server is not an IceBox.
 bool in_service_or_plain_server(const scope& context) { return context.service || (context.server && !context.icebox); }
 
-constexpr placement in_application{"<application>", is_top_of_application};
-constexpr placement in_node_or_template{"<node> or <server-template>", takes_server};
-constexpr placement in_server{"<server> or <icebox>", [](const scope& context) { return context.server != nullptr; }};
+constexpr allowed_place in_application{"<application>", is_at_application_level};
+constexpr allowed_place in_node_or_template{"<node> or <server-template>", takes_server};
+constexpr allowed_place in_server{"<server> or <icebox>",
+                                  [](const scope& context) { return context.server != nullptr; }};
 
 struct element_kind {
   std::string_view name;
   void (*rule)(element_reader&, scope);
-  placement place;
+  allowed_place place;
 };
 
 constexpr auto element_kinds = std::to_array<element_kind>({
@@ -63,7 +65,7 @@ constexpr auto element_kinds = std::to_array<element_kind>({
     {"distrib",
      rules::distribution,
      {"<application>, <server> or <icebox>",
-      [](const scope& context) { return is_top_of_application(context) || (context.server && !context.service); }}},
+      [](const scope& context) { return is_at_application_level(context) || (context.server && !context.service); }}},
     {"env", rules::environment, in_server},
     {"icebox", rules::server, in_node_or_template},
     {"load-balancing",
@@ -80,11 +82,13 @@ constexpr auto element_kinds = std::to_array<element_kind>({
     {"parameter",
      rules::parameter,
      {"<server-template> or <service-template>",
-      [](const scope& context) { return context.any_template() != nullptr; }}},
+      [](const scope& context) { return context.enclosing_template() != nullptr; }}},
     {"properties",
      rules::property_set,
      {"<application>, <node>, a server, a service or an instance",
-      [](const scope& context) { return context.communicator || (context.application && !context.any_template()); }}},
+      [](const scope& context) {
+        return context.communicator || (context.application && !context.enclosing_template());
+      }}},
     {"property",
      rules::property,
      {"<properties>, <server>, <icebox> or <service>",
@@ -96,12 +100,12 @@ constexpr auto element_kinds = std::to_array<element_kind>({
     {"server-instance",
      rules::server_instance,
      {"<node>", [](const scope& context) { return context.node && takes_server(context); }}},
-    {"server-template", rules::any_template, in_application},
+    {"server-template", rules::template_definition, in_application},
     {"service", rules::service, {"<icebox> or <service-template>", takes_service}},
     {"service-instance",
      rules::service_instance,
      {"<icebox>", [](const scope& context) { return context.icebox && takes_service(context); }}},
-    {"service-template", rules::any_template, in_application},
+    {"service-template", rules::template_definition, in_application},
     {"variable",
      rules::variable,
      {"<application> or <node>", [](const scope& context) { return context.application != nullptr; }}},

@@ -8,9 +8,8 @@ namespace muster::descriptor::xml {
 /// Checks that the element is known and allowed in this scope, and calls its function in `rules`.
 void read_element(element_reader& reader, const scope& context);
 
-/// A rule adds one element, with its content, to the descriptors of the scope. A rule may assume that the element is
-/// in a place that the table `element_kinds` in grammar.cpp allows. Each rule gets a copy of the scope, and extends the
-/// copy for the element's children.
+/// A rule adds one element, with its content, to the descriptors that `context` points to. A rule may assume that the
+/// element is allowed in this scope. The rule updates its own copy of `context` for the element's children.
 namespace rules {
 
 // application_rules.cpp
@@ -20,7 +19,7 @@ void variable(element_reader& reader, scope context);
 void description(element_reader& reader, scope context);
 void replica_group(element_reader& reader, scope context);
 void load_balancing(element_reader& reader, scope context);
-void any_template(element_reader& reader, scope context);
+void template_definition(element_reader& reader, scope context);
 void parameter(element_reader& reader, scope context);
 void distribution(element_reader& reader, scope context);
 void directory(element_reader& reader, scope context);

@@ -8,7 +8,7 @@
 
 namespace muster::descriptor::xml {
 
-using memory_files = std::map<std::string, std::string>;
+using memory_files = std::map<std::string, std::string>;  ///< path -> content
 
 /// Reads the application whose main file is "a.xml".
 inline result<loaded_application> read_from(const memory_files& files, const options& read_options = {}) {
@@ -24,8 +24,8 @@ inline std::string refusal_of(const memory_files& files, const options& read_opt
   return loaded ? "not refused" : loaded.error().message;
 }
 
-// In the results of these three functions, `content` begins at line 2, column 1.
-inline std::string in_fragment(std::string_view content) { return fmt::format("<icegrid>\n{}</icegrid>", content); }
+// The next three functions wrap `content` in XML elements, so that it begins at line 2, column 1.
+inline std::string in_icegrid(std::string_view content) { return fmt::format("<icegrid>\n{}</icegrid>", content); }
 
 inline std::string in_app(std::string_view content) {
   return fmt::format("<icegrid><application name='A'>\n{}</application></icegrid>", content);

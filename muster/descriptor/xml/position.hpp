@@ -12,7 +12,7 @@ struct position {
   std::size_t column{1};
 };
 
-/// The position of the character that follows `text`, which is UTF-8 and begins at `start`.
+/// The position just after the UTF-8 string `text`, if the string begins at `start`.
 [[nodiscard]] position position_after(std::string_view text, position start = {});
 
 /// `file:line:column: message`, the form that editors understand.

@@ -16,9 +16,9 @@ options options_from(std::span<const std::string> words) {
   return read_options;
 }
 
-result<loaded_application> read_application(const std::string& path, const file_source& files,
+result<loaded_application> read_application(const std::string& path, const file_source& read_file,
                                             const options& read_options) {
-  return traversal{files, read_options}.read(path);
+  return traversal{read_file, read_options}.read(path);
 }
 
 }  // namespace muster::descriptor::xml

@@ -51,9 +51,9 @@ TEST(xml_reader, reads_a_nested_target_only_if_both_are_selected) {
 TEST(xml_reader, includes_relative_to_the_including_file_and_passes_targets_down) {
   const auto server = only_server({
       {"a.xml", in_one_server("<include file='d/b.xml' targets='s t'/><include file='d/b.xml'/>")},
-      {"d/b.xml", in_fragment("<include file='c.xml'/><include file='/e.xml'/>")},
-      {"d/c.xml", in_fragment("<target name='t'><option>c</option></target>")},
-      {"/e.xml", in_fragment("<option>e</option>")},
+      {"d/b.xml", in_icegrid("<include file='c.xml'/><include file='/e.xml'/>")},
+      {"d/c.xml", in_icegrid("<target name='t'><option>c</option></target>")},
+      {"/e.xml", in_icegrid("<option>e</option>")},
   });
   EXPECT_THAT(server->options, ElementsAre("c", "e", "e"));
 }
@@ -70,7 +70,7 @@ TEST(xml_reader, fetches_default_templates_only_if_the_file_imports_them) {
   const options read_options{.default_templates = [] { return fail(errc::unavailable, "no registry"); }};
   EXPECT_EQ(refusal_of({{"a.xml", in_app("")}}, read_options), "not refused");
   EXPECT_EQ(
-      refusal_of({{"a.xml", in_fragment("<application name='A' import-default-templates='true'/>")}}, read_options),
+      refusal_of({{"a.xml", in_icegrid("<application name='A' import-default-templates='true'/>")}}, read_options),
       "a.xml:2:1: the default templates cannot be imported: no registry");
 }
 
@@ -83,7 +83,7 @@ TEST(xml_reader, names_the_place_and_the_cause_of_an_invalid_element) {
   const std::map<std::string, std::string> cases{
       {"<grid/>", "1:1: the outermost element is <grid>"},
       {"\n <icegrid/>", "2:2: <icegrid> contains no <application>"},
-      {in_fragment("<application name='A'/>\n<application name='B'/>"), "3:1: this is a second <application>"},
+      {in_icegrid("<application name='A'/>\n<application name='B'/>"), "3:1: this is a second <application>"},
       {in_app("<nod/>"), "2:1: <application> takes no element <nod>; allowed: description, distrib, node,"},
       {in_app("<node/>"), "2:1: <node> needs the attribute 'name'"},
       {in_app("<node name=''/>"), "2:1: the attribute 'name' of <node> must not be empty"},
@@ -109,29 +109,32 @@ TEST(xml_reader, names_the_place_and_the_cause_of_an_invalid_element) {
 
 TEST(xml_reader, names_a_cycle_of_includes) {
   EXPECT_EQ(refusal_of({{"a.xml", in_app("<include file='b.xml'/>")},
-                        {"b.xml", in_fragment("  <include file='c.xml'/>")},
-                        {"c.xml", in_fragment("<include file='b.xml'/>")}}),
+                        {"b.xml", in_icegrid("  <include file='c.xml'/>")},
+                        {"c.xml", in_icegrid("<include file='b.xml'/>")}}),
             "c.xml:2:1: the includes form a cycle: b.xml -> c.xml -> b.xml (included from b.xml:2:3)");
 }
 
-/// Each of `length` files includes the next one `times` times. One more file ends the chain; `last` is its content.
-memory_files chain_of_includes(std::size_t length, std::size_t times, std::string last) {
-  memory_files files{{"a.xml", in_app("<include file='0'/>")}, {std::to_string(length), std::move(last)}};
+/// Each of `length` files includes the next file `times` times. One more file, with `last_content`, ends the chain.
+memory_files chain_of_includes(std::size_t length, std::size_t times, std::string last_content) {
+  memory_files files{{"a.xml", in_app("<include file='0'/>")}, {std::to_string(length), std::move(last_content)}};
   for (std::size_t i = 0; i < length; ++i) {
-    files[std::to_string(i)] = in_fragment(repeated(fmt::format("<include file='{}'/>", i + 1), times));
+    files[std::to_string(i)] = in_icegrid(repeated(fmt::format("<include file='{}'/>", i + 1), times));
   }
   return files;
 }
 
 TEST(xml_reader, bounds_includes_without_a_cycle) {
-  EXPECT_THAT(refusal_of(chain_of_includes(100, 1, "<icegrid/>")), HasSubstr("nested more than 64 deep"));
-  EXPECT_THAT(refusal_of(chain_of_includes(40, 2, "<icegrid/>")), HasSubstr("more than 10000 includes"));
-  EXPECT_THAT(refusal_of(chain_of_includes(1, 17, "<icegrid/>" + std::string(mebibyte, ' '))),
+  EXPECT_THAT(refusal_of(chain_of_includes(/*length=*/100, /*times=*/1, "<icegrid/>")),
+              HasSubstr("nested more than 64 deep"));
+  EXPECT_THAT(refusal_of(chain_of_includes(/*length=*/40, /*times=*/2, "<icegrid/>")),
+              HasSubstr("more than 10000 includes"));
+  EXPECT_THAT(refusal_of(chain_of_includes(/*length=*/1, /*times=*/17, "<icegrid/>" + std::string(mebibyte, ' '))),
               HasSubstr("larger than 16 MiB in total"));
   EXPECT_THAT(refusal_of({{"a.xml", in_app("<include file='b' targets='" + repeated("t ", 1001) + "'/>")}}),
               HasSubstr("longer than 2000 bytes"));
-  const auto many_elements = in_fragment("<target name='t'>" + repeated("<a/>", 1000) + "</target>");
-  EXPECT_THAT(refusal_of(chain_of_includes(1, 2000, many_elements)), HasSubstr("more than 128 MiB of memory"));
+  const auto many_elements = in_icegrid("<target name='t'>" + repeated("<a/>", 1000) + "</target>");
+  EXPECT_THAT(refusal_of(chain_of_includes(/*length=*/1, /*times=*/2000, many_elements)),
+              HasSubstr("more than 128 MiB of memory"));
 }
 
 }  // namespace

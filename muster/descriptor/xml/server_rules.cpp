@@ -1,4 +1,4 @@
-// Servers, services, and instances of their templates.
+// Reads servers, services, and instances of their templates.
 
 #include <memory>
 
@@ -13,8 +13,8 @@ void read_communicator(element_reader& reader, scope context, IceGrid::Communica
   context.implied_properties = &implied;
   context.description = &communicator.description;
   reader.read_children(context);
-  // Some elements imply properties, such as the endpoints of an <adapter>. These properties come first, so that a
-  // <property> overrides them.
+  // Some attributes define properties, such as the `endpoints` of an <adapter>. These properties come first, so that a
+  // <property> element overrides them.
   auto& properties = communicator.propertySet.properties;
   properties.insert(properties.begin(), implied.begin(), implied.end());
 }

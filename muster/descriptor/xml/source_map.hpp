@@ -10,10 +10,11 @@
 
 namespace muster::descriptor::xml {
 
-/// Records the file and position of each part of an application, for errors that are found later, during expansion.
+/// Records the file and position of each part of an application, so that errors in the expansion of templates and
+/// variables can name a position.
 class source_map {
  public:
-  /// If several elements describe a part, the position of the first is kept.
+  /// If a part is added twice, its first position is kept.
   void add(const application_part& part, const std::string& file, position location) {
     if (files_.empty() || files_.back() != file) files_.push_back(file);
     places_.emplace(part, place{files_.size() - 1, location});

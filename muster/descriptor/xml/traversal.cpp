@@ -11,8 +11,8 @@
 namespace muster::descriptor::xml {
 namespace {
 
-/// A selected target may have a qualifier, such as `Shop.node1.` in `Shop.node1.debug`. Returns whether `qualifier` is
-/// a prefix of `application.node.server.service.`, written with the names that these four have in `context`.
+/// The user may qualify a target's name: in `Shop.node1.debug`, the qualifier is `Shop.node1.`. That qualifier matches
+/// if `context` is inside node `node1` of application `Shop`. A qualifier may go on to name a server and a service.
 bool matches_qualifier(std::string_view qualifier, const scope& context) {
   constexpr std::string_view none;
   for (const std::string_view name :
@@ -35,7 +35,7 @@ bool matches_target(std::string_view selected, std::string_view target, const sc
 }  // namespace
 
 result<loaded_application> traversal::read(const std::string& path) {
-  const auto file = files_(path, file_bytes_max);
+  const auto file = read_file_(path, file_bytes_max);
   if (!file) return fail(file.error());
   file_bytes_ = file->content.size();
   visit_file({path, file->identity, {read_options_.targets.begin(), read_options_.targets.end()}}, file->content,
@@ -46,7 +46,7 @@ result<loaded_application> traversal::read(const std::string& path) {
                                                             "<icegrid> contains no <application>")});
   }
   for (const std::string& target : read_options_.targets) {
-    if (!used_targets_.contains(target)) {
+    if (!matched_targets_.contains(target)) {
       warnings_.push_back(fmt::format("{}: the target '{}' matches no <target> element", path, target));
     }
   }
@@ -140,8 +140,8 @@ void traversal::visit_element(const element& child, const scope& context) {
     reader.refuse("<{}> takes only text, but contains <{}>; write the character < as &lt;", context.parent,
                   excerpt(child.name));
   } else if (child.name == "include") {
-    include(reader, context);
-    visit_children(child, context);  // the <include> element's own children follow those of the file
+    visit_include(reader, context);
+    visit_children(child, context);  // the children of <include> are read after the included file
   } else {
     read_element(reader, context);
   }
@@ -152,14 +152,14 @@ bool traversal::selects_target(const std::string& name, const scope& context) {
   for (const open_file& file : open_files_) {
     for (const std::string& selected : file.targets) {
       if (!matches_target(selected, name, context)) continue;
-      used_targets_.insert(selected);
+      matched_targets_.insert(selected);
       is_selected = true;
     }
   }
   return is_selected;
 }
 
-void traversal::include(element_reader& reader, const scope& context) {
+void traversal::visit_include(element_reader& reader, const scope& context) {
   std::string path = reader.required("file");
   const std::string target_list = reader.optional("targets");
   reader.check_attributes();
@@ -172,7 +172,7 @@ void traversal::include(element_reader& reader, const scope& context) {
 
   const std::string& including_path = open_files_.back().path;
   if (!path.starts_with('/')) path.insert(0, including_path, 0, including_path.rfind('/') + 1);
-  const auto file = files_(path, file_bytes_max);
+  const auto file = read_file_(path, file_bytes_max);
   if (!file) return reader.refuse("{}", file.error().message);
   file_bytes_ += file->content.size();
   if (file_bytes_ > file_bytes_max) {

@@ -16,11 +16,13 @@ namespace muster::descriptor::xml {
 
 class element_reader;
 
-/// One pass over the files of an application. It follows includes, selects targets, and gives every other element to
-/// its rule in the grammar. It keeps the first error and visits nothing after it, so a rule need not check each step.
+/// One pass over the XML files of an application. It handles `<include>` and `<target>` itself, and passes every other
+/// element to its *rule*, a function in grammar.hpp. It keeps the first error and visits nothing after that, so a rule
+/// need not check for errors after each call.
 class traversal {
  public:
-  traversal(const file_source& files, const options& read_options) : files_{files}, read_options_{read_options} {}
+  traversal(const file_source& read_file, const options& read_options)
+      : read_file_{read_file}, read_options_{read_options} {}
 
   /// Call this function only once per object.
   [[nodiscard]] result<loaded_application> read(const std::string& path);
@@ -41,24 +43,24 @@ class traversal {
   struct open_file {
     std::string path;
     std::string identity;
-    std::set<std::string> targets;  ///< selected for this file and for the files that it includes
+    std::set<std::string> targets;  ///< `<target>` names selected for this file and the files that it includes
     position included_at{};         ///< the position of the <include> in the including file
-    std::size_t target_bytes{};     ///< total length of the `targets` attributes that lead to this file
+    std::size_t target_bytes{};     ///< total size of the `targets` attributes of all enclosing includes
   };
 
   void visit_file(open_file file, std::string_view content, const scope& context);
   void visit_document(const document& parsed, const scope& context);
   void visit_element(const element& child, const scope& context);
   void visit_text(const element& text, const scope& context);
-  void include(element_reader& reader, const scope& context);
+  void visit_include(element_reader& reader, const scope& context);
   [[nodiscard]] bool selects_target(const std::string& name, const scope& context);
   void record_error(std::string message);
 
-  const file_source& files_;
+  const file_source& read_file_;
   const options& read_options_;
   std::vector<open_file> open_files_;          ///< each file includes the next
   std::map<std::string, document> documents_;  ///< by `source_file::identity`, so that a file is parsed once
-  std::set<std::string> used_targets_;
+  std::set<std::string> matched_targets_;
   std::size_t file_bytes_{};
   std::size_t tree_bytes_{};
   std::size_t include_count_{};
