@@ -8,7 +8,7 @@ namespace muster::deployment {
 void activations::activate(const std::string& adapter) {
   const auto& activity = grid_.current().activity;
   const auto* deployed = shared_.replica.catalog.find_deployed_adapter(adapter);
-  // The caller may have used older reports of the nodes, so check again that the adapter can be started.
+  // The caller may have seen an outdated grid state, so check again that the adapter can be started.
   if (deployed != nullptr && activity.startability_of(deployed->entry) == locator::startability::startable) {
     begin_activation(deployed->entry);
   }
@@ -26,7 +26,7 @@ void activations::locate(ticket caller, const std::string& id, locator::activati
   const auto [found, is_new] = searches_.try_emplace(id, search{std::move(candidates), shared_.now, shared_.now});
   found->second.callers.push_back(caller);
   if (!is_new || advance(found->second)) return;
-  answer(found->second, {});
+  answer(found->second, /*outcome=*/{});
   searches_.erase(found);
 }
 
@@ -49,7 +49,7 @@ void activations::advance_searches() {
     if (advance(it->second)) {
       ++it;
     } else {
-      answer(it->second, {});
+      answer(it->second, /*outcome=*/{});
       it = searches_.erase(it);
     }
   }
@@ -86,7 +86,8 @@ bool activations::try_adapter(search& pending_search, const std::string& adapter
   if (startability == locator::startability::none) return false;
   if (startability == locator::startability::awaited) {
     if (shared_.now - pending_search.start_time >= shared_.settings.arrival_timeout) return false;
-    pending_search.tried_adapters.erase(adapter);  // try again: an earlier attempt ended when the node lost its session
+    // The adapter's node is about to report. Any earlier attempt ended with the node's old session, so allow a new one.
+    pending_search.tried_adapters.erase(adapter);
     return true;
   }
   if (pending_search.tried_adapters.insert(adapter).second) begin_activation(deployed->entry);

@@ -9,8 +9,8 @@
 namespace muster::deployment {
 
 /// Activates adapters on demand, and keeps the locate requests that wait for them. An adapter has at most one
-/// activation at a time, and all requests for one adapter or replica group share one *search*, which tries adapters
-/// until one is active.
+/// activation at a time. All requests for the same adapter or replica group share one *search*, which activates the
+/// candidate adapters until one of them is active.
 class activations {
  public:
   activations(shared_state& shared, grid_state_builder& grid, node_requests& requests)
@@ -18,10 +18,11 @@ class activations {
 
   /// Activates the adapter if it can be started. Unlike `locate`, this keeps no request waiting for the outcome.
   void activate(const std::string& adapter);
+  /// Adds the caller to the search for `id`, the id of an adapter or replica group. Begins the search if there is none.
   void locate(ticket caller, const std::string& id, locator::activation_candidates candidates);
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
-  /// Ends each search that has found an active adapter or has no adapter left to try. In both cases its callers get an
-  /// answer without an error. Starts activations for the other searches.
+  /// Ends each search that has found an active adapter or has no adapter left to try, and starts activations for the
+  /// other searches. The callers of an ended search learn only that the wait is over, not whether an adapter is active.
   void advance_searches();
   void fail_all(const request_failure& failure);
 
@@ -52,8 +53,8 @@ class activations {
   shared_state& shared_;
   grid_state_builder& grid_;
   node_requests& requests_;
-  by_name<activation> running_;  ///< by adapter
-  by_name<search> searches_;     ///< by the id that clients ask for
+  by_name<activation> running_;  ///< the activations in progress, by adapter id
+  by_name<search> searches_;     ///< by the id of the adapter or replica group
   std::size_t waiting_locates_{0};
 };
 

@@ -3,6 +3,7 @@
 namespace muster::deployment::tests {
 namespace {
 
+/// Node "n" has two inactive servers, "a" and "b". Each server has one adapter, with the same id as the server.
 class activation : public tracker_fixture {
  public:
   activation() {
@@ -10,9 +11,9 @@ class activation : public tracker_fixture {
     node = connect("n", {inactive("a"), inactive("b")});
   }
 
-  ticket locate(const std::string& id, names adapters) {
+  ticket locate(const std::string& id, names candidate_adapters) {
     const auto caller = next_ticket();
-    tracker->handle_locate(caller, id, {std::move(adapters)}, now);
+    tracker->handle_locate(caller, id, {std::move(candidate_adapters)}, now);
     poll();
     return caller;
   }
@@ -22,15 +23,15 @@ class activation : public tracker_fixture {
     names adapters;
     for (const auto& request : take<wire::request>(node)) {
       adapters.push_back(std::get<wire::activate_adapter>(request.content).adapter);
-      last_request = request.id;
+      last_request_id = request.id;
     }
     return adapters;
   }
 
-  void fail_last_request() { send_from(node, wire::reply{last_request, error{errc::unavailable, "exit code 3"}}); }
+  void fail_last_request() { send_from(node, wire::reply{last_request_id, error{errc::unavailable, "exit code 3"}}); }
 
-  link_number node{0};
-  std::uint64_t last_request{0};
+  link_number node{0};  ///< the link to node "n"
+  std::uint64_t last_request_id{0};
 };
 
 TEST_F(activation, happens_once_for_any_number_of_callers) {
@@ -65,7 +66,7 @@ TEST_F(activation, failure_makes_the_server_a_last_resort_for_a_while) {
   EXPECT_EQ(last_grid_state.activity.servers.find("a")->startability, locator::startability::last_resort);
   locate("a", {"a"});
   EXPECT_EQ(requested_adapters(), names{"a"});
-  pass(6s);
+  pass(6s);  // longer than `options::failure_pause`
   EXPECT_EQ(last_grid_state.activity.servers.find("a")->startability, locator::startability::startable);
 }
 
@@ -100,7 +101,7 @@ TEST_F(activation, ends_when_the_server_is_removed_or_its_node_is_silent) {
   const auto silent_node_caller = locate("b", {"b"});
   deploy(application_with({{"b"}}));
   EXPECT_TRUE(answers.contains(removed_server_caller));
-  paused.insert(node);
+  paused.insert(node);  // the node stops answering pings
   pass(4s);
   EXPECT_TRUE(answers.contains(silent_node_caller));
 }

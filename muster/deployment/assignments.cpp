@@ -9,8 +9,8 @@
 namespace muster::deployment {
 namespace {
 
-// The most unconfirmed assignments that are remembered for one node. Beyond it the oldest are forgotten. That is safe,
-// because a node that confirms an assignment confirms all earlier ones too.
+// If a node has more unconfirmed assignments than this, the oldest are forgotten. That is safe, because a node that
+// confirms an assignment confirms all earlier ones too.
 constexpr std::size_t unconfirmed_max = 1024;
 
 }  // namespace
@@ -40,21 +40,21 @@ void assignments::record_removals(const by_name<std::vector<server_change>>& cha
   }
   for (const auto& [node, node_changes] : changes) {
     const bool is_unsubscribed = !subscribers_.contains(node);
-    // Removals beyond the limits below are not recorded, so their data stays on the node.
+    // `nodes_max` and `servers_max` limit the recorded removals. If a removal does not fit, the node keeps the data.
     const bool has_room = !is_unsubscribed || removals_.size() < shared_.settings.nodes_max;
     auto& pending = removals_[node];
-    auto& unsent = never_sent_[node];
+    auto& never_sent_servers = never_sent_[node];
     for (const auto& [before, after] : node_changes) {
       if (before == nullptr) {
-        if (is_unsubscribed) unsent.insert(after->id);
-      } else if (unsent.contains(before->id)) {
-        if (after == nullptr) unsent.erase(before->id);
+        if (is_unsubscribed) never_sent_servers.insert(after->id);
+      } else if (never_sent_servers.contains(before->id)) {
+        if (after == nullptr) never_sent_servers.erase(before->id);
       } else if (has_room && pending.size() < shared_.settings.servers_max) {
         for (auto& removal : removals_of(*before, state)) pending.push_back({std::move(removal), serial});
       }
     }
     if (pending.empty()) removals_.erase(node);
-    if (unsent.empty()) never_sent_.erase(node);
+    if (never_sent_servers.empty()) never_sent_.erase(node);
   }
   std::erase_if(removals_, [](const auto& entry) { return entry.second.empty(); });
 }
@@ -68,7 +68,7 @@ name_set assignments::release_removals(std::uint64_t serial) {
       }
     }
   }
-  for (const auto& node : receivers) send(node, {});
+  for (const auto& node : receivers) send(node, draft{});
   return receivers;
 }
 
@@ -136,8 +136,8 @@ void assignments::send_withheld() {
 void assignments::add_server(draft& update, const descriptor::server_entry& server,
                              const descriptor::server_entry* old_entry) {
   const auto& grid = grid_.current();
-  // Withhold a moving server only if its new node has sent a report without it. Otherwise the new node may already
-  // have the server, and would drop it if the assignment lacked it.
+  // A server that still runs on its old node is withheld only if the new node's reports show that it lacks the server.
+  // A node that already has the server would drop it if a complete assignment left it out.
   const bool node_lacks_server =
       old_entry == nullptr && grid.nodes.find(server.node) != nullptr && grid.servers.find(server.id) == nullptr;
   if (node_lacks_server && grid.leaving_servers.find(server.id) != nullptr) {

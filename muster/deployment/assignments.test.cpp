@@ -3,7 +3,7 @@
 namespace muster::deployment::tests {
 namespace {
 
-IceGrid::ApplicationDescriptor application_with_box(const names& services) {
+IceGrid::ApplicationDescriptor application_with_icebox(const names& services) {
   auto box = std::make_shared<IceGrid::IceBoxDescriptor>();
   box->id = "box";
   box->exe = "icebox";
@@ -18,6 +18,7 @@ IceGrid::ApplicationDescriptor application_with_box(const names& services) {
   return application;
 }
 
+/// Node "n" has subscribed to its assignments, and has received its only server, "a".
 class assignment : public tracker_fixture {
  public:
   assignment() {
@@ -32,13 +33,13 @@ class assignment : public tracker_fixture {
     return link;
   }
 
-  /// Describes the assignments that the node has received since the last call. `all` begins a complete list of its
-  /// servers. `+id` is a new or changed server, and `-id` a server that the node must give up while keeping its data.
-  /// `!id/service` deletes the data of a service, or of the whole server if `service` is empty.
+  /// Describes the assignments that the node has received since the last call. `all` begins a full list of the
+  /// node's servers. `+id` is a new or changed server, and `-id` a server that the node must give up while keeping its
+  /// data. `!id/service` deletes the data of a service, or of the whole server if `service` is empty.
   std::string received(link_number link) {
     names words;
     for (const auto& message : take<wire::assignment>(link)) {
-      last_numbers[link] = message.number;
+      last_assignment_numbers[link] = message.number;
       if (message.is_complete) words.emplace_back("all");
       for (const auto& plan : message.servers) words.push_back("+" + plan.id);
       for (const auto& id : message.dropped) words.push_back("-" + id);
@@ -51,19 +52,19 @@ class assignment : public tracker_fixture {
 
   void confirm(link_number link, names failures = {}) {
     received(link);
-    send_from(link, wire::applied{last_numbers[link], std::move(failures)});
+    send_from(link, wire::applied{last_assignment_numbers[link], std::move(failures)});
   }
 
-  /// Asks for the outcome of the change, as the registry does once the slaves have stored it.
-  ticket await(std::uint64_t serial) {
+  /// Asks for the outcome of the change with this serial. The registry does so once the slaves have stored the change.
+  ticket await_outcome(std::uint64_t serial) {
     const auto caller = next_ticket();
     tracker->handle_await_applied(caller, serial, now);
     poll();
     return caller;
   }
 
-  link_number node{0};
-  std::map<link_number, std::uint64_t> last_numbers;
+  link_number node{0};  ///< the link to node "n"
+  std::map<link_number, std::uint64_t> last_assignment_numbers;
 };
 
 TEST_F(assignment, lists_only_the_new_and_changed_servers_of_the_node) {
@@ -80,11 +81,11 @@ TEST_F(assignment, lists_only_the_new_and_changed_servers_of_the_node) {
 }
 
 TEST_F(assignment, deletes_the_data_of_a_removed_server_or_service) {
-  await(deploy(application_with_box({"one", "two"})));
+  await_outcome(deploy(application_with_icebox({"one", "two"})));
   EXPECT_EQ(received(node), "+box -a");
   confirm(node);
   EXPECT_EQ(received(node), "!a/");
-  await(deploy(application_with_box({"two"})));
+  await_outcome(deploy(application_with_icebox({"two"})));
   EXPECT_EQ(received(node), "+box");
   confirm(node);
   EXPECT_EQ(received(node), "!box/one");
@@ -95,21 +96,21 @@ TEST_F(assignment, deletes_data_only_after_the_slaves_have_stored_the_removal) {
   confirm(node);
   pass(10s);
   EXPECT_EQ(received(node), "");
-  await(serial);
+  await_outcome(serial);
   EXPECT_EQ(received(node), "!a/");
 }
 
 TEST_F(assignment, deletes_nothing_if_the_removal_fails_to_replicate) {
   deploy(application_with({}));
   confirm(node);
-  pass(33s);
+  pass(33s);  // the master gives up waiting for `await_outcome` after 32 s
   EXPECT_EQ(received(node), "-a");
   EXPECT_EQ(received(subscribe("n")), "all");
 }
 
 TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_the_same_update) {
   const auto other_node = subscribe("m");
-  const auto caller = await(deploy(application_with({{.adapter = "b", .node = "m"}})));
+  const auto caller = await_outcome(deploy(application_with({{.adapter = "b", .node = "m"}})));
   EXPECT_EQ(take<wire::removal_notice>(node).at(0).servers, names{"a"});
   confirm(node);
   EXPECT_EQ(received(node), "");
@@ -123,7 +124,7 @@ TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_th
 TEST_F(assignment, delays_a_removal_on_a_reconnected_node_until_the_update_has_succeeded) {
   const auto other_node = subscribe("m");
   disconnect(node);
-  await(deploy(application_with({{.adapter = "b", .node = "m"}})));
+  await_outcome(deploy(application_with({{.adapter = "b", .node = "m"}})));
   node = subscribe("n");
   EXPECT_EQ(received(node), "all");
   confirm(other_node);
@@ -135,7 +136,7 @@ TEST_F(assignment, delays_a_removal_but_sends_no_removal_notice_to_a_node_of_pro
   send_from(node, wire::report{});
   send_from(node, wire::subscription{});
   EXPECT_EQ(take<wire::welcome>(node).at(0).version, 1U);
-  await(deploy(application_with({{"b"}})));
+  await_outcome(deploy(application_with({{"b"}})));
   EXPECT_EQ(received(node), "all +a +b -a");
   EXPECT_TRUE(take<wire::removal_notice>(node).empty());
   confirm(node);
@@ -145,11 +146,11 @@ TEST_F(assignment, delays_a_removal_but_sends_no_removal_notice_to_a_node_of_pro
 TEST_F(assignment, deletes_nothing_on_a_slave_or_across_a_change_of_role_or_term) {
   replica.accepts_changes = false;
   publish();
-  await(deploy(application_with({{"b"}})));
+  await_outcome(deploy(application_with({{"b"}})));
   replica.accepts_changes = true;
-  await(deploy(application_with({{"c"}})));
+  await_outcome(deploy(application_with({{"c"}})));
   ++replica.status.log_position.term;
-  await(deploy(application_with({})));
+  await_outcome(deploy(application_with({})));
   EXPECT_EQ(received(node), "+b -a +c -b -c");
   confirm(node);
   EXPECT_EQ(received(node), "");
@@ -158,7 +159,7 @@ TEST_F(assignment, deletes_nothing_on_a_slave_or_across_a_change_of_role_or_term
 TEST_F(assignment, deletes_nothing_of_an_application_that_fails_to_expand) {
   auto broken = application_with({{"a"}});
   broken.nodes["n"].servers[0]->id = "${undefined}";
-  await(deploy(broken));
+  await_outcome(deploy(broken));
   EXPECT_EQ(received(node), "-a");
   confirm(node);
   EXPECT_EQ(received(node), "");
@@ -166,7 +167,7 @@ TEST_F(assignment, deletes_nothing_of_an_application_that_fails_to_expand) {
 
 TEST_F(assignment, repeats_a_removal_until_the_node_confirms_it) {
   disconnect(node);
-  await(deploy(application_with({})));
+  await_outcome(deploy(application_with({})));
   EXPECT_EQ(received(subscribe("n")), "all !a/");
   node = subscribe("n");
   EXPECT_EQ(received(node), "all !a/");
@@ -176,7 +177,7 @@ TEST_F(assignment, repeats_a_removal_until_the_node_confirms_it) {
 
 TEST_F(assignment, forgets_a_removal_when_the_server_is_deployed_again) {
   disconnect(node);
-  await(deploy(application_with({})));
+  await_outcome(deploy(application_with({})));
   deploy(application_with({{"a"}}));
   EXPECT_EQ(received(subscribe("n")), "all +a");
 }
@@ -184,7 +185,8 @@ TEST_F(assignment, forgets_a_removal_when_the_server_is_deployed_again) {
 TEST_F(assignment, moves_a_server_after_it_has_stopped_and_keeps_its_data) {
   send_from(node, wire::report{{active("a")}});
   const auto other_node = subscribe("m");
-  const auto caller = await(deploy(application_with({{.adapter = "a", .node = "m"}, {.adapter = "b", .node = "m"}})));
+  const auto caller =
+      await_outcome(deploy(application_with({{.adapter = "a", .node = "m"}, {.adapter = "b", .node = "m"}})));
   EXPECT_EQ(received(node), "-a");
   EXPECT_EQ(received(other_node), "all +b");
   confirm(other_node);
@@ -198,31 +200,32 @@ TEST_F(assignment, moves_a_server_after_it_has_stopped_and_keeps_its_data) {
 
 TEST_F(assignment, moves_a_server_away_from_a_silent_node) {
   send_from(node, wire::report{{active("a")}});
-  paused.insert(node);
+  paused.insert(node);  // the node stops answering pings
   const auto other_node = subscribe("m");
   deploy(application_with({{.adapter = "a", .node = "m"}}));
   pass(4s);
   EXPECT_EQ(received(other_node), "all +a");
 }
 
+// A rollout waits until the nodes have applied a change of applications.
 using rollout = assignment;
 
 TEST_F(rollout, gives_the_failures_whether_the_caller_asks_before_or_after_the_node_answers) {
   const auto serial = deploy(application_with({{"a"}, {"b"}}));
-  const auto early_caller = await(serial);
-  send_from(node, wire::applied{last_numbers[node]});
+  const auto early_caller = await_outcome(serial);
+  send_from(node, wire::applied{last_assignment_numbers[node]});
   EXPECT_FALSE(rollout_outcomes.contains(early_caller)) << "that was an earlier assignment";
   confirm(node, {"no such user"});
   EXPECT_EQ(rollout_outcomes.at(early_caller).failures, names{"no such user"});
-  EXPECT_EQ(rollout_outcomes.at(await(serial)).failures, names{"no such user"});
+  EXPECT_EQ(rollout_outcomes.at(await_outcome(serial)).failures, names{"no such user"});
 }
 
 TEST_F(rollout, waits_only_for_the_connected_nodes_that_it_concerns) {
-  paused.insert(node);
-  const auto stuck_caller = await(deploy(application_with({{"b"}})));
+  paused.insert(node);  // the node stops answering pings
+  const auto stuck_caller = await_outcome(deploy(application_with({{"b"}})));
   const auto other_node = subscribe("m");
   const auto quick_caller =
-      await(deploy(application_with({{"b"}, {.adapter = "c", .node = "m"}, {.adapter = "d", .node = "away"}})));
+      await_outcome(deploy(application_with({{"b"}, {.adapter = "c", .node = "m"}, {.adapter = "d", .node = "away"}})));
   confirm(other_node);
   EXPECT_EQ(rollout_outcomes.at(quick_caller).unconfirmed, names{});
   pass(4s);
@@ -231,8 +234,8 @@ TEST_F(rollout, waits_only_for_the_connected_nodes_that_it_concerns) {
 
 TEST_F(rollout, gives_a_responsive_node_the_time_to_stop_its_servers) {
   send_from(node, wire::report{{active("a")}});
-  const auto caller = await(deploy(application_with({})));
-  pass(49s);
+  const auto caller = await_outcome(deploy(application_with({})));
+  pass(49s);  // the limit is 50 s: `options::assignment_timeout` plus the server's deactivation timeout
   EXPECT_FALSE(rollout_outcomes.contains(caller));
   pass(2s);
   EXPECT_EQ(rollout_outcomes.at(caller).unconfirmed, names{"n"});
@@ -240,7 +243,7 @@ TEST_F(rollout, gives_a_responsive_node_the_time_to_stop_its_servers) {
 
 TEST_F(rollout, waits_for_a_node_that_returns_to_a_restarted_master) {
   restart();
-  const auto caller = await(deploy(application_with({{"b"}})));
+  const auto caller = await_outcome(deploy(application_with({{"b"}})));
   pass(2s);
   EXPECT_FALSE(rollout_outcomes.contains(caller));
   node = subscribe("n");
@@ -251,8 +254,8 @@ TEST_F(rollout, waits_for_a_node_that_returns_to_a_restarted_master) {
 }
 
 TEST_F(rollout, deletes_a_removed_servers_data_even_if_another_node_of_the_update_never_answers) {
-  paused.insert(subscribe("m"));
-  const auto caller = await(deploy(application_with({{.adapter = "b", .node = "m"}})));
+  paused.insert(subscribe("m"));  // the node stops answering pings
+  const auto caller = await_outcome(deploy(application_with({{.adapter = "b", .node = "m"}})));
   confirm(node);
   pass(4s);
   EXPECT_EQ(received(node), "!a/");

@@ -17,7 +17,7 @@ struct active_node final : catalog::counted<active_node> {
   [[nodiscard]] std::string_view id() const noexcept { return facts.name; }
 
   descriptor::node_facts facts;
-  std::string address;  ///< of the node's end of its connection
+  std::string address;  ///< the network address from which the node has connected
   node_protocol::load_averages load;
 };
 
@@ -31,6 +31,7 @@ struct reported_server final : catalog::counted<reported_server> {
   node_protocol::server_status status;
 };
 
+/// A server that a client session has allocated.
 struct owned_server final : catalog::counted<owned_server> {
   owned_server(std::string in_name, descriptor::server_owner in_owner)
       : name{std::move(in_name)}, owner{std::move(in_owner)} {}
@@ -46,12 +47,12 @@ using reported_server_map = catalog::persistent_map<catalog::by_id<reported_serv
 /// The nodes and their servers, as one replica knows them at one moment. Copies are cheap, and any thread may read one.
 struct grid_state {
   catalog::persistent_map<catalog::by_id<active_node>> nodes;
-  /// The servers that active nodes have reported. A server is listed only if the catalog places it on the reporting
-  /// node.
+  /// The servers that active nodes have reported. A server is listed only if its application deploys it on the node
+  /// that has reported it.
   reported_server_map servers;
-  /// Servers that still run on a responsive node, although the catalog has moved or removed them.
+  /// Servers that still run on a node, although they were moved or removed. Omits nodes that do not answer pings.
   reported_server_map leaving_servers;
-  locator::activity activity;
+  locator::activity activity;  ///< the part of the reports that locate requests need
   /// The servers that client sessions have allocated. Empty on a slave.
   catalog::persistent_map<catalog::by_id<owned_server>> owned_servers;
 
@@ -60,7 +61,7 @@ struct grid_state {
     return found != nullptr ? found->owner : descriptor::server_owner{};
   }
 
-  /// Whether the node has not reported yet, but is expected to report within seconds. A request for such a node waits
+  /// Whether the replica expects the node's first report of its servers within seconds. A request for such a node waits
   /// for the report, at most for `options::arrival_timeout`.
   [[nodiscard]] bool is_awaited(std::string_view node) const noexcept {
     const auto* entry = activity.nodes.find(node);

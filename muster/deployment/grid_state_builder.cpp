@@ -17,14 +17,14 @@ catalog::ref<Record> make_record(Args&&... args) {
   return catalog::ref<Record>{new Record{std::forward<Args>(args)...}};
 }
 
-// Replaces averages that are not finite with -1. Nodes are sorted by load, and NaN would break the order.
+// Replaces averages that are not finite with -1 (unknown). Nodes are sorted by load, and NaN would break the order.
 node_protocol::load_averages sanitize_load(node_protocol::load_averages load) {
   std::ranges::replace_if(
       load, [](float average) { return !std::isfinite(average); }, -1.0F);
   return load;
 }
 
-// Timeouts are added to instants, which must not overflow.
+// Limits a timeout that a node has reported, so that adding it to the current time cannot overflow.
 duration clamp_timeout(duration timeout) {
   return std::clamp<duration>(timeout, duration::zero(), std::chrono::years{1});
 }
@@ -107,7 +107,7 @@ void grid_state_builder::handle_applications_changed() {
   current_.activity.servers = {};
   current_.activity.adapters = {};
   current_.activity.disabled_servers = 0;
-  failing_.clear();  // the change may have repaired the servers that failed to start
+  failed_to_start_.clear();  // the change may have repaired the servers that failed to start
   for (const auto& [name, node] : nodes_) {
     for (const auto& server : node.servers) add_server(node, server);
   }
@@ -123,13 +123,13 @@ void grid_state_builder::handle_owner_changed(const std::string& server, const d
 }
 
 void grid_state_builder::handle_failed_activation(const std::string& server) {
-  failing_[server] = shared_.now + shared_.settings.failure_pause;
+  failed_to_start_[server] = shared_.now + shared_.settings.failure_pause;
   refresh_server(server);
 }
 
 void grid_state_builder::tick() {
   for (const auto& node : take_expired(awaited_, shared_.now)) update_node(node);
-  for (const auto& server : take_expired(failing_, shared_.now)) refresh_server(server);
+  for (const auto& server : take_expired(failed_to_start_, shared_.now)) refresh_server(server);
 }
 
 // --- The grid state ---
@@ -162,7 +162,7 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
     if (may_be_running && !node.is_silent) current_.leaving_servers.set(&server);
     return;
   }
-  if (status.state == server_state::active) failing_.erase(status.id);
+  if (status.state == server_state::active) failed_to_start_.erase(status.id);
   current_.servers.set(&server);
   current_.activity.servers.set(make_record<locator::server_activity>(
       status.id, status.is_enabled, startability_of(status), load_factor_of(deployed->entry.load_factor, node.facts)));
@@ -173,14 +173,15 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
   }
   for (const auto& adapter : status.adapters) {
     if (adapter.proxy.is_null() || !belongs_to(adapter, status.id)) continue;
-    current_.activity.adapters.set(catalog::adapter::make(adapter.id, "", adapter.proxy.content(), /*row_key=*/0));
+    current_.activity.adapters.set(
+        catalog::adapter::make(adapter.id, /*replica_group=*/"", adapter.proxy.content(), /*row_key=*/0));
   }
 }
 
 void grid_state_builder::remove_server(const reported_server& server) {
   has_changed_ = true;
   const auto& status = server.status;
-  // Two nodes may report the same server id. Only the entry that came from this report is erased.
+  // Two nodes may report the same server id. Comparing pointers ensures that the other node's entry is not erased.
   if (current_.leaving_servers.find(status.id) == &server) current_.leaving_servers.erase(status.id);
   if (current_.servers.find(status.id) != &server) return;
   current_.servers.erase(status.id);
@@ -209,7 +210,7 @@ locator::startability grid_state_builder::startability_of(const node_protocol::s
   const bool is_starting = status.state == server_state::activating;
   const bool can_start = status.state == server_state::inactive || status.state == server_state::deactivating;
   if (!is_starting && !can_start) return startability::none;
-  if (failing_.contains(status.id)) return startability::last_resort;
+  if (failed_to_start_.contains(status.id)) return startability::last_resort;
   return is_starting ? startability::starting : startability::startable;
 }
 

@@ -10,25 +10,27 @@
 
 namespace muster::deployment {
 
-/// Builds the `grid_state`: this replica's view of the grid's nodes and their servers. It keeps each node's reports,
-/// and uses the parts that agree with the catalog (the replicated database). A report may arrive before or after the
-/// change of the catalog that it belongs to.
+/// Builds the `grid_state`: this replica's view of the grid's nodes and their servers. A node may report a server
+/// before or after this replica's catalog (the replicated database) has that server. So the builder keeps all reported
+/// servers, and compares them with the catalog again whenever an application changes.
 class grid_state_builder {
  public:
   explicit grid_state_builder(shared_state& shared) : shared_{shared} {}
 
-  /// Marks a node as *awaited* until its first report arrives, or for at most `arrival_timeout`. A node is *active*
-  /// once it has a session and has reported.
+  /// Marks a node as *awaited* until its first report arrives, but at most for `options::arrival_timeout`.
   void expect(const std::string& node);
+  /// The node has opened a session with this replica.
   void handle_opened(const connecting_node& node);
-  /// `limit_exceeded` if the node reports too many servers.
+  /// Fails with `limit_exceeded` if the node reports too many servers.
   [[nodiscard]] result<void> handle_report(const std::string& node, std::vector<node_protocol::server_status> servers);
   void handle_load(const std::string& node, const node_protocol::load_averages& load);
+  /// A node is *silent* while it does not answer pings.
   void handle_silence(const std::string& node, bool is_silent);
+  /// The node's session has ended.
   void handle_ended(const std::string& node);
   void handle_applications_changed();
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
-  /// For the duration of `failure_pause`, replica groups start this server only as a last resort.
+  /// For the next `options::failure_pause`, a replica group's other members are started in preference to this server.
   void handle_failed_activation(const std::string& server);
   void tick();
 
@@ -36,8 +38,8 @@ class grid_state_builder {
   /// Whether the grid state has changed since the last `take_change`.
   [[nodiscard]] bool has_changed() const noexcept { return has_changed_; }
   [[nodiscard]] bool take_change() noexcept { return std::exchange(has_changed_, false); }
-  [[nodiscard]] bool has_timers() const noexcept { return !awaited_.empty() || !failing_.empty(); }
-  /// Returns nothing for a node that is neither active nor awaited.
+  [[nodiscard]] bool has_timers() const noexcept { return !awaited_.empty() || !failed_to_start_.empty(); }
+  /// Returns nullopt unless the node is awaited, or has a session and has reported its servers.
   [[nodiscard]] std::optional<locator::node_presence> presence_of(std::string_view node) const noexcept;
   /// The longest deactivation timeout among the servers that the node has reported.
   [[nodiscard]] duration longest_deactivation(std::string_view node) const;
@@ -61,8 +63,8 @@ class grid_state_builder {
 
   shared_state& shared_;
   by_name<connected_node> nodes_;
-  by_name<instant> awaited_;  ///< by node: the time when the wait for its first report ends
-  by_name<instant> failing_;  ///< servers that failed to start, with the end of their `failure_pause`
+  by_name<instant> awaited_;          ///< by node: the time when the wait for its first report ends
+  by_name<instant> failed_to_start_;  ///< by server: the time when its `failure_pause` ends
   grid_state current_;
   bool has_changed_{false};
 };

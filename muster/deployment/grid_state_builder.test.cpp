@@ -20,9 +20,9 @@ TEST_F(reported_state, shows_an_adapter_whether_its_node_reports_it_before_or_af
 
 TEST_F(reported_state, lets_no_node_set_or_remove_the_adapters_of_another) {
   deploy(application_with({{"a"}, {.adapter = "b", .node = "m"}}));
-  auto claims_a = active("a");
-  claims_a.id = "b";
-  const auto other_node = connect("m", {active("a"), claims_a});
+  auto server_b_with_adapter_a = active("a");
+  server_b_with_adapter_a.id = "b";
+  const auto other_node = connect("m", {active("a"), server_b_with_adapter_a});
   EXPECT_TRUE(last_grid_state.activity.adapters.empty());
   connect("n", {active("a")});
   disconnect(other_node);
@@ -46,6 +46,7 @@ TEST_F(reported_state, hides_the_adapters_of_a_disabled_server_and_forgets_a_des
 TEST_F(reported_state, divides_the_load_by_the_processors_unless_the_application_has_a_load_factor) {
   auto application = application_with({{"a"}});
   deploy(application);
+  // The node has 4 processors. Its pong carries the load averages of 1, 5 and 15 minutes, which `sample` indexes.
   send_from(connect("n", {active("a")}), wire::pong{{8, std::numeric_limits<float>::quiet_NaN(), 0}});
   const auto adapter = replica.catalog.find_deployed_adapter("a")->entry;
   EXPECT_EQ(last_grid_state.activity.load_of(adapter, /*sample=*/0), 2.0F);

@@ -11,8 +11,8 @@
 namespace muster::config {
 namespace {
 
-/// Requires the path of the database. Configurations for older versions of Ice set it under another name, and get a
-/// special message.
+/// Fails if the path of the database is not set. Before Ice 3.7 the property was IceGrid.Registry.Data; if only that
+/// property is set, the error message points this out.
 result<void> require_database(const property_map& properties, const registry_settings& settings) {
   if (settings.database.path.empty() && properties.contains("IceGrid.Registry.Data")) {
     return fail(errc::invalid_argument,
@@ -37,7 +37,7 @@ result<void> check_locator(const registry_settings& settings) {
               settings.replica_name);
 }
 
-result<void> check_start(const registry_settings& settings) {
+result<void> check_start_options(const registry_settings& settings) {
   const start_options& start = settings.start;
   const bool is_slave = !settings.is_master();
   if (is_slave && start.read_only) {
@@ -60,7 +60,7 @@ result<void> check_start(const registry_settings& settings) {
   return {};
 }
 
-result<void> check_numbers(const registry_settings& settings) {
+result<void> check_numeric_limits(const registry_settings& settings) {
   const database_settings& database = settings.database;
   constexpr std::uint64_t bytes_per_mib = 1024 * 1024;
   if (database.map_bytes_max < database.map_bytes) {
@@ -99,7 +99,7 @@ result<void> check_discovery(const discovery_settings& discovery) {
   return {};
 }
 
-/// Refuses endpoints that all use udp, because a reply needs a connection.
+/// Fails if all endpoints in `text` use udp, because Ice cannot send replies over udp.
 result<void> check_not_only_udp(std::string_view name, const std::string& text) {
   const auto endpoints = parse_endpoints(text);
   if (!endpoints ||
@@ -110,8 +110,8 @@ result<void> check_not_only_udp(std::string_view name, const std::string& text) 
               "tcp, ssl, ws or wss");
 }
 
-/// Checks Ice.Default.Protocol and Ice.MessageSizeMax. The message size has a minimum only if `copies_data` is set,
-/// which means that this replica receives the data of another replica.
+/// Checks Ice.Default.Protocol and Ice.MessageSizeMax. A replica that copies another replica's data (`copies_data`)
+/// receives large messages, so its Ice.MessageSizeMax must not be too small.
 result<void> check_ice_properties(const property_map& properties, bool copies_data) {
   if (auto status = check_default_protocol(properties); !status) return status;
   const std::string size_text = value_of(properties, "Ice.MessageSizeMax");
@@ -127,7 +127,7 @@ result<void> check_ice_properties(const property_map& properties, bool copies_da
   return {};
 }
 
-/// Checks Ice.Admin.Endpoints, which Ice itself opens.
+/// Checks the syntax of Ice.Admin.Endpoints. Ice opens these endpoints, not the registry.
 result<void> check_admin_endpoints(const property_map& properties) {
   const std::string admin_endpoints = value_of(properties, "Ice.Admin.Endpoints");
   if (admin_endpoints.empty()) return {};
@@ -137,6 +137,7 @@ result<void> check_admin_endpoints(const property_map& properties) {
               endpoints.error().message, allowed_values(*find_property("IceGrid.Registry.Client.Endpoints")));
 }
 
+/// Whether other machines may be able to reach one of the endpoints.
 bool is_exposed(const std::vector<endpoint_text>& endpoints) {
   return std::any_of(endpoints.begin(), endpoints.end(),
                      [](const endpoint_text& endpoint) { return !endpoint.is_loopback(); });
@@ -147,7 +148,7 @@ bool is_exposed_without_tls(const std::vector<endpoint_text>& endpoints) {
                      [](const endpoint_text& endpoint) { return !endpoint.is_loopback() && !endpoint.is_encrypted(); });
 }
 
-/// Refuses two endpoints with the same port, unless they name different hosts: only one could be opened.
+/// Fails if two endpoints use the same port, because only one could be opened. Allows it if their hosts differ.
 result<void> check_ports(const property_map& properties, const endpoint_settings& endpoints) {
   struct used_port {
     std::string_view adapter;
@@ -202,8 +203,8 @@ result<void> check_settings(const property_map& properties, const registry_setti
   if (auto status = check_ports(properties, settings.endpoints); !status) return status;
   if (auto status = require_database(properties, settings); !status) return status;
   if (auto status = check_locator(settings); !status) return status;
-  if (auto status = check_start(settings); !status) return status;
-  if (auto status = check_numbers(settings); !status) return status;
+  if (auto status = check_start_options(settings); !status) return status;
+  if (auto status = check_numeric_limits(settings); !status) return status;
   if (auto status = check_admin_endpoints(properties); !status) return status;
   const bool copies_data = !settings.is_master() || settings.start.initialise_from_replica;
   if (auto status = check_ice_properties(properties, copies_data); !status) return status;
@@ -212,10 +213,10 @@ result<void> check_settings(const property_map& properties, const registry_setti
 
 void warn_of_suspicious_settings(const property_map& properties, const registry_settings& settings,
                                  std::vector<std::string>& warnings) {
-  std::string lower = settings.replica_name;
-  std::transform(lower.begin(), lower.end(), lower.begin(),
+  std::string lowercase_name = settings.replica_name;
+  std::transform(lowercase_name.begin(), lowercase_name.end(), lowercase_name.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  if (lower == "master" && !settings.is_master()) {
+  if (lowercase_name == "master" && !settings.is_master()) {
     warnings.push_back(fmt::format(
         "IceGrid.Registry.ReplicaName={} makes this replica a slave: only the one named exactly Master is the master",
         settings.replica_name));
@@ -243,8 +244,8 @@ void warn_of_suspicious_settings(const property_map& properties, const registry_
                       verifier, settings.instance_name, proxy->name));
     }
   }
-  warn_of_unused_passwords(settings.client_permissions, "");
-  warn_of_unused_passwords(settings.admin_permissions, "Admin");
+  warn_of_unused_passwords(settings.client_permissions, /*prefix=*/"");
+  warn_of_unused_passwords(settings.admin_permissions, /*prefix=*/"Admin");
   if (settings.start.changes_directory && is_relative(settings.database.path)) {
     warnings.push_back(
         fmt::format("IceGrid.Registry.LMDB.Path={0} is relative and a daemon's working directory is /, so the database "

@@ -7,12 +7,13 @@
 #include "muster/config/programs/registry_settings.hpp"
 #include "muster/config/property_map.hpp"
 
-// These functions check that the settings are consistent with each other. read_registry_settings calls them.
+// These functions check the settings of a registry replica. read_registry_settings calls them.
 
 namespace muster::config {
 
-/// If IceGrid.InstanceName is not set, sets `instance_name` to its default; see `instance_name_of`. On a slave the name
-/// must equal the category of the default locator, because clients look up the slave's objects under that category.
+/// Gives `settings.instance_name` its default if IceGrid.InstanceName is not set. On a slave, fails if the name differs
+/// from the identity category in Ice.Default.Locator (`Grid` in `Grid/Locator:tcp …`), because clients look up the
+/// slave's objects under that category.
 [[nodiscard]] result<void> resolve_instance_name(registry_settings& settings);
 
 /// Refuses missing required values, and values that contradict each other.
@@ -22,7 +23,7 @@ namespace muster::config {
 void warn_of_suspicious_settings(const property_map& properties, const registry_settings& settings,
                                  std::vector<std::string>& warnings);
 
-/// Warns about settings that allow access without authentication. Not called with --nowarn.
+/// Warns about security problems, such as access without authentication. The option --nowarn skips this check.
 void warn_of_insecure_settings(const property_map& properties, const registry_settings& settings,
                                std::vector<std::string>& warnings);
 

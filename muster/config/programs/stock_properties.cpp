@@ -20,7 +20,7 @@ void remove_from_load_order(property_map& properties, std::string_view plugin) {
   }
 }
 
-/// Removes the plug-in Glacier2CryptPermissionsVerifier under any name. Returns whether it was configured.
+/// Removes each Ice.Plugin.* property that loads Glacier2CryptPermissionsVerifier. Returns whether there was one.
 bool remove_crypt_plugin(property_map& properties) {
   constexpr std::string_view prefix = "Ice.Plugin.";
   std::vector<std::string> plugin_properties;
@@ -40,31 +40,31 @@ bool remove_crypt_plugin(property_map& properties) {
 }  // namespace
 
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings) {
-  // `kind` is "" for client sessions, or "Admin".
+  // `kind` is "" for client sessions and "Admin" for administrative sessions.
   const auto verifier_property = [](const char* kind) {
     return fmt::format("IceGrid.Registry.{}PermissionsVerifier", kind);
   };
   const auto passwords_property = [](const char* kind) {
     return fmt::format("IceGrid.Registry.{}CryptPasswords", kind);
   };
-  const auto uses_passwords = [&](const char* kind) {
+  const auto uses_password_file = [&](const char* kind) {
     return properties.contains(passwords_property(kind)) && !properties.contains(verifier_property(kind));
   };
-  // icegridregistry loads the plug-in implicitly if it has a password file. In that case the plug-in's properties apply
-  // even though no Ice.Plugin property names it.
-  if (!remove_crypt_plugin(properties) && !uses_passwords("") && !uses_passwords("Admin")) return;
-  const auto drop = [&](const std::string& ignored, const std::string& effective) {
+  // If a password file is configured, icegridregistry loads the plug-in even without an Ice.Plugin property. So the
+  // plug-in's properties apply in that case too.
+  if (!remove_crypt_plugin(properties) && !uses_password_file("") && !uses_password_file("Admin")) return;
+  const auto erase_and_warn = [&](const std::string& ignored, const std::string& effective) {
     if (properties.erase(ignored) != 0) {
       warnings.push_back(fmt::format("{} has no effect, because {} is set", ignored, effective));
     }
   };
   for (const char* kind : {"", "Admin"}) {
     const std::string plugin_property = "Glacier2CryptPermissionsVerifier." + verifier_property(kind);
-    if (uses_passwords(kind)) drop(plugin_property, passwords_property(kind));
+    if (uses_password_file(kind)) erase_and_warn(plugin_property, passwords_property(kind));
     const auto file = properties.extract(plugin_property);
     if (!file) continue;
-    drop(verifier_property(kind), plugin_property);
-    drop(passwords_property(kind), plugin_property);
+    erase_and_warn(verifier_property(kind), plugin_property);
+    erase_and_warn(passwords_property(kind), plugin_property);
     properties[passwords_property(kind)] = file.mapped();
   }
 }
@@ -72,7 +72,7 @@ void replace_crypt_plugin(property_map& properties, std::vector<std::string>& wa
 std::optional<std::string> name_suggested_by_locator(const property_map& properties) {
   const std::string replica = value_of(properties, "IceGrid.Registry.ReplicaName");
   const locator_settings locator = read_locator(properties);
-  // `discovery_instance` is empty only if neither IceLocatorDiscovery.InstanceName nor IceGrid.InstanceName is set.
+  // `discovery_instance` is the configured instance name: IceLocatorDiscovery.InstanceName, or IceGrid.InstanceName.
   if ((!replica.empty() && replica != master_replica_name) || !locator.discovery_instance.empty()) return std::nullopt;
   std::string name = instance_name_of("", locator);
   if (name == default_instance_name) return std::nullopt;

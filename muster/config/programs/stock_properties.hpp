@@ -7,16 +7,19 @@
 
 #include "muster/config/property_map.hpp"
 
+// These functions adapt a configuration that was written for IceGrid's own ("stock") registry, icegridregistry.
+
 namespace muster::config {
 
 inline constexpr std::string_view default_instance_name = "IceGrid";
 
-/// Replaces the plug-in Glacier2CryptPermissionsVerifier and its properties with the registry's own password files.
+/// Removes the plug-in Glacier2CryptPermissionsVerifier from the properties. Moves the paths of its password files to
+/// IceGrid.Registry.CryptPasswords and AdminCryptPasswords, so that the registry checks the passwords itself.
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings);
 
-/// For a master whose properties set no instance name, returns the name that Ice.Default.Locator suggests: the category
-/// of the locator's identity. Returns nullopt in all other cases, and if that name is `default_instance_name`. The
-/// caller reads the database to choose between the suggested name and the default name.
+/// Returns the instance name that Ice.Default.Locator suggests: `Grid` for `Grid/Locator:tcp …`. The caller reads the
+/// database to choose between that name and `default_instance_name`. Returns nullopt if there is no such choice: the
+/// replica is a slave, the properties set an instance name, or the two names are equal.
 [[nodiscard]] std::optional<std::string> name_suggested_by_locator(const property_map& properties);
 
 /// Sets the instance name. Also changes each verifier proxy `IceGrid/Null…Verifier` to `<name>/Null…Verifier`, so that

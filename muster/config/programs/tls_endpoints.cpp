@@ -10,10 +10,10 @@
 namespace muster::config {
 namespace {
 
-/// Returns why no TLS handshake can succeed with these properties, or an empty string if one can.
+/// If these properties make every TLS handshake fail, returns the reason. Otherwise returns an empty string.
 std::string_view handshake_failure_reason(const property_map& properties) {
   const std::string ciphers = value_of(properties, "IceSSL.Ciphers");
-  // An anonymous cipher needs no certificate. A leading ! or - disables it.
+  // An anonymous cipher needs no certificate. In IceSSL.Ciphers, a ! or - before a name disables that cipher.
   for (const char* anonymous_cipher : {"ADH", "AECDH", "aNULL"}) {
     const auto offset = ciphers.find(anonymous_cipher);
     if (offset != std::string::npos && (offset == 0 || (ciphers[offset - 1] != '!' && ciphers[offset - 1] != '-'))) {

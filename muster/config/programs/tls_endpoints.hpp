@@ -11,9 +11,9 @@ namespace muster::config {
 /// Whether `endpoints` lists at least one endpoint, and all of them use TLS.
 [[nodiscard]] bool has_only_tls(const property_map& properties, std::string_view endpoints);
 
-/// Checks whether a registry has TLS endpoints on which no handshake can succeed, for example because it has no
-/// certificate. Fails with `invalid_argument` if an adapter has only such endpoints. Otherwise returns a warning about
-/// them, or an empty string if there are none.
+/// Looks for unusable TLS endpoints: those on which every handshake fails, for example because the registry has no
+/// certificate. Fails with `invalid_argument` if an object adapter has only unusable endpoints. Returns a warning if
+/// the adapter also has an endpoint without TLS. Returns an empty string if no endpoint is unusable.
 [[nodiscard]] result<std::string> check_tls_endpoints(const property_map& properties);
 
 }  // namespace muster::config

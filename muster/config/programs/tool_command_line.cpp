@@ -46,7 +46,7 @@ EXIT STATUS
   The verbs registry, node and receptionist exit with 1 on wrong usage.
 )";
 
-// The default ending of a verb's help text.
+// The default ending of a subcommand's help text.
 constexpr const char* exit_status = R"(
 EXIT STATUS
   0 success; 1 failure (one line on standard error says why); 2 wrong usage.
@@ -84,9 +84,9 @@ class verb_parser {
     return make_command(*this);
   }
 
-  // Each verb binds its arguments to some of these variables, and its `make_command` reads them.
-  std::string first;
-  std::string second;
+  // CLI11 stores the parsed arguments here, and `make_command` reads them. Each verb uses only some of these variables.
+  std::string first_text;
+  std::string second_text;
   bool flag{};
   double seconds{};
   std::vector<std::uint64_t> numbers;
@@ -96,7 +96,7 @@ class verb_parser {
   std::string name_;
 };
 
-/// Separates the properties among the arguments from the others.
+/// Returns the arguments that set a property (such as --Ice.Config=FILE) as names and values, and the other arguments.
 std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::string>> split_properties(
     std::span<const std::string> arguments) {
   std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::string>> out;
@@ -115,12 +115,12 @@ result<command> parse_backup(std::span<const std::string> arguments) {
       "db backup",
       "Copies a database into a new or empty folder. The replica may keep running. The copy is a consistent "
       "snapshot, and making it does not block the replica."};
-  parser.add_positional("DATABASE", parser.first, "Directory of the database (IceGrid.Registry.LMDB.Path).")
-      .add_positional("FOLDER", parser.second, "Target directory, new or empty.");
+  parser.add_positional("DATABASE", parser.first_text, "Directory of the database (IceGrid.Registry.LMDB.Path).")
+      .add_positional("FOLDER", parser.second_text, "Target directory, new or empty.");
   return parser.parse(
       arguments,
       [](const verb_parser& values) {
-        return command{backup_database{values.first, values.second}};
+        return command{backup_database{values.first_text, values.second_text}};
       },
       R"(
 EXAMPLE
@@ -133,12 +133,12 @@ result<command> parse_restore(std::span<const std::string> arguments) {
       "db restore",
       "Creates a database from a copy made by db backup. A slave that starts with this database catches up with the "
       "master. A master refuses to start with it while another replica has more acknowledged changes."};
-  parser.add_positional("FOLDER", parser.first, "The folder that db backup has written.")
-      .add_positional("DATABASE", parser.second, "Directory for the restored database. It must be new or empty.");
+  parser.add_positional("FOLDER", parser.first_text, "The folder that db backup has written.")
+      .add_positional("DATABASE", parser.second_text, "Directory for the restored database. It must be new or empty.");
   return parser.parse(
       arguments,
       [](const verb_parser& values) {
-        return command{restore_database{values.first, values.second}};
+        return command{restore_database{values.first_text, values.second_text}};
       },
       R"(
 EXAMPLE
@@ -150,13 +150,13 @@ result<command> parse_export(std::span<const std::string> arguments) {
   verb_parser parser{
       "db export",
       "Writes the applications, objects and adapters of a database as JSON. The replica may keep running."};
-  parser.add_positional("DATABASE", parser.first, "Directory of the database.")
-      .add_positional("FILE", parser.second, "The file to write, or - for standard output.");
+  parser.add_positional("DATABASE", parser.first_text, "Directory of the database.")
+      .add_positional("FILE", parser.second_text, "The file to write, or - for standard output.");
   parser.app().add_flag("--icegriddb", parser.flag, "Write the format that IceGrid's icegriddb --import reads.");
   return parser.parse(
       arguments,
       [](const verb_parser& values) {
-        return command{export_database{values.first, values.second, values.flag}};
+        return command{export_database{values.first_text, values.second_text, values.flag}};
       },
       R"(
 EXAMPLE
@@ -182,7 +182,7 @@ result<command> parse_import(std::span<const std::string> arguments) {
           ->type_name("LOCATOR");
   app.add_flag("--replace", out.replaces, "Replace the data that is already in the database.");
   app.add_flag("--skip-invalid", out.skips_invalid, "Skip invalid entries, and list them.");
-  // The options write to `out`, so the lambda's command is only a placeholder.
+  // CLI11 stores the options directly in `out`. The empty command that the lambda returns is not used.
   auto parsed = parser.parse(
       rest, [](const verb_parser&) { return command{import_database{}}; }, R"(
 EXAMPLES
@@ -207,9 +207,9 @@ result<command> parse_stat(std::span<const std::string> arguments) {
       "db stat",
       "Shows the id, term, last change and last role of a database, and the sizes of its file, map and tables. "
       "The replica may keep running."};
-  parser.add_positional("DATABASE", parser.first, "Directory of the database.");
+  parser.add_positional("DATABASE", parser.first_text, "Directory of the database.");
   return parser.parse(
-      arguments, [](const verb_parser& values) { return command{show_database{values.first}}; }, R"(
+      arguments, [](const verb_parser& values) { return command{show_database{values.first_text}}; }, R"(
 EXAMPLE
   muster db stat /var/lib/muster/master/db
 )");
@@ -220,9 +220,9 @@ result<command> parse_check(std::span<const std::string> arguments) {
       "db check",
       "Reads every row of a database, as a starting replica does. Exits with 0 if the database is intact. "
       "Otherwise it says what is wrong and exits with 1. It changes nothing."};
-  parser.add_positional("DATABASE", parser.first, "Directory of the database.");
+  parser.add_positional("DATABASE", parser.first_text, "Directory of the database.");
   return parser.parse(
-      arguments, [](const verb_parser& values) { return command{check_database{values.first}}; }, R"(
+      arguments, [](const verb_parser& values) { return command{check_database{values.first_text}}; }, R"(
 EXAMPLE
   muster db check /var/lib/muster/master/db
 )");
@@ -235,7 +235,7 @@ result<command> parse_diverged(std::span<const std::string> arguments) {
       "master returns as a slave, it removes these changes from its database and saves them in a file in the "
       "database's directory. Its log names the file."};
   auto [properties, rest] = split_properties(arguments);
-  parser.add_positional("FILE", parser.first, "The file with the saved changes.");
+  parser.add_positional("FILE", parser.first_text, "The file with the saved changes.");
   parser.app().add_flag(
       "--apply", parser.flag,
       "Apply the changes again, one by one, through the master. Shows what each change replaces or removes, and skips "
@@ -248,7 +248,7 @@ result<command> parse_diverged(std::span<const std::string> arguments) {
   auto parsed = parser.parse(
       rest,
       [](const verb_parser& values) {
-        return command{show_diverged_tail{values.first, values.flag, values.numbers, {}}};
+        return command{show_diverged_tail{values.first_text, values.flag, values.numbers, /*properties=*/{}}};
       },
       R"(
 EXAMPLES
@@ -289,7 +289,7 @@ result<command> parse_ping(std::span<const std::string> arguments) {
   auto [properties, rest] = split_properties(arguments);
   parser.seconds = 5;
   parser.app()
-      .add_option("--locator", parser.first,
+      .add_option("--locator", parser.first_text,
                   "Proxy of the locator, with its endpoints (default: the property Ice.Default.Locator).")
       ->type_name("PROXY");
   parser.app()
@@ -300,7 +300,7 @@ result<command> parse_ping(std::span<const std::string> arguments) {
       rest,
       [](const verb_parser& values) {
         const auto timeout = std::chrono::duration<double>{values.seconds};
-        return command{ping_replica{values.first, std::chrono::duration_cast<std::chrono::milliseconds>(timeout)}};
+        return command{ping_replica{values.first_text, std::chrono::duration_cast<std::chrono::milliseconds>(timeout)}};
       },
       R"(
 EXAMPLES

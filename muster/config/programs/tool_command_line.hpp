@@ -49,14 +49,14 @@ struct restore_database {
 };
 struct export_database {
   std::string database;
-  std::string file;  ///< "-" is standard output
-  bool is_for_icegriddb{};
+  std::string file;         ///< "-" is standard output
+  bool is_for_icegriddb{};  ///< write the format of IceGrid's tool icegriddb instead of JSON
 };
 struct import_database {
   std::string source;  ///< a file, "-" for standard input, or the locator of a registry
   std::string database;
   bool is_from_registry{};
-  bool replaces{};
+  bool replaces{};  ///< --replace: replace the data that is already in the database
   bool skips_invalid{};
   std::vector<std::pair<std::string, std::string>> properties;
 };
@@ -70,7 +70,7 @@ struct check_database {
 struct show_diverged_tail {
   std::string file;
   bool applies{};                   ///< --apply: make the changes again, on the master found via `properties`
-  std::vector<std::uint64_t> only;  ///< --only: the numbers of the changes; empty for all
+  std::vector<std::uint64_t> only;  ///< --only: use only the changes with these numbers; empty for all
   std::vector<std::pair<std::string, std::string>> properties;
 };
 struct ping_replica {
@@ -85,9 +85,8 @@ using command = std::variant<show_text, show_version, run_registry, run_node, ru
                              check_database, show_diverged_tail, ping_replica>;
 
 /// Parses all arguments after the program's name. If there are no arguments, or if they ask for help, the result is
-/// `show_text`. This does not apply to the `run_*` commands, which keep their arguments, including --help, for their
-/// own parsers. Wrong usage gives `invalid_argument`, whose message describes the error in one sentence and says which
-/// command shows the help.
+/// `show_text`. The `run_*` commands have their own parsers, so they get their arguments unchanged, even --help.
+/// Wrong usage fails with `invalid_argument`, whose message describes the error in one sentence.
 [[nodiscard]] result<command> parse_command_line(std::span<const std::string> arguments);
 
 }  // namespace muster::config

@@ -11,9 +11,9 @@
 
 namespace muster::config {
 
-/// Reads properties by name, with the defaults and limits from the property table. For an invalid value the reader
-/// returns the default, and it keeps the error of the first invalid value. So a caller can read all values, and check
-/// `outcome` once at the end. A caller may ask only for names that are in the table.
+/// Reads properties by name, with the defaults and limits from property_table.hpp. For an invalid value the reader
+/// returns the default. It remembers the first such error, so a caller can read all values and check `outcome` once at
+/// the end. Only `raw` and `is_set` accept a name that is not in the table.
 class value_reader {
  public:
   explicit value_reader(const property_map& properties) : properties_{properties} {}
