@@ -25,7 +25,7 @@ class replicator::state {
  public:
   state(const options& options, origin_id self, prng& random, instant now);
 
-  // replicator.cpp: own registrations, members, effects
+  // replicator.cpp: this node's registrations, members, inputs and output
   result<bool> add(const shared_text& key, const entry& entry);
   bool remove(const shared_text& key, const entry& entry);
   std::size_t remove_oldest(std::size_t count_max);
@@ -57,11 +57,10 @@ class replicator::state {
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
   void relay(ready& out);
-  /// How many times an update must be relayed to reach all members. The `hops` of an incoming update are limited to
-  /// this number.
+  /// How many times an update must be relayed to reach all members. Also the cap on the `hops` of incoming updates.
   [[nodiscard]] std::uint8_t hops_needed() const;
 
-  // repair.cpp: comparing, asking, answering
+  // repair.cpp: anti-entropy
   void handle(const origin_id& from, const root& message, instant now);
   void handle(const origin_id& from, const buckets& message, instant now);
   void handle(const origin_id& from, const digest& digest, instant now);
@@ -72,35 +71,33 @@ class replicator::state {
   void send_digests(const origin_id& to, node_hash first, node_hash last, instant now);
   /// Requests the origin's operations after `local_version`, unless a recent request is pending.
   void request_operations(const origin_id& source, const origin_id& origin, version local_version, instant now);
-  /// `from` knows this version of the origin. If it is newer than ours, requests it from a trusted source.
+  /// If `peer_version` is newer than this node's copy, requests the missing operations from a trusted source.
   void request_if_newer(const origin_id& from, const origin_id& origin, version peer_version, instant now);
-  /// Sends `to` the operations that it lacks, within the budget. With `news_source::origin_only`, does so only for this
-  /// node's own registrations; for another origin it sends just the version.
+  /// Calls `send_missing`. With `news_source::origin_only`, sends only the version unless the origin is this node.
   void offer(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
              instant now);
-  /// Sends the logged operations after `peer_version`, or a snapshot of the origin's registrations, within the budget.
+  /// Sends the operations after `peer_version`, or a snapshot, as far as `budget_bytes` allows.
   void send_missing(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
                     instant now);
   void send_answer(const origin_id& to, origin_update part, std::size_t part_bytes);
-  /// If this node's copy of an origin's registrations is incomplete, requests them again once they fit within the
-  /// limits on registrations and keys.
+  /// Requests a new snapshot of each origin in `to_heal_`, once its registrations fit within this node's limits.
   void heal(instant now);
 
   // admission.cpp: which updates are accepted
   //
-  // Whether to accept updates about this origin. An update about this node itself goes to `check_own_identity`.
+  /// Whether `origin` is a known peer. An origin with this node's name is passed to `check_own_identity`.
   [[nodiscard]] bool admits(const origin_id& from, const origin_id& origin, version peer_version);
   /// Whether `from` is a trusted source for this origin's registrations.
   [[nodiscard]] bool is_trusted_source(const origin_id& from, const origin_id& origin) const {
     return options_.taken_from == news_source::any_member || from == origin;
   }
-  /// Call it when a peer's message is about an origin with this node's name. Reports `forgotten_self` if the peer has
-  /// forgotten this node's incarnation, knows a higher one, or knows operations that this node never made.
+  /// `mentioned` must have this node's name. Sets `forgotten_self_` if the peer `from` has removed this node's
+  /// incarnation, knows a higher one, or knows operations that this node never made.
   void check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version, bool is_forgotten);
   void supersede(const origin_id& older, const origin_id& newer, instant now);
-  /// Sends `forgotten` again to `refused_members_`. Accepts a member once `options::forgotten_horizon` has passed.
+  /// Sends a `forgotten` message to each of `refused_members_`, or accepts the member if the refusal has expired.
   void remind_refused_members(instant now);
-  /// Stops the reminders to a refused member that is no longer up.
+  /// Removes `origin` from `refused_members_`.
   void stop_reminding(const origin_id& origin);
   void drop_origin(const node_id& node);
   [[nodiscard]] bool is_self(const node_id& node) const noexcept { return node == self_.node; }
@@ -124,13 +121,13 @@ class replicator::state {
   gossip::counters counters_;
   incarnation highest_refused_{};  ///< the highest incarnation of this node that a peer has rejected
   instant next_comparison_;
-  /// Members that are reported as up, although this node still refuses their incarnation after `forget`. They get
-  /// another `forgotten` message at each gossip interval, because the first may be lost and two nodes that forgot each
-  /// other exchange nothing else.
+  /// Incarnations that this node has removed and still refuses, although the membership layer reports them as up. A
+  /// `forgotten` message tells them to take a new incarnation. It is repeated at each gossip interval, because it may
+  /// be lost, and two nodes that have removed each other exchange no other gossip.
   std::map<node_id, incarnation> refused_members_;
   /// The expiry of the pending request for each origin.
   std::map<node_id, instant> request_deadlines_;
-  std::map<node_id, instant> to_heal_;  ///< incomplete origins, and when to request each again
+  std::map<node_id, instant> to_heal_;  ///< origins whose copy here is incomplete, and when to request a snapshot
   std::map<std::pair<event_kind, node_id>, instant> reported_at_;
 
   // Output for the next `poll_ready`.
@@ -147,8 +144,8 @@ class replicator::state {
   std::vector<pending_relay> to_relay_;
   std::map<origin_id, std::vector<want_line>> wants_;
   std::vector<outgoing> outbox_;
-  std::size_t open_answer_bytes_{0};  ///< size of the last message in `outbox_` if more parts may be added to it
-  std::optional<gossip::forgotten_self> forgotten_self_;
+  std::size_t open_answer_bytes_{0};  ///< size of `outbox_.back()` if `send_answer` may append to it, else 0
+  std::optional<gossip::forgotten_self> forgotten_self_;  ///< set if this node needs a new incarnation
   std::vector<event> events_;
 };
 

@@ -1,4 +1,4 @@
-// Large inputs: no operation may take quadratic time.
+// Tests with inputs so large that an algorithm with quadratic cost would be too slow.
 
 #include <gtest/gtest.h>
 
@@ -47,15 +47,15 @@ TEST(scale, very_many_entries_that_are_added_and_removed_between_two_polls_are_n
 TEST(scale, a_node_that_joins_a_large_cluster_gets_all_registrations) {
   network net;
   net.start_all(40);
-  for (auto& [name, node_entry] : net.nodes()) {
+  for (auto& [name, peer] : net.nodes()) {
     for (int i = 0; i < 200; ++i) {
-      ASSERT_TRUE(node_entry.gossip->add(key_of(i), some_entry("/user/worker")));
+      ASSERT_TRUE(peer.gossip->add(key_of(i), some_entry("/user/worker")));
     }
-    net.pump(node_entry);
+    net.pump(peer);
   }
   net.run(seconds{2});
   net.start("newcomer");
-  for (auto& [name, node_entry] : net.nodes()) {
+  for (auto& [name, peer] : net.nodes()) {
     if (name != "newcomer") {
       net.introduce("newcomer", name);
       net.introduce(name, "newcomer");

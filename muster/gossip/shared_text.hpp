@@ -12,11 +12,10 @@
 
 namespace muster::gossip {
 
-/// An immutable, reference-counted string. A handle is one pointer; the allocation is the text plus 8 bytes, and an
-/// empty text needs none. The table of registrations, the log of changes and the gossip messages all share one copy of
-/// a key.
+/// An immutable, reference-counted string. A `shared_text` is one pointer to an allocation with an 8-byte header and
+/// the characters. An empty text allocates nothing. Gossip's tables and messages share one allocation for each key.
 ///
-/// Handles may be copied and dropped on any thread; one handle is used by one thread at a time.
+/// Different threads may use different copies of a text, but each copy belongs to one thread at a time.
 class shared_text {
  public:
   shared_text() noexcept = default;
@@ -37,7 +36,7 @@ class shared_text {
   [[nodiscard]] std::string_view view() const noexcept;
   [[nodiscard]] std::size_t size() const noexcept;
   [[nodiscard]] bool empty() const noexcept { return block_ == nullptr; }
-  /// Whether both handles share one allocation, or are both empty.
+  /// Whether both texts share one allocation, or are both empty.
   [[nodiscard]] bool is_same_block(const shared_text& other) const noexcept { return block_ == other.block_; }
 
   friend bool operator==(const shared_text& left, const shared_text& right) noexcept {

@@ -10,9 +10,9 @@ namespace muster::gossip {
 
 snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chunk chunk, instant now) {
   auto found = transfers_.find(chunk.origin.node);
-  const bool is_new = found == transfers_.end();
-  if (is_new && transfers_.size() >= options_.transfers_max) return {};
-  if (!is_new) {
+  const bool is_new_transfer = found == transfers_.end();
+  if (is_new_transfer && transfers_.size() >= options_.transfers_max) return {};
+  if (!is_new_transfer) {
     const incoming_transfer& existing = found->second;
     const bool is_same = existing.source == from && existing.origin == chunk.origin &&
                          existing.summary == chunk.summary && existing.chunk_count == chunk.count;
@@ -31,16 +31,15 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
     transfer.deadline = now + options_.transfer_timeout;
     transfer.next_to_request = chunk.index == 0 ? 1 : 0;
   }
-  const auto [stored_chunk, is_first] = transfer.chunks.try_emplace(chunk.index);
-  if (!is_first) return {};
+  const auto [stored_chunk, is_new_chunk] = transfer.chunks.try_emplace(chunk.index);
+  if (!is_new_chunk) return {};
   transfer.deadline = now + options_.transfer_timeout;
   transfer.retries = 0;
   transfer.received_count += chunk.content.size();
   for (const registration& registration : chunk.content) {
     transfer.checksum += hash_of(registration.key.view(), registration.entry);
   }
-  // If the transfer has too many registrations, keep one more than the limit, so that `origin_table::install` notices
-  // the excess.
+  // Store at most one registration beyond the limit. That one lets the caller see that the limit is exceeded.
   const std::size_t room = options_.registrations_per_origin_max + 1 - transfer.stored_count;
   chunk.content.resize(std::min(chunk.content.size(), room));
   transfer.stored_count += chunk.content.size();
@@ -52,7 +51,7 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
     transfers_.erase(found);
     return out;
   }
-  // After the first chunk, request a full window. After each later chunk, request one more.
+  // After the first chunk, request `transfer_window_chunks` more. After each later chunk, request one.
   const std::size_t request_count = transfer.chunks.size() == 1 ? options_.transfer_window_chunks : 1;
   want_chunks next{transfer.origin, transfer.summary.version, {}};
   while (next.indexes.size() < request_count && transfer.next_to_request < transfer.chunk_count) {

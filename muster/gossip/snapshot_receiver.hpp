@@ -14,7 +14,7 @@
 namespace muster::gossip {
 
 /// The receiving end of chunked transfers. A transfer carries all registrations of one *origin*, the node incarnation
-/// that made them. They become visible only when all chunks have arrived. All chunks of a transfer must come from one
+/// that made them. They are returned only when all chunks have arrived. All chunks of a transfer must come from one
 /// member, because another member may split the registrations differently.
 class snapshot_receiver {
  public:
@@ -35,17 +35,16 @@ class snapshot_receiver {
   };
   struct add_result {
     std::optional<completed_transfer> completed;
-    std::optional<request> next;
+    std::optional<request> next;  ///< for the caller to send
   };
   struct failed_transfer {
     origin_id origin;
     origin_id source;
   };
 
-  /// Adds a chunk. The caller has checked that it wants this version of the origin's registrations. If no transfer is
-  /// running for this origin, the chunk starts one, provided that fewer than `transfers_max` are running in all. A
-  /// newer version from the sender of the running transfer replaces that transfer. Chunks of any other transfer
-  /// of this origin are ignored.
+  /// Adds a chunk. The caller must check that this node needs the chunk's version. At most one transfer runs per
+  /// origin, and at most `transfers_max` in total; a chunk that would start a further one is ignored. But if a
+  /// transfer's sender sends a chunk of a newer version, the transfer restarts with that version.
   [[nodiscard]] add_result add(const origin_id& from, chunk chunk, instant now);
 
   [[nodiscard]] bool is_receiving(const node_id& node) const { return transfers_.contains(node); }
@@ -54,7 +53,7 @@ class snapshot_receiver {
   void drop_from(const origin_id& source);
   [[nodiscard]] std::size_t size() const noexcept { return transfers_.size(); }
 
-  /// Repeats the requests of stalled transfers. Transfers that are out of retries are appended to `failed`.
+  /// Returns new requests for stalled transfers. Transfers that are out of retries are moved to `failed`.
   [[nodiscard]] std::vector<request> retry_stalled(instant now, std::vector<failed_transfer>& failed);
   [[nodiscard]] instant next_deadline() const;
 

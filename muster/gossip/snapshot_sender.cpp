@@ -24,7 +24,7 @@ chunk snapshot_sender::first_chunk(const origin_table& table, const origin_recor
       (found->summary.version == origin.current.version ||
        table.log().since(origin.last_logged, found->summary.version))) {
     found->last_used = now;
-    return make_chunk(*found, 0);
+    return make_chunk(*found, /*index=*/0);
   }
   if (found == snapshots_.end()) {
     if (snapshots_.size() >= options_.transfers_max) {
@@ -33,7 +33,7 @@ chunk snapshot_sender::first_chunk(const origin_table& table, const origin_recor
     snapshots_.emplace_back();
     found = std::prev(snapshots_.end());
   }
-  *found = stored_snapshot{origin.id, origin.current, {}, {0}, now};
+  *found = stored_snapshot{origin.id, origin.current, {}, /*chunk_starts=*/{0}, now};
   found->registrations.reserve(origin.stored.count);
   const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
   std::size_t used_bytes = overhead;
@@ -47,7 +47,7 @@ chunk snapshot_sender::first_chunk(const origin_table& table, const origin_recor
     used_bytes += size;
     found->registrations.push_back(std::move(registration));
   });
-  return make_chunk(*found, 0);
+  return make_chunk(*found, /*index=*/0);
 }
 
 std::optional<chunk> snapshot_sender::chunk_of(const origin_id& origin, version snapshot_version, std::uint32_t index,

@@ -16,14 +16,14 @@ namespace muster::gossip {
 /// The sending end of chunked transfers. A transfer carries all registrations of one *origin*, the node incarnation
 /// that made them. This class keeps a snapshot of them, so that all chunks have the same version even if the
 /// registrations change meanwhile. One snapshot serves all receivers. A snapshot shares its strings with the
-/// `origin_table`, so a registration costs 32 bytes here.
+/// `origin_table`, so it costs only 32 bytes per registration.
 class snapshot_sender {
  public:
   explicit snapshot_sender(const options& options) noexcept : options_{options} {}
 
   /// Returns the first chunk of a snapshot. `version_min` is the lowest version that the receiver can use. A stored
-  /// snapshot is reused if it has at least that version and the table's log still has all operations since the
-  /// snapshot. At `transfers_max` snapshots, the least recently used one is evicted.
+  /// snapshot is reused if it is that recent and the receiver can get all later changes from `table.log()`. At most
+  /// `transfers_max` snapshots are stored; the least recently used one is evicted.
   [[nodiscard]] chunk first_chunk(const origin_table& table, const origin_record& origin, version version_min,
                                   instant now);
   /// Empty if there is no snapshot of that version, or if it has no such chunk.
@@ -50,7 +50,7 @@ class snapshot_sender {
   std::vector<stored_snapshot> snapshots_;
 };
 
-/// Estimates the encoded size of all registrations of the origin. Stops counting once it exceeds `limit_bytes`.
+/// Estimates the encoded size of all registrations of the origin. Stops as soon as the sum exceeds `limit_bytes`.
 [[nodiscard]] std::size_t snapshot_bytes(const origin_table& table, const origin_record& origin,
                                          std::size_t limit_bytes);
 

@@ -11,10 +11,10 @@
 /// their registrations, so they are part of the wire format. They are not cryptographic.
 namespace muster::gossip {
 
-/// The stable hash of a node's name. Each `digest` message covers the nodes in one range of these hashes.
+/// The stable hash of a node's name. Peers compare what they know about nodes by ranges of these hashes.
 using node_hash = strong<struct node_hash_tag, std::uint64_t>;
 
-/// The top bits of a `node_hash` select one of these buckets.
+/// For comparison between peers, nodes are divided into buckets by the top 8 bits of their `node_hash`.
 inline constexpr std::size_t bucket_count = 256;
 
 /// The finalizer of splitmix64 (Steele, Lea, Flood, "Fast splittable pseudorandom number generators", 2014, figure 16):
@@ -33,8 +33,8 @@ inline constexpr std::size_t bucket_count = 256;
 
 [[nodiscard]] node_hash hash_of_name(const node_id& node) noexcept;
 
-/// What one incarnation of a node, at this version, contributes to the hash of its bucket and to the hash over all
-/// nodes (docs/protocols/gossip.md). Zero at version 0.
+/// Hashes an *origin* (one incarnation of a node) with its version (how often it has changed its registrations). Zero
+/// at version 0. A bucket's hash is the XOR of its origins' hashes; see docs/protocols/gossip.md.
 [[nodiscard]] std::uint64_t origin_hash(node_hash name_hash, incarnation origin_incarnation,
                                         version origin_version) noexcept;
 

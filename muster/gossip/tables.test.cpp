@@ -113,7 +113,7 @@ TEST(registration_table, keeps_the_registrations_of_a_node_in_the_order_of_their
 TEST(registration_table, shares_repeated_paths_and_types) {
   registration_table table;
   registration_table::chain chain;
-  const auto first = table.add(0, chain, make_registration("a"), hash(make_registration("a")));
+  const auto first = table.add(/*owner_number=*/0, chain, make_registration("a"), hash(make_registration("a")));
   const auto second = table.add(0, chain, make_registration("b"), hash(make_registration("b")));
   EXPECT_TRUE(table.at(first).entry.path.is_same_block(table.at(second).entry.path));
   EXPECT_TRUE(table.at(first).entry.type.is_same_block(table.at(second).entry.type));
@@ -126,7 +126,7 @@ change make_change(const registration& registration, bool vanished) {
 RC_GTEST_PROP(change_set, reports_exactly_the_net_changes, ()) {
   change_set changes;
   std::set<registration> before;
-  for (int turn = 0; turn < 4; ++turn) {
+  for (int batch = 0; batch < 4; ++batch) {
     std::set<registration> current = before;
     for (int step = *rc::gen::inRange(0, 30); step > 0; --step) {
       const registration registration = make_registration(*rc::gen::element<std::string>("a", "b", "c", "d"));
@@ -155,7 +155,7 @@ TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
   operation_log::position last_of_b = 0;
   for (std::uint64_t i = 1; i <= 20; ++i) {
     last_of_a = log.append({make_registration("a"), /*removes=*/i % 2 == 0}, {version{i}, 0, 0}, last_of_a);
-    last_of_b = log.append({make_registration("b"), false}, {version{i + 50}, 0, 0}, last_of_b);
+    last_of_b = log.append({make_registration("b"), /*removes=*/false}, {version{i + 50}, 0, 0}, last_of_b);
   }
   const auto missing = log.since(last_of_a, version{17});
   ASSERT_TRUE(missing);
@@ -165,23 +165,23 @@ TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
   EXPECT_EQ(missing->back()->operation.registration.key.view(), "a");
   EXPECT_TRUE(log.since(last_of_a, version{0}));
   EXPECT_FALSE(log.since(last_of_b, version{49})) << "operation 50 was never logged";
-  EXPECT_FALSE(log.since(0, version{0}));
+  EXPECT_FALSE(log.since(/*last=*/0, version{0}));
 }
 
 TEST(operation_log, drops_the_oldest_operations_at_its_bounds) {
-  operation_log by_count{10, 1'000'000};
+  operation_log by_count{/*operations_max=*/10, /*bytes_max=*/1'000'000};
   operation_log by_bytes{1000, 10 * (sizeof(operation_log::record) + 9)};  // 9 bytes of key, path and type
   for (operation_log* const log : {&by_count, &by_bytes}) {
     operation_log::position last = 0;
     for (std::uint64_t i = 1; i <= 50; ++i) {
-      last = log->append({make_registration("a"), false}, {version{i}, 0, 0}, last);
+      last = log->append({make_registration("a"), /*removes=*/false}, {version{i}, 0, 0}, last);
     }
     EXPECT_EQ(log->size(), 10U);
     EXPECT_TRUE(log->since(last, version{40}));
     EXPECT_FALSE(log->since(last, version{39}));
   }
   operation_log disabled_log{0, 0};
-  const auto last = disabled_log.append({make_registration("a"), false}, {version{1}, 0, 0}, 0);
+  const auto last = disabled_log.append({make_registration("a"), /*removes=*/false}, {version{1}, 0, 0}, 0);
   EXPECT_FALSE(disabled_log.since(last, version{0}));
   EXPECT_EQ(disabled_log.size_bytes(), 0U);
 }
@@ -256,7 +256,7 @@ TEST(members, refuses_a_forgotten_incarnation_and_earlier_ones_until_the_given_t
   EXPECT_FALSE(table.is_forgotten(make_origin("a", 6)));
   table.expire(now + std::chrono::minutes{59});
   EXPECT_TRUE(table.is_forgotten(make_origin("a", 5)));
-  // Forgetting it again extends the time for which it is refused.
+  // A second `forget` extends the refusal.
   table.forget(make_origin("a", 5), now, now + std::chrono::hours{2}, 10);
   table.expire(now + std::chrono::hours{1});
   EXPECT_TRUE(table.is_forgotten(make_origin("a", 5)));

@@ -27,11 +27,11 @@ namespace muster::gossip::testing {
   return {shared_text{path}, incarnation_number, shared_text{type}};
 }
 
-/// One visible registration, to be compared with others: its key, the node that made it, and the actor's incarnation.
-/// The actor's path is left out, because `entry_for` derives it from the key.
+/// A registration as a node sees it: the key, the node that made it, and the actor's incarnation. The actor's path is
+/// left out, because `network::entry_for` derives it from the key.
 using visible_registration = std::tuple<std::string, std::string, std::uint64_t>;
 
-/// Runs replicators in virtual time on a network with injectable faults. Messages are encoded and decoded. The test
+/// Runs gossip replicators in virtual time on a network with injectable faults. Messages travel as bytes. The test
 /// acts as the membership layer. The same seed and calls give the same run.
 class network {
  public:
@@ -68,7 +68,7 @@ class network {
   [[nodiscard]] replicator& gossip(const std::string& name) { return *nodes_.at(name).gossip; }
   [[nodiscard]] std::map<std::string, node>& nodes() noexcept { return nodes_; }
 
-  /// Starts a process that no peer knows yet, replacing any process with this name.
+  /// Starts a node that no peer knows yet, replacing any node with this name.
   node& start(const std::string& name, std::uint64_t incarnation_number = 1) {
     node& peer = nodes_[name];
     peer = node{};
@@ -126,8 +126,8 @@ class network {
     return some_entry(fmt::format("/user/{}", key), incarnation_number);
   }
 
-  /// Carries out the effects from the node's `poll_ready`, such as sending messages. This class calls it after each
-  /// input. Call it yourself after you have called a replicator directly.
+  /// Sends the messages that the node's `poll_ready` returns, and records its other output. A test must call `pump`
+  /// after calling a replicator directly; the other methods of this class do so themselves.
   void pump(node& node) {
     if (node.paused) return;
     ready effects = node.gossip->poll_ready();
@@ -164,7 +164,7 @@ class network {
     }
   }
 
-  /// Messages between the two are lost, both ways.
+  /// Drops all further messages between `a` and `b`.
   void cut(const std::string& a, const std::string& b) { cuts_.insert(std::minmax(a, b)); }
   void heal_all() { cuts_.clear(); }
 
@@ -190,7 +190,7 @@ class network {
     }
     return true;
   }
-  /// Runs until no message is in flight. Fires no timers, so no periodic comparison takes place.
+  /// Runs until no message is in flight. Fires no timers, so the periodic anti-entropy does not run.
   void settle() {
     while (!in_flight_.empty()) {
       now_ = std::max(now_, in_flight_.begin()->first.first);
@@ -225,7 +225,7 @@ class network {
 
   std::function<void(const origin_id& from, const origin_id& to, const message&)> on_send;
   std::function<void(node&)> after_turn;  ///< called at the end of `pump`
-  bool inconsistent{false};               ///< a node reported adding a present entry, or removing an absent one
+  bool inconsistent{false};               ///< a reported change did not fit the node's `visible_entries`
   bool undecodable{false};                ///< a node sent an undecodable message
 
  private:
@@ -247,7 +247,7 @@ class network {
         instant& last = last_due_[{from, to}];
         last = due = std::max(due, last);
       }
-      in_flight_.emplace(std::pair{due, ++last_message_}, packet{from, to, content});
+      in_flight_.emplace(std::pair{due, ++packet_count_}, packet{from, to, content});
     }
   }
 
@@ -299,7 +299,7 @@ class network {
   std::set<std::pair<std::string, std::string>> cuts_;
   std::map<std::pair<instant, std::uint64_t>, packet> in_flight_;
   std::map<std::pair<origin_id, origin_id>, instant> last_due_;
-  std::uint64_t last_message_{0};
+  std::uint64_t packet_count_{0};
 };
 
 }  // namespace muster::gossip::testing

@@ -1,5 +1,5 @@
-// With `news_source::origin_only`, a node accepts registrations only from their *origin*, the node that made them. Then
-// no member can forge another's registrations, and all changes still reach all nodes.
+// With `news_source::origin_only`, a node accepts registrations only from their *origin*, the node that made them.
+// These tests check that no member can forge another's registrations, and that all changes still reach all nodes.
 
 #include <gtest/gtest.h>
 
@@ -24,15 +24,15 @@ class trust : public ::testing::Test {
   void count_message(const origin_id& from, const message& content) {
     if (const auto* const sent_update = std::get_if<update>(&content)) {
       for (const origin_update& part : sent_update->parts) {
-        relayed_ += part.origin != from && !part.operations.empty() ? 1U : 0U;
+        relay_count_ += part.origin != from && !part.operations.empty() ? 1U : 0U;
       }
     } else if (const auto* const sent_chunk = std::get_if<chunk>(&content)) {
-      ++chunks_;
-      relayed_ += sent_chunk->origin != from ? 1U : 0U;
+      ++chunk_count_;
+      relay_count_ += sent_chunk->origin != from ? 1U : 0U;
     }
   }
-  /// Adds registrations on the node `name`, and drops the messages that announce them. Peers learn them at the next
-  /// comparison.
+  /// Adds registrations on the node `name`, and drops the messages that announce them. Peers have to fetch the
+  /// registrations by anti-entropy.
   void add_silently(const std::string& name, int count) {
     for (int i = 0; i < count; ++i) {
       ASSERT_TRUE(net_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
@@ -41,11 +41,11 @@ class trust : public ::testing::Test {
     net_.pump(net_.at(name));
     net_.link_faults.lost_percent = 0;
   }
-  [[nodiscard]] std::size_t count_on(const std::string& name) { return net_.gossip(name).registration_count(); }
+  [[nodiscard]] std::size_t registrations_on(const std::string& name) { return net_.gossip(name).registration_count(); }
 
   network net_;
-  std::size_t relayed_{0};  ///< messages that relayed another origin's registrations
-  std::size_t chunks_{0};
+  std::size_t relay_count_{0};  ///< how often a node sent another node's registrations
+  std::size_t chunk_count_{0};
 };
 
 TEST_F(trust, forged_registrations_are_not_shown) {
@@ -60,14 +60,14 @@ TEST_F(trust, forged_registrations_are_not_shown) {
   const std::uint64_t forged_hash = hash_of("forged", forged.entry);
   const std::uint64_t genuine_hash = hash_of("genuine", genuine.entry);
 
-  // In A's name, C sends an addition, a removal, a snapshot, a chunk and a digest. An update is
+  // C forges an addition, a removal, a snapshot, a chunk and a digest about A. The fields of an `update` are
   // {hops, {{origin, is_snapshot, base, {{registration, removes}}, {version, count, checksum}, remaining}}}.
   net_.inject("B", c,
               update{3, {{a, false, version{1}, {{forged, false}}, {version{2}, 2, genuine_hash + forged_hash}, 0}}});
   net_.inject("B", c, update{0, {{a, false, version{1}, {{genuine, true}}, {version{2}, 0, 0}, 0}}});
   net_.inject("B", c, update{0, {{a, true, version{0}, {{forged, false}}, {version{9}, 1, forged_hash}, 0}}});
-  net_.inject("B", c, chunk{a, {version{9}, 1, forged_hash}, 0, 1, {forged}});
-  net_.inject("B", c, digest{node_hash{0}, node_hash{~std::uint64_t{0}}, {{a, version{9}, false}}});
+  net_.inject("B", c, chunk{a, {version{9}, 1, forged_hash}, /*index=*/0, /*count=*/1, {forged}});
+  net_.inject("B", c, digest{node_hash{0}, node_hash{~std::uint64_t{0}}, {{a, version{9}, /*is_forgotten=*/false}}});
   EXPECT_EQ(net_.view("B"), before);
   net_.run(seconds{5});
   EXPECT_EQ(net_.view("B"), before);
@@ -86,9 +86,9 @@ TEST_F(trust, forged_registrations_are_accepted_if_the_news_source_is_any_member
   net_.inject("B", net_.at("C").id,
               update{0,
                      {{net_.at("A").id,
-                       false,
+                       /*is_snapshot=*/false,
                        version{0},
-                       {{forged, false}},
+                       {{forged, /*removes=*/false}},
                        {version{1}, 1, hash_of("forged", forged.entry)},
                        0}}});
   EXPECT_TRUE(net_.has_key("B", "forged"));
@@ -105,7 +105,7 @@ TEST_F(trust, a_lost_change_is_fetched_only_from_its_origin) {
   EXPECT_FALSE(net_.has_key("D", "api"));
   net_.heal_all();
   EXPECT_TRUE(net_.run_until([&] { return net_.has_key("D", "api"); }, seconds{4}));
-  EXPECT_EQ(relayed_, 0U);
+  EXPECT_EQ(relay_count_, 0U);
 }
 
 TEST_F(trust, many_registrations_of_one_node_come_in_chunks_and_only_from_that_node) {
@@ -113,9 +113,10 @@ TEST_F(trust, many_registrations_of_one_node_come_in_chunks_and_only_from_that_n
   net_.settings.log_operations_max = 10;
   net_.start_all(3);
   add_silently("A", 3000);
-  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 3000 && count_on("C") == 3000; }, seconds{10}));
-  EXPECT_GT(chunks_, 10U);
-  EXPECT_EQ(relayed_, 0U);
+  ASSERT_TRUE(
+      net_.run_until([&] { return registrations_on("B") == 3000 && registrations_on("C") == 3000; }, seconds{10}));
+  EXPECT_GT(chunk_count_, 10U);
+  EXPECT_EQ(relay_count_, 0U);
   EXPECT_TRUE(net_.all_equal());
 }
 
@@ -126,27 +127,27 @@ TEST_F(trust, a_change_goes_to_every_peer_directly_however_many_there_are) {
   net_.add("A", "api");
   EXPECT_EQ(net_.at("A").messages_sent - before, 19U);
   net_.settle();
-  for (const auto& [name, node_entry] : net_.nodes()) {
+  for (const auto& [name, peer] : net_.nodes()) {
     EXPECT_TRUE(net_.has_key(name, "api")) << name;
   }
 }
 
 TEST_F(trust, a_newcomer_to_a_large_cluster_learns_from_the_first_comparison_which_origins_to_ask) {
   net_.start_all(80);
-  for (auto& [name, node_entry] : net_.nodes()) {
+  for (auto& [name, peer] : net_.nodes()) {
     net_.add(name, "key-of-" + name);
   }
   net_.settle();
   ASSERT_TRUE(net_.all_equal());
   net_.start("late");
-  for (auto& [name, node_entry] : net_.nodes()) {
+  for (auto& [name, peer] : net_.nodes()) {
     if (name != "late") net_.introduce(name, "late");
   }
-  for (auto& [name, node_entry] : net_.nodes()) {
+  for (auto& [name, peer] : net_.nodes()) {
     if (name != "late") net_.introduce("late", name);
   }
-  EXPECT_TRUE(net_.run_until([&] { return count_on("late") == 80; }, seconds{3}));
-  EXPECT_EQ(relayed_, 0U);
+  EXPECT_TRUE(net_.run_until([&] { return registrations_on("late") == 80; }, seconds{3}));
+  EXPECT_EQ(relay_count_, 0U);
 }
 
 TEST_F(trust, nodes_with_different_trust_settings_converge) {

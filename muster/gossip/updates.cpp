@@ -50,7 +50,7 @@ void replicator::state::handle_part(const origin_id& from, const origin_update& 
     }
     origin_record* origin = table_.find(part.origin.node);
     if (origin == nullptr) origin = &table_.open(part.origin);
-    // Skip the operations that were already applied. Operation n is the same from every sender.
+    // Skip the operations that this node has already applied.
     const auto new_operations = std::span{part.operations}.subspan(local_version.value() - part.base.value());
     counters_.operations_applied += new_operations.size();
     report_outcome(from, *origin, table_.apply(*origin, new_operations, part.after), now);
@@ -66,8 +66,9 @@ void replicator::state::install_snapshot(const origin_id& from, const origin_id&
                                          instant now) {
   origin_record* record = table_.find(origin.node);
   const version local_version = record == nullptr ? version{0} : record->current.version;
-  const bool is_repair = record != nullptr && !record->complete && snapshot_summary.version == local_version;
-  if (snapshot_summary.version <= local_version && !is_repair) return;
+  const bool replaces_incomplete_copy =
+      record != nullptr && !record->complete && snapshot_summary.version == local_version;
+  if (snapshot_summary.version <= local_version && !replaces_incomplete_copy) return;
   if (record == nullptr) record = &table_.open(origin);
   snapshot_receiver_.drop(origin.node);
   ++counters_.full_copies_installed;
@@ -131,7 +132,7 @@ void replicator::state::handle(const origin_id& from, const want_chunks& message
     budget_bytes -= options_.message_bytes_max;
     std::optional<chunk> requested_chunk = snapshot_sender_.chunk_of(message.origin, message.version, index, now);
     if (!requested_chunk) {
-      // The snapshot has expired or the request is wrong. Either way, restart the transfer.
+      // This node has no such chunk, for example because the snapshot has expired. Restart the transfer.
       const origin_record* const origin = table_.find(message.origin.node);
       if (origin != nullptr && origin->id == message.origin && origin->complete) {
         send(from, snapshot_sender_.first_chunk(table_, *origin, message.version, now));
@@ -143,7 +144,7 @@ void replicator::state::handle(const origin_id& from, const want_chunks& message
 }
 
 std::uint8_t replicator::state::hops_needed() const {
-  // Each hop multiplies the number of nodes reached. Three extra hops make up for nodes that are reached repeatedly.
+  // Each hop multiplies the number of nodes reached. Three extra hops make up for relays to nodes already reached.
   std::uint8_t hops = 3;
   for (std::size_t reached = options_.push_fan_out; reached < members_.up_count(); reached *= options_.relay_fan_out) {
     ++hops;
@@ -154,7 +155,7 @@ std::uint8_t replicator::state::hops_needed() const {
 void replicator::state::push_own(ready& out) {
   const std::vector<own_operation> pending = std::exchange(to_push_, {});
   if (pending.empty() || members_.up_count() == 0) return;
-  // With `origin_only` relayed updates are not trusted, so send to every peer directly.
+  // Under `origin_only`, nodes do not trust relayed updates, so send to every peer directly.
   const bool sends_to_all =
       members_.up_count() <= options_.push_peers_max || options_.taken_from == news_source::origin_only;
   const std::uint8_t hops = sends_to_all ? 0 : hops_needed();
@@ -179,7 +180,8 @@ void replicator::state::relay(ready& out) {
   for (pending_relay& pending : std::exchange(to_relay_, {})) {
     std::vector<origin_id> to = members_.pick(options_.relay_fan_out, random_, pending.from, pending.part.origin);
     if (!to.empty()) {
-      pending.part.remaining = 0;  // Otherwise the receivers would ask this node for operations that it may still lack.
+      // `remaining` tells the receivers to ask this node for later operations, which it may not have yet.
+      pending.part.remaining = 0;
       out.messages.push_back({std::move(to), update_of(std::move(pending.part), pending.hops)});
     }
   }

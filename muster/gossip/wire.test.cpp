@@ -17,7 +17,7 @@ origin_id some_origin() { return {node_id{some_text()}, incarnation{some_number(
 
 summary some_summary() { return {version{some_number()}, some_number(), some_number()}; }
 
-/// Draws from few values, so that consecutive registrations often have equal fields.
+/// Draws from few values, because the codec omits fields that repeat from one registration to the next.
 registration some_registration() {
   return {some_text(),
           {shared_text{*rc::gen::element<std::string>("/user/a", "/user/b", "")},
@@ -145,7 +145,8 @@ TEST(gossip_codec, refuses_inconsistent_fields) {
   EXPECT_FALSE(decode(encode(chunk{make_origin("A", 1), {}, /*index=*/3, /*count=*/3, {}})))
       << "a chunk beyond the last";
   EXPECT_FALSE(decode(encode(want_chunks{make_origin("A", 1), {}, {wire_chunks_max}})));
-  update update{0, {{make_origin("A", 1), true, version{}, {{{shared_text{"k"}, {}}, true}}, {}, 0}}};
+  update update{
+      0, {{make_origin("A", 1), /*is_snapshot=*/true, version{}, {{{shared_text{"k"}, {}}, /*removes=*/true}}, {}, 0}}};
   EXPECT_FALSE(decode(encode(update))) << "a removal in a part with is_snapshot set";
   update.parts[0].is_snapshot = false;
   update.parts[0].base = version{~std::uint64_t{0}};
@@ -153,7 +154,7 @@ TEST(gossip_codec, refuses_inconsistent_fields) {
 }
 
 TEST(gossip_codec, does_not_allocate_for_a_count_that_exceeds_the_input) {
-  // The first update claims 2^40 parts. The second has one part, which claims 2^40 operations.
+  // Both inputs are `update` messages. The first claims 2^40 parts; the second, one part with 2^40 operations.
   EXPECT_FALSE(decode(bytes{1, 0, 0, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20}));
   EXPECT_FALSE(decode(bytes{1, 0, 0, 1, 0, 1, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20}));
 }
@@ -161,7 +162,8 @@ TEST(gossip_codec, does_not_allocate_for_a_count_that_exceeds_the_input) {
 TEST(gossip_codec, shares_the_text_of_consecutive_operations) {
   update sent{0, {{}}};
   for (const char* const key : {"a", "b"}) {
-    sent.parts[0].operations.push_back({{shared_text{key}, {shared_text{"/user/x"}, 1, shared_text{"api"}}}, false});
+    sent.parts[0].operations.push_back(
+        {{shared_text{key}, {shared_text{"/user/x"}, 1, shared_text{"api"}}}, /*removes=*/false});
   }
   sent.parts[0].after.version = version{2};
   const auto decoded = decode(encode(sent));
@@ -177,6 +179,7 @@ TEST(gossip_golden_file, holds_every_kind_of_message) {
   const origin_id a = make_origin("A", 5);
   buckets hashes;
   hashes.hashes[255] = 1;
+  // An `update` is {hops, {{origin, is_snapshot, base, {{registration, removes}}, after, remaining}}}.
   tests::expect_golden<message>(
       "gossip-1",
       {{"update", update{3, {{a, false, version{298}, {{first, false}, {second, true}}, after, 1}}}},
@@ -185,7 +188,7 @@ TEST(gossip_golden_file, holds_every_kind_of_message) {
        {"root", root{0x1122334455667788}},
        {"buckets", hashes},
        {"digest", digest{node_hash{1}, node_hash{2}, {{a, version{9}, false}, {make_origin("B", 6), {}, true}}}},
-       {"greeting", greeting{after, true}},
+       {"greeting", greeting{after, /*wants_reply=*/true}},
        {"want", want{{{a, version{300}}}}},
        {"chunk", chunk{a, after, 1, 2, {first, second}}},
        {"want_chunks", want_chunks{a, version{300}, {1, 200}}},
