@@ -61,7 +61,7 @@ void origin_table::drop(const node_id& node) {
 }
 
 void origin_table::toggle_hash(const origin_record& origin) {
-  // Adds the origin's hash to the root and bucket hashes, or removes it if it is in them: XOR is its own inverse.
+  // XOR is its own inverse: one call adds the origin to the root and bucket hashes, and the next call removes it.
   const std::uint64_t hash = origin_hash(origin.name_hash, origin.id.incarnation, origin.current.version);
   root_ ^= hash;
   buckets_[bucket_of(origin.name_hash)] ^= hash;
@@ -117,7 +117,7 @@ bool origin_table::try_add(origin_record& origin, const registration& registrati
   const registration_table::slot& slot =
       registrations_.at(registrations_.add(origin.number, origin.stored, registration, hash));
   origin.checksum += hash;
-  // Use the slot's texts, not those of `registration`, so that consumers of the change share memory with the table.
+  // Use the slot's strings, not those of `registration`, so that the reported change shares memory with the table.
   changes_.record({slot.key, origin.id, slot.entry, /*vanished=*/false}, hash);
   return true;
 }
@@ -171,7 +171,7 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
     }
     running_summary = {version{running_summary.version.value() + 1}, origin.stored.count, origin.checksum};
     // Each log entry holds the count and checksum of the origin's registrations after the operation. If this node lacks
-    // some of the registrations, it cannot compute these values, so it logs nothing for peers.
+    // some of the registrations, it cannot compute these values, so it does not log the operation.
     if (origin.complete) origin.last_logged = log_.append(operation, running_summary, origin.last_logged);
   }
   set_current(origin, after);

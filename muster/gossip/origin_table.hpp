@@ -25,21 +25,22 @@ struct origin_record {
   /// The version of this copy, with the count and checksum of the registrations that the origin had at that version.
   /// If `complete` is set, the stored registrations have this count and checksum.
   summary current;
-  std::uint64_t checksum{0};  ///< of the stored registrations
-  registration_table::chain stored;
-  operation_log::position last_logged{0};  ///< the origin's latest operation in the log; 0 if there is none to send
-  registration_table::owner number{0};
-  /// False if registrations were left out because of a bound, or if they do not match `current`. Such a copy is never
-  /// sent to peers.
+  std::uint64_t checksum{0};               ///< the sum of the hashes of the stored registrations
+  registration_table::chain stored;        ///< the list of the stored registrations
+  operation_log::position last_logged{0};  ///< the origin's latest logged operation; 0 if none can be sent to peers
+  registration_table::owner number{0};     ///< identifies the origin in the `registration_table`
+  /// False if registrations were left out because of a limit in `options`, or if the stored ones do not match
+  /// `current`. An incomplete copy is never sent to peers.
   bool complete{true};
   /// Whether fetching the registrations again may complete the copy. False if a registration was too long.
   bool is_repairable{false};
 };
 
 /// The registrations of all origins as known to this node: the state that gossip replicates. It has no notion of peers
-/// or time. Hashes are updated with each change, so comparing equal states is cheap.
+/// or time. Each change updates `root_hash`, so two nodes can compare their tables by comparing that one number.
 ///
-/// An origin at version 0 is equivalent to an absent one.
+/// An origin's *version* counts its *operations*, each of which adds or removes one registration. An origin at version
+/// 0 is equivalent to an absent one.
 class origin_table {
  public:
   explicit origin_table(const options& options);
@@ -56,9 +57,9 @@ class origin_table {
 
   enum class outcome : std::uint8_t {
     done,
-    left_out,        ///< registrations over a local bound were skipped; the rest was applied
+    left_out,        ///< registrations that exceed a limit in `options` were not stored; the rest was applied
     diverged,        ///< the stored registrations do not match the count or checksum in `current`
-    complete_again,  ///< nothing is left out any more
+    complete_again,  ///< the copy was incomplete, and now matches `current`
   };
 
   /// Why this registration would be left out; empty if it would not.
@@ -68,18 +69,20 @@ class origin_table {
   /// Applies the operations that follow the origin's current version. `after` has the origin's version, count and
   /// checksum after the last one.
   [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const summary& after);
-  /// Applies a local operation. An addition must have no `rejection_reason`. Returns the updated `own.current`.
+  /// Applies an operation that this node makes. Before an addition, the caller must check that `rejection_reason` is
+  /// empty. Returns the updated `own.current`.
   const summary& apply_local(origin_record& own, operation operation);
   /// Replaces the origin's registrations with a snapshot.
   [[nodiscard]] outcome install(origin_record& origin, std::span<const registration> content,
                                 const summary& snapshot_summary);
 
   [[nodiscard]] bool contains(const origin_record& origin, std::string_view key, const entry& entry) const;
-  /// The reason for the last `left_out`.
+  /// The `rejection_reason` of the last registration that was left out.
   [[nodiscard]] const std::string& last_rejection() const noexcept { return last_rejection_; }
   [[nodiscard]] std::uint64_t left_out_total() const noexcept { return left_out_total_; }
 
   [[nodiscard]] std::uint64_t root_hash() const noexcept { return root_; }
+  /// Origins are divided into buckets by `name_hash`. Each hash is like `root_hash`, but covers only one bucket.
   [[nodiscard]] const std::array<std::uint64_t, bucket_count>& bucket_hashes() const noexcept { return buckets_; }
   /// The records whose `name_hash` is in this range, sorted by that hash and then by name.
   [[nodiscard]] std::vector<const origin_record*> between(node_hash first, node_hash last) const;
@@ -99,7 +102,7 @@ class origin_table {
   };
 
   [[nodiscard]] std::vector<hash_entry>::const_iterator position_of(node_hash name_hash, const node_id& node) const;
-  /// Returns false if the registration exceeds a bound and was left out.
+  /// Returns false if the registration exceeds a limit and was left out.
   bool try_add(origin_record& origin, const registration& registration, std::uint64_t hash);
   void remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
   void remove_all(origin_record& origin);
@@ -110,7 +113,7 @@ class origin_table {
   registration_table registrations_;
   operation_log log_;
   change_set changes_;
-  std::vector<std::unique_ptr<origin_record>> records_;  ///< indexed by origin number; null if unused
+  std::vector<std::unique_ptr<origin_record>> records_;  ///< indexed by `origin_record::number`; null if unused
   std::vector<registration_table::owner> free_numbers_;
   std::vector<hash_entry> by_name_hash_;
   std::uint64_t root_{0};

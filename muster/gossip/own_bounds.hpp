@@ -9,9 +9,9 @@
 
 namespace muster::gossip {
 
-/// Checks a new local registration against the per-node bounds, for callers that count registrations themselves instead
-/// of asking `gossip::replicator`. `count` is how many registrations the node has. Fails with `invalid_argument` for an
-/// empty key or path, or with `limit_exceeded` and a message that names the bound.
+/// Checks whether this node may make one more registration, without needing a `gossip::replicator`. `count` is how many
+/// registrations the node has already. Fails with `invalid_argument` for an empty key or path. Fails with
+/// `limit_exceeded` if the key, path or type is too long, or if `count` has reached `registrations_per_origin_max`.
 [[nodiscard]] result<void> check_own_bounds(const options& bounds, const shared_text& key, const entry& entry,
                                             std::int64_t count);
 

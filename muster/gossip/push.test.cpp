@@ -1,4 +1,4 @@
-// A local change is immediately visible locally and pushed to peers.
+// When a node adds or removes a registration, it sees the change immediately and pushes it to its peers.
 
 #include <gtest/gtest.h>
 
@@ -64,7 +64,7 @@ TEST_F(push, a_redundant_add_or_remove_changes_nothing) {
   net_.start_all(2);
   net_.add("A", "api");
   const auto before = net_.at("A").messages_sent;
-  EXPECT_FALSE(*net_.gossip("A").add("api", network::entry_for("api", 1)));
+  EXPECT_FALSE(*net_.gossip("A").add("api", network::entry_for("api", /*incarnation_number=*/1)));
   EXPECT_FALSE(net_.gossip("A").remove("api", network::entry_for("api", 2))) << "another incarnation of the actor";
   EXPECT_FALSE(net_.gossip("A").remove("none", network::entry_for("api", 1)));
   net_.pump(net_.at("A"));
@@ -224,7 +224,7 @@ class infection : public ::testing::Test {
     net_.run(seconds{3});
     net_.on_send = [this](const origin_id& from, const origin_id& to, const message& content) {
       if (std::holds_alternative<update>(content)) {
-        ++updates_[from];
+        ++updates_sent_by_[from];
         updates_to_origin_ += to.node.view() == "A" ? 1U : 0U;
       }
     };
@@ -235,7 +235,7 @@ class infection : public ::testing::Test {
   }
 
   network net_;
-  std::map<origin_id, std::size_t> updates_;
+  std::map<origin_id, std::size_t> updates_sent_by_;
   std::size_t updates_to_origin_{0};
 };
 
@@ -243,7 +243,7 @@ TEST_F(infection, reaches_nearly_all_nodes_without_a_timer_and_then_stops) {
   net_.add("A", "news");
   net_.settle();
   EXPECT_GE(nodes_with("news"), nodes * 9 / 10);
-  for (const auto& [origin, update_count] : updates_) {
+  for (const auto& [origin, update_count] : updates_sent_by_) {
     EXPECT_LE(update_count, origin.node.view() == "A" ? net_.settings.push_fan_out : net_.settings.relay_fan_out)
         << fmt::format("{}", origin);
   }
@@ -258,8 +258,13 @@ TEST_F(infection, reaches_all_nodes_through_periodic_state_comparisons_when_mess
 
 TEST_F(infection, a_hop_count_from_a_peer_is_capped) {
   update excessive{/*hops=*/255,
-                   {{make_origin("A", 1), false, version{0}, {{{shared_text{"k"}, some_entry("/x")}, false}}, {}, 0}}};
-  excessive.parts[0].after = {version{1}, 1, 0};
+                   {{make_origin("A", 1),
+                     /*is_snapshot=*/false,
+                     /*base=*/version{0},
+                     {{{shared_text{"k"}, some_entry("/x")}, /*removes=*/false}},
+                     /*after=*/{},
+                     /*remaining=*/0}}};
+  excessive.parts[0].after = {version{1}, /*count=*/1, /*checksum=*/0};
   std::uint8_t hops_max = 0;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
     if (const auto* const relayed = std::get_if<update>(&content)) hops_max = std::max(hops_max, relayed->hops);

@@ -11,13 +11,13 @@
 
 namespace muster::gossip {
 
-/// One message, to be sent to every member in `to`. Encode it once, and keep the order of messages per member.
+/// One message, to be sent to every member in `to`. Encode it once. Send each member its messages in order.
 struct outgoing {
   std::vector<origin_id> to;
   gossip::message message;
 };
 
-/// A registration, made by any node, has appeared in this node's view or vanished from it.
+/// This node has added or removed a registration: one of its own, or its copy of another node's.
 struct change {
   shared_text key;
   origin_id origin;
@@ -27,10 +27,11 @@ struct change {
   friend bool operator==(const change&, const change&) = default;
 };
 
+/// Why this node needs a new incarnation.
 enum class forgotten_reason : std::uint8_t {
-  forgotten,   ///< a member refuses this incarnation: it was removed while it was running
+  forgotten,   ///< a member has removed this node from the cluster, and refuses its current incarnation
   superseded,  ///< a member knows a later incarnation under this node's name
-  impostor,    ///< a member knows operations of this incarnation that this node never made
+  impostor,    ///< a member knows changes that are attributed to this incarnation, but this node never made them
 };
 
 [[nodiscard]] std::string_view to_string(forgotten_reason value) noexcept;
@@ -46,29 +47,29 @@ struct forgotten_self {
 /// The kinds of `event`. An *origin* is one incarnation of a node, and owns the registrations that it makes.
 enum class event_kind : std::uint8_t {
   forgotten_self,       ///< see `ready::forgotten_self`
-  origin_superseded,    ///< a later incarnation replaced the origin, whose entries were dropped
-  origin_forgotten,     ///< a removed member's entries were dropped
-  forgotten_came_back,  ///< a forgotten incarnation reappeared and was refused
-  over_bound,           ///< an origin's registrations exceed a local bound; the excess is left out
+  origin_superseded,    ///< a later incarnation replaced the origin, whose registrations were dropped
+  origin_forgotten,     ///< a member was removed from the cluster, and its registrations were dropped
+  forgotten_came_back,  ///< a removed incarnation reappeared and was refused
+  over_bound,           ///< an origin's registrations exceed a limit in `options`; the excess is not stored
   within_bounds_again,  ///< this node again holds all registrations of an origin, after `over_bound` or `diverged`
   diverged,             ///< the copy of an origin's registrations has a wrong count or checksum; it is fetched again
   malformed,            ///< a member sent an invalid message, which was dropped
-  transfer_failed,      ///< a chunked transfer stalled; it restarts when this node next compares with a peer
+  transfer_failed,      ///< fetching an origin's registrations in chunks stalled; anti-entropy starts it again
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;
 
-/// An event for the operator's log. Repeats are suppressed for a while.
+/// An event for the operator's log. Most kinds are reported at most once a minute for each node.
 struct event {
   event_kind kind{};
   origin_id origin;     ///< the origin that the event is about, if any
   std::string message;  ///< readable without the other fields
 };
 
-/// The effects that the caller of `poll_ready` must carry out. The caller may handle the fields in any order. If local
-/// consumers should see the changes before peers do, handle `changes` before `messages`.
+/// The effects that the caller of `replicator::poll_ready` must carry out. The caller may handle the fields in any
+/// order. If this node's subscribers should see the changes before peers do, handle `changes` before `messages`.
 struct ready {
-  /// The net changes since the last `poll_ready`. Opposite changes cancel out.
+  /// The changes since the last `poll_ready`. An addition and a removal of the same registration cancel out.
   std::vector<change> changes;
   std::vector<outgoing> messages;
   std::optional<gossip::forgotten_self> forgotten_self;

@@ -36,7 +36,7 @@ class registration_table {
     shared_text key;
     gossip::entry entry;
     owner owner_number{0};
-    std::uint32_t hash{0};  ///< cached for the index
+    std::uint32_t hash{0};  ///< the slot's hash in `index_`, stored to avoid computing it again
     slot_number next_of_key{none};
     slot_number previous_of_key{none};
     slot_number next_of_owner{none};
@@ -47,7 +47,7 @@ class registration_table {
   registration_table(const registration_table&) = delete;
   registration_table& operator=(const registration_table&) = delete;
 
-  /// In `find` and `add`, `hash` is the result of `hash_of` for the registration.
+  /// Returns `none` if the registration does not exist. Here and in `add`, `hash` is the registration's `hash_of`.
   [[nodiscard]] slot_number find(owner owner_number, std::string_view key, const entry& entry,
                                  std::uint64_t hash) const;
   /// The registration must not exist yet.
@@ -92,6 +92,7 @@ class registration_table {
     slot_number first{none};
     std::uint32_t count{0};
   };
+  /// The key for looking up a registration in `index_`, which stores only slot numbers.
   struct probe {
     owner owner_number;
     std::string_view key;

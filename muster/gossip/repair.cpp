@@ -15,11 +15,11 @@ namespace muster::gossip {
 
 namespace {
 
-/// With more origins than this, the hashes of buckets take fewer bytes than digests of all origins.
+/// With more origins than this, a `buckets` message is smaller than a `digest` that lists all origins.
 constexpr std::size_t origins_without_buckets_max = 64;
 
-/// How long digests list the incarnation of a removed node as forgotten, for peers that have not learned of the removal
-/// yet.
+/// For this long after a node is removed, digests list it as forgotten. Otherwise peers that have not learned of the
+/// removal yet would send its registrations again.
 constexpr duration forgotten_listing_period{std::chrono::minutes{1}};
 
 constexpr node_hash last_hash{~std::uint64_t{0}};
@@ -80,9 +80,9 @@ void replicator::state::send_digests(const origin_id& to, node_hash first, node_
   std::size_t used_bytes = message_overhead_bytes;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const auto& [name_hash, line] = lines[i];
-    used_bytes += encoded_bytes_max(line.origin) + 10;  // 10 for the version
-    // Never split the digest between two origins with the same `name_hash`. Both parts would
-    // cover that hash, and each would seem to lack one of the origins.
+    used_bytes += encoded_bytes_max(line.origin) + 10;  // the version takes at most 10 bytes
+    // Keep origins with the same `name_hash` in one digest. A digest covers a range of hashes, and its receiver assumes
+    // that this node lacks every origin in that range that the digest does not list.
     if (used_bytes > options_.message_bytes_max && i > 0 && name_hash != lines[i - 1].first) {
       part.last = node_hash{name_hash.value() - 1};
       send(to, std::exchange(part, digest{name_hash, last, {}}));
@@ -113,7 +113,7 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
       continue;
     }
     if (local_copy != nullptr && line.origin.incarnation < local_copy->id.incarnation) {
-      continue;  // the peer knows only an earlier incarnation, so the loop below offers it the later one
+      continue;  // the peer knows only an earlier incarnation, so the next loop offers the later one to the peer
     }
     listed_incarnations[line.origin.node] = line.origin.incarnation;
     if (local_copy != nullptr && local_copy->id == line.origin && line.version < local_copy->current.version) {
@@ -181,9 +181,9 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
     send_missing(to, origin, peer_version, budget_bytes, now);
     return;
   }
-  // This node has the setting `origin_only`. A peer that has it too would refuse relayed operations, so send only the
-  // version. That peer then asks the origin. A peer with `any_member` sees a gap, and gets the operations by sending
-  // this node a `want`.
+  // Here `options::taken_from` is `origin_only`, and the operations are another node's. A peer with the same setting
+  // would refuse them, so send only the origin's version. Such a peer then asks the origin for the operations. A peer
+  // with `any_member` sees from the version that it is behind, and asks this node.
   const std::size_t size = message_overhead_bytes + encoded_bytes_max(origin.id);
   if (size <= budget_bytes) {
     budget_bytes -= size;
@@ -215,7 +215,8 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
         part.after = (*missing)[i]->after;
       }
       budget_bytes -= std::min(budget_bytes, used_bytes);
-      // If the budget is used up, the receiver requests the rest after this part arrives, which paces the transfer.
+      // If the budget is used up, tell the receiver how many operations remain. The receiver requests them when this
+      // part arrives, so a slow receiver is not flooded.
       part.remaining =
           budget_bytes < options_.message_bytes_max ? origin.current.version.value() - part.after.version.value() : 0;
       send_answer(to, std::move(part), used_bytes);
@@ -241,8 +242,8 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
 
 void replicator::state::send_answer(const origin_id& to, origin_update part, std::size_t part_bytes) {
   // Combine small answers to one peer into one message.
-  const bool is_open = open_answer_bytes_ > 0 && !outbox_.empty() && outbox_.back().to.front() == to;
-  if (auto* const last = is_open ? std::get_if<update>(&outbox_.back().message) : nullptr;
+  const bool can_append = open_answer_bytes_ > 0 && !outbox_.empty() && outbox_.back().to.front() == to;
+  if (auto* const last = can_append ? std::get_if<update>(&outbox_.back().message) : nullptr;
       last != nullptr && open_answer_bytes_ + part_bytes <= options_.message_bytes_max) {
     last->parts.push_back(std::move(part));
     open_answer_bytes_ += part_bytes;
@@ -269,12 +270,12 @@ void replicator::state::heal(instant now) {
         table_.registrations().key_count() + missing_count > options_.keys_max) {
       continue;
     }
-    // Prefer to ask the origin itself. `retry_delay` limits the traffic if the registrations of an origin never match
-    // its `summary`, the count and checksum that it announces.
-    const auto others = members_.pick(1, random_, self_, record->id);
-    if (members_.is_up(record->id) || (!others.empty() && is_trusted_source(others.front(), record->id))) {
+    // Prefer to ask the origin itself. `retry_delay` limits the traffic in case fetching never helps, because the
+    // origin announces a count or checksum that does not match its registrations.
+    const auto random_peers = members_.pick(1, random_, self_, record->id);
+    if (members_.is_up(record->id) || (!random_peers.empty() && is_trusted_source(random_peers.front(), record->id))) {
       not_before = now + retry_delay;
-      request_operations(members_.is_up(record->id) ? record->id : others.front(), record->id, version{0}, now);
+      request_operations(members_.is_up(record->id) ? record->id : random_peers.front(), record->id, version{0}, now);
     }
   }
 }

@@ -1,5 +1,5 @@
-// Nodes periodically compare their registrations, and so find lost changes and send them again. An *origin* is a node
-// incarnation together with the registrations that it has made.
+// Nodes periodically compare their registrations, to find lost changes and send them again. An *origin* is a node
+// incarnation together with the registrations that it has made. An *operation* adds or removes one of them.
 
 #include <gtest/gtest.h>
 
@@ -14,8 +14,8 @@ using std::chrono::seconds;
 
 class repair : public ::testing::Test {
  protected:
-  /// Adds registrations on the node `name`, and drops the messages that announce them. Peers learn them at the next
-  /// comparison.
+  /// Registers the keys numbered `first` to `end` - 1 on the node `name`, and drops the messages that announce them.
+  /// Peers learn of the registrations at the next comparison.
   void add_silently(const std::string& name, int first, int end) {
     for (int i = first; i < end; ++i) {
       ASSERT_TRUE(net_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
@@ -30,7 +30,7 @@ class repair : public ::testing::Test {
       counter += std::holds_alternative<Kind>(content) ? 1U : 0U;
     };
   }
-  [[nodiscard]] std::size_t count_on(const std::string& name) { return net_.gossip(name).registration_count(); }
+  [[nodiscard]] std::size_t registrations_on(const std::string& name) { return net_.gossip(name).registration_count(); }
 
   network net_;
 };
@@ -92,7 +92,13 @@ TEST_F(repair, operations_that_arrive_a_second_time_are_applied_once) {
   net_.link_faults.lost_percent = 0;
   ASSERT_EQ(operations.size(), 4U);
   const std::size_t changes = net_.at("B").changes;
-  update late_update{0, {{net_.at("A").id, false, version{0}, operations, {version{4}, 2, 0}, 0}}};
+  update late_update{/*hops=*/0,
+                     {{net_.at("A").id,
+                       /*is_snapshot=*/false,
+                       /*base=*/version{0},
+                       operations,
+                       {version{4}, /*count=*/2, /*checksum=*/0},
+                       /*remaining=*/0}}};
   for (const operation& operation : {operations[2], operations[3]}) {  // only "b" and "c" stay registered
     late_update.parts[0].after.checksum += hash_of(operation.registration.key.view(), operation.registration.entry);
   }
@@ -122,7 +128,7 @@ TEST_F(repair, a_gap_longer_than_the_log_is_filled_by_sending_all_registrations_
   net_.settings.log_operations_max = 10;
   net_.start_all(2);
   add_silently("A", 0, 50);
-  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 50; }, seconds{4}));
+  ASSERT_TRUE(net_.run_until([&] { return registrations_on("B") == 50; }, seconds{4}));
   EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 1U);
 }
 
@@ -134,7 +140,7 @@ TEST_F(repair, a_short_gap_is_filled_from_the_log) {
   net_.settle();
   add_silently("A", 0, 5);
   std::size_t bytes_sent = net_.at("A").bytes_sent;
-  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 505; }, seconds{4}));
+  ASSERT_TRUE(net_.run_until([&] { return registrations_on("B") == 505; }, seconds{4}));
   bytes_sent = net_.at("A").bytes_sent - bytes_sent;
   EXPECT_LT(bytes_sent, 600U);
   EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
@@ -152,7 +158,7 @@ TEST_F(repair, a_transfer_of_all_registrations_applies_removals_that_the_log_has
     net_.remove("A", fmt::format("k{}", i));
   }
   net_.link_faults.lost_percent = 0;
-  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 10; }, seconds{4}));
+  ASSERT_TRUE(net_.run_until([&] { return registrations_on("B") == 10; }, seconds{4}));
   EXPECT_EQ(net_.at("B").changes, 30U) << "20 appeared, 10 vanished; the others were not reported again";
 }
 
@@ -199,7 +205,7 @@ TEST_F(in_chunks, an_origin_that_changes_during_the_transfer_appears_consistentl
     ASSERT_TRUE(net_.gossip("A").remove(fmt::format("key-{}", i), some_entry("/user/a")));
     ASSERT_TRUE(net_.gossip("A").add(fmt::format("late-{}", i), some_entry("/user/a")));
     net_.pump(net_.at("A"));
-    const std::size_t visible_count = count_on("B");
+    const std::size_t visible_count = registrations_on("B");
     EXPECT_TRUE(visible_count == 0 || visible_count == 3000) << visible_count;
   }
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{5}));
@@ -211,13 +217,14 @@ TEST_F(in_chunks, a_transfer_survives_loss_duplication_and_reordering) {
   net_.start("B");
   net_.link_faults = {.lost_percent = 20, .duplicated_percent = 20, .delay_max = milliseconds{20}, .in_order = false};
   net_.join_all();
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal() && count_on("B") == 3000; }, seconds{60}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal() && registrations_on("B") == 3000; }, seconds{60}));
 }
 
 TEST_F(in_chunks, another_peer_takes_over_a_stalled_transfer) {
   net_.start_all(3);
   add_silently("A", 0, 3000);
-  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 3000 && count_on("C") == 3000; }, seconds{10}));
+  ASSERT_TRUE(
+      net_.run_until([&] { return registrations_on("B") == 3000 && registrations_on("C") == 3000; }, seconds{10}));
   net_.start("D");
   net_.introduce("D", "A");
   net_.introduce("A", "D");
@@ -225,8 +232,8 @@ TEST_F(in_chunks, another_peer_takes_over_a_stalled_transfer) {
   net_.pause("A");
   net_.introduce("D", "B");
   net_.introduce("B", "D");
-  EXPECT_EQ(count_on("D"), 0U);
-  EXPECT_TRUE(net_.run_until([&] { return count_on("D") == 3000; }, seconds{30}));
+  EXPECT_EQ(registrations_on("D"), 0U);
+  EXPECT_TRUE(net_.run_until([&] { return registrations_on("D") == 3000; }, seconds{30}));
   net_.resume("A");
   net_.run(seconds{5});
   EXPECT_TRUE(net_.all_equal());
@@ -244,7 +251,7 @@ TEST_F(in_chunks, a_transfer_restarts_after_its_snapshot_expired) {
   net_.run(seconds{10});
   add_silently("A", 3000, 3100);
   net_.resume("B");
-  EXPECT_TRUE(net_.run_until([&] { return count_on("B") == 3100; }, seconds{60}));
+  EXPECT_TRUE(net_.run_until([&] { return registrations_on("B") == 3100; }, seconds{60}));
 }
 
 TEST_F(in_chunks, one_snapshot_serves_all_receivers) {
@@ -263,20 +270,20 @@ TEST_F(in_chunks, one_snapshot_serves_all_receivers) {
   }
   net_.run(seconds{3});
   for (const char* const name : {"B", "C", "D"}) {
-    EXPECT_EQ(count_on(name), 3003U);
+    EXPECT_EQ(registrations_on(name), 3003U);
   }
   EXPECT_EQ(versions.size(), 1U);
 }
 
-// A still stores the snapshot of its first transfer to B, but B has a later version by now. If A sent that snapshot
-// again, B would drop it each time and never catch up.
+// B needs a snapshot of A's registrations for the second time. A still stores the first one, but B already has a later
+// version. If A sent the stored snapshot again, B would drop it each time and never catch up.
 TEST_F(in_chunks, a_receiver_ahead_of_the_old_snapshot_gets_a_new_one) {
-  net_.settings.log_operations_max = 10'000;  // covers everything since the snapshot
+  net_.settings.log_operations_max = 10'000;  // A reuses a snapshot only if its log has all later operations
   net_.start("A");
   add_silently("A", 0, 3000);
   net_.start("B");
   net_.join_all();
-  ASSERT_TRUE(net_.run_until([&] { return count_on("B") == 3000; }, seconds{10}));
+  ASSERT_TRUE(net_.run_until([&] { return registrations_on("B") == 3000; }, seconds{10}));
   net_.add("A", "beyond");
   net_.settle();
   ASSERT_TRUE(net_.has_key("B", "beyond"));
@@ -304,7 +311,7 @@ TEST_F(in_chunks, chunks_with_a_wrong_count_or_checksum_are_dropped_and_fetched_
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
   net_.run(seconds{3});
   EXPECT_FALSE(net_.has_key("B", "forged"));
-  EXPECT_EQ(count_on("B"), 300U);
+  EXPECT_EQ(registrations_on("B"), 300U);
 }
 
 TEST_F(repair, a_large_answer_is_given_in_bounded_pieces) {
@@ -314,17 +321,19 @@ TEST_F(repair, a_large_answer_is_given_in_bounded_pieces) {
   net_.add("A", "first");
   net_.settle();
   add_silently("A", 0, 3000);
-  // The gap triggers a request.
+  // From this update, B sees that it has missed operations, and requests them.
   net_.add("A", "last");
-  std::size_t turn_bytes = 0;
-  std::size_t turn_bytes_max = 0;
+  std::size_t bytes_since_poll = 0;
+  std::size_t bytes_per_poll_max = 0;
   net_.on_send = [&](const origin_id& from, const origin_id&, const message& content) {
-    turn_bytes += from == net_.at("A").id ? encode(content).size() : 0;
+    bytes_since_poll += from == net_.at("A").id ? encode(content).size() : 0;
   };
-  net_.after_turn = [&](network::node&) { turn_bytes_max = std::max(turn_bytes_max, std::exchange(turn_bytes, 0)); };
+  net_.after_turn = [&](network::node&) {
+    bytes_per_poll_max = std::max(bytes_per_poll_max, std::exchange(bytes_since_poll, 0));
+  };
   net_.settle();
-  EXPECT_EQ(count_on("B"), 3002U);
-  EXPECT_LE(turn_bytes_max, 16'384U);
+  EXPECT_EQ(registrations_on("B"), 3002U);
+  EXPECT_LE(bytes_per_poll_max, 16'384U);
   EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
 }
 
@@ -349,7 +358,7 @@ TEST_F(repair, a_long_partition_heals) {
   EXPECT_FALSE(net_.all_equal());
   net_.heal_all();
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{20}));
-  EXPECT_EQ(count_on("B"), 200U);
+  EXPECT_EQ(registrations_on("B"), 200U);
 }
 
 TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_listed) {
@@ -388,11 +397,11 @@ TEST_F(repair, digests_of_origins_with_long_names_are_split_and_still_cover_all_
   for (const std::string& name : names) {
     net_.gossip("B").handle_member_up(net_.at(name).id, net_.now());
   }
-  // Drop B's `greeting` messages to these nodes. Their answers would make B fetch registrations without a digest.
+  // Drop B's greetings to the 60 nodes. If those nodes answered, B would fetch their registrations without a digest.
   (void)net_.gossip("B").poll_ready();
   net_.introduce("A", "B");
   net_.introduce("B", "A");
-  EXPECT_TRUE(net_.run_until([&] { return count_on("B") == 60; }, seconds{30}));
+  EXPECT_TRUE(net_.run_until([&] { return registrations_on("B") == 60; }, seconds{30}));
   for (auto& [name, node_entry] : net_.nodes()) {
     EXPECT_LE(node_entry.longest_message, 8192U) << name;
   }
@@ -417,8 +426,8 @@ TEST_F(repair, a_digest_is_answered_with_missing_updates_and_a_request_for_newer
               digest{node_hash{0}, last, {{net_.at("B").id, version{1}, /*is_forgotten=*/false}}});
   EXPECT_EQ(answers, (std::vector{std::pair{true, net_.at("A").id}, std::pair{false, net_.at("B").id}}));
   answers.clear();
-  // A does not send an origin's registrations if the digest lists that origin as forgotten, or if the hash of the
-  // origin's name (its `name_hash`) is outside the digest's range.
+  // Node A answers neither of these digests. The first lists A as forgotten (removed from the cluster). The second
+  // covers only nodes whose names hash to 0, which excludes A.
   net_.inject("A", net_.at("B").id, digest{node_hash{0}, last, {{net_.at("A").id, version{}, /*is_forgotten=*/true}}});
   net_.inject("A", net_.at("B").id, digest{node_hash{0}, node_hash{0}, {}});
   EXPECT_TRUE(answers.empty());

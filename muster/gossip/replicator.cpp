@@ -164,8 +164,8 @@ void replicator::state::handle_message(const origin_id& from, const message& con
   ++counters_.messages_received;
   if (!members_.contains(from)) {
     // A `forgotten` message says that its sender has removed this node's incarnation. Accept it even from a non-member,
-    // because two nodes may have removed each other. If they answered it with another `forgotten`, they would do so
-    // forever; if they ignored it, neither would take a new incarnation.
+    // because two nodes may have removed each other. If each answered with another `forgotten`, the exchange would
+    // never end. If both ignored the message, neither would take a new incarnation.
     if (const auto* const refusal = std::get_if<forgotten>(&content)) {
       handle(from, *refusal, now);
       return;
@@ -200,7 +200,7 @@ void replicator::state::handle_tick(instant now) {
   remind_refused_members(now);
   heal(now);
   if (const auto peer = members_.pick(1, random_, self_, self_); !peer.empty()) compare_with(peer.front());
-  // 10% jitter keeps the nodes out of lockstep.
+  // Vary the interval by up to 10%, so that the nodes do not all send at the same time.
   const auto interval = static_cast<std::uint64_t>(options_.gossip_interval.count());
   next_comparison_ =
       now + duration{static_cast<duration::rep>(interval - interval / 10 + random_.below(interval / 5 + 1))};
@@ -218,12 +218,13 @@ instant replicator::state::next_deadline() const {
 ready replicator::state::poll_ready() {
   ready out;
   out.changes = table_.changes().take();
-  // Send updates before greetings. A greeting states this node's version, so a peer that got it first would request the
-  // updates that are already on their way.
+  // Send updates before greetings. A greeting states this node's version, so a peer that got the greeting first would
+  // request updates that are already on their way.
   push_own(out);
   relay(out);
   std::ranges::move(std::exchange(outbox_, {}), std::back_inserter(out.messages));
   open_answer_bytes_ = 0;
+  // Pack the requests for missing operations into `want` messages. Each line of a `want` asks about one origin.
   for (auto& [to, lines] : std::exchange(wants_, {})) {
     constexpr std::size_t lines_in_a_message_max = 256;
     constexpr std::size_t version_bytes_max = 10;

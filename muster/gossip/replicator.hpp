@@ -20,11 +20,11 @@ namespace muster::gossip {
 /// Totals since the start. An *origin* is one incarnation of a node. An *operation* adds or removes one registration.
 struct counters {
   std::uint64_t messages_received{0};
-  std::uint64_t messages_dropped{0};        ///< from non-members, or malformed
-  std::uint64_t origins_refused{0};         ///< parts of messages about an unknown or forgotten origin
-  std::uint64_t operations_applied{0};      ///< single operations of other origins
+  std::uint64_t messages_dropped{0};        ///< messages that were malformed or came from a non-member
+  std::uint64_t origins_refused{0};         ///< parts of messages that were ignored: their origin is not a member
+  std::uint64_t operations_applied{0};      ///< operations of other origins, not counting full copies
   std::uint64_t full_copies_installed{0};   ///< complete copies of another origin's registrations
-  std::uint64_t gaps_seen{0};               ///< operations that arrived before their predecessors
+  std::uint64_t gaps_seen{0};               ///< updates that were not applied because earlier ones were missing
   std::uint64_t comparisons_begun{0};       ///< how often this node sent its `root_hash` to a peer
   std::uint64_t comparisons_different{0};   ///< how often a peer's root hash differed from this node's
   std::uint64_t registrations_left_out{0};  ///< not stored, because a limit in `options` was reached
@@ -35,27 +35,27 @@ struct origin_status {
   origin_id origin;
   gossip::version version;
   std::size_t registrations{0};
-  bool complete{true};  ///< false if registrations were left out because of a bound, or the copy has diverged
+  bool complete{true};  ///< false if registrations were left out because of a limit, or the count or checksum is wrong
 };
 
-/// Replicates the registrations of a cluster on one node. A sans-IO object owned by one strand.
+/// Replicates the registrations of a cluster. Each node has one replicator. It does no I/O, and is not thread-safe.
 ///
 /// It stores the registrations of all members, pushes local changes to peers, and repairs losses. Inputs are `add`,
-/// `remove` and `handle_*`; `poll_ready` returns the effects as data. After any number of inputs (a *turn*) the driver
-/// runs:
+/// `remove` and `handle_*`; `poll_ready` returns the effects as data. After any number of inputs, the calling code
+/// (the *driver*) runs:
 ///
 ///     auto effects = gossip.poll_ready();
 ///     show(effects.changes); send(effects.messages); ...
 ///     wake_at(gossip.next_deadline());   // then handle_tick
 ///
-/// Trust: `from` is the member that the transport authenticated, and the driver passes in only messages of members.
-/// Members may relay each other's registrations unless `options::taken_from` forbids it. Registrations are accepted
-/// only for the exact incarnation passed to `handle_member_up`.
+/// The replicator trusts the `from` argument of `handle_message`. The transport must authenticate the sender, and the
+/// driver must pass in only messages of cluster members. Members may relay each other's registrations unless
+/// `options::taken_from` forbids it. Registrations are accepted only for the incarnation passed to `handle_member_up`.
 ///
 /// Invariants:
-/// - an origin's version never decreases, and its visible registrations are those of that version (except any over a
-///   local bound; see `origin_status::complete`);
-/// - forgotten (see `forget`), superseded and unknown incarnations have no visible registrations;
+/// - an origin's version never decreases, and its visible registrations are those of that version (except any that
+///   exceed a limit in `options`; see `origin_status::complete`);
+/// - an incarnation has no visible registrations if it is unknown, was passed to `forget`, or has a known successor;
 /// - a local change is visible here immediately, and is sent with the next `poll_ready`.
 class replicator {
  public:
@@ -69,25 +69,25 @@ class replicator {
 
   // --- this node's registrations ---
 
-  /// Returns false if the registration already exists. Fails with `limit_exceeded` (naming the bound) or
+  /// Returns false if the registration already exists. Fails with `limit_exceeded` (naming the limit) or
   /// `invalid_argument` (empty key or path), and then changes nothing.
   [[nodiscard]] result<bool> add(const shared_text& key, const entry& entry);
   [[nodiscard]] result<bool> add(std::string_view key, const entry& entry) { return add(shared_text{key}, entry); }
   /// Returns false if the registration does not exist.
   bool remove(const shared_text& key, const entry& entry);
   bool remove(std::string_view key, const entry& entry) { return remove(shared_text{key}, entry); }
-  /// Removes up to `count_max` of the oldest registrations. Returns how many are left.
+  /// Removes up to `count_max` of this node's own registrations, oldest first. Returns how many remain.
   std::size_t remove_oldest(std::size_t count_max);
   /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Call it
   /// when the cluster no longer accepts the current incarnation. It also stops refusing the members that were passed
-  /// to `forget`, because this node may have removed them only for being cut off from them. Fails with
-  /// `invalid_argument` unless `next` exceeds the current incarnation and `forgotten_self::above`.
+  /// to `forget`, because they may be alive: perhaps this node was the one that was cut off. Fails with
+  /// `invalid_argument` unless `next` exceeds both the current incarnation and `forgotten_self::above`.
   [[nodiscard]] result<void> reincarnate(incarnation next);
 
   // --- members, as reported by the driver ---
 
   /// Starts sending changes to the member. A higher incarnation replaces the known one immediately, and a lower one is
-  /// ignored. A forgotten incarnation is refused with a `forgotten` message.
+  /// ignored. An incarnation that was passed to `forget` is refused with a `forgotten` message.
   void handle_member_up(const origin_id& origin, instant now);
   /// Sends the member a greeting, which states the version of this node's registrations. The greeting is sent after all
   /// pending local changes. The member requests the changes that it lacks, and sends a greeting back.
@@ -118,7 +118,7 @@ class replicator {
   void for_each_key(const std::function<void(const shared_text& key, std::size_t entries)>& visit) const;
   [[nodiscard]] std::size_t key_count() const noexcept;
   [[nodiscard]] std::size_t registration_count() const noexcept;
-  /// Visits a node's registrations; oldest first if they arrived as single operations.
+  /// Visits the registrations that `node` has made, in the order in which this node stored them.
   void for_each_registration(const node_id& node,
                              const std::function<void(const shared_text&, const entry&)>& visit) const;
   [[nodiscard]] std::optional<origin_status> status_of(const node_id& node) const;
