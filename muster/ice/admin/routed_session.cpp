@@ -22,12 +22,12 @@ bool was_closed_gracefully(const Ice::ConnectionPtr& connection) {
   return true;
 }
 
-// Ends the client's session at the router, if the router still listens.
+// Asks the Glacier2 router to end its own session with the client. Failures are ignored.
 void destroy_router_session(const std::shared_ptr<Glacier2::SessionControlPrx>& control) {
   try {
     if (control) control->destroyAsync([] {}, [](const std::exception_ptr&) {});
   } catch (const Ice::CommunicatorDestroyedException&) {
-    // This replica is shutting down. The router notices that when it sends its next request.
+    // This replica is shutting down. The router will find out when its next request fails.
   }
 }
 
@@ -72,7 +72,7 @@ void routed_session::handle_closed(const Ice::ConnectionPtr& connection) {
   ports_.service.sessions().renew({id_});
 }
 
-// --- Checks ---
+// --- Checks that the router still has the session ---
 
 void routed_session::handle_session_timeout() {
   if (control_) return ping();
@@ -116,8 +116,8 @@ void routed_session::give_up(event warning, const std::string& reason) {
 void routed_session::handle_ended() {
   has_ended_ = true;
   ports_.watch->remove(std::exchange(connection_, nullptr), id_);
-  // A client can destroy this session but keep its session with the router. The router must then stop letting it
-  // call the objects that it had allocated.
+  // A client can destroy this session but keep its session with the router. The client must then lose access to
+  // the objects that it had allocated, so remove them from the router's filters.
   update_filters(/*done=*/{});
 }
 

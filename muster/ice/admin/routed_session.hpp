@@ -16,18 +16,18 @@ struct session_router {
   duration check_interval{};
 };
 
-/// Ties a session to its router. Only the router sees all of the client's requests, and it destroys the session when
-/// the client is gone. So the session lives as long as the router keeps it:
+/// A session that was made through a Glacier2 router. The router destroys the session when the client is gone. The
+/// replica sees only some of the client's requests, so it checks on the router instead of the client:
 ///
-/// - The router's `SessionControl` (its control) is pinged after each `check_interval` without a request, and when the
-///   router's connection closes. Two failures in a row end the session.
-/// - Without a control, the session ends if the router's connection closes and no request comes on another connection
-///   in time: within `check_interval`, or within 24 hours after a graceful close.
+/// - If the router has passed a `SessionControl`, the replica pings that object after each `check_interval` without a
+///   request, and when the router's connection closes. Two failed pings in a row end the session.
+/// - Otherwise the session ends `check_interval` after the router's connection has closed (24 hours after a graceful
+///   close). A request on a new connection cancels this deadline.
 ///
 /// All member functions but `handle_request` must be called on the strand. None of them waits for the router.
 class routed_session : public std::enable_shared_from_this<routed_session> {
  public:
-  /// `service` and `log` must live until Ice's run time has made its last callback.
+  /// This object's dependencies. `service` and `log` must live until Ice has run its last callback.
   struct ports {
     registry::service& service;
     event_log& log;
@@ -44,10 +44,11 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   void handle_session_timeout();
   void handle_ended();
 
-  /// From the next `update_filters` on, the router lets the client call only `permanent_entries` and what the
-  /// session has allocated.
+  /// Restricts the client to the objects that `permanent_entries` match and those that the session has allocated.
+  /// The restriction reaches the router with the next `update_filters`.
   void enable_filters(session::filter_entries permanent_entries);
-  /// See `filter_updates::update`. Without filters it succeeds immediately. A failure ends the session.
+  /// Brings the router's filters up to date, and then calls `done`, which may be empty. A failure ends the session.
+  /// If filters are not enabled, this function succeeds immediately.
   void update_filters(filter_updates::update_done done);
 
  private:
@@ -64,8 +65,8 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   const std::shared_ptr<Glacier2::SessionControlPrx> control_;
   const duration check_interval_;
   std::shared_ptr<filter_updates> filters_;
-  Ice::ConnectionPtr connection_;      ///< carried the router's last request; null once it has closed
-  instant give_up_at_{instant_never};  ///< used only without a control
+  Ice::ConnectionPtr connection_;      ///< the connection of the router's last request; null once it has closed
+  instant give_up_at_{instant_never};  ///< when the session ends; used only if `control_` is null
   bool is_pinging_{false};
   bool has_missed_ping_{false};
   bool has_ended_{false};

@@ -37,7 +37,7 @@ void client_session_servant::releaseObjectAsync(Ice::Identity id, done response,
       [self = shared_from_this(), id, response = std::move(response),
        exception = std::move(exception)](const result<void>& outcome) {
         if (!outcome) return exception(to_allocation_exception(outcome.error(), id));
-        self->confirm(event{severity::info, "object_released"}, id, response, exception);
+        self->trace_and_respond(event{severity::info, "object_released"}, id, response, exception);
       });
 }
 
@@ -56,18 +56,18 @@ std::function<void(const result<bytes>&)> client_session_servant::allocation_cal
     const auto proxy = to_proxy(self->host_->communicator(), *encoded);
     if (!proxy) return exception(to_allocation_exception(proxy.error(), id));
     const auto respond = [response, object = *proxy] { response(object); };
-    self->confirm(event{severity::info, "object_allocated"}, (*proxy)->ice_getIdentity(), respond, exception);
+    self->trace_and_respond(event{severity::info, "object_allocated"}, (*proxy)->ice_getIdentity(), respond, exception);
   };
 }
 
-void client_session_servant::confirm(event trace, const Ice::Identity& id, const done& response,
-                                     const exception_callback& exception) const {
+void client_session_servant::trace_and_respond(event trace, const Ice::Identity& id, const done& response,
+                                               const exception_callback& exception) const {
   if (host_->settings().trace.object > 1) {
     host_->log().write(trace.with("object", catalog::to_text(catalog::view_of(id))).with("user", session_.user));
   }
   if (!routed_) return response();
   routed_->update_filters([response, exception](const result<void>& outcome) {
-    outcome ? response() : exception(to_allocation_exception(outcome.error(), {}));
+    outcome ? response() : exception(to_allocation_exception(outcome.error(), /*id=*/{}));
   });
 }
 

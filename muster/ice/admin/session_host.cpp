@@ -28,10 +28,10 @@ struct session_host::session_objects {
   Ice::Identity session;
   std::optional<Ice::Identity> admin;
   std::shared_ptr<admin_access> access;
-  std::shared_ptr<routed_session> routed;  // null unless a router has made the session
+  std::shared_ptr<routed_session> routed;  // null unless the session was made through a Glacier2 router
 
-  // The filter entries that a router keeps for as long as the session lasts.
-  [[nodiscard]] session::filter_entries permanent_filter(const std::string& instance) const {
+  // The identities and categories that a Glacier2 router lets the client call for as long as the session lasts.
+  [[nodiscard]] session::filter_entries permanent_filter_entries(const std::string& instance) const {
     using registry::process_kind;
     using session::filter_kind;
     session::filter_entries entries{{filter_kind::identity, "Query", instance},
@@ -56,28 +56,28 @@ struct session_host::session_objects {
     try {
       adapter->remove(object);
     } catch (const Ice::LocalException&) {
-      // The adapter is destroyed, and its objects with it.
+      // The adapter has been destroyed, which has already removed the object.
     }
   }
 };
 
-// `id` is set, and the objects are served, only once the session is created.
+// Until `sessions().create` has succeeded, `id` is not set and `objects` are not added to their adapter.
 struct session_host::session_state {
   open_request request;
   session::session_id id{};
   session_objects objects;
 };
 
-session_host::session_host(const servant_context& adapters, std::shared_ptr<registry::administration> administration)
-    : settings_{adapters.settings},
-      communicator_{adapters.communicator},
-      service_{adapters.service},
+session_host::session_host(const servant_context& context, std::shared_ptr<registry::administration> administration)
+    : settings_{context.settings},
+      communicator_{context.communicator},
+      service_{context.service},
       administration_{std::move(administration)},
-      router_{admin_router::serve(adapters, administration_)},
-      server_adapter_{adapters.server},
-      background_{adapters.background},
-      locator_{adapters.locator},
-      log_{adapters.log},
+      router_{admin_router::serve(context, administration_)},
+      server_adapter_{context.server},
+      background_{context.background},
+      locator_{context.locator},
+      log_{context.log},
       watch_{std::make_shared<connection_watch>(sessions(), session_timeout())} {}
 
 void session_host::trace(std::string_view event_name, session::session_kind kind, const std::string& user) const {
@@ -103,25 +103,25 @@ duration session_host::session_timeout() const {
 }
 
 std::shared_ptr<Ice::Object> session_host::with_keep_alive(std::shared_ptr<Ice::Object> servant) const {
-  // An empty owner matches every caller.
+  // `owned_object` serves only its owner, but an empty `session_owner` matches every caller.
   return std::make_shared<owned_object>(
       session_owner{}, std::move(servant),
       [watch = watch_](const Ice::Current& current) { watch->handle_request(current); });
 }
 
 void session_host::open(open_request request, open_done on_opened, exception_callback on_failed) {
-  // A master that has stepped down would end a client's session immediately, and could not tell the client why. So
-  // refuse the session here, with the reason.
+  // Client sessions need the master, and `master_name` is empty if this master has stepped down. A new session would
+  // then end immediately, and the client would not learn why. So refuse the session here, with the reason.
   if (const auto replica_state = service_.current();
       request.kind == session::session_kind::client && replica_state->master_name.empty()) {
     return on_failed(to_permission_denied("client session creation is only allowed with the master registry: " +
                                           replica_state->trouble));
   }
   session_objects objects{request.adapter, new_identity(settings_.instance_name)};
-  const auto state = std::make_shared<session_state>(session_state{std::move(request), {}, std::move(objects)});
+  const auto state = std::make_shared<session_state>(session_state{std::move(request), /*id=*/{}, std::move(objects)});
   const auto self = shared_from_this();
-  // An idle Ice 3.8 client sends a heartbeat after 30 s, which equals the default timeout. The heartbeat could thus
-  // come just too late, so the session ends only after one and a half times the timeout.
+  // An idle Ice 3.8 client sends a heartbeat after 30 s, which equals the default session timeout. The heartbeat
+  // could thus come just too late, so the session ends only after one and a half times the timeout.
   registry::session_registry::request create_request{.kind = state->request.kind,
                                                      .user = state->request.user,
                                                      .timeout = session_timeout() * 3 / 2,
@@ -160,7 +160,7 @@ void session_host::begin(session_state& state, const open_done& on_opened, const
   if (request.owner.connection) watch_->add_client(request.owner.connection, state.id);
   if (!routed) return on_opened(proxy);
   if (is_client ? settings_.sessions.filters_clients : settings_.sessions.filters_administrators) {
-    routed->enable_filters(state.objects.permanent_filter(settings_.instance_name));
+    routed->enable_filters(state.objects.permanent_filter_entries(settings_.instance_name));
   }
   routed->update_filters([proxy, on_opened, on_failed](const result<void>& outcome) {
     outcome ? on_opened(proxy) : on_failed(to_permission_denied(outcome.error().message));
@@ -189,8 +189,8 @@ std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::reques
   };
   const auto add = [&](const std::shared_ptr<Ice::Object>& object, const Ice::Identity& id) {
     const auto proxy = request.adapter->add(std::make_shared<owned_object>(request.owner, object, on_request), id);
-    // A Glacier2 router that owns a session is recognised by its certificate, if it has sent one. It can send that
-    // certificate only over TLS, so the proxies that the router gets must have only TLS endpoints.
+    // If a Glacier2 router has sent a certificate, the session's objects accept only requests with that certificate.
+    // The router can send it only over TLS, so the router's proxies must have only TLS endpoints.
     return request.owner.certificate.empty() ? proxy : with_secure_endpoints_only(proxy);
   };
   const auto self = shared_from_this();

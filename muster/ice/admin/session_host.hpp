@@ -20,11 +20,11 @@ namespace muster::ice {
 
 class admin_router;
 
-/// Makes sessions and serves their objects. When a session ends, for whatever reason, its objects are removed. Any
-/// thread may call it, and it never blocks.
+/// Makes sessions and serves their Ice objects. When a session ends, for whatever reason, its objects are removed. Any
+/// thread may call the member functions, and they never block.
 class session_host : public std::enable_shared_from_this<session_host> {
  public:
-  session_host(const servant_context& adapters, std::shared_ptr<registry::administration> administration);
+  session_host(const servant_context& context, std::shared_ptr<registry::administration> administration);
 
   struct open_request {
     session::session_kind kind{};
@@ -40,7 +40,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   /// Makes a session. Calls one of the two callbacks once, on the strand or within this call.
   void open(open_request request, open_done on_opened, exception_callback on_failed);
 
-  /// A callback that calls `on_failed`. With `Trace.Session` it first logs that the user gets no session, and why.
+  /// Wraps `on_failed`. If `Trace.Session` is on, the wrapper first logs why the user is denied a session.
   [[nodiscard]] exception_callback with_denial_trace(session::session_kind kind, const std::string& user,
                                                      exception_callback on_failed);
 
@@ -53,7 +53,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   [[nodiscard]] registry::administration& administration() const noexcept { return *administration_; }
   [[nodiscard]] const config::registry_settings& settings() const noexcept { return settings_; }
   [[nodiscard]] const Ice::CommunicatorPtr& communicator() const noexcept { return communicator_; }
-  /// Not a Glacier2 router: it forwards requests to `Ice.Admin` objects.
+  /// The servant that forwards requests to `Ice.Admin` objects. It is not a Glacier2 router.
   [[nodiscard]] admin_router& router() const noexcept { return *router_; }
   [[nodiscard]] const Ice::ObjectAdapterPtr& server_adapter() const noexcept { return server_adapter_; }
   [[nodiscard]] executor& background() const noexcept { return background_; }

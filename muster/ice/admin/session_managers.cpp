@@ -14,18 +14,18 @@ namespace {
 using session_reply = std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)>;
 using failure_callback = std::function<void(std::exception_ptr)>;
 
-// How often the registry checks that a router still uses an idle session, if the registry's sessions have no timeout.
+// How often the registry checks that a router still uses an idle session. Applies if no session timeout is set.
 constexpr duration default_check_interval = std::chrono::seconds{30};
 
 session_owner router_as_owner(const Ice::Current& current) {
-  auto route = remote_address(current.con);
+  auto address_text = remote_address(current.con);
   // A router with Glacier2.AddConnectionContext passes on its client's address.
   const auto host = current.ctx.find("_con.remoteAddress");
   const auto port = current.ctx.find("_con.remotePort");
   if (host != current.ctx.end() && port != current.ctx.end()) {
-    route = fmt::format("{}:{} via {}", host->second, port->second, route);
+    address_text = fmt::format("{}:{} via {}", host->second, port->second, address_text);
   }
-  return {/*connection=*/nullptr, peer_certificate(current.con), std::move(route)};
+  return {/*connection=*/nullptr, peer_certificate(current.con), std::move(address_text)};
 }
 
 std::exception_ptr cannot_create(const std::string& reason) {
@@ -47,8 +47,8 @@ void open_routed_session(const std::shared_ptr<session_host>& host, session_host
 // Asks the Glacier2 router for its session timeout, and then opens the session. This function runs on a dispatch
 // thread, which must not block, so it asks asynchronously. The router's answer also proves that its `SessionControl` is
 // reachable. The registry later pings that object to check that the session is still in use.
-void create_routed_session(const std::shared_ptr<session_host>& host, session_host::open_request request,
-                           session_router router, session_reply response, failure_callback exception) {
+void query_router_then_open_session(const std::shared_ptr<session_host>& host, session_host::open_request request,
+                                    session_router router, session_reply response, failure_callback exception) {
   exception = host->with_denial_trace(request.kind, request.user, std::move(exception));
   router.check_interval = host->session_timeout() > duration::zero() ? host->session_timeout() : default_check_interval;
   if (!router.control) {
@@ -89,8 +89,8 @@ result<std::string> subject_in(const Glacier2::SSLInfo& info) {
 
 void session_manager::createAsync(std::string user, std::shared_ptr<Glacier2::SessionControlPrx> control,
                                   session_reply response, failure_callback exception, const Ice::Current& current) {
-  create_routed_session(host_, {kind_, std::move(user), adapter_, router_as_owner(current), {}},
-                        {current.con, std::move(control)}, std::move(response), std::move(exception));
+  query_router_then_open_session(host_, {kind_, std::move(user), adapter_, router_as_owner(current), /*router=*/{}},
+                                 {current.con, std::move(control)}, std::move(response), std::move(exception));
 }
 
 void ssl_session_manager::createAsync(Glacier2::SSLInfo info, std::shared_ptr<Glacier2::SessionControlPrx> control,
@@ -101,8 +101,8 @@ void ssl_session_manager::createAsync(Glacier2::SSLInfo info, std::shared_ptr<Gl
     on_failed(cannot_create(user ? "empty user DN" : user.error().message));
     return;
   }
-  create_routed_session(host_, {kind_, *std::move(user), adapter_, router_as_owner(current), {}},
-                        {current.con, std::move(control)}, std::move(response), std::move(exception));
+  query_router_then_open_session(host_, {kind_, *std::move(user), adapter_, router_as_owner(current), /*router=*/{}},
+                                 {current.con, std::move(control)}, std::move(response), std::move(exception));
 }
 
 }  // namespace muster::ice

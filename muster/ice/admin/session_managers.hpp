@@ -9,8 +9,8 @@
 
 namespace muster::ice {
 
-/// Makes sessions for the clients of a Glacier2 router (`Glacier2.SessionManager`). The router has already checked the
-/// users. This servant trusts every caller, so the registry serves it only on separate endpoints, if those are set.
+/// Makes sessions for the clients of a Glacier2 router (`Glacier2.SessionManager`). The router authenticates the
+/// users, and this servant trusts every caller. So the servant has its own endpoints, and exists only if they are set.
 class session_manager final : public Glacier2::SessionManager {
  public:
   session_manager(std::shared_ptr<session_host> host, session::session_kind kind, Ice::ObjectAdapterPtr adapter)
@@ -26,7 +26,7 @@ class session_manager final : public Glacier2::SessionManager {
   const Ice::ObjectAdapterPtr adapter_;
 };
 
-/// Like `session_manager`, for clients that the router knows by their certificate.
+/// Like `session_manager`, for clients that the router has authenticated by their certificate.
 class ssl_session_manager final : public Glacier2::SSLSessionManager {
  public:
   ssl_session_manager(std::shared_ptr<session_host> host, session::session_kind kind, Ice::ObjectAdapterPtr adapter)

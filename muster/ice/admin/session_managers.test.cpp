@@ -17,14 +17,14 @@ namespace {
 using Glacier2::CannotCreateSessionException;
 using ::testing::HasSubstr;
 
-config::property_map with_managers(const config::property_map& extra = {}) {
+config::property_map properties_with_managers(const config::property_map& extra = {}) {
   auto properties = open_access_properties({{"IceGrid.Registry.SessionManager.Endpoints", "tcp -h 127.0.0.1"},
                                             {"IceGrid.Registry.AdminSessionManager.Endpoints", "tcp -h 127.0.0.1"}});
   for (const auto& [name, value] : extra) properties[name] = value;
   return properties;
 }
 
-/// A fake of the router's `SessionControl`. The test decides when it answers.
+/// A fake of the router's `SessionControl`. The test decides when `getSessionTimeout` answers.
 class session_control final : public Glacier2::SessionControl {
  public:
   using timeout_reply = std::function<void(int seconds)>;
@@ -63,7 +63,7 @@ class session_managers : public ::testing::Test {
   }
 
   // The verifier timeout also limits how long the registry waits for a router to report its session timeout.
-  administered_replica master_{with_managers({{"Muster.Registry.VerifierTimeout", "1000"}})};
+  administered_replica master_{properties_with_managers({{"Muster.Registry.VerifierTimeout", "1000"}})};
   administrator joe_{master_};
   const Ice::CommunicatorHolder router_{Ice::InitializationData{}};
   Ice::ObjectAdapterPtr router_adapter_ = router_->createObjectAdapterWithEndpoints("Router", "tcp -h 127.0.0.1");
@@ -86,7 +86,7 @@ TEST_F(session_managers, are_registered_and_answer) {
 
 TEST_F(session_managers, make_sessions_even_if_the_router_passes_no_session_control) {
   const auto session =
-      Ice::checkedCast<IceGrid::AdminSessionPrx>(manager("AdminSessionManager")->create("joe", nullptr));
+      Ice::checkedCast<IceGrid::AdminSessionPrx>(manager("AdminSessionManager")->create("joe", /*control=*/nullptr));
   ASSERT_NE(session, nullptr);
   const auto admin = session->getAdmin();
   const auto expected = master_.admin_session_manager->createProxy(admin->ice_getIdentity())->ice_toString();
@@ -96,18 +96,19 @@ TEST_F(session_managers, make_sessions_even_if_the_router_passes_no_session_cont
   session->destroy();
   EXPECT_THROW(session->ice_ping(), Ice::ObjectNotExistException);
   EXPECT_THROW(admin->ice_ping(), Ice::ObjectNotExistException);
-  EXPECT_NE(Ice::checkedCast<IceGrid::SessionPrx>(manager("SessionManager")->create("joe", nullptr)), nullptr);
+  EXPECT_NE(Ice::checkedCast<IceGrid::SessionPrx>(manager("SessionManager")->create("joe", /*control=*/nullptr)),
+            nullptr);
 }
 
 TEST_F(session_managers, serve_others_while_they_wait_for_a_router) {
   router_adapter_->activate();
   auto pending = manager("AdminSessionManager")->createAsync("slow", control_proxy_);
-  auto respond = control_->timeout_request.get_future();
-  ASSERT_EQ(respond.wait_for(std::chrono::seconds{20}), std::future_status::ready);
-  const auto other = manager("AdminSessionManager")->create("quick", nullptr);
+  auto timeout_responder = control_->timeout_request.get_future();
+  ASSERT_EQ(timeout_responder.wait_for(std::chrono::seconds{20}), std::future_status::ready);
+  const auto other = manager("AdminSessionManager")->create("quick", /*control=*/nullptr);
   EXPECT_NO_THROW(other->destroy());
   EXPECT_NO_THROW(joe_.session()->destroy());
-  respond.get()(/*seconds=*/0);
+  timeout_responder.get()(/*seconds=*/0);
   const auto session = pending.get();
   ASSERT_NE(session, nullptr);
   EXPECT_NO_THROW(session->ice_ping());
@@ -125,7 +126,7 @@ TEST_F(session_managers, end_a_session_that_its_router_has_forgotten) {
 }
 
 TEST_F(session_managers, refuse_a_session_if_the_router_does_not_answer) {
-  // The router's adapter accepts connections, but dispatches no requests.
+  // This test does not activate `router_adapter_`, so the adapter dispatches no requests.
   EXPECT_THAT(reason_of<CannotCreateSessionException>(
                   [&] { (void)manager("AdminSessionManager")->create("joe", control_proxy_); }),
               HasSubstr("Timeout"));
@@ -141,15 +142,15 @@ TEST_F(session_managers, refuse_a_certificate_that_cannot_be_read) {
   Glacier2::SSLInfo info;
   info.certs = {"no certificate"};
   const auto ssl_manager = manager<Glacier2::SSLSessionManagerPrx>("AdminSSLSessionManager");
-  EXPECT_THAT(reason_of<CannotCreateSessionException>([&] { (void)ssl_manager->create(info, nullptr); }),
+  EXPECT_THAT(reason_of<CannotCreateSessionException>([&] { (void)ssl_manager->create(info, /*control=*/nullptr); }),
               HasSubstr("cannot be read"));
 }
 
 TEST(session_managers_of_a_slave, serve_administrators_only) {
   auto content = std::make_shared<tests::store_content>();
   { administered_replica master{open_access_properties(), content}; }  // leaves data for the slave to start with
-  administered_replica slave{with_managers({{"IceGrid.Registry.ReplicaName", "S1"},
-                                            {"Ice.Default.Locator", "T/Locator:tcp -h 127.0.0.1 -p 1"}}),
+  administered_replica slave{properties_with_managers({{"IceGrid.Registry.ReplicaName", "S1"},
+                                                       {"Ice.Default.Locator", "T/Locator:tcp -h 127.0.0.1 -p 1"}}),
                              content};
   EXPECT_NE(slave.admin_session_manager->find({"AdminSessionManager-S1", "T"}), nullptr);
   EXPECT_NE(slave.admin_session_manager->find({"AdminSSLSessionManager-S1", "T"}), nullptr);

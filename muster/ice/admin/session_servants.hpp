@@ -12,8 +12,8 @@
 
 namespace muster::ice {
 
-/// An administrator's session. It gets only the requests of its owner (owned_object.hpp). When the session ends, the
-/// object is removed, so later calls throw `Ice::ObjectNotExistException`.
+/// An administrator's session. An `owned_object` wraps this servant and checks who may call it. When the session ends,
+/// the servant is removed, so later calls throw `Ice::ObjectNotExistException`.
 class admin_session_servant final : public IceGrid::AdminSession {
  public:
   admin_session_servant(std::shared_ptr<session_host> host, registry::requester session,
@@ -92,9 +92,10 @@ class client_session_servant final : public IceGrid::Session,
   [[nodiscard]] std::function<void(const result<bytes>&)> allocation_callback(const Ice::Identity& id,
                                                                               object_reply response,
                                                                               exception_callback exception);
-  /// Answers a call that has allocated or released the object `id`. If the session has a router, it first waits until
-  /// the router's filters are updated. Called on the strand.
-  void confirm(event trace, const Ice::Identity& id, const done& response, const exception_callback& exception) const;
+  /// Answers a call that has allocated or released the object `id`. If the session has a router, the answer is sent
+  /// after the router's filters are updated. Logs `trace` if `Trace.Object` is 2 or more. Called on the strand.
+  void trace_and_respond(event trace, const Ice::Identity& id, const done& response,
+                         const exception_callback& exception) const;
 
   const std::shared_ptr<session_host> host_;
   const registry::requester session_;

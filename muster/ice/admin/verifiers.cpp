@@ -18,13 +18,15 @@ using ssl_verifier_prx = std::shared_ptr<Glacier2::SSLPermissionsVerifierPrx>;
 class allow_all_users final : public permissions_verifier {
  public:
   void check(const std::string&, const std::string&, const Ice::Context&, verdict_done done) override {
-    done(verdict{true, {}});
+    done(verdict{/*is_allowed=*/true, /*reason=*/{}});
   }
 };
 
 class allow_all_connections final : public ssl_permissions_verifier {
  public:
-  void authorise(const Glacier2::SSLInfo&, const Ice::Context&, verdict_done done) override { done(verdict{true, {}}); }
+  void authorise(const Glacier2::SSLInfo&, const Ice::Context&, verdict_done done) override {
+    done(verdict{/*is_allowed=*/true, /*reason=*/{}});
+  }
 };
 
 class password_file_verifier final : public permissions_verifier {
@@ -36,7 +38,7 @@ class password_file_verifier final : public permissions_verifier {
       if (!accepted) {
         done(fail(std::move(accepted).error()));
       } else {
-        done(verdict{*accepted, {}});
+        done(verdict{*accepted, /*reason=*/{}});
       }
     });
   }
@@ -45,12 +47,12 @@ class password_file_verifier final : public permissions_verifier {
   const password_check check_password_;
 };
 
-// A verifier may refuse a user by its answer or by `PermissionDeniedException`. Any other exception is a failure.
+// `PermissionDeniedException` means that the verifier denies the user. Any other exception is reported as an error.
 void report_exception(const std::exception_ptr& exception, const verdict_done& done) {
   try {
     std::rethrow_exception(exception);
   } catch (const Glacier2::PermissionDeniedException& denial) {
-    done(verdict{false, denial.reason});
+    done(verdict{/*is_allowed=*/false, denial.reason});
   } catch (...) {
     done(fail(to_error(exception)));
   }
@@ -80,7 +82,7 @@ class remote_verifier final : public permissions_verifier {
              verdict_done done) override {
     call_verifier(
         [&](auto on_reply, auto on_failed) {
-          object_->checkPermissionsAsync(user, password, on_reply, on_failed, nullptr, context);
+          object_->checkPermissionsAsync(user, password, on_reply, on_failed, /*sent=*/nullptr, context);
         },
         std::move(done));
   }
@@ -94,9 +96,11 @@ class remote_ssl_verifier final : public ssl_permissions_verifier {
   explicit remote_ssl_verifier(ssl_verifier_prx object) : object_{std::move(object)} {}
 
   void authorise(const Glacier2::SSLInfo& connection, const Ice::Context& context, verdict_done done) override {
-    call_verifier([&](auto on_reply,
-                      auto on_failed) { object_->authorizeAsync(connection, on_reply, on_failed, nullptr, context); },
-                  std::move(done));
+    call_verifier(
+        [&](auto on_reply, auto on_failed) {
+          object_->authorizeAsync(connection, on_reply, on_failed, /*sent=*/nullptr, context);
+        },
+        std::move(done));
   }
 
  private:
@@ -133,8 +137,8 @@ class verifier_factory {
   }
 
  private:
-  // If the communicator has `property` with the value `proxy_text`, uses `propertyToProxy`, which also applies further
-  // properties of the proxy, such as `<property>.PreferSecure`.
+  // Parses `proxy_text`. `propertyToProxy` is preferred, because it also applies `<property>.PreferSecure` and the
+  // like. But it reads the communicator's `property`, so it is used only if that property equals `proxy_text`.
   [[nodiscard]] result<std::shared_ptr<Ice::ObjectPrx>> proxy_of(const std::string& property,
                                                                  const std::string& proxy_text) const {
     try {
@@ -225,7 +229,7 @@ std::string subject_of(const Ice::ConnectionPtr& connection) {
       if (tls && !tls->certs.empty()) return static_cast<std::string>(tls->certs.front()->getSubjectDN());
     }
   } catch (const Ice::Exception&) {
-    // The connection is closed, so no caller waits for the answer.
+    // The connection is closed. No reply can reach the peer, so an empty subject does no harm.
   }
   return {};
 }

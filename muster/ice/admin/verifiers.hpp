@@ -13,8 +13,8 @@
 
 namespace muster::ice {
 
-/// Checks a user against a password file. It does not block, and calls `done` once, on any thread. The
-/// `std::function` is empty if no file is configured.
+/// Checks a user against a password file. It does not block, and calls `done` once, on any thread. An empty
+/// `password_check` means that no file is configured.
 using password_check =
     std::function<void(std::string user, std::string password, std::function<void(result<bool> accepted)> done)>;
 
@@ -25,15 +25,15 @@ struct verifier_sources {
   std::shared_ptr<Ice::LocatorPrx> locator;
 };
 
-/// Makes a verifier from each verifier proxy in the settings. The proxies `<instance>/NullPermissionsVerifier` and
-/// `NullSSLPermissionsVerifier` accept every user. Any other proxy names an object that is called with a timeout.
-/// Without a proxy, a password file is used if there is one. If a proxy cannot be parsed, this function fails with
-/// `invalid_argument` and names the property.
+/// Makes the verifiers that the four `IceGrid.Registry.*PermissionsVerifier` properties name. The proxies
+/// `<instance>/NullPermissionsVerifier` and `<instance>/NullSSLPermissionsVerifier` accept every user. Any other proxy
+/// is called with a timeout. If a password verifier has no proxy, the password file from `sources` is used instead. If
+/// a proxy cannot be parsed, this function fails with `invalid_argument` and names the property.
 [[nodiscard]] result<permissions_verifiers> make_verifiers(const Ice::CommunicatorPtr& communicator,
                                                            const config::registry_settings& settings,
                                                            const verifier_sources& sources);
 
-/// The description of a connection for a verifier. Fails with `unsupported` for a connection without TLS.
+/// A connection's addresses, cipher and certificates. Fails with `unsupported` for a connection without TLS.
 [[nodiscard]] result<Glacier2::SSLInfo> ssl_info_of(const Ice::ConnectionPtr& connection);
 
 /// The subject of the peer's certificate as a distinguished name; empty without TLS or certificate.

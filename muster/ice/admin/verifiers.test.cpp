@@ -31,9 +31,9 @@ class scripted_verifier final : public Glacier2::PermissionsVerifier {
     }
   }
 
-  /// Answers the request that is still open. The communicator cannot be destroyed until then.
+  /// Answers the request of the user "silent", if there is one. Until then the communicator cannot be destroyed.
   void answer_pending() {
-    if (const auto answer = pending_.take()) answer(false, "");
+    if (const auto answer = pending_.take()) answer(/*is_allowed=*/false, /*reason=*/"");
   }
 
  private:
@@ -62,8 +62,8 @@ class verifiers : public ::testing::Test {
   void SetUp() override {
     settings_.instance_name = "T";
     settings_.requests.verifier_timeout = std::chrono::milliseconds{300};
-    adapter_ = holder_->createObjectAdapterWithEndpoints("Verifiers", "tcp -h 127.0.0.1");
-    object_ = adapter_->add(servant_, {"verifier", ""});
+    adapter_ = communicator_holder_->createObjectAdapterWithEndpoints("Verifiers", "tcp -h 127.0.0.1");
+    verifier_proxy_ = adapter_->add(servant_, {"verifier", ""});
     adapter_->activate();
   }
   void TearDown() override { servant_->answer_pending(); }
@@ -76,12 +76,12 @@ class verifiers : public ::testing::Test {
   }
 
   permissions_verifiers make() {
-    auto all_verifiers = make_verifiers(holder_.communicator(), settings_, sources_);
+    auto all_verifiers = make_verifiers(communicator_holder_.communicator(), settings_, sources_);
     EXPECT_TRUE(all_verifiers) << (all_verifiers ? "" : all_verifiers.error().message);
     return all_verifiers ? *all_verifiers : permissions_verifiers{};
   }
 
-  /// An error (false as a bool) means that the verifier gave no verdict. A denial is a verdict.
+  /// The result converts to true if the verifier has answered, even with a denial. Otherwise it holds an error.
   static result<verdict> ask(permissions_verifier& verifier, const std::string& user, const std::string& password) {
     std::promise<result<verdict>> promise;
     verifier.check(user, password, {{"tenant", "blue"}},
@@ -90,9 +90,9 @@ class verifiers : public ::testing::Test {
   }
 
   const std::shared_ptr<scripted_verifier> servant_ = std::make_shared<scripted_verifier>();
-  const Ice::CommunicatorHolder holder_{without_warnings()};
+  const Ice::CommunicatorHolder communicator_holder_{without_warnings()};
   Ice::ObjectAdapterPtr adapter_;
-  std::shared_ptr<Ice::ObjectPrx> object_;
+  std::shared_ptr<Ice::ObjectPrx> verifier_proxy_;
   config::registry_settings settings_;
   verifier_sources sources_;
 };
@@ -112,7 +112,7 @@ TEST_F(verifiers, accept_all_users_if_the_null_verifiers_are_configured) {
   ASSERT_NE(all_verifiers.admin, nullptr);
   EXPECT_TRUE(ask(*all_verifiers.admin, "anybody", "anything")->is_allowed);
   bool is_allowed = false;
-  all_verifiers.admin_ssl->authorise({}, {},
+  all_verifiers.admin_ssl->authorise(/*connection=*/{}, /*context=*/{},
                                      [&](result<verdict> answer) { is_allowed = answer && answer->is_allowed; });
   EXPECT_TRUE(is_allowed);
 }
@@ -124,7 +124,7 @@ TEST_F(verifiers, treat_the_null_verifier_of_another_instance_as_an_unknown_obje
 }
 
 TEST_F(verifiers, pass_on_an_objects_answer) {
-  settings_.client_permissions.verifier = object_->ice_toString();
+  settings_.client_permissions.verifier = verifier_proxy_->ice_toString();
   const auto all_verifiers = make();
   EXPECT_TRUE(ask(*all_verifiers.client, "joe", "right")->is_allowed);
   const auto denial = ask(*all_verifiers.client, "joe", "wrong");
@@ -137,7 +137,7 @@ TEST_F(verifiers, pass_on_an_objects_answer) {
 }
 
 TEST_F(verifiers, give_up_on_a_silent_object_after_the_timeout) {
-  settings_.client_permissions.verifier = object_->ice_toString();
+  settings_.client_permissions.verifier = verifier_proxy_->ice_toString();
   const auto all_verifiers = make();
   const auto answer = ask(*all_verifiers.client, "silent", "");
   ASSERT_FALSE(answer);
@@ -146,8 +146,8 @@ TEST_F(verifiers, give_up_on_a_silent_object_after_the_timeout) {
 
 TEST_F(verifiers, use_the_timeout_of_their_own_property) {
   settings_.requests.verifier_timeout = std::chrono::hours{1};
-  settings_.client_permissions.verifier = object_->ice_toString();
-  const auto properties = holder_->getProperties();
+  settings_.client_permissions.verifier = verifier_proxy_->ice_toString();
+  const auto properties = communicator_holder_->getProperties();
   properties->setProperty("IceGrid.Registry.PermissionsVerifier", settings_.client_permissions.verifier);
   properties->setProperty("IceGrid.Registry.PermissionsVerifier.InvocationTimeout", "50");
   const auto all_verifiers = make();
@@ -176,22 +176,22 @@ TEST_F(verifiers, use_the_password_file_only_without_a_proxy) {
   EXPECT_FALSE(ask(*all_verifiers.client, "joe", "right")->is_allowed);
   EXPECT_EQ(ask(*all_verifiers.client, "flood", "").error().code, errc::limit_exceeded);
 
-  settings_.client_permissions.verifier = object_->ice_toString();
+  settings_.client_permissions.verifier = verifier_proxy_->ice_toString();
   all_verifiers = make();
   EXPECT_TRUE(ask(*all_verifiers.client, "joe", "right")->is_allowed);
 }
 
 TEST_F(verifiers, with_a_proxy_that_cannot_be_read_name_its_property) {
   settings_.admin_permissions.ssl_verifier = "verifier:tcp -p nonsense";
-  const auto all_verifiers = make_verifiers(holder_.communicator(), settings_, sources_);
+  const auto all_verifiers = make_verifiers(communicator_holder_.communicator(), settings_, sources_);
   ASSERT_FALSE(all_verifiers);
   EXPECT_EQ(all_verifiers.error().code, errc::invalid_argument);
   EXPECT_NE(all_verifiers.error().message.find("IceGrid.Registry.AdminSSLPermissionsVerifier"), std::string::npos);
 }
 
 TEST_F(verifiers, get_no_description_of_a_connection_without_tls) {
-  object_->ice_ping();
-  const auto info = ssl_info_of(object_->ice_getConnection());
+  verifier_proxy_->ice_ping();
+  const auto info = ssl_info_of(verifier_proxy_->ice_getConnection());
   ASSERT_FALSE(info);
   EXPECT_EQ(info.error().message, "not ssl connection");
 }
