@@ -1,4 +1,4 @@
-// Sessions over real connections: which users get a session, which callers may use its objects, and how it ends.
+// Sessions over real connections: which users get a session, which callers may use its objects, and how a session ends.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -92,16 +92,17 @@ TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions
   auto& service = master_.replica.service();
   std::promise<void> lock_requested;
   std::promise<void> lock_acquired;
-  std::promise<void> change_proposed;
-  // Another session passes the lock check. Joe then acquires the lock before that session's change is applied, so the
-  // answer to Joe must wait for the change. The callbacks block the strand to force this order.
+  std::promise<void> change_may_proceed;
+  // Another session finds the update lock free and proposes a change. Joe acquires the lock before the change is
+  // applied, so the reply to his `startUpdate` must wait for the change. The callbacks force this order by blocking the
+  // replica's strand; `describe` is called only to run a callback there.
   service.sessions().when_not_locked(
       session::session_id{12345},
       [&] {
         lock_requested.get_future().wait();
         service.describe([&](const replication::status&) {
           lock_acquired.set_value();
-          change_proposed.get_future().wait();
+          change_may_proceed.get_future().wait();
         });
         service.propose(catalog::set_adapter{"late", "", catalog::encoded_proxy::indirect({"o", ""}, "")},
                         [](const result<replication::serial>& outcome) { EXPECT_TRUE(outcome); });
@@ -113,7 +114,7 @@ TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions
   lock_acquired.get_future().wait();
   (void)session->getReplicaName();  // This round trip gives a premature answer time to arrive.
   EXPECT_EQ(lock.wait_for(std::chrono::seconds{0}), std::future_status::timeout) << "the answer came too early";
-  change_proposed.set_value();
+  change_may_proceed.set_value();
   (void)lock.get();
   EXPECT_NE(service.current()->view.state.find_adapter("late"), nullptr);
 }
@@ -175,17 +176,17 @@ TEST_F(admin_session, calls_its_observer_while_another_session_makes_changes) {
 TEST_F(admin_session, reports_unknown_and_unreachable_owners_of_files) {
   const auto session = joe_.session();
   session->getAdmin()->addApplication(descriptor::sample::application("app"));
-  EXPECT_THROW((void)session->openRegistryStdErr("nobody", 5), IceGrid::RegistryNotExistException);
-  EXPECT_THROW((void)session->openNodeStdErr("nobody", 5), IceGrid::NodeNotExistException);
-  EXPECT_THROW((void)session->openNodeStdOut("node1", 5), IceGrid::NodeUnreachableException);
-  EXPECT_THROW((void)session->openServerLog("nobody", "/log", 5), IceGrid::ServerNotExistException);
-  EXPECT_THROW((void)session->openServerStdOut("nobody", 5), IceGrid::ServerNotExistException);
-  EXPECT_THROW((void)session->openServerStdErr("app-server1", 5), IceGrid::NodeUnreachableException);
+  EXPECT_THROW((void)session->openRegistryStdErr("nobody", /*count=*/5), IceGrid::RegistryNotExistException);
+  EXPECT_THROW((void)session->openNodeStdErr("nobody", /*count=*/5), IceGrid::NodeNotExistException);
+  EXPECT_THROW((void)session->openNodeStdOut("node1", /*count=*/5), IceGrid::NodeUnreachableException);
+  EXPECT_THROW((void)session->openServerLog("nobody", "/log", /*count=*/5), IceGrid::ServerNotExistException);
+  EXPECT_THROW((void)session->openServerStdOut("nobody", /*count=*/5), IceGrid::ServerNotExistException);
+  EXPECT_THROW((void)session->openServerStdErr("app-server1", /*count=*/5), IceGrid::NodeUnreachableException);
 }
 
-// Bytes in use after `count` more cycles, measured when no request is in progress.
+// Repeats `cycle()` as often as `count` says, then returns the bytes in use on the heap.
 template <typename Cycle>
-std::size_t bytes_after(int count, Cycle&& cycle) {
+std::size_t heap_bytes_after(int count, Cycle&& cycle) {
   for (int i = 0; i < count; ++i) cycle();
   return mallinfo2().uordblks;
 }
@@ -196,16 +197,16 @@ TEST_F(admin_session, leaks_no_memory_over_thousands_of_sessions_on_one_connecti
     (void)session->getAdmin()->getAllApplicationNames();
     session->destroy();
   };
-  const auto before = bytes_after(500, cycle);
+  const auto before = heap_bytes_after(500, cycle);
   const auto lines_before = master_.replica.log.lines().size();
-  const auto after = bytes_after(2000, cycle);
-  // The test's log keeps two lines in memory for each session. Allow 160 bytes for a line, which takes about 100.
+  const auto after = heap_bytes_after(2000, cycle);
+  // The test's log keeps two lines in memory for each session. A line takes about 100 bytes; allow 160.
   const auto log_bytes = (master_.replica.log.lines().size() - lines_before) * 160;
   EXPECT_LT(after, before + log_bytes + 64UL * 1024) << "bytes in use grew with the number of past sessions";
 }
 
 TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
-  // The Ice run time frees closed connections when it next looks for idle ones, here twice a second.
+  // Ice frees closed connections only when it checks for idle ones. With this ACM timeout it checks twice a second.
   administered_replica master{
       open_access_properties({{"IceGrid.Registry.Trace.Session", "0"}, {"IceGrid.Registry.Client.ACM.Timeout", "1"}})};
   const administrator joe{master};
@@ -225,10 +226,10 @@ TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
     return condition();
   };
   const auto all_ended = [&] { return master.replica.metrics.sessions[metrics::session_kind::admin].value() == 0; };
-  (void)bytes_after(100, cycle);
+  (void)heap_bytes_after(100, cycle);
   ASSERT_TRUE(becomes_true(all_ended));
   const auto before = mallinfo2().uordblks;
-  (void)bytes_after(500, cycle);
+  (void)heap_bytes_after(500, cycle);
   EXPECT_TRUE(becomes_true(all_ended));
   EXPECT_TRUE(becomes_true([&] { return mallinfo2().uordblks < before + 256UL * 1024; }))
       << "bytes in use grew with the number of past connections";
@@ -253,7 +254,7 @@ TEST(admin_session_with_a_2_s_timeout, lives_while_it_is_kept_alive_or_pinged) {
   const administrator bob{master};
   const auto kept_alive = joe.session();
   const auto pinged = ann.session();
-  const auto silent = bob.session();  // made last, so it would end last if all three timed out
+  const auto silent = bob.session();  // If the other two timed out, they would end before this one.
   EXPECT_TRUE(tests::eventually([&] {
     kept_alive->keepAlive();
     pinged->ice_ping();

@@ -12,8 +12,8 @@
 namespace muster::ice {
 namespace {
 
-// Reports each request for an object that does not exist to the `connection_watch`, so that it counts as activity on
-// its connection. Ice then refuses the request as usual.
+// Even a request for an object that does not exist must keep the caller's sessions alive. This servant locator reports
+// such a request to the `connection_watch` and returns no servant, so Ice refuses the request as usual.
 class missing_object_watch final : public Ice::ServantLocator {
  public:
   explicit missing_object_watch(std::shared_ptr<connection_watch> watch) : watch_{std::move(watch)} {}

@@ -7,12 +7,12 @@
 
 namespace muster::ice {
 
-/// Adds the objects for administration and sessions to the adapters: `Registry` (on a slave `Registry-<replica>`), and
-/// the session managers if their endpoints are configured. Call it before the adapters take requests.
+/// Adds the objects that create sessions to the adapters: `Registry` (on a slave `Registry-<replica>`), and the session
+/// managers for Glacier2 if their endpoints are configured. Call it before the adapters take requests.
 ///
-/// The permissions verifiers named in the settings decide who gets a session. Where no verifier is named, a password
-/// file from `sources` is used. This replica's own locator resolves the verifiers' indirect proxies. If a verifier's
-/// proxy cannot be parsed, the call fails with `invalid_argument` and names the property.
+/// The permissions verifiers named in `adapters.settings` decide who gets a session. Where no verifier is named, a
+/// password file from `sources` is used. This replica's own locator resolves the verifiers' indirect proxies. If a
+/// verifier's proxy cannot be parsed, the call fails with `invalid_argument` and names the property.
 [[nodiscard]] result<void> add_administration(const servant_context& adapters, verifier_sources sources = {},
                                               registry::template_reader read_templates = {});
 

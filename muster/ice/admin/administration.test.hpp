@@ -13,7 +13,7 @@
 
 namespace muster::ice {
 
-/// Properties of a replica that accepts all users and logs its sessions.
+/// Properties of a replica that accepts all users and logs its sessions. `T` is the tests' instance name.
 inline config::property_map open_access_properties(const config::property_map& extra = {}) {
   config::property_map properties{{"IceGrid.Registry.PermissionsVerifier", "T/NullPermissionsVerifier"},
                                   {"IceGrid.Registry.AdminPermissionsVerifier", "T/NullPermissionsVerifier"},
@@ -22,7 +22,7 @@ inline config::property_map open_access_properties(const config::property_map& e
   return properties;
 }
 
-/// A replica with administration, in the test's process.
+/// A registry replica that runs in the test's process and offers sessions and `IceGrid::Admin`.
 class administered_replica {
  public:
   explicit administered_replica(
@@ -73,7 +73,7 @@ class administrator {
   void break_connection() const { registry_->ice_getCachedConnection()->close(Ice::ConnectionClose::Forcefully); }
 
  private:
-  // With a timeout of 0 the Ice run time forgets closed connections immediately, not at its next search for idle ones.
+  // With an ACM timeout of 0, Ice frees a closed connection at once. Otherwise it waits until its next idle check.
   static Ice::InitializationData with_zero_acm_timeout() {
     Ice::InitializationData init_data;
     init_data.properties = Ice::createProperties();
@@ -85,8 +85,8 @@ class administrator {
   std::shared_ptr<IceGrid::RegistryPrx> registry_;
 };
 
-/// The reason in the exception of type `Refusal` that `call` throws, or "nothing was thrown". For an
-/// `AccessDeniedException` it is the user who holds the update lock. Other exceptions propagate.
+/// Runs `call`, catches an exception of type `Refusal`, and returns its reason, or "nothing was thrown". The reason of
+/// an `AccessDeniedException` is the user who holds the update lock. Exceptions of other types propagate.
 template <typename Refusal, typename Call>
 std::string reason_of(Call&& call) {
   try {

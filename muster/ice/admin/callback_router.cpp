@@ -6,32 +6,32 @@
 namespace muster::ice {
 namespace {
 
-constexpr std::size_t callback_bytes_max = std::size_t{16} << 20U;
+constexpr std::size_t unanswered_callback_bytes_max = std::size_t{16} << 20U;
 constexpr std::size_t callback_overhead_bytes = 1024;
 
 }  // namespace
 
 void callback_router::ice_invokeAsync(byte_range parameters, std::function<void(bool, const byte_range&)> response,
                                       std::function<void(std::exception_ptr)> exception, const Ice::Current& current) {
-  if (waiting_bytes_ > callback_bytes_max) throw Ice::ObjectNotExistException{__FILE__, __LINE__};
-  const auto target = administrator_->createProxy(current.id);
+  if (unanswered_bytes_ > unanswered_callback_bytes_max) throw Ice::ObjectNotExistException{__FILE__, __LINE__};
+  const auto target = client_connection_->createProxy(current.id);
   const auto size = to_view(parameters).size() + callback_overhead_bytes;
-  waiting_bytes_ += size;
+  unanswered_bytes_ += size;
   call_facet(target, to_facet_call(to_view(parameters), current),
              [self = shared_from_this(), size, response = std::move(response),
               exception = std::move(exception)](const result<node_protocol::inspection_result>& outcome) {
-               self->waiting_bytes_ -= size;
+               self->unanswered_bytes_ -= size;
                if (!outcome) {
                  return exception(std::make_exception_ptr(Ice::ObjectNotExistException{__FILE__, __LINE__}));
                }
-               self->connections_->handle_answer(self->administrator_);
+               self->connections_->handle_answer(self->client_connection_);
                const auto& reply = std::get<node_protocol::facet_reply>(*outcome);
                response(reply.is_ok, to_range(reply.results));
              });
 }
 
 void callback_router::abandon() {
-  if (waiting_bytes_ > 0) administrator_->close(Ice::ConnectionClose::Forcefully);
+  if (unanswered_bytes_ > 0) client_connection_->close(Ice::ConnectionClose::Forcefully);
 }
 
 }  // namespace muster::ice

@@ -24,8 +24,8 @@ void connection_watch::add_client(const Ice::ConnectionPtr& connection, session:
   // This is the connection's first session.
   answer_heartbeats(connection);
   if (timeout_ == duration::zero()) return;
-  // Ice would close an idle connection before the session's time is up. By default it would also send
-  // heartbeats on a timer while a request waits, for example for an allocation. So switch off both behaviours.
+  // Ice would close an idle connection before the session times out. By default Ice would also send heartbeats on a
+  // timer during a long dispatch, such as `allocateObjectById`. Switch off both behaviours.
   const auto original_acm = connection->getACM();
   const bool is_default_heartbeat = original_acm.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
   connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff,
@@ -73,7 +73,7 @@ void connection_watch::handle_request(const Ice::Current& current) {
   if (!current.con) return;
   // An Ice 3.8 client expects signs of life even without a session, so answer heartbeats from the first request on.
   if (current.requestId == 1) answer_heartbeats(current.con);
-  // The client cannot rely on the reply as a sign of life: the request may be oneway, or the reply may be slow.
+  // Show the client that the registry is alive. A reply may come too late for that, and a oneway request gets none.
   if (renew(current.con)) send_heartbeat(current.con);
 }
 
@@ -92,8 +92,8 @@ bool connection_watch::renew(const Ice::ConnectionPtr& connection) {
     if (found == connections_.end()) return false;
     const auto now = sessions_.strand().now();
     if (now < found->second.next_renewal) return false;
-    // Renew at most once per interval. That does no harm: a session ends only after 1.5 times `timeout_`, and the
-    // interval is shorter than that extra half.
+    // Skip further renewals for up to `timeout_ / 8`. The client still gets its full `timeout_`, because a session
+    // expires only 1.5 times `timeout_` after its last renewal.
     found->second.next_renewal =
         now + (timeout_ == duration::zero() ? renewal_interval_max : std::min(timeout_ / 8, renewal_interval_max));
     for (const auto& [id, callback] : found->second.on_closed) ids.push_back(id);

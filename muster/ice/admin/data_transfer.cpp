@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view hex_proxy_prefix = "bytes:";
 /// An icegriddb file is in Ice's encoding 1.1. It contains this string, the version of Ice, the lists of applications,
-/// adapters, objects and internal objects (of nodes and replicas), and a serial for each table.
+/// adapters, objects and internal objects (of nodes and replicas), and a serial number for each database table.
 constexpr std::string_view icegriddb_magic = "IceGrid";
 using table_serials = std::map<std::string, long long>;
 
@@ -58,8 +58,8 @@ void add_registrations(transfer::registry_data& out, const IceGrid::ObjectInfoSe
   }
 }
 
-/// icegridregistry stores its own well-known objects, such as its locator, together with the users' objects. The
-/// category of its own objects is the instance name, which is read here from its `InternalRegistry` objects.
+/// icegridregistry stores its own well-known objects, such as its locator, together with the users' objects. Its own
+/// objects have the instance name as their category. The `InternalRegistry` objects in the list reveal that name.
 void remove_own_objects(IceGrid::ObjectInfoSeq& objects) {
   std::set<std::string> instances;
   for (const auto& [proxy, type] : objects) {
@@ -84,7 +84,7 @@ IceGrid::AdapterInfoSeq dynamic_adapters(IceGrid::AdminPrx& admin, const catalog
         if (adapter.id == id) out.push_back(std::move(adapter));
       }
     } catch (const IceGrid::AdapterNotExistException&) {
-      // The adapter's server has just stopped.
+      // The adapter was removed after `getAllAdapterIds`, for example because its server stopped.
     }
   }
   return out;
@@ -147,7 +147,7 @@ result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& 
   } catch (const Ice::Exception&) {
     return fail(errc::corrupt, "this icegriddb file is damaged or truncated: {}", to_text(std::current_exception()));
   } catch (const std::bad_alloc&) {
-    // Ice checks a list's size against the remaining bytes, but a huge size overflows in that check and passes.
+    // Ice checks a list's size against the remaining bytes, but a huge size passes that check by integer overflow.
     return fail(errc::corrupt, "this icegriddb file is damaged: one of its lists does not fit into memory");
   }
 }

@@ -7,12 +7,12 @@
 
 namespace muster::ice {
 
-/// Converts proxies to and from text. A proxy is written in Ice's notation, or as `bytes:HEX` if reading that notation
-/// back would change the proxy. The communicator must have no `Ice.Default.*` settings that change proxies, and must
+/// Converts proxies to and from text. The text is Ice's stringified proxy, or `bytes:HEX` if parsing that string would
+/// yield a different proxy. The communicator must have no `Ice.Default.*` settings that change proxies, and must
 /// support `ssl` endpoints.
 [[nodiscard]] transfer::proxy_text_codec make_proxy_text_codec(const Ice::CommunicatorPtr& communicator);
 
-/// Reads the data of a running registry, without the registry's own objects.
+/// Reads the applications, adapters and objects of a running registry. Omits built-in objects such as the locator.
 [[nodiscard]] result<transfer::registry_data> read_registry(const admin_client& client,
                                                             const transfer::proxy_text_codec& proxies);
 

@@ -6,8 +6,8 @@
 namespace muster::ice {
 
 node_protocol::facet_call to_facet_call(byte_view parameters, const Ice::Current& current) {
-  // Ice does not check the mode of a request. An invalid mode is replaced here, because a grid node that received it
-  // would close its connection to the registry.
+  // Ice does not check the mode of a request. Replace an invalid mode, because the call may be forwarded to a node
+  // daemon, which would react to that mode by closing its connection to the registry.
   const auto mode = current.mode <= Ice::OperationMode::Idempotent ? current.mode : Ice::OperationMode::Normal;
   node_protocol::facet_call call{.facet = current.facet,
                                  .operation = current.operation,

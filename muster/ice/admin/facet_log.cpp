@@ -16,7 +16,7 @@ void facet_log::write(const event& entry) {
   thread_local bool is_echo = false;
   if (is_echo || !wants(entry.level)) return;
   log_.write(entry);
-  if (entry.name.starts_with("ice_")) return;  // These events come from Ice's logger, so the facet has them.
+  if (entry.name.starts_with("ice_")) return;  // Ice itself logged this event, so the facet already has it.
 
   const auto line = to_log_line(entry);
   const std::lock_guard lock{mutex_};

@@ -10,7 +10,7 @@
 namespace muster::ice {
 
 /// Writes events to a log, and shows them in the `Logger` facet of a communicator as well. In the facet, an event less
-/// severe than a warning appears as a trace, with the event's name as its category. Any thread may call it.
+/// severe than a warning appears as a trace, with the event's name as its category. The class is thread-safe.
 class facet_log final : public event_log {
  public:
   explicit facet_log(event_log& log) : log_{log} {}

@@ -6,8 +6,8 @@
 namespace muster::ice {
 namespace {
 
-/// Splits a chunk into lines. The last element is an unfinished line, perhaps an empty one. The first element of the
-/// next chunk continues it.
+/// Splits a chunk into lines. The last element is the text after the last newline, and may be empty. The first element
+/// of the next chunk continues that line.
 Ice::StringSeq to_chunk_lines(std::string_view text) {
   Ice::StringSeq lines;
   if (text.empty()) return lines;
@@ -20,7 +20,8 @@ Ice::StringSeq to_chunk_lines(std::string_view text) {
 }
 
 /// Clients ask for as many bytes as their Ice.MessageSizeMax allows, so the registry returns a little less, to leave
-/// room for the headers of the reply. Ice.MessageSizeMax is at least 1 KB, so a smaller `size` is not reduced.
+/// room for the headers of the reply. Ice.MessageSizeMax is at least 1 KB, so a smaller `size` cannot be that limit and
+/// is left unchanged.
 std::uint32_t chunk_bytes_for(int size) {
   constexpr std::uint32_t smallest_message_limit = 1024;
   constexpr std::uint32_t header_bytes = 64;

@@ -11,28 +11,28 @@ void filter_updates::update(update_done done) {
     if (done) done(status_);
     return;
   }
-  if (done) next_round_.push_back(std::move(done));
+  if (done) next_round_callbacks_.push_back(std::move(done));
   is_outdated_ = true;
   if (calls_.empty()) begin_round();
 }
 
 void filter_updates::begin_round() {
   is_outdated_ = false;
-  this_round_ = std::exchange(next_round_, {});
+  this_round_callbacks_ = std::exchange(next_round_callbacks_, {});
   calls_ = filter_.update(ports_.allocated_entries());
   advance();
 }
 
 void filter_updates::advance() {
   if (calls_.empty()) {
-    for (const auto& done : std::exchange(this_round_, {})) done({});
+    for (const auto& done : std::exchange(this_round_callbacks_, {})) done({});
     if (is_outdated_) begin_round();
     return;
   }
   try {
     const auto& call = calls_.front();
     const auto set = sets_.find(call.kind);
-    if (set == sets_.end()) return fetch_set(call.kind);
+    if (set == sets_.end()) return fetch_set_proxy(call.kind);
     if (!set->second) return fail_all("the router offers no filters");
     send(call, set->second->ice_locator(ports_.control->ice_getLocator())
                    ->ice_invocationTimeout(ports_.control->ice_getInvocationTimeout()));
@@ -41,7 +41,7 @@ void filter_updates::advance() {
   }
 }
 
-void filter_updates::fetch_set(session::filter_kind kind) {
+void filter_updates::fetch_set_proxy(session::filter_kind kind) {
   const auto on_fetched = [self = shared_from_this(), kind](const std::shared_ptr<Ice::ObjectPrx>& set) {
     self->ports_.strand.post([self, kind, set] {
       self->sets_.emplace(kind, set);
@@ -86,7 +86,7 @@ std::function<void(std::exception_ptr)> filter_updates::failure_handler() {
 void filter_updates::fail_all(const std::string& cause) {
   status_ = fail(errc::unavailable, "the router's filters cannot be set: {}", cause);
   ports_.on_failed(status_.error());
-  for (auto* round : {&this_round_, &next_round_}) {
+  for (auto* round : {&this_round_callbacks_, &next_round_callbacks_}) {
     for (const auto& done : std::exchange(*round, {})) done(status_);
   }
 }

@@ -14,9 +14,9 @@
 
 namespace muster::ice {
 
-/// Keeps the filters of one session at its Glacier2 router up to date. One call is in progress at a time, and changes
-/// that arrive meanwhile form the next round of calls. Use this object only on `ports::strand`. None of its functions
-/// waits for the router.
+/// Updates a Glacier2 router's filters for one session, so that the client can reach the objects and servers it has
+/// allocated. An update is a round of calls to the router, made one at a time. Changes that arrive during a round go
+/// into the next round. Use this object only on `ports::strand`. None of its functions waits for the router.
 class filter_updates : public std::enable_shared_from_this<filter_updates> {
  public:
   using update_done = std::function<void(const result<void>&)>;
@@ -25,7 +25,7 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
     executor& strand;
     std::shared_ptr<Glacier2::SessionControlPrx> control;  ///< its timeout and its locator apply to all calls
     std::function<session::filter_entries()> allocated_entries;
-    /// Called once, at the first failure. The filters are unknown from then on, so all later updates fail.
+    /// Called once, at the first failure. The filters' content is then unknown, so all later updates fail.
     std::function<void(const error&)> on_failed;
   };
 
@@ -38,17 +38,17 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
  private:
   void begin_round();
   void advance();
-  void fetch_set(session::filter_kind kind);
+  void fetch_set_proxy(session::filter_kind kind);
   void send(const session::filter_call& call, const std::shared_ptr<Ice::ObjectPrx>& set);
   [[nodiscard]] std::function<void(std::exception_ptr)> failure_handler();
   void fail_all(const std::string& cause);
 
   const ports ports_;
   session::router_filter filter_;
-  std::map<session::filter_kind, std::shared_ptr<Ice::ObjectPrx>> sets_;  ///< the router's filters, fetched on demand
-  std::vector<session::filter_call> calls_;  ///< the rest of this round; the first call is in progress
-  std::vector<update_done> this_round_;      ///< called when this round ends
-  std::vector<update_done> next_round_;
+  std::map<session::filter_kind, std::shared_ptr<Ice::ObjectPrx>> sets_;  ///< proxies for the router's filter sets
+  std::vector<session::filter_call> calls_;  ///< this round's unfinished calls; the first is in progress
+  std::vector<update_done> this_round_callbacks_;
+  std::vector<update_done> next_round_callbacks_;
   bool is_outdated_{false};  ///< `update` was called after this round began
   result<void> status_;
 };

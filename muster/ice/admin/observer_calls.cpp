@@ -13,7 +13,7 @@
 namespace muster::ice {
 namespace {
 
-/// Converts Muster's records to the parameters of observers. Lists are sorted by name, as in Ice 3.7.
+/// Converts Muster's records to the arguments of observer operations. Lists are sorted by name, as in Ice 3.7.
 struct observer_parameters {
   Ice::CommunicatorPtr communicator;
 
@@ -94,11 +94,11 @@ struct observer_parameters {
 
 /// Selects the operation for each kind of notification.
 struct observer_call {
-  using registries = IceGrid::RegistryObserverPrx;
-  using nodes = IceGrid::NodeObserverPrx;
-  using applications = IceGrid::ApplicationObserverPrx;
-  using adapters = IceGrid::AdapterObserverPrx;
-  using objects = IceGrid::ObjectObserverPrx;
+  using registry_observer = IceGrid::RegistryObserverPrx;
+  using node_observer = IceGrid::NodeObserverPrx;
+  using application_observer = IceGrid::ApplicationObserverPrx;
+  using adapter_observer = IceGrid::AdapterObserverPrx;
+  using object_observer = IceGrid::ObjectObserverPrx;
 
   const std::shared_ptr<Ice::ObjectPrx>& observer;
   const std::function<void()>& on_returned;
@@ -115,76 +115,79 @@ struct observer_call {
     const auto& state = *initial.state;
     switch (initial.topic) {
       case topic::registries:
-        observer_as<registries>()->registryInitAsync(observer_parameters::registries(state), on_returned, on_failed);
+        observer_as<registry_observer>()->registryInitAsync(observer_parameters::registries(state), on_returned,
+                                                            on_failed);
         break;
       case topic::nodes:
-        observer_as<nodes>()->nodeInitAsync(converter.nodes(state.nodes), on_returned, on_failed);
+        observer_as<node_observer>()->nodeInitAsync(converter.nodes(state.nodes), on_returned, on_failed);
         break;
       case topic::applications:
-        observer_as<applications>()->applicationInitAsync(
+        observer_as<application_observer>()->applicationInitAsync(
             state.application_serial, observer_parameters::applications(state), on_returned, on_failed);
         break;
       case topic::adapters:
-        observer_as<adapters>()->adapterInitAsync(converter.adapters(state), on_returned, on_failed);
+        observer_as<adapter_observer>()->adapterInitAsync(converter.adapters(state), on_returned, on_failed);
         break;
       case topic::objects:
-        observer_as<objects>()->objectInitAsync(converter.objects(state), on_returned, on_failed);
+        observer_as<object_observer>()->objectInitAsync(converter.objects(state), on_returned, on_failed);
         break;
     }
   }
 
   void operator()(const observation::replica_up& replica) const {
-    observer_as<registries>()->registryUpAsync({replica.name, replica.host}, on_returned, on_failed);
+    observer_as<registry_observer>()->registryUpAsync({replica.name, replica.host}, on_returned, on_failed);
   }
   void operator()(const observation::replica_down& replica) const {
-    observer_as<registries>()->registryDownAsync(replica.name, on_returned, on_failed);
+    observer_as<registry_observer>()->registryDownAsync(replica.name, on_returned, on_failed);
   }
 
   void operator()(const observation::node_up& node) const {
-    observer_as<nodes>()->nodeUpAsync(converter.nodes(node.nodes, node.name).at(0), on_returned, on_failed);
+    observer_as<node_observer>()->nodeUpAsync(converter.nodes(node.nodes, node.name).at(0), on_returned, on_failed);
   }
   void operator()(const observation::node_down& node) const {
-    observer_as<nodes>()->nodeDownAsync(node.name, on_returned, on_failed);
+    observer_as<node_observer>()->nodeDownAsync(node.name, on_returned, on_failed);
   }
   void operator()(const observation::server_changed& server) const {
     const auto info = observer_parameters::info_of(server.id, server.summary);
-    observer_as<nodes>()->updateServerAsync(server.node, info, on_returned, on_failed);
+    observer_as<node_observer>()->updateServerAsync(server.node, info, on_returned, on_failed);
   }
   void operator()(const observation::server_adapter_changed& change) const {
-    observer_as<nodes>()->updateAdapterAsync(change.node, converter.info_of(change.adapter), on_returned, on_failed);
+    observer_as<node_observer>()->updateAdapterAsync(change.node, converter.info_of(change.adapter), on_returned,
+                                                     on_failed);
   }
 
   void operator()(const observation::application_changed& change) const {
     const auto& [serial, before, after] = change;
     if (!before) {
-      observer_as<applications>()->applicationAddedAsync(serial, *after, on_returned, on_failed);
+      observer_as<application_observer>()->applicationAddedAsync(serial, *after, on_returned, on_failed);
     } else if (!after) {
-      observer_as<applications>()->applicationRemovedAsync(serial, before->descriptor.name, on_returned, on_failed);
+      observer_as<application_observer>()->applicationRemovedAsync(serial, before->descriptor.name, on_returned,
+                                                                   on_failed);
     } else {
       const IceGrid::ApplicationUpdateInfo update{after->updateTime, after->updateUser, after->revision,
                                                   observation::update_between(before->descriptor, after->descriptor)};
-      observer_as<applications>()->applicationUpdatedAsync(serial, update, on_returned, on_failed);
+      observer_as<application_observer>()->applicationUpdatedAsync(serial, update, on_returned, on_failed);
     }
   }
 
   void operator()(const observation::adapter_changed& change) const {
     if (!change.before) {
-      observer_as<adapters>()->adapterAddedAsync(converter.info_of(*change.after), on_returned, on_failed);
+      observer_as<adapter_observer>()->adapterAddedAsync(converter.info_of(*change.after), on_returned, on_failed);
     } else if (!change.after) {
-      observer_as<adapters>()->adapterRemovedAsync(std::string{change.before->id()}, on_returned, on_failed);
+      observer_as<adapter_observer>()->adapterRemovedAsync(std::string{change.before->id()}, on_returned, on_failed);
     } else {
-      observer_as<adapters>()->adapterUpdatedAsync(converter.info_of(*change.after), on_returned, on_failed);
+      observer_as<adapter_observer>()->adapterUpdatedAsync(converter.info_of(*change.after), on_returned, on_failed);
     }
   }
 
   void operator()(const observation::object_changed& change) const {
     if (!change.before) {
-      observer_as<objects>()->objectAddedAsync(converter.info_of(*change.after), on_returned, on_failed);
+      observer_as<object_observer>()->objectAddedAsync(converter.info_of(*change.after), on_returned, on_failed);
     } else if (!change.after) {
-      observer_as<objects>()->objectRemovedAsync(catalog::to_identity(change.before->identity()), on_returned,
-                                                 on_failed);
+      observer_as<object_observer>()->objectRemovedAsync(catalog::to_identity(change.before->identity()), on_returned,
+                                                         on_failed);
     } else {
-      observer_as<objects>()->objectUpdatedAsync(converter.info_of(*change.after), on_returned, on_failed);
+      observer_as<object_observer>()->objectUpdatedAsync(converter.info_of(*change.after), on_returned, on_failed);
     }
   }
 };

@@ -14,9 +14,9 @@ namespace muster::ice {
 
 /// Identifies the caller that may use the objects of a session.
 ///
-/// A session made by `Registry` belongs to the connection that asked for it. A session made by a session manager
-/// belongs to the Glacier2 router that asked. A router closes idle connections and opens others, perhaps from another
-/// address, so it is recognised by its certificate.
+/// If a client creates a session through `IceGrid::Registry`, the client's connection is the owner. If a Glacier2
+/// router creates it through a session manager, the router is the owner. A router closes idle connections and opens
+/// others, perhaps from another address, so the registry recognises a router by its certificate.
 ///
 /// If the router sent no certificate, the session's objects answer every caller that knows their identity and reaches
 /// the session manager's endpoints. This grants no extra access: such a caller could ask the manager for a session
@@ -24,7 +24,7 @@ namespace muster::ice {
 struct session_owner {
   Ice::ConnectionPtr connection;  ///< null if the owner is a router
   std::string certificate;        ///< the router's certificate, as PEM; empty if it sent none
-  std::string route{};            ///< the router's address, and its client's address if that is known
+  std::string route{};            ///< "<client address> via <router address>", or only the router's address
 
   [[nodiscard]] std::string address() const { return connection ? remote_address(connection) : route; }
 
@@ -34,13 +34,13 @@ struct session_owner {
   }
 };
 
-/// An object of a session. For every caller but the session's owner it does not exist: all operations, even `ice_isA`,
-/// throw `Ice::ObjectNotExistException`.
+/// Wraps a servant so that only the session's owner can call it. All other callers get `Ice::ObjectNotExistException`,
+/// even from `ice_isA`.
 class owned_object final : public Ice::DispatchInterceptor {
  public:
-  /// `on_request` may be empty. Otherwise it is called for each request of the owner.
   using request_callback = std::function<void(const Ice::Current&)>;
 
+  /// `on_request` may be empty. Otherwise it is called for each request of the owner.
   owned_object(session_owner owner, std::shared_ptr<Ice::Object> object, request_callback on_request = {})
       : owner_{std::move(owner)}, object_{std::move(object)}, on_request_{std::move(on_request)} {}
 

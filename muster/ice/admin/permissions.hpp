@@ -21,7 +21,7 @@ struct verdict {
 /// error's message is for the log; the user is told "internal server error".
 using verdict_done = std::function<void(result<verdict>)>;
 
-/// Checks a user by name and password. Any thread may call it, and it does not block.
+/// Checks a user by name and password. `check` is thread-safe and does not block.
 class permissions_verifier {
  public:
   permissions_verifier() = default;
@@ -34,7 +34,7 @@ class permissions_verifier {
                      verdict_done done) = 0;
 };
 
-/// Checks a user by the details of the TLS connection. Any thread may call it, and it does not block.
+/// Checks a user by the details of the TLS connection. `authorise` is thread-safe and does not block.
 class ssl_permissions_verifier {
  public:
   ssl_permissions_verifier() = default;
@@ -45,8 +45,8 @@ class ssl_permissions_verifier {
   virtual void authorise(const Glacier2::SSLInfo& connection, const Ice::Context& context, verdict_done done) = 0;
 };
 
-/// The verifier for each kind of session. If one is null, such sessions are denied with a message that names the
-/// missing property.
+/// The verifier for each kind of session. If one is null, sessions of that kind are denied with a message that names
+/// the property for configuring the verifier.
 struct permissions_verifiers {
   std::shared_ptr<permissions_verifier> client;
   std::shared_ptr<ssl_permissions_verifier> client_ssl;

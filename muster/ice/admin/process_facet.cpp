@@ -34,7 +34,7 @@ class process_facet final : public Ice::Process {
 result<void> open_process_administration(const Ice::CommunicatorPtr& communicator, std::function<void()> on_shutdown) {
   const auto endpoints = communicator->getProperties()->getProperty("Ice.Admin.Endpoints");
   try {
-    // The facet exists only if the properties enable administration and do not leave it out (`Ice.Admin.Facets`).
+    // The facet exists only if Ice's admin object is enabled and `Ice.Admin.Facets` does not exclude the facet.
     if (communicator->findAdminFacet(facet_name)) {
       auto original = std::dynamic_pointer_cast<Ice::Process>(communicator->removeAdminFacet(facet_name));
       communicator->addAdminFacet(std::make_shared<process_facet>(std::move(original), std::move(on_shutdown)),

@@ -34,7 +34,7 @@ class change_applier {
   /// Applies the change. Returns the proxy that it replaced or removed, as text; empty if there was none.
   result<std::string> apply(const catalog::change& change) const {
     try {
-      std::string before = replaced_proxy(change);
+      std::string old_proxy = replaced_proxy(change);
       std::visit(
           overloaded{
               [&](const catalog::add_object& entry) { admin_->addObjectWithType(proxy_of(entry.proxy), entry.type); },
@@ -50,7 +50,7 @@ class change_applier {
               [&](const catalog::update_application& entry) { admin_->updateApplication(*entry.update); },
               [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); }},
           change);
-      return before;
+      return old_proxy;
     } catch (const IceGrid::DeploymentException& exception) {
       return fail(errc::conflict, "{}", exception.reason);
     } catch (const Ice::Exception&) {
@@ -61,19 +61,20 @@ class change_applier {
  private:
   [[nodiscard]] std::string replaced_proxy(const catalog::change& change) const {
     return std::visit(
-        overloaded{[&](const catalog::update_object& entry) {
-                     return replaced_object(proxy_of(entry.proxy)->ice_getIdentity(), proxy_of(entry.proxy));
-                   },
-                   [&](const catalog::remove_object& entry) { return replaced_object(entry.id, nullptr); },
-                   [&](const catalog::set_adapter& entry) { return replaced_adapter(entry.id, proxy_of(entry.proxy)); },
-                   [&](const catalog::unset_adapter& entry) { return replaced_adapter(entry.id, nullptr); },
-                   [&](const catalog::remove_adapter& entry) { return replaced_adapter(entry.id, nullptr); },
-                   [](const auto&) { return std::string{}; }},
+        overloaded{
+            [&](const catalog::update_object& entry) {
+              return replaced_object_proxy(proxy_of(entry.proxy)->ice_getIdentity(), proxy_of(entry.proxy));
+            },
+            [&](const catalog::remove_object& entry) { return replaced_object_proxy(entry.id, nullptr); },
+            [&](const catalog::set_adapter& entry) { return replaced_adapter_proxy(entry.id, proxy_of(entry.proxy)); },
+            [&](const catalog::unset_adapter& entry) { return replaced_adapter_proxy(entry.id, nullptr); },
+            [&](const catalog::remove_adapter& entry) { return replaced_adapter_proxy(entry.id, nullptr); },
+            [](const auto&) { return std::string{}; }},
         change);
   }
 
-  [[nodiscard]] std::string replaced_object(const Ice::Identity& id,
-                                            const std::shared_ptr<Ice::ObjectPrx>& replacement) const {
+  [[nodiscard]] std::string replaced_object_proxy(const Ice::Identity& id,
+                                                  const std::shared_ptr<Ice::ObjectPrx>& replacement) const {
     try {
       const auto existing = admin_->getObjectInfo(id).proxy;
       return Ice::targetEqualTo(existing, replacement) ? std::string{} : existing->ice_toString();
@@ -82,8 +83,8 @@ class change_applier {
     }
   }
 
-  [[nodiscard]] std::string replaced_adapter(const std::string& id,
-                                             const std::shared_ptr<Ice::ObjectPrx>& replacement) const {
+  [[nodiscard]] std::string replaced_adapter_proxy(const std::string& id,
+                                                   const std::shared_ptr<Ice::ObjectPrx>& replacement) const {
     try {
       for (const auto& info : admin_->getAdapterInfo(id)) {
         if (info.id == id && info.proxy && !Ice::targetEqualTo(info.proxy, replacement)) {

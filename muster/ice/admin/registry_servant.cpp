@@ -56,14 +56,14 @@ void registry_servant::createSessionFromSecureConnectionAsync(client_session_rep
   auto on_failed =
       host_->with_denial_trace(session::session_kind::client, subject_of(current.con), std::move(exception));
   if (!accepts_client_sessions(on_failed)) return;
-  open_by_connection(session::session_kind::client, verifiers_.client_ssl,
-                     reply_as<IceGrid::SessionPrx>(std::move(response)), std::move(on_failed), current);
+  open_by_certificate(session::session_kind::client, verifiers_.client_ssl,
+                      reply_as<IceGrid::SessionPrx>(std::move(response)), std::move(on_failed), current);
 }
 
 void registry_servant::createAdminSessionFromSecureConnectionAsync(admin_session_reply response,
                                                                    exception_callback exception,
                                                                    const Ice::Current& current) {
-  open_by_connection(
+  open_by_certificate(
       session::session_kind::admin, verifiers_.admin_ssl, reply_as<IceGrid::AdminSessionPrx>(std::move(response)),
       host_->with_denial_trace(session::session_kind::admin, subject_of(current.con), std::move(exception)), current);
 }
@@ -80,7 +80,7 @@ void registry_servant::open_by_password(session::session_kind kind,
     on_failed(to_permission_denied("empty user id"));
     return;
   }
-  session_host::open_request request{kind, user, adapter_, {current.con, {}}};
+  session_host::open_request request{kind, user, adapter_, /*owner=*/{current.con, /*certificate=*/{}}};
   const auto self = shared_from_this();
   verifier->check(
       user, password, current.ctx,
@@ -88,10 +88,10 @@ void registry_servant::open_by_password(session::session_kind kind,
           const result<verdict>& decision) { self->handle_verdict(decision, request, on_opened, on_failed); });
 }
 
-void registry_servant::open_by_connection(session::session_kind kind,
-                                          const std::shared_ptr<ssl_permissions_verifier>& verifier,
-                                          open_done on_opened, exception_callback on_failed,
-                                          const Ice::Current& current) {
+void registry_servant::open_by_certificate(session::session_kind kind,
+                                           const std::shared_ptr<ssl_permissions_verifier>& verifier,
+                                           open_done on_opened, exception_callback on_failed,
+                                           const Ice::Current& current) {
   if (!verifier) {
     on_failed(to_permission_denied(no_verifier_message(kind, /*is_ssl=*/true)));
     return;
@@ -107,7 +107,7 @@ void registry_servant::open_by_connection(session::session_kind kind,
     on_failed(to_permission_denied("empty user DN"));
     return;
   }
-  session_host::open_request request{kind, std::move(user), adapter_, {current.con, {}}};
+  session_host::open_request request{kind, std::move(user), adapter_, /*owner=*/{current.con, /*certificate=*/{}}};
   const auto self = shared_from_this();
   verifier->authorise(
       *info, current.ctx,

@@ -10,7 +10,7 @@
 
 namespace muster::ice {
 
-/// Serves `IceGrid::Registry`, which makes sessions. The name in the object's identity is `Registry` on the master, and
+/// Serves `IceGrid::Registry`, which makes sessions. The object is named `Registry` on the master, and
 /// `Registry-<replica>` on a slave.
 class registry_servant final : public IceGrid::Registry, public std::enable_shared_from_this<registry_servant> {
  public:
@@ -37,13 +37,13 @@ class registry_servant final : public IceGrid::Registry, public std::enable_shar
  private:
   using open_done = session_host::open_done;
 
-  /// Whether this replica makes client sessions. Only the master does; a slave calls `exception` and returns false.
+  /// Only the master makes client sessions. On a slave, this function passes a denial to `exception` and returns false.
   [[nodiscard]] bool accepts_client_sessions(const exception_callback& exception) const;
   void open_by_password(session::session_kind kind, const std::shared_ptr<permissions_verifier>& verifier,
                         const std::string& user, const std::string& password, open_done on_opened,
                         exception_callback on_failed, const Ice::Current& current);
-  void open_by_connection(session::session_kind kind, const std::shared_ptr<ssl_permissions_verifier>& verifier,
-                          open_done on_opened, exception_callback on_failed, const Ice::Current& current);
+  void open_by_certificate(session::session_kind kind, const std::shared_ptr<ssl_permissions_verifier>& verifier,
+                           open_done on_opened, exception_callback on_failed, const Ice::Current& current);
   void handle_verdict(const result<verdict>& decision, session_host::open_request request, open_done on_opened,
                       const exception_callback& on_failed);
 
