@@ -118,14 +118,15 @@ TEST_F(timers, reach_an_actor_whose_mailbox_is_full) {
   std::vector<int> received;
   const auto ref =
       env_.system.spawn<int>({.name = "full", .mailbox = {.capacity = 1}}, [&](context& self, int message) {
-        if (message == start_message) self.after(1s, /*message=*/7);
         received.push_back(message);
+        if (message != start_message) return;
+        self.after(1s, /*message=*/7);
+        self.self().tell(1);
+        self.self().tell(2);  // refused: the mailbox is full
+        env_.advance(1s);     // the timer fires while this handler still runs
       });
   ref.tell(start_message);
   env_.run();
-  ref.tell(1);
-  ref.tell(2);
-  env_.advance(1s);
   EXPECT_EQ(received, (std::vector{start_message, 1, 7}));
 }
 

@@ -173,18 +173,17 @@ TEST_F(watch, terminated_is_a_dead_letter_if_the_watcher_does_not_accept_it) {
 }
 
 TEST_F(watch, does_not_keep_a_stopped_watcher_alive) {
-  std::weak_ptr<int> weak;
-  {
-    auto owned = std::make_shared<int>(1);
-    weak = owned;
-    const auto ref = env_.system.spawn<int>("short", [&, owned = std::move(owned)](actor_context<int>& self, int) {
-      self.watch(watched_.ref());
-      self.stop();
-    });
-    ref.tell(0);
-    env_.run();
-  }
-  EXPECT_TRUE(weak.expired());
+  env_.run();
+  // An actor holds a reference to the kernel until the last ref to the actor is gone.
+  const auto references_before = env_.system.kernel().use_count();
+  const auto watch_and_stop = [&](actor_context<int>& self, int) {
+    self.watch(watched_.ref());
+    self.stop();
+  };
+  env_.system.spawn<int>("short", watch_and_stop).tell(0);
+  EXPECT_GT(env_.system.kernel().use_count(), references_before);
+  env_.run();
+  EXPECT_EQ(env_.system.kernel().use_count(), references_before);
 }
 
 RC_GTEST_PROP(watching, delivers_one_terminated_in_any_order_of_turns, (std::uint64_t seed)) {
