@@ -35,7 +35,7 @@ std::string escape(std::string_view text, std::string_view reserved) {
   return out;
 }
 
-/// A single backslash at the end would escape the `=` that follows.
+/// Also doubles a backslash at the end of the name, which would otherwise escape the `=` in `name=value`.
 std::string escaped_name(std::string_view name) { return escape(name, "#=") + (name.ends_with('\\') ? "\\" : ""); }
 
 }  // namespace

@@ -15,9 +15,9 @@ struct configuration {
   using property_map = std::map<std::string, std::string, std::less<>>;
 
   std::string default_locator{};   ///< for communicators without an Ice.Default.Locator of their own
-  property_map discovery{};        ///< for the same communicators: the plug-in IceLocatorDiscovery and its settings
-  property_map overrides{};        ///< for all communicators; they replace the descriptor's values
-  std::string output_directory{};  ///< absolute; for servers without an Ice.StdOut or Ice.StdErr of their own
+  property_map discovery{};        ///< IceLocatorDiscovery's settings, for communicators without their own locator
+  property_map overrides{};        ///< for all communicators; an override replaces the descriptor's value
+  std::string output_directory{};  ///< an absolute path; for servers without an Ice.StdOut or Ice.StdErr of their own
   bool redirects_error_to_output{false};
 };
 
@@ -31,8 +31,8 @@ struct configuration {
 [[nodiscard]] std::string escaped_value(std::string_view value);
 
 /// The content of a communicator's configuration file. Ice before 3.3 does not support escapes, so its files have none.
-/// An `ice_version` of 30300 means 3.3.0, and 0 means the node's version. The format cannot express a line break within
-/// a property; each line break becomes a space.
+/// An `ice_version` of 30300 means 3.3.0, and 0 means the node's Ice version. The format cannot express a line break
+/// within a property; each line break becomes a space.
 [[nodiscard]] std::string configuration_text(const descriptor::communicator_plan& communicator,
                                              std::int32_t ice_version);
 

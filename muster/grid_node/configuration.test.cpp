@@ -15,7 +15,7 @@ std::string property_line(const descriptor::property& entry, std::int32_t ice_ve
   return property_lines({.properties = {entry}}, ice_version);
 }
 
-/// Returns the communicators of an IceBox server, which has `properties`, and of its one service.
+/// Configures an IceBox server with `properties`. Returns two communicators: the server's, then its service's.
 std::vector<descriptor::communicator_plan> configured_box(const std::vector<descriptor::property>& properties,
                                                           const configuration& node_settings) {
   return configure({.id = "box", .communicators = {{.properties = properties}, {.service = "s"}}}, node_settings)
@@ -61,8 +61,8 @@ TEST(configuration_text, escapes_only_characters_that_ice_would_misread) {
 }
 
 TEST(configuration_text, has_no_escapes_before_ice_3_3) {
-  EXPECT_EQ(property_line({"a", " b#"}, 30201), "a= b#\n");
-  EXPECT_EQ(property_line({"a", " b#"}, 30300), "a=\\ b\\#\n");
+  EXPECT_EQ(property_line({"a", " b#"}, /*ice_version=*/30201), "a= b#\n");
+  EXPECT_EQ(property_line({"a", " b#"}, /*ice_version=*/30300), "a=\\ b\\#\n");
 }
 
 TEST(configuration_text, does_not_turn_a_line_break_into_another_property) {

@@ -24,9 +24,9 @@ struct context {
   instant now{};
   bool is_stopping{false};
   ready effects{};
-  /// `node::poll_ready` sends these after its report of the servers whose state has changed.
+  /// Answers to replicas. `node::poll_ready` first reports the changed servers, and then sends these answers.
   std::vector<outgoing> answers{};
-  std::uint64_t last_ticket{0};  ///< a *ticket* numbers an action or a call, and comes back with its result
+  std::uint64_t last_ticket{0};  ///< a *ticket* matches a `host_action` or `remote_call` with its result
 
   void answer(const caller& requester, const result<void>& outcome) {
     node_protocol::reply reply{requester.request};

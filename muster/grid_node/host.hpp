@@ -21,7 +21,7 @@ struct install_server {
   shared_plan plan;
 };
 
-/// Deletes the server's directory, or the data of one service.
+/// Deletes the server's directory, or the data of one IceBox service.
 struct erase_data {
   std::string service;  ///< empty: the whole server
 };
@@ -52,24 +52,23 @@ struct action_done {
   std::string server;
   std::uint64_t ticket{0};
   std::optional<error> failure{};
-  std::int32_t pid{0};  ///< after `spawn_process`
+  std::int32_t pid{0};  ///< the result of `spawn_process`
 };
 
-/// Comes after the `action_done` that gave the pid.
+/// The host reports a process's end only after the `action_done` for its start.
 struct process_ended {
   std::string server;
   bool has_failed{false};  ///< an exit code other than 0, or a signal that means a crash
   std::string cause{};     ///< "exit code 3", "signal SIGSEGV"
 };
 
-/// A server's directory, as the node finds it at its start.
+/// A server's directory, as the node finds it when the node starts.
 struct found_server {
   std::string id;
   bool is_enabled{true};
-  /// The pid of a server process that an earlier node process started and that still runs, or 0. The host watches that
-  /// process as it watches its own children.
+  /// The server's process, if it has survived a restart of the node; otherwise 0. The host also reports its end.
   std::int32_t pid{0};
-  std::int32_t deactivation_timeout_s{0};  ///< the server's setting at the time when the process `pid` was started
+  std::int32_t deactivation_timeout_s{0};  ///< the timeout with which the process `pid` was started
 };
 
 }  // namespace muster::grid_node

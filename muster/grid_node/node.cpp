@@ -209,7 +209,7 @@ ready node::poll_ready(instant now) {
   return std::exchange(shared_.effects, {});
 }
 
-/// Answers each assignment once all its servers have carried it out (`server::is_settled`), and lists their failures.
+/// Answers an assignment once all its servers have carried it out. The answer lists the installations that failed.
 void node::settle_assignments() {
   for (auto& [link, answer, unsettled_servers] : assignments_) {
     for (const auto& id : dirty_servers_) {

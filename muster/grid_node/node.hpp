@@ -22,7 +22,7 @@ class node {
   node(const node&) = delete;
   node& operator=(const node&) = delete;
 
-  /// The search for replicas has found one with these internal endpoints.
+  /// The driver has found a replica; see `ready::wants_search`.
   void handle_replica_found(const catalog::encoded_proxy& internal_proxy, instant now);
   void handle_connected(link_id link, instant now);
   void handle_message(link_id link, node_protocol::to_node message, instant now);
@@ -34,6 +34,7 @@ class node {
   void handle_action_done(const action_done& done, instant now);
   void handle_call_done(const call_done& done, instant now);
   void handle_process_ended(const process_ended& ended, instant now);
+  /// The driver has finished an `inspection_job`.
   void handle_inspected(outgoing reply, instant now);
 
   /// Stops all servers, reports their state, and closes the links. It does not wait for any replica.
@@ -44,9 +45,9 @@ class node {
 
   /// The node has carried out its first `assignment`, the message in which a replica lists the servers to run.
   [[nodiscard]] bool has_applied_assignment() const noexcept { return has_applied_assignment_; }
-  /// The process may end once the driver has performed the last effects.
+  /// The node's process may end once the driver has performed the last effects.
   [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
-  /// The error that makes the node stop by itself. Otherwise empty.
+  /// Empty unless an error makes the node stop by itself.
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   /// All servers, as the last `poll_ready` has reported them.
   [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;
@@ -63,7 +64,7 @@ class node {
   struct unfinished_assignment {
     link_id link;
     node_protocol::applied answer;
-    std::set<std::string> unsettled_servers;
+    std::set<std::string> unsettled_servers;  ///< still carrying out the assignment
   };
 
   void receive(link_id link, const node_protocol::refusal& message);
@@ -95,9 +96,9 @@ class node {
   std::set<std::pair<instant, std::string>> deadlines_;
   std::set<std::string> dirty_servers_;  ///< the servers that may have changed since the last `poll_ready`
   std::vector<unfinished_assignment> assignments_;
-  std::set<std::string> found_on_disk_;       ///< servers found at the start, until the first assignment arrives
-  std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`, until the next assignment
-  std::set<std::string> undecided_removals_;  ///< dropped servers whose data a later assignment may still delete
+  std::set<std::string> found_on_disk_;       ///< the servers found at startup; the first assignment clears this
+  std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`; any assignment clears this
+  std::set<std::string> undecided_removals_;  ///< unassigned servers whose data a later assignment may still delete
   std::vector<link_id> reported_links_;       ///< the links on which the node has sent its first report
 
   bool has_applied_assignment_{false};

@@ -30,7 +30,7 @@ struct set_properties {
   std::map<std::string, std::string> changes;  ///< an empty value removes the property
 };
 
-/// Maps the `user` of a descriptor to an account of the system. The user may be empty.
+/// Maps the `user` of a server descriptor to an operating system account. The user may be empty.
 struct map_user {
   std::string user;
 };
@@ -46,7 +46,7 @@ struct call_done {
   std::string server;
   std::uint64_t ticket{0};
   std::optional<error> failure{};
-  std::string account{};  ///< after `map_user`
+  std::string account{};  ///< the result of `map_user`
 };
 
 /// A request to call an admin facet or to read a file. The driver carries it out, and passes the reply to
@@ -55,11 +55,11 @@ struct inspection_job {
   link_id link;
   std::uint64_t request{0};
   node_protocol::inspection content;
-  shared_plan server{};              ///< null: the node itself
-  catalog::encoded_proxy process{};  ///< not null for a call to a server
+  shared_plan server{};              ///< null to inspect the node itself
+  catalog::encoded_proxy process{};  ///< the process object, for a call to a server's facet
 };
 
-/// Opens a connection. The driver answers with `node::handle_connected` or `node::handle_closed`.
+/// Connects to a replica. The driver answers with `node::handle_connected` or `node::handle_closed`.
 struct new_link {
   link_id link;
   catalog::encoded_proxy replica;
@@ -79,7 +79,7 @@ struct ready {
   /// stop.
   std::vector<remote_call> calls;
   std::vector<inspection_job> inspections;
-  std::vector<link_id> closed_links;  ///< to close after their messages
+  std::vector<link_id> closed_links;  ///< close each link after sending its `messages`
   std::vector<new_link> new_links;
   /// If true, the driver asks the locators for the registry's replicas, and passes each replica to
   /// `node::handle_replica_found`.

@@ -11,8 +11,8 @@ constexpr duration retry_delay_first = std::chrono::milliseconds{40};
 /// For its first 5 s, a replica holds back requests for nodes that have not reconnected yet. `retry_delay_max` must be
 /// shorter, so that this node reconnects in time.
 constexpr duration retry_delay_max = std::chrono::seconds{1};
-/// A master tells the node about each active replica. So a node that has a master rarely needs to search for replicas:
-/// a search adds only the slaves that cannot reach the master.
+/// A master tells the node about each active replica. So a node that is connected to a master rarely needs to search
+/// for replicas: a search adds only the slaves that cannot reach the master.
 constexpr duration search_delay_with_master = std::chrono::seconds{15};
 constexpr duration retry_delay_after_refusal = std::chrono::seconds{5};
 constexpr duration handshake_timeout = std::chrono::seconds{5};
@@ -80,8 +80,8 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
     if (auto* peer = find_or_add(address.internal); peer != nullptr && !peer->link) {
       peer->retry_backoff.reset();
       peer->deadline = shared_.now;
-      // A search also learns the replica's client endpoints. If the replica restarts with other internal endpoints, the
-      // node asks at the client endpoints for the new ones.
+      // Also search, to learn the endpoints of this replica's locator. If the replica later restarts with other
+      // internal endpoints, the node can ask that locator for them.
       search_soon();
     }
   }
@@ -190,8 +190,8 @@ bool replica_sessions::may_be_source(const replica& peer) const {
   if (!peer.is_open) return false;
   const auto& position = peer.status.log_position;
   if (peer.status.is_master) {
-    // Accept a master even if it is behind what this node has applied, because its database may be restored or new. But
-    // if another replica has a later term of the same database, a new master has replaced this master.
+    // Accept a master even if it is behind the node's last assignment: its database may be new, or from a backup. But
+    // if another replica reports a later term of the same database, this master has been deposed.
     return std::ranges::none_of(replicas_, [&](const auto& entry) {
       const auto& other_position = entry.second.status.log_position;
       return other_position.database == position.database && other_position.term > position.term;
@@ -256,13 +256,14 @@ replica_sessions::replica* replica_sessions::find_or_add(const catalog::encoded_
 }
 
 bool replica_sessions::is_worth_trying(const std::string& endpoints, const replica& peer) const {
-  // A lost session is retried, because perhaps only its connection has ended. It is not retried if the same replica has
-  // a session through other endpoints, because the two links would replace each other forever.
+  // Reconnect after a lost session, because the replica may still be running. The exception is a replica that the node
+  // already reaches at other endpoints. It keeps one link per node, so two links would evict each other forever.
   const auto has_same_name = [&](const auto& entry) { return entry.second.is_open && entry.second.name == peer.name; };
-  return peer.is_found || is_listed(endpoints) || (peer.is_just_lost && std::ranges::none_of(replicas_, has_same_name));
+  return peer.is_found || is_listed_by_a_replica(endpoints) ||
+         (peer.is_just_lost && std::ranges::none_of(replicas_, has_same_name));
 }
 
-bool replica_sessions::is_listed(const std::string& endpoints) const {
+bool replica_sessions::is_listed_by_a_replica(const std::string& endpoints) const {
   return std::ranges::any_of(replicas_, [&](const auto& entry) {
     return std::ranges::any_of(entry.second.status.replicas,
                                [&](const auto& address) { return endpoints_of(address.internal) == endpoints; });

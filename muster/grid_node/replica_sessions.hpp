@@ -17,23 +17,23 @@ class replica_sessions {
  public:
   explicit replica_sessions(context& shared);
 
-  /// The search for replicas has found one with these internal endpoints.
+  /// The driver has found a replica; see `ready::wants_search`.
   void handle_replica_found(const catalog::encoded_proxy& internal_proxy);
   void handle_closed(link_id link, const std::string& reason);
 
-  // The functions below take only links for which `has_link` is true.
   [[nodiscard]] bool has_link(link_id link) const { return find(link) != nullptr; }
-  /// Any message shows that the replica is alive.
+  // The functions below take only links for which `has_link` is true.
+  /// Each message restarts the session timeout.
   void handle_traffic(link_id link);
   void handle(link_id link, const node_protocol::refusal& message);
   void handle(link_id link, const node_protocol::welcome& message);
   void handle(link_id link, const node_protocol::replica_status& message);
   void handle(link_id link, const node_protocol::ping& message);
-  /// Returns whether the node must carry out this assignment. If so, it records the assignment's position.
+  /// Returns whether the node must carry out this assignment. If so, records the assignment's log position.
   [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
-  /// Whether this source may make the node delete data. Only a master may. Its term must be at least `latest_term_`,
-  /// because the master of a later term might have undone the removals. A master with an earlier term may still assign
-  /// servers, because it might have been restored from a backup.
+  /// Whether the replica may make the node delete the data of removed servers. Only a master may, and only if its term
+  /// is at least `latest_term_`: a later master might have deployed those servers again. A master with an earlier term
+  /// may still assign servers, because it might have been restored from a backup.
   [[nodiscard]] bool may_remove(link_id link) const;
   /// The replica has sent `welcome`.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
@@ -52,9 +52,9 @@ class replica_sessions {
     catalog::encoded_proxy internal_proxy;
     backoff retry_backoff;
     bool is_found{false};      ///< a search has found it since the last attempt to connect
-    bool is_just_lost{false};  ///< the last attempt led to a session, which has ended
+    bool is_just_lost{false};  ///< a session with it has ended since the last attempt to connect
     std::optional<link_id> link{};
-    /// With a link, the time when the link counts as silent; without one, the time of the next attempt.
+    /// With a link, the time when the link times out. Without one, the time of the next attempt to connect.
     instant deadline{};
     bool is_open{false};
     std::string name{};
@@ -68,7 +68,7 @@ class replica_sessions {
   /// Null if the proxy has no endpoints, or if the node knows too many replicas.
   replica* find_or_add(const catalog::encoded_proxy& internal_proxy);
   [[nodiscard]] bool is_worth_trying(const std::string& endpoints, const replica& peer) const;
-  [[nodiscard]] bool is_listed(const std::string& endpoints) const;
+  [[nodiscard]] bool is_listed_by_a_replica(const std::string& endpoints) const;
   void close(replica& peer, const std::string& reason);
   void search_soon();
   void search_if_due();
@@ -83,8 +83,8 @@ class replica_sessions {
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
   std::optional<link_id> source_;
-  /// Set by each new subscription, which the replica answers with a complete assignment. Partial assignments that
-  /// arrive before that answer belong to an earlier subscription, and are ignored.
+  /// The node has subscribed to a source, whose first assignment will list all servers. Partial assignments that
+  /// arrive before that one belong to an earlier subscription, and are ignored.
   bool awaits_complete_assignment_{false};
   std::optional<node_protocol::position> applied_position_;
   std::uint64_t latest_term_{0};  ///< the highest term of any assignment accepted from the current database

@@ -13,10 +13,10 @@ using descriptor::activation_mode;
 
 constexpr duration restart_delay_first = std::chrono::milliseconds{500};
 constexpr duration restart_delay_max = std::chrono::seconds{30};
-/// A process that has run this long was not part of a crash loop.
+/// If a process has run this long before it ends, the restart delay goes back to `restart_delay_first`.
 constexpr duration stable_uptime = std::chrono::seconds{10};
-/// How long after the end of a process its registrations may still arrive. This is longer than the time for which a
-/// replica holds a request for an unreachable node.
+/// How long after the end of a process its registrations may still arrive. A replica holds back a registration while it
+/// cannot reach the node, but for less than this time.
 constexpr duration registration_delay_max = std::chrono::seconds{10};
 
 std::string_view name_of(node_protocol::server_state state) {
@@ -83,7 +83,7 @@ void server::remove_data(std::string service) {
 
 void server::advance() {
   handle_deadlines();
-  // Forget the endpoints of a process that the node did not start. They would prevent a start on demand.
+  // Forget the endpoints of a process that the node did not start. Clients would use them and never trigger a start.
   if (state_ == state::inactive && starts_on_demand() && is_enabled()) adapters_.clear();
   stop_if_due();
   if (is_start_requested_) {
@@ -299,8 +299,8 @@ void server::handle(const action_done& done) {
   }
   const auto finished_step = done.ticket == step_ticket_ ? std::exchange(step_, step::none) : step::none;
   if (finished_step == step::spawning) return finish_spawn(done);
-  // Erasing the directory also erases the stored "disabled" mark. `is_disabled_` is cleared only now, because a
-  // `store_enabled` that was still pending when the erasure was requested may have set it meanwhile.
+  // Erasing all data also erases the server's "disabled" mark on disk. Clear `is_disabled_` only after the erasure.
+  // Otherwise a `store_enabled` action that was queued before the erasure could set the flag again.
   if (finished_step == step::erasing_all && !done.failure) is_disabled_ = false;
   if (!done.failure) return;
   if (finished_step == step::installing) return fail_install(*done.failure);

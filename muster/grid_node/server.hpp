@@ -16,7 +16,7 @@ namespace muster::grid_node {
 /// The life cycle of one server. The inputs update the desired state and the actual state. `advance` then takes the
 /// next step towards the desired state. One step runs at a time, in this order:
 ///
-///     stop the process -> erase removed data -> map the user -> install -> start, or deliver properties
+///     stop the process -> erase removed data -> map the user -> install -> start, or set changed properties
 ///
 /// So a server never has two processes, and no data is erased while a process uses it. server.cpp implements the steps,
 /// and server_commands.cpp handles the requests of replicas.
@@ -54,7 +54,7 @@ class server {
   [[nodiscard]] bool runs_with_adapter(const std::string& id) const {
     return is_assigned() && is_running() && find_adapter(id) != nullptr;
   }
-  /// The last `assign` and `remove_data` have taken effect, or `install_failure` says why not.
+  /// The last `assign` and `remove_data` have been carried out, or have failed (see `install_failure`).
   [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] const std::string& install_failure() const noexcept { return install_failure_; }
   /// The server has no process, and no `host_action` (an operation on files or processes) is pending for it.
@@ -73,7 +73,7 @@ class server {
   /// number that comes back with its result.
   struct host_waiter {
     caller requester;
-    std::optional<bool> new_is_enabled{};  ///< for `store_enabled`
+    std::optional<bool> new_is_enabled{};  ///< the value that a `store_enabled` action stores
   };
 
   void handle_deadlines();
@@ -116,7 +116,7 @@ class server {
 
   // The desired state.
   shared_plan desired_plan_;
-  std::set<std::string> data_to_erase_;    ///< by service
+  std::set<std::string> data_to_erase_;    ///< service names; an empty name means the whole server
   bool is_disabled_{false};                ///< by an administrator
   std::optional<instant> disabled_until_;  ///< after a failure
   bool is_start_requested_{false};
@@ -128,29 +128,30 @@ class server {
   step step_{step::none};
   std::uint64_t step_ticket_{0};
   shared_plan installed_plan_;  ///< the plan of the last installation that has begun
-  shared_plan mapped_plan_;     ///< the same plan, with the user replaced by the mapped account
+  shared_plan mapped_plan_;     ///< `installed_plan_`, with the user replaced by its system account
   std::string install_failure_;
 
   // The process.
   state state_{state::inactive};  ///< never `destroying` or `destroyed`
-  shared_plan running_plan_;      ///< the plan whose properties the process has; null if an earlier node started it
+  shared_plan running_plan_;      ///< null if the process was started before the node restarted
   bool is_outdated_{false};       ///< the process must stop: the plan has changed, or its data is to be erased
-  /// The process has deactivated an adapter that an active server must have (`has_server_lifetime`), so it seems to be
-  /// shutting itself down. It might keep running, so the node still asks it to end if the server must stop.
+  /// The process has deactivated a required adapter (`has_server_lifetime`), so it seems to be shutting itself down.
+  /// This is only a guess, so the node still asks the process to end when it needs the server to stop.
   bool is_stopping_itself_{false};
   std::int32_t pid_{0};
   catalog::encoded_proxy process_;  ///< the *process object* (`Ice::Process`); null until it registers
   std::map<std::string, catalog::encoded_proxy> adapters_;
   std::set<std::string> ever_registered_adapters_;  ///< all adapters that the last process has registered
   instant late_registrations_until_{};              ///< until then, late registrations of an ended process may arrive
-  /// Until then, deregistrations are ignored: they may come from a *rival*, a second process that the node has refused.
+  /// A *rival* is a second process of this server. After the node refuses a rival's registration, the rival exits and
+  /// deregisters its adapters. So the node ignores deregistrations until this time.
   instant rival_exit_deadline_{};
-  std::set<std::uint64_t> delivery_tickets_;  ///< the tickets of unanswered `set_properties`
+  std::set<std::uint64_t> delivery_tickets_;  ///< the tickets of unanswered `set_properties` calls
   std::uint64_t shutdown_ticket_{0};
   duration deactivation_timeout_{};
   instant start_time_{};
-  instant deadline_{instant_never};       ///< of the activation or the deactivation
-  instant ask_to_end_at_{instant_never};  ///< a stop waits until then for the process object to register
+  instant deadline_{instant_never};       ///< when the activation or the deactivation times out
+  instant ask_to_end_at_{instant_never};  ///< when to send SIGTERM if no process object has registered
 
   backoff restart_backoff_;
   std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`

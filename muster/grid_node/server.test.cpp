@@ -41,10 +41,10 @@ TEST(activation, a_timeout_names_the_missing_adapter_and_the_server_may_still_be
 }
 
 TEST(activation, a_client_starts_neither_a_manual_nor_a_disabled_server) {
-  test_node node{{}, {{.id = "s", .is_enabled = false}}};
+  test_node node{/*settings=*/{}, {{.id = "s", .is_enabled = false}}};
   node.assign(test_plan(activation_mode::manual));
   EXPECT_THAT(node.outcome(node.ask(activate_adapter{"s", "a"})), HasSubstr("disabled"));
-  node.ask(enable_server{"s", true});
+  node.ask(enable_server{"s", /*is_enabled=*/true});
   EXPECT_THAT(node.outcome(node.ask(activate_adapter{"s", "a"})), HasSubstr("manual"));
   EXPECT_EQ(node.take_steps(), "install store");
 }
@@ -101,7 +101,7 @@ TEST(registration, of_an_ended_process_leaves_no_dead_endpoints) {
   test_node node;
   node.assign(test_plan());
   const auto start = node.ask(start_server{"s"});
-  node.end_process(3);
+  node.end_process(/*code=*/3);
   EXPECT_THAT(node.outcome(start), HasSubstr("exit code 3"));
   node.register_server();
   EXPECT_TRUE(node.reported().adapters.empty());
@@ -186,7 +186,7 @@ TEST(deactivation, a_stop_during_the_start_does_not_wait_for_the_whole_timeout) 
 TEST(deactivation, a_client_of_a_server_that_is_shutting_itself_down_gets_the_next_process) {
   test_node node;
   node.run_server(test_plan());
-  node.ask(register_adapter{"s", "a", {}});
+  node.ask(register_adapter{"s", "a", {}});  // a null proxy deactivates the adapter
   const auto client = node.ask(activate_adapter{"s", "a"});
   EXPECT_EQ(node.take_steps(), "");
   node.end_process();
@@ -195,7 +195,7 @@ TEST(deactivation, a_client_of_a_server_that_is_shutting_itself_down_gets_the_ne
 }
 
 TEST(deactivation, a_process_left_over_from_before_the_node_restarted_is_ended_before_the_server_starts) {
-  test_node node{{}, {{.id = "s", .pid = 7}}};
+  test_node node{/*settings=*/{}, {{.id = "s", .pid = 7}}};
   node.assign(test_plan(activation_mode::always));
   EXPECT_EQ(node.take_steps(), "SIGTERM");
   node.end_process();
@@ -274,21 +274,21 @@ TEST(data, of_a_service_is_erased_without_a_restart_if_the_process_does_not_have
 TEST(data, is_reported_as_kept_only_if_the_announced_removal_is_cancelled) {
   const std::vector<std::pair<assignment, int>> cases{
       {{.removed = {{"s"}}}, 0}, {{.dropped = {"s"}}, 1}, {{.is_complete = true}, 1}};
-  for (const auto& [next_assignment, warnings] : cases) {
+  for (const auto& [next_assignment, expected_warnings] : cases) {
     test_node node;
     node.assign(test_plan());
     node.receive(node_protocol::removal_notice{{"s"}});
     node.receive(assignment{.dropped = {"s"}});
     EXPECT_EQ(std::ranges::count(node.events, "server_data_kept"), 0);
     node.receive(next_assignment);
-    EXPECT_EQ(std::ranges::count(node.events, "server_data_kept"), warnings);
+    EXPECT_EQ(std::ranges::count(node.events, "server_data_kept"), expected_warnings);
   }
 }
 
 TEST(registration, that_arrives_after_a_crash_is_dropped_when_the_disabled_server_is_enabled_again) {
   test_node node{{.disable_on_failure = 30s}};
   node.run_server(test_plan());
-  node.end_process(3);
+  node.end_process(/*code=*/3);
   node.ask(register_adapter{"s", "a", proxy_at(101)});
   node.advance_time(30s);
   EXPECT_TRUE(node.reported().adapters.empty());
@@ -296,10 +296,11 @@ TEST(registration, that_arrives_after_a_crash_is_dropped_when_the_disabled_serve
 
 TEST(data, erasure_enables_a_disabled_server_only_if_it_succeeds) {
   for (const bool is_erased : {true, false}) {
-    test_node node{{}, {{.id = "s", .is_enabled = false}}};
+    test_node node{/*settings=*/{}, {{.id = "s", .is_enabled = false}}};
     node.assign(test_plan());
     node.failing_step = is_erased ? "" : "erase:";
-    // Unlike `ask`, this does not call `poll_ready`, so the request is still pending when the removal arrives.
+    // Disable the server. Unlike `ask`, `handle_message` does not run the resulting action, so the
+    // request is still pending when the removal arrives.
     if (is_erased) node.core.handle_message(node.link, node_protocol::request{1, enable_server{"s", false}}, node.now);
     node.receive(assignment{.removed = {{"s"}}});
     node.assign(test_plan());
@@ -309,7 +310,7 @@ TEST(data, erasure_enables_a_disabled_server_only_if_it_succeeds) {
 
 TEST(data, is_kept_when_a_slave_asks_for_its_removal) {
   test_node node;
-  node.connect(1, {.is_master = false});
+  node.connect(/*port=*/1, {.is_master = false});
   node.run_server(test_plan());
   node.receive(assignment{.is_complete = true, .removed = {{"s"}}});
   node.end_process();
