@@ -7,7 +7,8 @@
 namespace muster::grid_node {
 namespace {
 
-/// How long a second process of a server may take to exit after its registration was refused.
+/// A *rival* is a second process of an active server. The node refuses its registration, and expects it to exit within
+/// this time.
 constexpr duration rival_exit_max = std::chrono::seconds{10};
 
 }  // namespace
@@ -27,7 +28,7 @@ void server::handle(const node_protocol::activate_adapter& command, const caller
 }
 
 void server::handle(const node_protocol::start_server& /*command*/, const caller& requester) {
-  // If a failure has disabled the server for a limited time, an administrator's start ends that time early.
+  // A failure may have disabled the server temporarily. An administrator's start request enables it again.
   if (disabled_until_ != instant_never) disabled_until_.reset();
   if (const auto allowed = may_start(); !allowed) return shared_.answer(requester, allowed);
   if (state_ == state::active) return shared_.answer(requester, fail(errc::conflict, "the server is already active"));
@@ -76,14 +77,14 @@ void server::handle(const node_protocol::signal_server& command, const caller& r
 }
 
 void server::handle(const node_protocol::inspect& command, const caller& requester) {
-  const bool is_call = std::holds_alternative<node_protocol::facet_call>(command.content);
+  const bool is_facet_call = std::holds_alternative<node_protocol::facet_call>(command.content);
   // The node reads a server's files with the rights of the server's system account. If user names are mapped to
   // accounts, no file may be read until the mapping and the installation have succeeded.
   const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !install_failure_.empty());
-  if (!mapped_plan_ || (lacks_account && !is_call)) {
+  if (!mapped_plan_ || (lacks_account && !is_facet_call)) {
     return shared_.answer(requester, fail(errc::unavailable, "server '{}' is not installed", id_));
   }
-  if (is_call && process_.is_null()) {
+  if (is_facet_call && process_.is_null()) {
     return shared_.answer(requester, fail(errc::unavailable, "server '{}' has not registered a process object", id_));
   }
   shared_.effects.inspections.push_back({requester.link, requester.request, command.content, mapped_plan_, process_});
@@ -118,11 +119,12 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
   if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter);
 
   if (command.proxy.is_null()) {
-    // If the node refuses a second process of this server, that process exits and deregisters all adapters. The node
-    // cannot tell which process sent a deregistration, so for a while after such a refusal it ignores deregistrations.
-    // If the real server did deregister an adapter, the endpoints are removed when its process ends.
+    // A null proxy deregisters the adapter. A refused rival deregisters all adapters as it exits, and the node cannot
+    // tell which process is the sender. So the node ignores deregistrations for a while after refusing a rival. If the
+    // real server deregisters an adapter in that time, the endpoints stay until its process ends.
     if (shared_.now < rival_exit_deadline_) return {};
-    // The server is shutting itself down, for example after Ice.ServerIdleTime.
+    // A server that deregisters an adapter with `has_server_lifetime` is shutting itself down, for example after
+    // Ice.ServerIdleTime.
     if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {
       fail_start({errc::unavailable, fmt::format("the server deactivated adapter '{}' as it started", adapter->id)});
       begin_deactivation();
@@ -131,15 +133,16 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
     return {};
   }
   // While the server is inactive, a registration comes from a process that has ended, or from one that the node did not
-  // start and cannot watch. Refuse it if the server can start on demand: the endpoints could go stale, and the
-  // node does not start a server for an adapter that has endpoints.
+  // start and cannot watch. If the node accepted such endpoints, they could go stale unnoticed. Stale endpoints would
+  // prevent a start on demand, because the node starts a server only for an adapter without endpoints.
   if (state_ == state::inactive && starts_on_demand() && is_enabled()) {
     return fail(errc::not_found,
                 "the node did not start the process that registers adapter '{}'; to run server '{}' by hand, disable "
                 "it or make its activation manual",
                 adapter->id, id_);
   }
-  // A registration may arrive after its process has ended, but only for an adapter that the process had not registered.
+  // Refuse a registration that may be a delayed one from the process that has just ended. If that process had already
+  // registered this adapter, the sender is taken to be a new process.
   if (state_ == state::inactive && shared_.now < late_registrations_until_ &&
       !ever_registered_adapters_.contains(adapter->id)) {
     return fail(errc::not_found,
@@ -164,8 +167,7 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
 }
 
 void server::handle(const node_protocol::register_process& command, const caller& requester) {
-  // A second process that uses the configuration of an active server must not replace the process that the node
-  // started.
+  // An active server keeps its `Ice::Process` proxy, so that a rival cannot replace it.
   if (is_running() && (state_ != state::active || process_.is_null())) process_ = command.proxy;
   if (state_ == state::deactivating && process_.is_null()) {
     process_ = command.proxy;

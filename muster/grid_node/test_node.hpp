@@ -18,7 +18,7 @@ inline catalog::encoded_proxy proxy_at(std::uint8_t port) {
   return catalog::encoded_proxy::read(encoded).value();
 }
 
-/// Server "s" with adapter "a".
+/// Describes how to run server "s", which has one adapter, "a".
 inline descriptor::server_plan test_plan(descriptor::activation_mode mode = descriptor::activation_mode::on_demand) {
   return {.id = "s",
           .executable = "server",
@@ -36,14 +36,14 @@ class test_node {
   explicit test_node(options settings = {}, const std::vector<found_server>& directories = {})
       : core{std::move(settings), directories, random, now} {}
 
-  /// Opens a session with the replica at `port`: the master, or a slave if `status` is `{}`. Later calls use this link.
+  /// Opens a session with the replica at `port`, which is the master by default. Sets `link` to the new connection.
   link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
-                  duration timeout = {}) {
+                  duration session_timeout = {}) {
     core.handle_replica_found(proxy_at(port), now);
     turn();
     link = new_links.back().link;
     core.handle_connected(link, now);
-    receive(node_protocol::welcome{.session_timeout = timeout, .status = std::move(status)});
+    receive(node_protocol::welcome{.session_timeout = session_timeout, .status = std::move(status)});
     return link;
   }
   void receive(node_protocol::to_node message) {
@@ -51,9 +51,10 @@ class test_node {
     turn();
   }
   void assign(descriptor::server_plan plan) {
-    if (new_links.empty()) connect(1);
+    if (new_links.empty()) connect(/*port=*/1);
     receive(node_protocol::assignment{.is_complete = true, .servers = {std::move(plan)}});
   }
+  /// Sends the node a request, and returns the request's id.
   std::uint64_t ask(node_protocol::command command) {
     receive(node_protocol::request{++last_request_, std::move(command)});
     return last_request_;
@@ -68,10 +69,11 @@ class test_node {
     register_server();
     steps_.clear();
   }
-  void end_process(int code = 0) {
-    core.handle_process_ended({"s", code != 0, fmt::format("exit code {}", code)}, now);
+  void end_process(int exit_code = 0) {
+    core.handle_process_ended({"s", exit_code != 0, fmt::format("exit code {}", exit_code)}, now);
     turn();
   }
+  /// Completes the node's latest remote call.
   void finish_call(std::optional<error> failure = {}, std::string account = {}) {
     core.handle_call_done({"s", calls.back().ticket, std::move(failure), std::move(account)}, now);
     turn();
@@ -85,7 +87,7 @@ class test_node {
     now = end_time;
   }
 
-  /// Records the node's effects and performs its actions, until it asks for no more actions.
+  /// Polls the node, records its output and simulates its actions. Repeats until the node asks for no more actions.
   void turn() {
     auto effects = core.poll_ready(now);
     for (auto& message : effects.messages) messages_.push_back(std::move(message));
@@ -102,7 +104,7 @@ class test_node {
 
   /// The node's actions and remote calls since the last `take_steps`, for example "install spawn".
   std::string take_steps() { return fmt::format("{}", fmt::join(std::exchange(steps_, {}), " ")); }
-  /// "waits", "done", or the error message.
+  /// The node's answer to a request: "done", the error message, or "waits" if there is no answer yet.
   [[nodiscard]] std::string outcome(std::uint64_t request) const {
     for (const auto& reply : sent<node_protocol::reply>(link)) {
       if (reply.request == request) return reply.failure ? reply.failure->message : "done";
@@ -130,8 +132,8 @@ class test_node {
   prng random{1};
   instant now{};
   node core;
-  link_id link;
-  std::string failing_step;  ///< the action that fails, named as in `take_steps`
+  link_id link;              ///< the connection that `receive`, `ask`, `outcome` and `reported` use
+  std::string failing_step;  ///< the name of an action that should fail, such as "spawn"
   std::vector<remote_call> calls;
   std::vector<new_link> new_links;
   std::vector<link_id> closed_links;

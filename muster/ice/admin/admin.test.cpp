@@ -192,11 +192,11 @@ TEST(admin_of_a_large_catalog, sends_lists_larger_than_its_own_message_size_limi
   }
   EXPECT_EQ(admin->getAllObjectInfos("object*").size(), 400U);
   EXPECT_EQ(admin->getObjectInfosByType("::T").size(), 400U);
-  EXPECT_EQ(admin->getAllAdapterIds().size(), 201U);
+  EXPECT_EQ(admin->getAllAdapterIds().size(), 201U);  // the adapters and their replica group
   EXPECT_EQ(admin->getAdapterInfo("group").size(), 200U);
   const auto query = Ice::uncheckedCast<IceGrid::QueryPrx>(joe.proxy(master.replica.client_proxy("T/Query")));
   EXPECT_EQ(query->findAllObjectsByType("::T").size(), 400U);
-  EXPECT_EQ(admin->getAllObjectInfos("object-with-a-name-1*").size(), 111U);
+  EXPECT_EQ(admin->getAllObjectInfos("object-with-a-name-1*").size(), 111U);  // 1, 10-19 and 100-199
 }
 
 TEST(admin_with_traces, logs_requests_and_changes_with_their_user) {

@@ -39,10 +39,10 @@ std::shared_ptr<Ice::ObjectPrx> admin_access::callback_template() {
   if (!owner_.connection) return nullptr;
   const std::lock_guard lock{mutex_};
   if (is_closed_) throw Ice::ObjectNotExistException{__FILE__, __LINE__};
-  if (!callbacks_) {
-    callbacks_ = std::make_shared<callback_router>(owner_.connection, host_->connections());
+  if (!callback_router_) {
+    callback_router_ = std::make_shared<callback_router>(owner_.connection, host_->connections());
     callback_category_ = fmt::format("{}-{}", host_->settings().instance_name, Ice::generateUUID());
-    host_->server_adapter()->addDefaultServant(callbacks_, callback_category_);
+    host_->server_adapter()->addDefaultServant(callback_router_, callback_category_);
   }
   return host_->server_adapter()->createProxy({"callback", callback_category_});
 }
@@ -85,12 +85,12 @@ void admin_access::close() {
   host_->router().remove_session(owner_, session_);
   const std::lock_guard lock{mutex_};
   is_closed_ = true;
-  if (callbacks_ && adapter_->isDeactivated()) callbacks_->abandon();
+  if (callback_router_ && adapter_->isDeactivated()) callback_router_->abandon();
   try {
     for (const auto& id : std::exchange(iterators_, {})) adapter_->remove(id);
-    if (callbacks_) host_->server_adapter()->removeDefaultServant(callback_category_);
+    if (callback_router_) host_->server_adapter()->removeDefaultServant(callback_category_);
   } catch (const Ice::LocalException&) {
-    // The adapters are closing, and drop their servants themselves.
+    // The object adapters are shutting down, and will drop the servants anyway.
   }
 }
 

@@ -11,9 +11,9 @@
 
 namespace muster::ice {
 
-/// One administrative session's access to servers, nodes and replicas: its right to use the `admin_router`, its route
-/// for callbacks, and its file iterators. All of them last until `close`. Any thread may use this class, and
-/// no call blocks.
+/// One administrative session's access to servers, nodes and replicas: the session can call their `Ice.Admin` objects
+/// through the `admin_router`, receive their callbacks, and read their files. `close` ends this access. Any thread may
+/// use this class, and no call blocks.
 class admin_access : public std::enable_shared_from_this<admin_access> {
  public:
   using file_reply = std::function<void(const std::shared_ptr<IceGrid::FileIteratorPrx>&)>;
@@ -36,7 +36,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
 
  private:
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy_of(const Ice::Identity& id) const;
-  /// Serves a new iterator. On failure it throws the exception that the remote caller should get.
+  /// Adds a new iterator to the object adapter. On failure it throws the exception that the remote caller should get.
   [[nodiscard]] Ice::Identity add_iterator(const registry::process_name& process, node_protocol::file_read first_read);
   void remove_iterator(const Ice::Identity& id);
 
@@ -50,7 +50,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
   std::mutex mutex_;
   bool is_closed_{false};
   std::string callback_category_;
-  std::shared_ptr<callback_router> callbacks_;  ///< null until `callback_template` is called
+  std::shared_ptr<callback_router> callback_router_;  ///< null until `callback_template` is called
   std::set<Ice::Identity> iterators_;
 };
 

@@ -11,11 +11,11 @@
 namespace muster::ice {
 namespace {
 
-// Runs outside the dispatch thread, because a replica group may have very many members.
+// Runs on the background thread, because a replica group may have very many members.
 void answer_adapters(const session_host& host, const std::vector<locator::adapter_entry>& entries,
                      const std::function<void(const IceGrid::AdapterInfoSeq&)>& response) {
   std::size_t reply_bytes = 0;
-  for (const auto& entry : entries) {  // Each of the two strings has a size prefix of at most 5 bytes.
+  for (const auto& entry : entries) {  // `id` and `replica_group` each have a size prefix of at most 5 bytes.
     reply_bytes += entry.id.size() + entry.proxy.size() + entry.replica_group.size() + 10;
   }
   log_if_large_reply(host.communicator(), "getAdapterInfo", reply_bytes);

@@ -21,8 +21,8 @@ std::size_t size_of_reply(const Description& description) {
   return out.b.size();
 }
 
-/// A reply may exceed the message size limit although no request did: a descriptor grows with its updates, and
-/// templates are expanded.
+/// Sends the reply, and logs if it may exceed the client's `Ice.MessageSizeMax`. A descriptor can be larger than any
+/// request that built it, because updates add to it and the registry expands templates.
 template <typename Description>
 void answer_description(const session_host& host, const Description& description, std::string_view operation,
                         const admin_servant::reply<Description>& response) {

@@ -152,7 +152,7 @@ TEST_F(admin_applications, list_their_servers_but_refuse_commands_while_the_node
     return {[=, this] { (void)admin_->getServerState(id); },
             [=, this] { (void)admin_->getServerPid(id); },
             [=, this] { (void)admin_->getServerAdmin(id); },
-            [=, this] { admin_->enableServer(id, true); },
+            [=, this] { admin_->enableServer(id, /*enabled=*/true); },
             [=, this] { (void)admin_->isServerEnabled(id); },
             [=, this] { admin_->startServer(id); },
             [=, this] { admin_->stopServer(id); },

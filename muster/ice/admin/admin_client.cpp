@@ -59,8 +59,8 @@ result<void> request_change(const IceGrid::AdminPrx& admin, const Call& call) {
   }
 }
 
-/// Finds the `Registry` object of a replica and pings it; throws if it does not answer. Returns null if the locator
-/// does not know the replica. An empty name means the master.
+/// Finds the `Registry` object of a replica and pings it. Throws if the ping fails. Returns null if the locator does
+/// not know the replica. An empty name means the master.
 std::shared_ptr<IceGrid::RegistryPrx> find_registry_object(IceGrid::LocatorPrx& locator, const std::string& replica) {
   const std::string name = replica.empty() || replica == "Master" ? "Registry" : "Registry-" + replica;
   try {
@@ -75,9 +75,9 @@ std::shared_ptr<IceGrid::RegistryPrx> find_registry_object(IceGrid::LocatorPrx& 
 
 std::shared_ptr<IceGrid::RegistryPrx> find_master_or_any(IceGrid::LocatorPrx& locator) {
   try {
-    if (auto master = find_registry_object(locator, "")) return master;
+    if (auto master = find_registry_object(locator, /*replica=*/"")) return master;
   } catch (const Ice::LocalException&) {
-    // If the locator itself has failed, `getLocalRegistry` below throws too.
+    // The master or the locator is unreachable. If it is the locator, `getLocalRegistry` below throws too.
   }
   return locator.getLocalRegistry();
 }
@@ -95,8 +95,8 @@ std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const IceGrid::Re
           ? registry->createAdminSessionFromSecureConnection()
           : registry->createAdminSession(properties.getPropertyWithDefault("IceGridAdmin.Username", "muster"),
                                          properties.getPropertyWithDefault("IceGridAdmin.Password", "none"));
-  // Requests alone might not keep the session alive, so the connection sends heartbeats within the session's
-  // timeout. The connection is null if the registry runs in the same communicator.
+  // The registry ends a session that is idle for too long, so make the connection send heartbeats. The connection is
+  // null if the registry runs in the same communicator.
   const auto connection = registry->ice_getCachedConnection();
   if (!connection) return session->ice_invocationTimeout(admin_request_timeout_ms);
   if (const int timeout_s = registry->getSessionTimeout(); timeout_s > 0) {

@@ -12,17 +12,18 @@
 namespace muster::ice {
 
 /// The client's end of an administrative session with a registry, Muster's or IceGrid's. The destructor ends the
-/// session. All calls block, each with a timeout, so a strand or a dispatch thread must not make them.
+/// session. All calls block, each with a timeout, so do not make them on a thread that must stay responsive.
 ///
-/// Errors: `not_found` (no such application), `conflict` (the registry refuses, and the message is its reason),
-/// `locked`, `permission_denied`, `outcome_unknown`, and those of `to_error`.
+/// Errors: `not_found` (no such application), `conflict` (the registry refuses; the error's message says why),
+/// `locked` (another session holds the update lock), `permission_denied`, and `outcome_unknown` (the change may or may
+/// not be stored). `to_error` converts all other Ice exceptions.
 class admin_client {
  public:
   enum class purpose {
     for_writing,  ///< needs the master
-    for_reading,  ///< prefers the master, and otherwise uses the replica that answers as the locator
+    for_reading,  ///< prefers the master, and otherwise uses the replica behind the default locator
   };
-  enum class restarts { allowed, refused };
+  enum class restarts { allowed, refused };  ///< whether a change may restart servers
 
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
   /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
@@ -44,7 +45,7 @@ class admin_client {
   [[nodiscard]] result<IceGrid::ServerState> server_state(const std::string& id) const;
 
   [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& descriptor) const;
-  /// Replaces the application with this name.
+  /// Replaces the deployed application that has the same name as `descriptor`.
   [[nodiscard]] result<void> sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy) const;
   [[nodiscard]] result<void> remove(const std::string& name) const;
 

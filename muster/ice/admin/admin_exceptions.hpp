@@ -14,10 +14,10 @@ namespace muster::ice {
 /// exception of their own.
 [[nodiscard]] std::exception_ptr to_deployment_exception(const error& cause);
 
-/// The exception that `IceGrid::Admin` has for this failure.
+/// The exception that `IceGrid::Admin` throws for this failure.
 [[nodiscard]] std::exception_ptr to_admin_exception(const registry::admin_error& refusal);
 
-/// Joins the two callbacks of a dispatch into one that takes an `admin_result`.
+/// Combines the two callbacks of an asynchronous Ice dispatch into one callback that takes an `admin_result`.
 template <typename Response>
 [[nodiscard]] auto reply_callback(Response response, std::function<void(std::exception_ptr)> exception) {
   return [response = std::move(response), exception = std::move(exception)](const auto& outcome) {
@@ -30,7 +30,7 @@ template <typename Response>
   };
 }
 
-/// Like `reply_callback`, but responds with `select(value)`. `select` is a member pointer or a function.
+/// Like `reply_callback`, but first applies `select`, a member pointer or a function, to the result's value.
 template <typename Select, typename Response>
 [[nodiscard]] auto reply_callback_selecting(Select select, Response response,
                                             std::function<void(std::exception_ptr)> exception) {
@@ -42,8 +42,8 @@ template <typename Select, typename Response>
 /// An `IceGrid::PermissionDeniedException` with this reason.
 [[nodiscard]] std::exception_ptr to_permission_denied(const std::string& reason);
 
-/// The `reason` member of an exception that denies a session, in one line. `to_text` would omit the reason, because Ice
-/// does not print it. For all other exceptions this function returns the result of `to_text`.
+/// If the exception denies a session, returns its `reason` member as one line; Ice omits that member when it prints
+/// the exception. For any other exception, returns `to_text(exception)`.
 [[nodiscard]] std::string to_denial_text(const std::exception_ptr& exception);
 
 }  // namespace muster::ice

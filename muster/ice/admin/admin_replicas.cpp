@@ -6,8 +6,8 @@
 #include "muster/ice/admin/admin_exceptions.hpp"
 #include "muster/ice/admin/admin_servant.hpp"
 
-// The operations of `IceGrid::Admin` that concern replicas: this one and the other active ones. A slave learns about
-// the other replicas from its master.
+// The operations of `IceGrid::Admin` that concern replicas. They cover this replica, the master, and the slaves that
+// have caught up with the master. A slave learns about the other replicas from its master.
 namespace muster::ice {
 namespace {
 
@@ -61,7 +61,7 @@ void admin_servant::shutdownRegistryAsync(std::string name, done response, excep
       });
 }
 
-// In the order of Ice 3.7: the other replicas by name, then this one.
+// The order is the same as in IceGrid 3.7: the other replicas sorted by name, then this replica.
 void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, exception_callback,
                                              const Ice::Current&) const {
   const auto state = snapshot();

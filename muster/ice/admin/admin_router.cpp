@@ -42,23 +42,23 @@ void admin_router::waiting_calls::remove(const Ice::Identity& target) {
   --total_;
 }
 
-admin_router::admin_router(const servant_context& adapters, std::shared_ptr<registry::administration> administration)
-    : settings_{adapters.settings},
-      log_{adapters.log},
+admin_router::admin_router(const servant_context& context, std::shared_ptr<registry::administration> administration)
+    : settings_{context.settings},
+      log_{context.log},
       administration_{std::move(administration)},
-      glacier2_adapter_{adapters.admin_session_manager.get()} {
+      glacier2_adapter_{context.admin_session_manager.get()} {
   using registry::process_kind;
   for (const auto kind : {process_kind::server, process_kind::node, process_kind::replica}) {
     kind_by_category_.emplace(admin_category(settings_.instance_name, kind), kind);
   }
 }
 
-std::shared_ptr<admin_router> admin_router::serve(const servant_context& adapters,
+std::shared_ptr<admin_router> admin_router::serve(const servant_context& context,
                                                   std::shared_ptr<registry::administration> administration) {
-  auto router = std::make_shared<admin_router>(adapters, std::move(administration));
+  auto router = std::make_shared<admin_router>(context, std::move(administration));
   for (const auto& [category, kind] : router->kind_by_category_) {
-    adapters.client->addDefaultServant(router, category);
-    if (adapters.admin_session_manager) adapters.admin_session_manager->addDefaultServant(router, category);
+    context.client->addDefaultServant(router, category);
+    if (context.admin_session_manager) context.admin_session_manager->addDefaultServant(router, category);
   }
   return router;
 }

@@ -14,22 +14,22 @@
 
 namespace muster::ice {
 
-/// The category under which a replica serves the `Ice.Admin` objects of servers, of nodes or of replicas.
+/// The identity category under which a replica serves the `Ice.Admin` objects of servers, of nodes or of replicas.
 [[nodiscard]] std::string admin_category(const std::string& instance, registry::process_kind kind);
 
-/// Passes requests on to the `Ice.Admin` objects of servers, nodes and replicas, for the owners of administrative
-/// sessions. As in IceGrid, a request that cannot be passed on fails with `Ice::ObjectNotExistException` (but see
-/// `waiting_calls::add`). Any thread may call the router, and it never blocks.
+/// Forwards requests to the `Ice.Admin` objects of servers, nodes and replicas. The caller must own an administrative
+/// session. As in IceGrid, a request that cannot be forwarded fails with `Ice::ObjectNotExistException`. A caller with
+/// too many unanswered calls gets `Ice::UnknownException`. Any thread may call the router, and it never blocks.
 class admin_router final : public Ice::BlobjectArrayAsync {
  public:
   using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
 
-  admin_router(const servant_context& adapters, std::shared_ptr<registry::administration> administration);
+  admin_router(const servant_context& context, std::shared_ptr<registry::administration> administration);
   /// Makes a router and adds it to the adapters that serve administrative sessions.
-  [[nodiscard]] static std::shared_ptr<admin_router> serve(const servant_context& adapters,
+  [[nodiscard]] static std::shared_ptr<admin_router> serve(const servant_context& context,
                                                            std::shared_ptr<registry::administration> administration);
 
-  /// The owner may send requests through this `admin_router` until all its sessions are removed.
+  /// Lets `owner` send requests through this `admin_router`, until the owner's last session is removed.
   void add_session(const session_owner& owner, const registry::requester& session);
   void remove_session(const session_owner& owner, session::session_id id);
 
@@ -37,8 +37,9 @@ class admin_router final : public Ice::BlobjectArrayAsync {
                        std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
 
  private:
-  /// The unanswered calls of one caller, up to a limit. All clients of a Glacier2 router count as one caller. So there
-  /// is also a limit for each target: the calls to one process that hangs must not use up the caller's whole limit.
+  /// Counts and limits the unanswered calls of one caller, in total and for each target process. All clients of a
+  /// Glacier2 router count as one caller. Without the limit for each target, one client's calls to a process that hangs
+  /// could use up the total and lock out the other clients.
   class waiting_calls {
    public:
     /// Throws `Ice::UnknownException` if a limit is reached.

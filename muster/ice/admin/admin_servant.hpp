@@ -12,8 +12,8 @@
 namespace muster::ice {
 
 /// Serves `IceGrid::Admin` to one session. It answers reads from the replica's latest snapshot
-/// (`registry::published_state`): short answers within the dispatch, long lists on the background thread. It passes all
-/// other requests to `registry::administration`.
+/// (`registry::published_state`). It builds short answers on the dispatch thread, and long lists on the background
+/// thread. It passes all other requests to `registry::administration`.
 ///
 /// The sources are split by subject: admin_objects.cpp, admin_adapters.cpp, admin_applications.cpp, admin_servers.cpp
 /// (with nodes) and admin_replicas.cpp; admin_servant.cpp has their common parts.
@@ -140,7 +140,7 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
   [[nodiscard]] registry::administration& administration() const noexcept { return host_->administration(); }
 
   /// Calls `response` with the proxy of the `Ice.Admin` object of `process`, or `exception` if no such process is
-  /// known. The callback runs before this function returns.
+  /// known. Either call happens before this function returns.
   void answer_admin_proxy(const registry::process_name& process, const proxy_reply& response,
                           const exception_callback& exception) const;
   /// Runs slow work on the background thread, so that other requests need not wait for it. Calls `exception`

@@ -38,7 +38,7 @@ class fake_node final : public registry::node_transport {
   void disconnect() { replica_->handle_closed(link); }
   void send_to_replica(protocol::to_replica message) { replica_->handle_message(link, "box:1", std::move(message)); }
 
-  /// Waits for the next message of this type.
+  /// Waits for the next message of this type, and skips messages of other types.
   template <typename Message>
   [[nodiscard]] Message next() {
     std::optional<Message> next_message;
@@ -52,7 +52,7 @@ class fake_node final : public registry::node_transport {
     return next_message.value();
   }
 
-  /// Answers the next request, which must be of this type.
+  /// Answers the next request, which must hold a `Command`, and returns that command.
   template <typename Command>
   Command reply(std::optional<error> failure = {}) {
     const auto request = next<protocol::request>();
@@ -61,7 +61,7 @@ class fake_node final : public registry::node_transport {
   }
 
   void send(protocol::link_id, const protocol::to_node& message) override {
-    const protocol::pong pong{{1.0F, 5.0F, 15.0F}};
+    const protocol::pong pong{{1.0F, 5.0F, 15.0F}};  // load averages
     if (std::holds_alternative<protocol::ping>(message)) return send_to_replica(pong);
     const auto* request = std::get_if<protocol::request>(&message);
     if (request != nullptr && std::holds_alternative<protocol::ping_node>(request->content)) {
@@ -97,6 +97,7 @@ class admin_servers : public ::testing::Test {
   }
 
   IceGrid::ServerDescriptorSeq& servers() { return app_.nodes["node1"].servers; }
+  /// The node confirms its next assignment (the servers that it should have). Then the test waits for `change`.
   void confirm_on_node(std::future<void> change, std::vector<std::string> failures = {}) {
     node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number, std::move(failures)});
     change.get();
@@ -138,7 +139,7 @@ TEST_F(admin_servers, and_their_node_are_described_as_the_node_reported_them) {
 }
 
 TEST_F(admin_servers, get_commands_through_their_node) {
-  auto enable_reply = admin_->enableServerAsync("up", false);
+  auto enable_reply = admin_->enableServerAsync("up", /*enabled=*/false);
   EXPECT_FALSE(node_.reply<protocol::enable_server>().is_enabled);
   enable_reply.get();
   auto signal_reply = admin_->sendSignalAsync("up", "HUP");
@@ -155,7 +156,7 @@ TEST_F(admin_servers, report_a_failed_command_with_the_exception_that_the_admin_
         refusal<IceGrid::ServerStopException, protocol::stop_server>(admin_->stopServerAsync("down"), errc::conflict),
         refusal<IceGrid::BadSignalException, protocol::signal_server>(admin_->sendSignalAsync("up", "?"),
                                                                       errc::invalid_argument),
-        refusal<DeploymentException, protocol::enable_server>(admin_->enableServerAsync("up", false),
+        refusal<DeploymentException, protocol::enable_server>(admin_->enableServerAsync("up", /*enabled=*/false),
                                                               errc::io_error)}) {
     EXPECT_EQ(reason, "the node's reason");
   }
@@ -189,7 +190,8 @@ TEST_F(admin_servers, that_cannot_be_installed_are_named_and_can_be_changed_agai
               HasSubstr("node `node1' does not have server `new'"));
   servers().pop_back();
   auto removal = admin_->syncApplicationWithoutRestartAsync(app_);
-  node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number});  // The server has stopped.
+  // The node confirms two assignments: the first stops the server, the second deletes its data.
+  node_.send_to_replica(protocol::applied{node_.next<protocol::assignment>().number});
   EXPECT_NO_THROW(confirm_on_node(std::move(removal)));
 }
 
@@ -211,7 +213,7 @@ TEST_F(admin_servers, are_removed_without_a_restart_only_if_they_are_known_to_be
 }
 
 TEST_F(admin_servers, are_not_restarted_by_a_change_without_restart_that_races_with_another) {
-  // The test blocks the strand, so that the replica receives both changes before it commits the first.
+  // The callback of `describe` blocks the thread that commits changes, so both changes arrive before either commits.
   std::promise<void> both_sent;
   master_.replica.service().describe(
       [released = both_sent.get_future().share()](const replication::status&) { released.wait(); });
