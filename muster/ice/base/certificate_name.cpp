@@ -11,7 +11,8 @@
 namespace muster::ice {
 namespace {
 
-// Takes one attribute of a distinguished name, up to the next separator that is neither quoted nor escaped.
+// Removes the first attribute, such as "O=Test", from the distinguished name `rest` and returns it. A quoted or escaped
+// separator does not end the attribute.
 std::string_view take_attribute(std::string_view& rest) {
   bool in_quotes = false;
   for (std::size_t i = 0; i < rest.size(); ++i) {
@@ -30,8 +31,8 @@ std::string_view take_attribute(std::string_view& rest) {
   return attribute;
 }
 
-// Reads the escape after a backslash: the character itself, or two hexadecimal digits that stand for a byte. Non-ASCII
-// bytes are always written as hexadecimal digits.
+// Decodes what follows a backslash, starting at `index`: either one literal character, or two hexadecimal digits
+// that stand for a byte. Non-ASCII bytes always come as digits. Leaves `index` at the last character that it has read.
 char take_escaped(std::string_view value, std::size_t& index) {
   unsigned byte = 0;
   const auto* const digits = value.data() + index;
@@ -42,7 +43,7 @@ char take_escaped(std::string_view value, std::size_t& index) {
   return value[index];
 }
 
-std::string unquoted(std::string_view value) {
+std::string decode_attribute_value(std::string_view value) {
   std::string text;
   for (std::size_t index = 0; index < value.size(); ++index) {
     if (value[index] == '\\' && index + 1 < value.size()) {
@@ -55,7 +56,7 @@ std::string unquoted(std::string_view value) {
 }
 
 // The TLS layer of a connection; null without TLS.
-std::shared_ptr<IceSSL::ConnectionInfo> tls_of(const Ice::ConnectionPtr& connection) {
+std::shared_ptr<IceSSL::ConnectionInfo> tls_connection_info(const Ice::ConnectionPtr& connection) {
   for (auto info = connection->getInfo(); info; info = info->underlying) {
     if (auto tls = std::dynamic_pointer_cast<IceSSL::ConnectionInfo>(info)) return tls;
   }
@@ -79,7 +80,7 @@ std::string common_name_of(const std::string& distinguished_name) {
     const auto type = trimmed(attribute.substr(0, equals_sign));
     if (type.size() == 2 && std::toupper(static_cast<unsigned char>(type[0])) == 'C' &&
         std::toupper(static_cast<unsigned char>(type[1])) == 'N') {
-      return unquoted(trimmed(attribute.substr(equals_sign + 1)));
+      return decode_attribute_value(trimmed(attribute.substr(equals_sign + 1)));
     }
   }
   return {};
@@ -87,7 +88,7 @@ std::string common_name_of(const std::string& distinguished_name) {
 
 result<IceSSL::CertificatePtr> received_certificate(const Ice::ConnectionPtr& connection) {
   try {
-    const auto tls = tls_of(connection);
+    const auto tls = tls_connection_info(connection);
     if (!tls) return fail(errc::permission_denied, "the connection does not use TLS");
     if (tls->certs.empty()) return fail(errc::permission_denied, "the peer has sent no certificate");
     return tls->certs.front();
@@ -106,7 +107,7 @@ result<std::string> peer_common_name(const Ice::ConnectionPtr& connection) {
 
 bool is_anonymous(const Ice::ConnectionPtr& connection) {
   try {
-    const auto tls = tls_of(connection);
+    const auto tls = tls_connection_info(connection);
     return tls && tls->certs.empty();
   } catch (const Ice::LocalException&) {
     return true;  // The connection is closed, so its peer can no longer be identified.

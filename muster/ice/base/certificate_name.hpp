@@ -24,8 +24,8 @@ namespace muster::ice {
 /// closed.
 [[nodiscard]] std::string peer_certificate(const Ice::ConnectionPtr& connection);
 
-/// Reads the CN of a distinguished name in the form of RFC 2253, which IceSSL uses. Empty if it has no CN. Understands
-/// escaped characters and quotes, so "CN=" inside the value of another attribute is not taken for the CN.
+/// Returns "Master" for "CN=Master,O=Test". The argument has the syntax of RFC 2253, which IceSSL uses. Empty if
+/// there is no CN. Honours escapes and quotes, so "CN=" inside the value of another attribute is not taken for the CN.
 [[nodiscard]] std::string common_name_of(const std::string& distinguished_name);
 
 }  // namespace muster::ice

@@ -9,12 +9,12 @@ namespace muster::ice {
 
 result<Ice::CommunicatorPtr> make_client_communicator(config::property_map properties, std::string_view locator) {
   configure_tls_plugin(properties, has_secure_endpoint(locator));
-  properties.try_emplace("Ice.RetryIntervals", "-1");
+  properties.try_emplace("Ice.RetryIntervals", "-1");  // no retries
   properties.try_emplace("Ice.Override.CloseTimeout", "1000");
   properties.erase("Ice.Admin.Endpoints");
   properties.erase("Ice.PrintProcessId");
   try {
-    // The plug-in is linked into the program, and loaded only if a property names it.
+    // The TLS plug-in is linked into the program, but Ice loads it only if Ice.Plugin.IceSSL is set.
     Ice::registerIceSSL(/*loadOnInitialize=*/false);
     Ice::InitializationData init_data;
     init_data.properties = Ice::createProperties();

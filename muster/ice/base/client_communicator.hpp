@@ -9,10 +9,10 @@
 
 namespace muster::ice {
 
-/// Makes the communicator of a program that sends a few requests to a grid and ends. It loads the plug-in for TLS if a
-/// property or an endpoint of `locator` needs it. It does not repeat failed requests unless Ice.RetryIntervals is set.
-/// You may pass the configuration of a replica as `properties`: the communicator opens none of the adapters in it. If
-/// Ice refuses the properties, the function fails with `invalid_argument` and a one-line reason.
+/// Makes the communicator for a short-lived client, such as a command-line tool. The communicator loads the TLS plug-in
+/// if `properties` configure TLS, or if the proxy string `locator` has a TLS endpoint. It does not retry failed
+/// requests unless Ice.RetryIntervals is set. It opens no object adapters, so `properties` may be the configuration of
+/// a registry replica. Fails with `invalid_argument` and a one-line reason if Ice refuses the properties.
 [[nodiscard]] result<Ice::CommunicatorPtr> make_client_communicator(config::property_map properties,
                                                                     std::string_view locator);
 

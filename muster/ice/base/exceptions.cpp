@@ -59,7 +59,7 @@ std::string to_text(const std::exception_ptr& exception) {
   try {
     std::rethrow_exception(exception);
   } catch (const Ice::Exception& ice_exception) {
-    // `ice_print` begins with a file and line in Ice's own source code, which do not help an operator.
+    // `ice_print` first prints a position in Ice's source code. Cut that off, because it does not help an operator.
     std::ostringstream out;
     ice_exception.ice_print(out);
     std::string text = std::move(out).str();

@@ -19,7 +19,7 @@ namespace muster::ice {
 /// The exception as Ice prints it, in one line.
 [[nodiscard]] std::string to_text(const std::exception_ptr& exception);
 
-/// Replaces line feeds by spaces. Ice's error texts contain them, for example after the name of an exception.
+/// Replaces line feeds by spaces, and removes trailing spaces. Ice's error texts often have several lines.
 [[nodiscard]] std::string to_one_line(std::string text);
 
 }  // namespace muster::ice

@@ -23,11 +23,11 @@ namespace muster::ice {
 /// The files that `load_properties` has read for these properties, in order.
 [[nodiscard]] std::vector<std::string> configuration_files(const config::property_map& properties);
 
-/// Converts properties without printing warnings about their names.
+/// Copies the properties into an `Ice::Properties`. Suppresses Ice's warnings about unknown property names.
 [[nodiscard]] std::shared_ptr<Ice::Properties> to_ice_properties(const config::property_map& properties);
 
-/// Whether the name has one of Ice's prefixes, but is not a property of Ice. No other thread may use Ice during the
-/// call, because this function temporarily replaces Ice's process logger.
+/// True for a name such as "Ice.Typo", which has one of Ice's prefixes but is not a property of Ice. No other thread
+/// may use Ice during the call, because this function temporarily replaces Ice's process logger.
 [[nodiscard]] bool is_unknown_to_ice(const std::string& name);
 
 }  // namespace muster::ice

@@ -19,8 +19,8 @@ namespace muster::ice {
 /// Makes `log_if_large_reply` write to `log`, which must outlive the communicator.
 void set_large_reply_log(Ice::Communicator& communicator, event_log& log);
 
-/// Logs the first large reply of an operation. It logs a later one only if the size has doubled, so that clients cannot
-/// fill the log. Any thread may call it.
+/// Logs a warning for the first large reply of each operation. After that it logs only a reply that is at least twice
+/// as large as the last one logged, so that clients cannot fill the log. Thread-safe.
 void log_if_large_reply(const Ice::CommunicatorPtr& communicator, std::string_view operation, std::size_t result_bytes);
 
 }  // namespace muster::ice

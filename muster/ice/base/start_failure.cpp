@@ -15,12 +15,12 @@
 namespace muster::ice {
 namespace {
 
-// An error message from the TLS plug-in may mention a file, but never a property. A `tls_cause` maps a phrase in such a
-// message to the properties at fault.
+// The error messages of the TLS plug-in do not say which property is at fault. A `tls_cause` maps a phrase in such a
+// message to the properties that may have caused the error.
 struct tls_cause {
   std::string_view phrase;
   std::array<std::string_view, 4> properties;
-  std::string_view allowed;
+  std::string_view allowed_values;
 };
 
 // The first phrase that is found is used, so longer phrases come before the shorter ones that they contain.
@@ -46,8 +46,8 @@ std::string format_property(const config::property_map::value_type& property) {
   return fmt::format("{}={}", name, value);
 }
 
-std::vector<std::string> format_set_properties(const config::property_map& properties,
-                                               const std::array<std::string_view, 4>& names) {
+std::vector<std::string> format_properties_if_set(const config::property_map& properties,
+                                                  const std::array<std::string_view, 4>& names) {
   std::vector<std::string> out;
   for (const auto name : names) {
     const auto found = properties.find(name);
@@ -56,15 +56,15 @@ std::vector<std::string> format_set_properties(const config::property_map& prope
   return out;
 }
 
-// The Ice and IceSSL properties whose name or value appears in `text`, an error message from Ice. A short value may
-// appear there by chance, so it counts only in quotes.
+// Formats the Ice and IceSSL properties whose name or value appears in `text`, an error message from Ice. A short value
+// such as 1 may appear there by chance, so it counts only if the message has quotes around it.
 std::vector<std::string> format_mentioned_properties(const config::property_map& properties, std::string_view text) {
-  constexpr std::size_t value_length_min = 4;
+  constexpr std::size_t unquoted_length_min = 4;
   std::vector<std::string> out;
   for (const auto& property : properties) {
     const auto& [name, value] = property;
     if (value.empty() || (!name.starts_with("Ice.") && !name.starts_with("IceSSL."))) continue;
-    const std::string needle = value.size() >= value_length_min ? value : fmt::format("`{}'", value);
+    const std::string needle = value.size() >= unquoted_length_min ? value : fmt::format("`{}'", value);
     const bool mentions_value = text.find(needle) != std::string_view::npos;
     if (mentions_value || text.find(name) != std::string_view::npos) out.push_back(format_property(property));
   }
@@ -82,8 +82,9 @@ std::string explain_start_failure(const config::property_map& properties, const 
       return reason.find(candidate.phrase) != std::string_view::npos;
     });
     if (cause != tls_causes.end()) {
-      return fmt::format("{}: {}; expected {}", fmt::join(format_set_properties(properties, cause->properties), ", "),
-                         reason, cause->allowed);
+      return fmt::format("{}: {}; expected {}",
+                         fmt::join(format_properties_if_set(properties, cause->properties), ", "), reason,
+                         cause->allowed_values);
     }
   }
   const auto mentioned = format_mentioned_properties(properties, text);

@@ -29,7 +29,7 @@ void configure_tls_plugin(config::property_map& properties, bool is_needed) {
   const bool is_configured = first != properties.end() && first->first.starts_with(prefix);
   const auto plugin = properties.find("Ice.Plugin.IceSSL");
   const std::string plugin_value = plugin == properties.end() ? std::string{} : plugin->second;
-  // "1" loads the plug-in in Ice's scripting languages, which have it built in. C++ needs an entry point.
+  // Ice for scripting languages accepts Ice.Plugin.IceSSL=1. Ice for C++ needs the plug-in's entry point as the value.
   if (plugin_value == "1" || (plugin_value.empty() && (is_needed || is_configured))) {
     properties.insert_or_assign("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
   }
@@ -43,7 +43,8 @@ own_certificate::own_certificate(const config::property_map& properties)
     const bool is_used_as_given = directory.empty() || file_.starts_with('/');
     certificate_ = IceSSL::Certificate::load(is_used_as_given ? file_ : directory + '/' + file_);
   } catch (const IceUtil::Exception&) {
-    // Not an error: the IceSSL plug-in reads more formats than `load` does, and it reports a file that it cannot use.
+    // The file may still be valid, because the IceSSL plug-in reads more formats than `load` does. If the plug-in
+    // cannot read the file either, it reports the error itself.
   }
 }
 

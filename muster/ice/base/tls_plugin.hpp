@@ -13,21 +13,22 @@ class Certificate;
 
 namespace muster::ice {
 
-/// Whether one of the endpoints uses TLS. The text may also be a whole proxy.
+/// Whether one of the endpoints uses TLS. `endpoints` may also be a whole proxy string.
 [[nodiscard]] bool has_secure_endpoint(std::string_view endpoints);
 
-/// Makes Ice load the plug-in for TLS if `is_needed` is true or an `IceSSL.` property is set. If `Ice.Plugin.IceSSL` is
-/// "1", as Ice's scripting languages allow, replaces that value with the entry point that C++ needs.
+/// Sets `Ice.Plugin.IceSSL` so that Ice loads the TLS plug-in, if `is_needed` is true or an `IceSSL.` property is set.
+/// An existing value is kept, except "1". That value works only in Ice for scripting languages, so the function always
+/// replaces it with the plug-in's C++ entry point.
 void configure_tls_plugin(config::property_map& properties, bool is_needed);
 
-/// The certificate of IceSSL.CertFile, as it was when this object was made. Any thread may use it.
+/// This process's certificate, which the constructor reads from the file that IceSSL.CertFile names. Thread-safe.
 class own_certificate {
  public:
   own_certificate() = default;
   explicit own_certificate(const config::property_map& properties);
 
   /// A warning if the certificate has expired or is not valid yet. Peers refuse such a certificate without telling its
-  /// owner why. Nothing if the certificate is valid, or cannot be read here (PKCS12).
+  /// owner why. Returns nothing if the certificate is valid, or if this class cannot read the file (such as PKCS12).
   [[nodiscard]] std::optional<std::string> warning() const;
 
  private:

@@ -19,7 +19,7 @@ send_outcome channel_links::send(const std::string& address, const cluster::shar
     switch (link->send(frame)) {
       case cluster_link::send_result::accepted: return send_outcome::accepted;
       case cluster_link::send_result::refused: ++context_->counters.refused; return send_outcome::refused;
-      case cluster_link::send_result::retired: break;  // retry with a new link
+      case cluster_link::send_result::retired: break;  // `handle_idle` has just removed the link; make a new one
     }
   }
 }
@@ -35,8 +35,8 @@ std::size_t channel_links::in_flight_bytes(const std::string& address) const {
   return link ? link->in_flight_bytes() : 0;
 }
 
-void channel_links::check_name(const std::string& address) {
-  if (const auto link = find(address)) link->check_name();
+void channel_links::check_expected_node(const std::string& address) {
+  if (const auto link = find(address)) link->check_expected_node();
 }
 
 void channel_links::connect(const std::string& address) {

@@ -15,8 +15,8 @@
 
 namespace muster::ice {
 
-/// The outgoing connections of one `cluster::channel` to all other nodes. They share a communicator that no other
-/// channel uses. Thread-safe. Internal to this folder.
+/// The outgoing connections of one `cluster::channel` (a kind of traffic), with one `cluster_link` for each peer's
+/// address. The links share a communicator that no other channel uses. Thread-safe. Internal to this folder.
 class channel_links final : public std::enable_shared_from_this<channel_links> {
  public:
   channel_links(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator,
@@ -25,9 +25,9 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
   [[nodiscard]] cluster::send_outcome send(const std::string& address, const cluster::shared_frame& frame);
   [[nodiscard]] bool has_room(const std::string& address, std::size_t frame_bytes) const;
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address) const;
-  /// Call this when the node that is expected at the address changes (see `cluster::transport::expect`). It closes
-  /// a connection that does not lead to that node.
-  void check_name(const std::string& address);
+  /// Call this after `cluster::transport::expect` has declared which node lives at the address. A connection that
+  /// does not lead to that node is closed.
+  void check_expected_node(const std::string& address);
   void disconnect(const std::string& address);
   void connect(const std::string& address);
   /// Closes each connection once its queued frames are sent.
@@ -38,7 +38,7 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
 
  private:
   [[nodiscard]] std::shared_ptr<cluster_link> find(const std::string& address) const;
-  /// Null for an unusable address.
+  /// Null if the address is malformed, or if its use of TLS differs from that of this node.
   [[nodiscard]] std::shared_ptr<cluster_link> find_or_make(const std::string& address);
   [[nodiscard]] std::vector<std::shared_ptr<cluster_link>> all_links() const;
   void handle_idle(const std::shared_ptr<cluster_link>& link);

@@ -14,8 +14,9 @@ struct cluster_address {
   bool is_encrypted{false};
 };
 
-/// Parses endpoints in Ice's syntax and drops other options, such as timeouts. The endpoints must be all tcp or ws, or
-/// all ssl or wss, each with a port and a host that is not a wildcard. Fails with `invalid_argument` otherwise.
+/// Parses endpoints in Ice's syntax, and drops all options except host and port. Either all endpoints must use TLS
+/// (ssl, wss) or none (tcp, ws). Each needs a port, and a host that is not a wildcard. Fails with `invalid_argument`
+/// otherwise.
 [[nodiscard]] result<cluster_address> parse_cluster_address(std::string_view endpoints);
 
 /// Like the overload above, but uses `default_port` for endpoints without a port.

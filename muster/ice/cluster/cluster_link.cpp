@@ -43,7 +43,7 @@ bool is_refusal(const std::exception_ptr& exception) {
 }
 
 /// True for a numeric address other than the wildcard.
-bool is_specific_address(const std::string& host) {
+bool is_specific_ip_address(const std::string& host) {
   if (host.empty() || host == "0.0.0.0" || host == "::") return false;
   return host.find(':') != std::string::npos || host.find_first_not_of("0123456789.") == std::string::npos;
 }
@@ -84,7 +84,7 @@ cluster_link::send_result cluster_link::send(const cluster::shared_frame& frame)
     if (state_ == state::idle) {
       state_ = state::connecting;
       should_connect = true;
-    } else if (state_ == state::open && close_reason_ == close_reason::none && is_silent()) {
+    } else if (state_ == state::open && close_reason_ == close_reason::none && is_heartbeat_overdue()) {
       close_reason_ = close_reason::silent;
       to_close = connection_;
     }
@@ -95,15 +95,15 @@ cluster_link::send_result cluster_link::send(const cluster::shared_frame& frame)
   } else if (to_close) {
     close_connection(to_close, Ice::ConnectionClose::Forcefully);
   } else {
-    pump();
+    send_queued_frames();
   }
   return send_result::accepted;
 }
 
-void cluster_link::pump() {
+void cluster_link::send_queued_frames() {
   std::unique_lock lock{mutex_};
-  if (is_pumping_) return;
-  is_pumping_ = true;
+  if (is_sending_) return;
+  is_sending_ = true;
   while (state_ == state::open && close_reason_ == close_reason::none && !queue_.empty()) {
     const cluster::shared_frame frame = std::move(queue_.front());
     queue_.pop_front();
@@ -112,7 +112,7 @@ void cluster_link::pump() {
     transmit(*proxy, frame);
     lock.lock();
   }
-  is_pumping_ = false;
+  is_sending_ = false;
   const bool is_drained = is_closing_ && state_ == state::open && queue_.empty();
   const auto to_close = is_drained ? connection_ : nullptr;
   lock.unlock();
@@ -125,9 +125,9 @@ void cluster_link::transmit(Muster::ClusterNodePrx& proxy, const cluster::shared
   try {
     proxy.deliverAsync(
         to_range(*frame), /*response=*/nullptr,
-        // A failure reports only the lost frame. `handle_closed` reports the lost connection.
+        // If sending fails, report only the frame as lost. `handle_closed` reports the loss of the connection.
         [self, frame](const std::exception_ptr&) { self->report_lost(frame); },
-        [self, size](bool) { self->release_in_flight(size); });
+        [self, size](bool /*sent_synchronously*/) { self->release_in_flight(size); });
   } catch (const Ice::LocalException&) {
     report_lost(frame);
   }
@@ -143,7 +143,7 @@ void cluster_link::report_lost(const cluster::shared_frame& frame) {
   context_->receiver.handle_frame_lost(address_, frame);
 }
 
-void cluster_link::drop(const std::deque<cluster::shared_frame>& frames) {
+void cluster_link::report_all_lost(const std::deque<cluster::shared_frame>& frames) {
   for (const auto& frame : frames) report_lost(frame);
 }
 
@@ -152,12 +152,12 @@ bool cluster_link::leads_to_self(const Ice::ConnectionPtr& connection) const {
   while (info->underlying) info = info->underlying;
   const auto ip = std::dynamic_pointer_cast<Ice::IPConnectionInfo>(info);
   if (!ip) return false;
-  // Only one process can listen on a given address and port. If this process listens on all interfaces or by a host
-  // name, assume that it has the port on every address of this host. A connection leads to this host if its remote
-  // address equals its local address.
+  // Only one process can listen on a given address and port, so compare the remote end with where this process listens.
+  // A listener with a wildcard or a host name is assumed to cover every address of this host. It matches if the port
+  // is the same and the connection stays on this host, which means that the remote and local addresses are equal.
   return std::ranges::any_of(context_->listeners, [&](const link_context::listener& listener) {
     return listener.port == ip->remotePort &&
-           ip->remoteAddress == (is_specific_address(listener.host) ? listener.host : ip->localAddress);
+           ip->remoteAddress == (is_specific_ip_address(listener.host) ? listener.host : ip->localAddress);
   });
 }
 
@@ -184,7 +184,7 @@ void cluster_link::reject(const Ice::ConnectionPtr& connection, close_reason rea
   close_connection(connection, Ice::ConnectionClose::Forcefully);
 }
 
-bool cluster_link::is_silent() const {
+bool cluster_link::is_heartbeat_overdue() const {
   const instant last_heartbeat{duration{last_heartbeat_.load(std::memory_order_relaxed)}};
   return context_->now() - last_heartbeat > context_->silence_timeout;
 }
@@ -228,8 +228,8 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   close_reason reason{};
   {
     const std::lock_guard lock{mutex_};
-    // Read the expected node name under the lock, so that no change of it is missed. If it changes later, `check_name`
-    // finds the link open and checks it again.
+    // Read the expected node name and set `state::open` under the same lock. If the name changes after this read,
+    // `check_expected_node` then finds the link open and checks the connection against the new name.
     expected_name = context_->expected_name_at(address_);
     peer_name_ = peer_name;
     is_own_address_ = is_own_address;
@@ -250,10 +250,10 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
   if (reason != close_reason::none) return reject(connection, reason, peer_name, expected_name);
   context_->clear_failure(address_);
-  pump();
+  send_queued_frames();
 }
 
-void cluster_link::check_name() {
+void cluster_link::check_expected_node() {
   const std::string expected_name = context_->expected_name_at(address_);
   Ice::ConnectionPtr to_close;
   std::string peer_name;
@@ -277,7 +277,7 @@ void cluster_link::handle_not_connected(const std::exception_ptr& exception) {
     dropped.swap(queue_);
     is_closing = is_closing_;
   }
-  drop(dropped);
+  report_all_lost(dropped);
   if (!is_closing && !(is_refusal(exception) && context_->has_departed(address_))) {
     context_->log_failure("node_not_reached", address_, to_text(exception));
   }
@@ -306,7 +306,7 @@ void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
     should_connect = !queue_.empty();
     state_ = should_connect ? state::connecting : state::idle;
   }
-  drop(dropped);
+  report_all_lost(dropped);
   if (!is_closing && reason == close_reason::own_address) {
     context_->receiver.handle_connection_refused(address_);
   } else if (!is_closing && (reason != close_reason::none || close_kind_of(connection) == close_kind::broken)) {
@@ -350,8 +350,9 @@ void cluster_link::close() {
     if (is_closing_) return;
     is_closing_ = true;
   }
-  // This thread, or the one that is already sending, closes the connection when the queue is empty.
-  pump();
+  // `send_queued_frames` closes the connection once the queue is empty. If another thread is already in that
+  // function, that thread closes it.
+  send_queued_frames();
 }
 
 void cluster_link::abort() {

@@ -18,12 +18,13 @@
 
 namespace muster::ice {
 
-/// Added to the size of each frame in flight, to account for the objects that Ice allocates for the frame.
+/// A frame is "in flight" from when `cluster_link::send` accepts it until it is written to the socket or lost.
+/// This overhead is added to the size of each such frame, to account for the objects that Ice allocates for it.
 inline constexpr std::size_t flight_overhead_bytes = 512;
 
 /// The connection to one address for one `cluster::channel` (a kind of traffic), and the frames queued for it.
 ///
-/// A link connects and reconnects on demand. Frames queue meanwhile, up to the in-flight limit. One thread at a time
+/// A link connects and reconnects on demand. Frames queue meanwhile, up to `in_flight_bytes_max`. One thread at a time
 /// passes them to Ice, in order and without holding a lock. Thread-safe. Internal to this folder.
 class cluster_link final : public std::enable_shared_from_this<cluster_link> {
  public:
@@ -32,10 +33,11 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
                std::string endpoints, std::size_t in_flight_bytes_max,
                std::function<void(const std::shared_ptr<cluster_link>&)> on_idle);
 
+  /// `refused`: there is no room for the frame. `retired`: see `try_retire`; the caller needs a new link.
   enum class send_result : std::uint8_t { accepted, refused, retired };
   [[nodiscard]] send_result send(const cluster::shared_frame& frame);
-  /// Whether `send` would accept a frame of this size. It keeps a sixteenth of the limit in reserve, because a caller
-  /// may ask once for many frames, and each adds `flight_overhead_bytes`.
+  /// Whether a frame of this size fits under the in-flight limit, with a sixteenth of the limit to spare. The spare
+  /// room is for a caller that passes the total size of many frames: each of them adds `flight_overhead_bytes`.
   [[nodiscard]] bool has_room(std::size_t frame_bytes) const noexcept {
     return has_room(in_flight_bytes_, frame_bytes, in_flight_bytes_max_);
   }
@@ -45,16 +47,17 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 
-  /// Call this when the node name that is expected at the address has changed. It closes the connection if the
-  /// address leads back to this process, or if the peer's certificate does not have the expected name.
-  void check_name();
-  /// Retires the link if it has no connection and no queued frames. A retired link accepts no frames.
+  /// Call this after `cluster::transport::expect` has declared which node lives at the address. The connection is
+  /// closed if it leads back to this process, or if the peer's certificate does not have that node's name.
+  void check_expected_node();
+  /// Retires the link if it has no connection and no queued frames. A retired link never accepts frames again, so
+  /// its owner can remove it.
   [[nodiscard]] bool try_retire();
   /// Stops accepting frames, sends the queued ones, and closes the connection gracefully.
   void close();
   /// Drops the connection to an unresponsive node. The next frame reconnects.
   void disconnect();
-  /// Connects although no frame is waiting.
+  /// Connects in advance, without waiting for a frame. Does nothing if already connected or connecting.
   void connect_if_idle();
   /// After `close`: aborts the connection and drops the unsent frames.
   void abort();
@@ -72,19 +75,20 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   void handle_connected(const Ice::ConnectionPtr& connection);
   void handle_not_connected(const std::exception_ptr& exception);
   void handle_closed(const Ice::ConnectionPtr& connection);
-  void pump();
+  void send_queued_frames();
   void transmit(Muster::ClusterNodePrx& proxy, const cluster::shared_frame& frame);
   void release_in_flight(std::size_t frame_bytes) noexcept;
-  void drop(const std::deque<cluster::shared_frame>& frames);
+  void report_all_lost(const std::deque<cluster::shared_frame>& frames);
   void report_lost(const cluster::shared_frame& frame);
   [[nodiscard]] bool leads_to_self(const Ice::ConnectionPtr& connection) const;
-  /// Why the open connection must not be used for the expected node, or `none`. Call it under the lock.
+  /// Returns `own_address` or `misnamed` if the connection does not lead to the node `expected_name`, otherwise `none`.
+  /// Call it with `mutex_` held.
   [[nodiscard]] close_reason reason_to_reject(const std::string& expected_name) const;
   /// Logs the reason and closes the connection.
   void reject(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,
               const std::string& expected_name);
   void handle_connection_ended(bool is_closing);
-  [[nodiscard]] bool is_silent() const;
+  [[nodiscard]] bool is_heartbeat_overdue() const;
 
   const std::shared_ptr<link_context> context_;
   const Ice::CommunicatorPtr communicator_;
@@ -96,10 +100,10 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   std::atomic<std::size_t> in_flight_bytes_{0};
   std::atomic<instant::rep> last_heartbeat_{0};
 
-  mutable std::mutex mutex_;  // never held while calling Ice or the receiver
+  mutable std::mutex mutex_;  // never held while calling Ice or the `cluster::transport_receiver`
   state state_{state::idle};
   close_reason close_reason_{close_reason::none};  // why this side is closing the current connection
-  bool is_pumping_{false};
+  bool is_sending_{false};
   bool is_closing_{false};
   bool is_retired_{false};
   std::deque<cluster::shared_frame> queue_;

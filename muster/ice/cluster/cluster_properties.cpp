@@ -13,9 +13,8 @@
 namespace muster::ice {
 namespace {
 
-// The transport has a communicator of its own, which inherits only those of the program's properties that have these
-// prefixes. The others configure the program's adapters, thread pools and logs, and opening those a second time would
-// cause conflicts.
+// The transport's communicators inherit only the properties with these prefixes from the program. The other properties
+// configure the program's own adapters, thread pools and logs, which the transport must not open a second time.
 constexpr std::array<std::string_view, 14> inherited_by_transport{"Ice.Default.Host",
                                                                   "Ice.Default.SourceAddress",
                                                                   "Ice.Default.Timeout",
@@ -31,7 +30,7 @@ constexpr std::array<std::string_view, 14> inherited_by_transport{"Ice.Default.H
                                                                   "Ice.Override.Timeout",
                                                                   "IceSSL."};
 
-result<void> check_trust(const config::property_map& properties) {
+result<void> check_tls_properties(const config::property_map& properties) {
   const auto verify_peer = config::value_of(properties, "IceSSL.VerifyPeer");
   if (!verify_peer.empty() && verify_peer != "2") {
     return fail(
@@ -53,7 +52,7 @@ result<void> check_trust(const config::property_map& properties) {
   return {};
 }
 
-result<void> check_bounds(const cluster_transport_options& options) {
+result<void> check_limits_and_timeouts(const cluster_transport_options& options) {
   constexpr std::size_t frame_bytes_limit = std::size_t{512} * 1024 * 1024;
   if (options.frame_bytes_max < 1024 || options.frame_bytes_max > frame_bytes_limit) {
     return fail(errc::invalid_argument, "the transport's frame_bytes_max is {}; it must be from 1024 to {}",
@@ -77,7 +76,7 @@ result<void> check_bounds(const cluster_transport_options& options) {
 }  // namespace
 
 result<config::property_map> cluster_properties(const cluster_transport_options& options) {
-  if (auto valid = check_bounds(options); !valid) return fail(std::move(valid).error());
+  if (auto valid = check_limits_and_timeouts(options); !valid) return fail(std::move(valid).error());
   const auto endpoints = config::parse_endpoints(options.listen, config::cluster_transports);
   if (!endpoints) {
     return fail(errc::invalid_argument, "a node cannot listen at '{}': {}", options.listen, endpoints.error().message);
@@ -101,7 +100,7 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
     }
   }
   if (is_encrypted) {
-    if (auto trusted = check_trust(out); !trusted) return fail(std::move(trusted).error());
+    if (auto trusted = check_tls_properties(out); !trusted) return fail(std::move(trusted).error());
     out["IceSSL.VerifyPeer"] = "2";
     out["Ice.Plugin.IceSSL"] = "IceSSL:createIceSSL";
   } else {
@@ -122,15 +121,15 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
   out["Ice.PrintProcessId"] = "0";
   out["Ice.PrintAdapterReady"] = "0";
   if (config::value_of(out, "Ice.Warn.Dispatch").empty()) out["Ice.Warn.Dispatch"] = "0";
-  // In KiB. Twice the frame limit, so that Ice does not close the connection because of a slightly oversized frame. The
-  // receiver drops and counts such a frame.
+  // Ice closes the connection if a message exceeds Ice.MessageSizeMax (in KiB). Allow twice the frame limit, so that a
+  // slightly oversized frame reaches the servant, which drops and counts it.
   out["Ice.MessageSizeMax"] = fmt::to_string(2 * options.frame_bytes_max / 1024 + 1);
   out[adapter + ".Endpoints"] = options.listen;
   out[adapter + ".AdapterId"] = "";
   out[adapter + ".ThreadPool.Size"] = "1";
   out[adapter + ".ThreadPool.SizeMax"] = "1";
   out[adapter + ".ACM.Close"] = "0";
-  // Always send heartbeats. Their interval is half of `ACM.Timeout`, which is in seconds.
+  // 3 means "always send heartbeats". Ice sends them at intervals of half the `ACM.Timeout`, which is in seconds.
   out[adapter + ".ACM.Heartbeat"] = "3";
   out[adapter + ".ACM.Timeout"] = fmt::to_string(std::max<std::int64_t>(1, options.silence_timeout.count() / 2));
   return out;

@@ -18,8 +18,8 @@ std::shared_ptr<const std::string> peer_names::name_of(const Ice::ConnectionPtr&
     const std::lock_guard lock{mutex_};
     by_connection_.insert_or_assign(connection.get(), name);
   }
-  // Ice calls the callback immediately if the connection is already closed. The callback removes the cache entry before
-  // another connection can get the same pointer value.
+  // Remove the cache entry when the connection closes, before another connection can get the same pointer value. Ice
+  // calls the callback immediately if the connection is already closed.
   connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
     if (const auto self = weak.lock()) {
       const std::lock_guard lock{self->mutex_};
@@ -39,7 +39,7 @@ void cluster_servant::deliver(std::pair<const Ice::Byte*, const Ice::Byte*> fram
     return;
   }
   if (!context_->is_secure) {
-    context_->receiver.handle_frame({content.begin(), content.end()}, {});
+    context_->receiver.handle_frame({content.begin(), content.end()}, /*authenticated_name=*/{});
     return;
   }
   const auto name = current.con ? names_->name_of(current.con) : nullptr;

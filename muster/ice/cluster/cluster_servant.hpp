@@ -24,7 +24,7 @@ class peer_names : public std::enable_shared_from_this<peer_names> {
   std::unordered_map<const Ice::Connection*, std::shared_ptr<const std::string>> by_connection_;
 };
 
-/// Copies incoming frames and passes them to the receiver. Never blocks. Internal to this folder.
+/// Copies incoming frames and passes them to the `cluster::transport_receiver`. Never blocks. Internal to this folder.
 class cluster_servant final : public Muster::ClusterNode {
  public:
   explicit cluster_servant(std::shared_ptr<link_context> context);

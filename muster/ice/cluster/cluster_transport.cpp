@@ -21,7 +21,7 @@ namespace muster::ice {
 namespace {
 
 constexpr std::size_t channel_count = 3;
-constexpr std::size_t address_bytes_max = 256;  // the limit in membership messages
+constexpr std::size_t address_bytes_max = 256;  // the longest address that a membership message can carry
 
 result<Ice::CommunicatorPtr> make_communicator(const config::property_map& properties, event_log& log) {
   try {
@@ -38,7 +38,7 @@ result<Ice::CommunicatorPtr> make_communicator(const config::property_map& prope
 }
 
 /// The endpoints to publish. Ice expands a wildcard to one endpoint per interface.
-std::string endpoints_of(const Ice::ObjectAdapterPtr& adapter) {
+std::string publishable_endpoints(const Ice::ObjectAdapterPtr& adapter) {
   std::string out;
   for (const auto& endpoint : adapter->getPublishedEndpoints()) {
     // A link-local address is useless on other hosts.
@@ -136,7 +136,7 @@ class cluster_transport::parts {
 
   void expect(const std::string& address, std::string_view name) {
     context_->expect(address, name);
-    for (const auto& links : links_) links->check_name(address);
+    for (const auto& links : links_) links->check_expected_node(address);
   }
 
   [[nodiscard]] channel_links& links_of(cluster::channel channel) const {
@@ -160,7 +160,7 @@ class cluster_transport::parts {
       return fail(errc::invalid_argument, "this node cannot listen at '{}': {}", options_.listen,
                   to_text(std::current_exception()));
     }
-    const std::string actual_endpoints = endpoints_of(adapter_);
+    const std::string actual_endpoints = publishable_endpoints(adapter_);
     for (const auto& endpoint : adapter_->getEndpoints()) {
       auto info = endpoint->getInfo();
       while (info->underlying) info = info->underlying;

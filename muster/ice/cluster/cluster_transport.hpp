@@ -17,20 +17,20 @@
 namespace muster::ice {
 
 struct cluster_transport_options {
-  /// Ice endpoints: all tcp or ws, or all ssl or wss. A missing port or port 0 selects a free one.
+  /// Ice endpoints, either all with TLS (ssl, wss) or all without (tcp, ws). A missing or zero port selects a free one.
   std::string listen{"tcp -h 127.0.0.1"};
-  /// The address for peers, if it differs from `listen`. The default is the listening endpoints, with a wildcard
-  /// expanded to each interface.
+  /// The address that peers connect to. If empty, it is `listen`, with a wildcard host expanded to one endpoint for
+  /// each network interface.
   std::string published{};
   /// Ice and IceSSL properties. Settings that the transport depends on cannot be overridden.
   config::property_map properties{};
 
   std::size_t frame_bytes_max{std::size_t{1024} * 1024 + std::size_t{16} * 1024};
-  /// Limits the accepted but unsent bytes per address and channel.
+  /// Limits the bytes that `send` has accepted but not yet written to the socket, per address and channel.
   std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};
   std::chrono::milliseconds connect_timeout{3000};
   /// A connection without a heartbeat for this long is replaced at its next use, because TCP can take minutes to
-  /// recover from a partition. Peers send at least four heartbeats in this time (only two at the minimum of 1 s).
+  /// recover from a partition. Peers send at least four heartbeats in this time (only two with the minimum value, 1 s).
   std::chrono::seconds silence_timeout{8};
   /// How long a shutdown waits for queued frames to be sent and connections to close.
   std::chrono::milliseconds stop_timeout{1000};
@@ -55,8 +55,9 @@ struct cluster_transport_counters {
 /// `cluster::channel` (a kind of traffic). Each channel has its own communicator and thread. All frames arrive at one
 /// object adapter, whose thread never blocks.
 ///
-/// With ssl, a node's name is in its certificate (node_certificate.hpp), and the receiver gets it with each frame.
-/// After `expect`, a connection is used only if the peer's certificate has the expected name.
+/// With ssl, a node's name is in its certificate (node_certificate.hpp). The `cluster::transport_receiver` gets the
+/// sender's name with each frame. After `expect(address, name)`, frames go to that address only if the peer's
+/// certificate has that name.
 class cluster_transport final : public cluster::transport {
  public:
   /// Fails with `invalid_argument` and a message that names the option or property, its value and the allowed values.

@@ -17,7 +17,7 @@ using testing::text_of;
 
 constexpr std::size_t mebibyte = std::size_t{1024} * 1024;
 
-cluster_transport_options with_room_for(std::size_t in_flight_bytes) {
+cluster_transport_options options_with_in_flight_limit(std::size_t in_flight_bytes) {
   cluster_transport_options settings;
   settings.frame_bytes_max = in_flight_bytes / 4;
   settings.in_flight_bytes_max = in_flight_bytes;
@@ -99,7 +99,7 @@ TEST(cluster_transport, drops_oversized_frames_in_both_directions) {
 }
 
 TEST(cluster_transport, limits_the_bytes_queued_while_connecting) {
-  const test_node a{with_room_for(64 * 1024)};
+  const test_node a{options_with_in_flight_limit(64 * 1024)};
   const raw_peer silent;  // never accepts, so `a` stays connecting
   EXPECT_TRUE(a.transport->has_room(silent.address(), channel::actors, 8000));
   std::size_t accepted = 0;
@@ -113,11 +113,11 @@ TEST(cluster_transport, limits_the_bytes_queued_while_connecting) {
 }
 
 TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read) {
-  const test_node a{with_room_for(mebibyte)};
+  const test_node a{options_with_in_flight_limit(mebibyte)};
   raw_peer stalled;
   ASSERT_EQ(a.send(stalled.address(), "hello"), send_outcome::accepted);
   ASSERT_NO_FATAL_FAILURE(stalled.accept());
-  // Once the kernel's buffer is full, the bytes in flight stay within the bound.
+  // Send until the kernel's buffer is full and the transport keeps refusing. The bytes in flight never exceed 1 MiB.
   const std::string frame(60'000, 'x');
   std::size_t refused_in_a_row = 0;
   ASSERT_TRUE(eventually([&] {
@@ -182,7 +182,7 @@ TEST(cluster_transport, refuses_a_connection_to_itself_when_another_node_is_expe
   EXPECT_EQ(a.receiver->losses(), 0U);
 }
 
-/// A node's own address may be one of its seeds.
+/// This happens when a node's own address is among its seeds, the addresses that it contacts to join a cluster.
 TEST(cluster_transport, connects_to_itself_when_no_node_is_expected_at_the_address) {
   const test_node a;
   ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
@@ -238,7 +238,7 @@ TEST(cluster_transport, does_not_report_a_graceful_close_as_a_loss) {
   ASSERT_EQ(a.send(address, "x"), send_outcome::accepted);
   ASSERT_TRUE(b->receiver->wait_for_frames(1));
   b.reset();
-  // The connection to b has closed, so the transport tries to reconnect.
+  // Once `a` has noticed the close, its next frame makes it reconnect. That attempt is refused, because `b` is gone.
   EXPECT_TRUE(eventually([&] { return a.send(address, "y") == send_outcome::accepted && a.receiver->refusals() > 0; }));
   EXPECT_EQ(a.receiver->losses(), 0U);
 }
@@ -264,7 +264,7 @@ TEST(cluster_transport, keeps_an_idle_connection) {
   const test_node a{settings};
   const test_node b{settings};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
-  // There are four heartbeats per silence timeout, so after six the connection has been idle for longer than that.
+  // `b` sends four heartbeats per `silence_timeout`. After six, the connection has been idle longer than the timeout.
   ASSERT_TRUE(eventually([&] { return a.transport->counters().heartbeats >= 6; }));
   ASSERT_EQ(a.send(b.address, "y"), send_outcome::accepted);
   ASSERT_TRUE(b.receiver->wait_for_frames(2));

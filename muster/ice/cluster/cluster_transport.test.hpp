@@ -37,7 +37,7 @@ inline instant steady_now() {
 
 using tests::eventually;
 
-/// Records a transport's input, and lets a test wait for it.
+/// Records the frames and failures that a transport reports, and lets a test wait for them.
 class inbox final : public cluster::transport_receiver {
  public:
   struct received_frame {
@@ -142,7 +142,8 @@ struct test_node {
 
 inline std::string text_of(const inbox::received_frame& frame) { return {frame.frame.begin(), frame.frame.end()}; }
 
-/// A listening socket that never reads, and accepts or hangs up only when the test says.
+/// A plain TCP server that never reads. It accepts or closes a connection only when the test calls `accept` or
+/// `hang_up`.
 class raw_peer {
  public:
   raw_peer() : listener_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)} {
@@ -151,7 +152,7 @@ class raw_peer {
     socket_address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof socket_address;
     EXPECT_EQ(::bind(listener_, reinterpret_cast<sockaddr*>(&socket_address), size), 0);
-    EXPECT_EQ(::listen(listener_, 8), 0);
+    EXPECT_EQ(::listen(listener_, 8), 0);  // a backlog of 8 connections
     EXPECT_EQ(::getsockname(listener_, reinterpret_cast<sockaddr*>(&socket_address), &size), 0);
     address_ = fmt::format("tcp -h 127.0.0.1 -p {}", ntohs(socket_address.sin_port));
   }
@@ -169,8 +170,8 @@ class raw_peer {
     hang_up();
     connection_ = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
     ASSERT_GE(connection_, 0);
-    // Ice protocol 1.0, "validate connection": magic, versions of protocol and encoding, type 3, no compression,
-    // size 14.
+    // The bytes of Ice's "validate connection" message: the magic "IceP", protocol 1.0, encoding 1.0, message type 3,
+    // no compression, and the message size 14.
     static constexpr std::array<std::uint8_t, 14> hello{'I', 'c', 'e', 'P', 1, 0, 1, 0, 3, 0, 14, 0, 0, 0};
     ASSERT_EQ(::send(connection_, hello.data(), hello.size(), 0), 14);
   }
