@@ -8,13 +8,13 @@
 
 namespace muster::ice {
 
-/// The exception of `Ice::LocatorRegistry` for a refused registration. Nothing for failures that the interface has no
-/// exception for (no master, unknown outcome); `to_exception` describes those in words.
+/// Returns the exception that `Ice::LocatorRegistry` declares for a refused registration. Returns `nullopt` if it
+/// declares none for this failure (no master, unknown outcome).
 [[nodiscard]] std::optional<locator::locator_exception> to_locator_exception(
     registry::registration_failure failure) noexcept;
 
-/// The refusal as a C++ exception: the interface's exception if there is one, otherwise `Ice::UnknownException` with
-/// the reason. In the server, Ice rethrows it to the code that activates the adapter.
+/// Returns the exception that `to_locator_exception` chooses, or else `Ice::UnknownException` with the refusal's
+/// reason. The server that tried to register gets the exception when it activates its adapter.
 [[nodiscard]] std::exception_ptr to_exception(const registry::registration_refusal& refusal);
 
 }  // namespace muster::ice

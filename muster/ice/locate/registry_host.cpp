@@ -36,22 +36,22 @@ void destroy(const Ice::ObjectAdapterPtr& adapter) {
 
 }  // namespace
 
-registry_host::registry_host(Ice::CommunicatorPtr communicator, registry_host_options options, ports environment,
+registry_host::registry_host(Ice::CommunicatorPtr communicator, registry_host_options options, ports dependencies,
                              callbacks handlers)
     : communicator_{std::move(communicator)},
       options_{std::move(options)},
-      background_{environment.background},
-      log_{environment.log},
-      metrics_{environment.metrics},
+      background_{dependencies.background},
+      log_{dependencies.log},
+      metrics_{dependencies.metrics},
       callbacks_{std::move(handlers)} {}
 
 registry_host::~registry_host() = default;
 
 result<std::unique_ptr<registry_host>> registry_host::make(Ice::CommunicatorPtr communicator,
-                                                           registry_host_options options, ports environment,
+                                                           registry_host_options options, ports dependencies,
                                                            callbacks handlers) {
   std::unique_ptr<registry_host> host{
-      new registry_host{std::move(communicator), std::move(options), environment, std::move(handlers)}};
+      new registry_host{std::move(communicator), std::move(options), dependencies, std::move(handlers)}};
   if (auto internal = host->make_internal_adapter(); !internal) return fail(std::move(internal).error());
   return host;
 }
@@ -134,10 +134,10 @@ void registry_host::open() {
     const auto& settings = options_.settings;
     const auto locator =
         Ice::uncheckedCast<Ice::LocatorPrx>(client_->createDirectProxy({"Locator", settings.instance_name}));
-    const servant_context adapters{settings,         communicator_,          *service_, client_,     server_, internal_,
-                                   session_manager_, admin_session_manager_, locator,   background_, log_};
+    const servant_context context{settings,         communicator_,          *service_, client_,     server_, internal_,
+                                  session_manager_, admin_session_manager_, locator,   background_, log_};
     for (const auto& add : callbacks_.add_servants) {
-      if (const auto added = add(adapters); !added) {
+      if (const auto added = add(context); !added) {
         on_exit_required(added.error().message);
         return;
       }
@@ -147,7 +147,8 @@ void registry_host::open() {
     return;
   }
   // Even the first client must find this replica's well-known objects. So the adapters take requests only after
-  // the service has published the new endpoints. `describe` is only a barrier: the strand runs its tasks in order.
+  // the service has published the new endpoints. `describe` serves only as a barrier: the service handles calls in
+  // order, so the callback runs after `set_endpoints` has taken effect.
   service_->set_endpoints(endpoints());
   service_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });
 }
@@ -183,20 +184,21 @@ result<void> registry_host::make_adapters() {
   if (!client) return fail(std::move(client).error());
   auto server = make_adapter(adapter_name("Server"), /*is_enabled=*/true);
   if (!server) return fail(std::move(server).error());
-  auto sessions = make_adapter(adapter_name("SessionManager"), !configured.session_manager.empty());
-  if (!sessions) return fail(std::move(sessions).error());
-  auto admin_sessions = make_adapter(adapter_name("AdminSessionManager"), !configured.admin_session_manager.empty());
-  if (!admin_sessions) return fail(std::move(admin_sessions).error());
+  auto session_manager = make_adapter(adapter_name("SessionManager"), !configured.session_manager.empty());
+  if (!session_manager) return fail(std::move(session_manager).error());
+  auto admin_session_manager =
+      make_adapter(adapter_name("AdminSessionManager"), !configured.admin_session_manager.empty());
+  if (!admin_session_manager) return fail(std::move(admin_session_manager).error());
 
   const std::lock_guard lock{mutex_};
   if (is_closed_) {
-    for (const auto& unused : {*client, *server, *sessions, *admin_sessions}) destroy(unused);
+    for (const auto& unused : {*client, *server, *session_manager, *admin_session_manager}) destroy(unused);
     return fail(errc::unavailable, "the replica was closed while it was opening its adapters");
   }
   client_ = *std::move(client);
   server_ = *std::move(server);
-  session_manager_ = *std::move(sessions);
-  admin_session_manager_ = *std::move(admin_sessions);
+  session_manager_ = *std::move(session_manager);
+  admin_session_manager_ = *std::move(admin_session_manager);
   return {};
 }
 
@@ -206,7 +208,7 @@ void registry_host::add_own_servants() {
   auto replica = published_endpoints(internal_).with_identity({"MusterReplica", instance});
   const auto locator = std::make_shared<locator_servant>(
       *service_, metrics_, log_,
-      locator_servant_options{std::move(replica), options_.seed, settings.trace.locator > 0});
+      locator_servant_options{std::move(replica), options_.seed, /*logs_unknown=*/settings.trace.locator > 0});
   client_->add(locator, {"Locator", instance});
   client_->add(locator, {"Locator-" + settings.replica_name, instance});
   client_->add(std::make_shared<query_servant>(*service_, metrics_, options_.seed + 1), {"Query", instance});

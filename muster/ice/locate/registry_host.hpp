@@ -25,12 +25,12 @@ struct registry_host_options {
   config::registry_settings settings;
   std::string host_name;  ///< the machine's name, which administrators see
   std::uint64_t seed{};   ///< for the random choices in load balancing and in queries
-  /// The accounts of IceGrid.Registry.UserAccounts, by user. Without them there is no `RegistryUserAccountMapper`.
+  /// Each user's account, from IceGrid.Registry.UserAccounts. If unset, no `RegistryUserAccountMapper` is served.
   std::optional<std::map<std::string, std::string, std::less<>>> user_accounts;
 };
 
-/// What `callbacks::add_servants` gets to add further servants, such as those for administration. Only the `internal`
-/// adapter takes requests at that time. Everything here outlives the servants.
+/// The argument of the functions in `registry_host::callbacks::add_servants`. While they run, only the `internal`
+/// adapter takes requests. Everything here outlives the servants that they add.
 struct servant_context {
   const config::registry_settings& settings;
   Ice::CommunicatorPtr communicator;
@@ -66,8 +66,8 @@ class registry_host final : public registry::listener {
   };
 
   struct callbacks {
-    /// These functions add more servants before the adapters take requests. An error ends the process. Called on the
-    /// background thread.
+    /// These functions add more servants, such as those for administration, before clients are served. They run on the
+    /// background thread. If one returns an error, the process ends.
     std::vector<std::function<result<void>(const servant_context&)>> add_servants;
     /// Called on the background thread once the replica serves clients.
     std::function<void()> on_ready;
@@ -76,10 +76,10 @@ class registry_host final : public registry::listener {
     std::function<void(std::string message)> on_end;
   };
 
-  /// Binds the port of the internal adapter. If that fails, the error is `unavailable`, and its message names the
-  /// property.
+  /// Binds the port of the internal adapter. If that fails, the error is `unavailable`, and its message names
+  /// `IceGrid.Registry.Internal.Endpoints`.
   [[nodiscard]] static result<std::unique_ptr<registry_host>> make(Ice::CommunicatorPtr communicator,
-                                                                   registry_host_options options, ports environment,
+                                                                   registry_host_options options, ports dependencies,
                                                                    callbacks handlers);
   ~registry_host() override;
 
@@ -106,13 +106,13 @@ class registry_host final : public registry::listener {
   void on_exit_required(std::string message) override;
 
  private:
-  registry_host(Ice::CommunicatorPtr communicator, registry_host_options options, ports environment,
+  registry_host(Ice::CommunicatorPtr communicator, registry_host_options options, ports dependencies,
                 callbacks handlers);
 
   [[nodiscard]] result<void> make_internal_adapter();
   void open();
   void activate_adapters();
-  /// To be called in a `catch` block. Ends the process because of the caught exception, unless `close` caused it.
+  /// To be called in a `catch` block. Ends the process, unless the caught exception only results from a shutdown.
   void exit_unless_closed();
   [[nodiscard]] result<void> make_adapters();
   void add_own_servants();

@@ -1,5 +1,5 @@
-// A replica as its clients see it, over real connections: the tests call the locator, the query and the locator
-// registry through ordinary Ice proxies.
+// Tests a replica as its clients see it, over real connections. The tests call its `Locator`, `Query` and
+// `LocatorRegistry` objects through ordinary Ice proxies.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ std::shared_ptr<IceGrid::ApplicationDescriptor> application_with_group(const std
   application->name = "app";
   IceGrid::ReplicaGroupDescriptor descriptor;
   descriptor.id = group;
-  descriptor.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");
+  descriptor.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>(/*nReplicas=*/"0");
   application->replicaGroups.push_back(descriptor);
   return application;
 }
@@ -61,7 +61,7 @@ class registry_host : public ::testing::Test {
 
   /// Sends both registrations while the replica's strand is blocked, so that the replica handles both before it commits
   /// either.
-  void register_in_one_turn(registry::adapter_registration first, registry::adapter_registration second) {
+  void register_both_before_commit(registry::adapter_registration first, registry::adapter_registration second) {
     std::promise<void> both_queued;
     std::array<std::promise<bool>, 2> done;
     replica_.service().describe([&](const replication::status&) { both_queued.get_future().wait(); });
@@ -77,7 +77,7 @@ class registry_host : public ::testing::Test {
   }
 
   running_replica replica_;
-  Ice::CommunicatorHolder client_{with_locator("")};
+  Ice::CommunicatorHolder client_{with_locator(/*locator=*/"")};
 };
 
 TEST_F(registry_host, returns_an_object_exactly_as_it_was_registered) {
@@ -111,14 +111,14 @@ TEST_F(registry_host, registers_and_unregisters_an_adapter) {
 TEST_F(registry_host, keeps_an_adapter_that_is_registered_again_while_it_is_being_unregistered) {
   const auto adapter = encoded("dummy:tcp -h 127.0.0.1 -p 1");
   ASSERT_TRUE(replica_.propose(catalog::set_adapter{"A", "", adapter}));
-  register_in_one_turn({"A", "", {}}, {"A", "", adapter});
+  register_both_before_commit({"A", "", /*proxy=*/{}}, {"A", "", adapter});
   EXPECT_EQ(text(locator()->findAdapterById("A")), "dummy -t -e 1.1:tcp -h 127.0.0.1 -p 1 -t 60000");
 }
 
 TEST_F(registry_host, commits_nothing_for_an_adapter_that_is_registered_again_while_another_change_is_queued) {
   const auto adapter = encoded("dummy:tcp -h 127.0.0.1 -p 1");
   const auto before = replica_.propose(catalog::set_adapter{"A", "", adapter});
-  register_in_one_turn({"B", "", adapter}, {"A", "", adapter});
+  register_both_before_commit({"B", "", adapter}, {"A", "", adapter});
   const auto after = replica_.propose(catalog::set_adapter{"C", "", adapter});
   ASSERT_TRUE(before && after);
   EXPECT_EQ(after->value(), before->value() + 2) << "one for B, one for C";
@@ -164,25 +164,25 @@ TEST_F(registry_host, answers_in_encoding_1_0_if_the_request_uses_it) {
 }
 
 TEST_F(registry_host, answers_ice_ping_and_the_other_built_in_operations_on_its_objects) {
-  struct expected {
+  struct expected_types {
     std::string proxy;
     Ice::StringSeq ids;
     std::string id;
   };
   for (const auto& object_case :
-       {expected{replica_.client_proxy("T/Locator"),
-                 {"::Ice::Locator", "::Ice::Object", "::IceGrid::Locator"},
-                 "::IceGrid::Locator"},
-        expected{replica_.client_proxy("T/Locator-Master"),
-                 {"::Ice::Locator", "::Ice::Object", "::IceGrid::Locator"},
-                 "::IceGrid::Locator"},
-        expected{replica_.client_proxy("T/Query"), {"::Ice::Object", "::IceGrid::Query"}, "::IceGrid::Query"},
-        expected{replica_.client_proxy("Ice/LocatorFinder"),
-                 {"::Ice::LocatorFinder", "::Ice::Object"},
-                 "::Ice::LocatorFinder"},
-        expected{replica_.server_proxy("T/LocatorRegistry"),
-                 {"::Ice::LocatorRegistry", "::Ice::Object"},
-                 "::Ice::LocatorRegistry"}}) {
+       {expected_types{replica_.client_proxy("T/Locator"),
+                       {"::Ice::Locator", "::Ice::Object", "::IceGrid::Locator"},
+                       "::IceGrid::Locator"},
+        expected_types{replica_.client_proxy("T/Locator-Master"),
+                       {"::Ice::Locator", "::Ice::Object", "::IceGrid::Locator"},
+                       "::IceGrid::Locator"},
+        expected_types{replica_.client_proxy("T/Query"), {"::Ice::Object", "::IceGrid::Query"}, "::IceGrid::Query"},
+        expected_types{replica_.client_proxy("Ice/LocatorFinder"),
+                       {"::Ice::LocatorFinder", "::Ice::Object"},
+                       "::Ice::LocatorFinder"},
+        expected_types{replica_.server_proxy("T/LocatorRegistry"),
+                       {"::Ice::LocatorRegistry", "::Ice::Object"},
+                       "::Ice::LocatorRegistry"}}) {
     const auto object = proxy(object_case.proxy);
     EXPECT_NO_THROW(object->ice_ping()) << object_case.proxy;
     EXPECT_EQ(object->ice_ids(), object_case.ids) << object_case.proxy;
@@ -315,27 +315,27 @@ TEST(registry_host_that_traces_the_locator, logs_registrations_and_unknown_names
   EXPECT_TRUE(replica.log.wait_for("locate_failed", "nowhere"));
 }
 
-config::property_map as_slave() {
+config::property_map slave_properties() {
   return {{"IceGrid.Registry.ReplicaName", "S1"}, {"Ice.Default.Locator", "T/Locator:tcp -h 127.0.0.1 -p 1"}};
 }
 
 TEST(registry_host_of_a_slave, opens_nothing_to_clients_before_it_has_a_copy) {
-  running_replica slave{as_slave()};
+  running_replica slave{slave_properties()};
   ASSERT_TRUE(slave.log.wait_for("no_master"));
   EXPECT_TRUE(slave.host().endpoints().published.client.is_null());
   EXPECT_FALSE(slave.host().endpoints().published.internal.is_null());
 }
 
 TEST(registry_host_of_a_slave, serves_its_copy_without_a_master_and_explains_why_it_refuses_registrations) {
-  auto content = std::make_shared<tests::store_content>();
+  auto stored_data = std::make_shared<tests::store_content>();
   const Ice::CommunicatorHolder client{Ice::InitializationData{}};
   {
-    running_replica master{{}, {}, content};
+    running_replica master{/*extra=*/{}, /*extra_servants=*/{}, stored_data};
     master.wait_until_ready();
     const auto object = to_encoded(client->stringToProxy("kept:tcp -h 127.0.0.1 -p 1"));
     ASSERT_TRUE(master.propose(catalog::add_object{"::T", object}));
   }
-  running_replica slave{as_slave(), {}, content};
+  running_replica slave{slave_properties(), /*extra_servants=*/{}, stored_data};
   slave.wait_until_ready();
   const auto locator = Ice::checkedCast<IceGrid::LocatorPrx>(client->stringToProxy(slave.client_proxy("T/Locator-S1")));
   EXPECT_NE(locator->findObjectById({"kept", ""}), nullptr);

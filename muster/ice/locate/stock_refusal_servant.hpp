@@ -8,8 +8,8 @@
 namespace muster::ice {
 
 /// Refuses *stock* nodes and replicas (IceGrid's own), which look for their registry at
-/// `<instance>/InternalRegistry-…`. Muster uses other protocols between registries and nodes. The exception explains
-/// this, and appears in the peer's log.
+/// `<instance>/InternalRegistry-…`. Muster uses other protocols between registries and nodes. The servant throws an
+/// exception that explains this, and the refused program logs it.
 class stock_refusal_servant final : public byte_servant {
  public:
   explicit stock_refusal_servant(event_log& log)

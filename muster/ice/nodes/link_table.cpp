@@ -13,7 +13,7 @@ namespace muster::ice {
 namespace {
 
 constexpr std::size_t fragment_bytes_max = std::size_t{32} << 10U;
-/// The first message has a lower limit, because the peer has not identified itself yet.
+/// A link's first incoming message has a lower limit, because the peer has not identified itself yet.
 constexpr std::size_t first_message_bytes_max = std::size_t{1} << 20U;
 constexpr std::size_t message_bytes_max = std::size_t{256} << 20U;
 
@@ -38,7 +38,7 @@ struct link_table::link {
   std::atomic<bool> is_closing{false};
   std::string close_reason;  ///< guarded by the table's mutex
 
-  // Only `receive` uses these two members, and Ice dispatches the requests of a connection one at a time.
+  // These two need no lock: only `receive` uses them, and Ice dispatches the requests of a connection one at a time.
   bytes incoming;
   std::size_t incoming_bytes_max{first_message_bytes_max};
 };
@@ -72,7 +72,7 @@ void link_table::add(link_id id, const Ice::ConnectionPtr& connection) {
       const std::lock_guard lock{mutex_};
       by_id_[id] = by_connection_[connection] = new_link;
     }
-    // Ice's connection management is off, because the session between node and replica has its own pings and timeout.
+    // Turn off Ice's heartbeats and idle timeout, because nodes and replicas have their own pings and timeout.
     connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatOff);
     connection->setCloseCallback([this](const Ice::ConnectionPtr& closed) { handle_closed(closed); });
   } catch (const Ice::CommunicatorDestroyedException&) {
@@ -90,7 +90,7 @@ void link_table::send(link_id id, byte_view message) {
       message = message.subspan(fragment.size());
       target->unsent_bytes += fragment.size();
       target->peer->deliverAsync(
-          to_range(fragment), /*isLast=*/message.empty(), nullptr,
+          to_range(fragment), /*isLast=*/message.empty(), /*response=*/nullptr,
           [this, id](const std::exception_ptr& failure) { close(id, to_text(failure)); },
           [target, size = fragment.size()](bool) { target->unsent_bytes -= size; });
     }
@@ -107,7 +107,7 @@ void link_table::close(link_id id, std::string reason) {
     target->close_reason = std::move(reason);
   }
   // A graceful close would wait until the peer has read all queued messages. So close forcefully if many bytes are
-  // still queued; the limit for first messages is merely reused as the threshold.
+  // still queued; `first_message_bytes_max` just happens to be a suitable threshold.
   const bool is_stuck = target->unsent_bytes > first_message_bytes_max;
   target->connection->close(is_stuck ? Ice::ConnectionClose::Forcefully : Ice::ConnectionClose::Gracefully);
 }

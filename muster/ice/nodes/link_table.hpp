@@ -13,9 +13,9 @@
 
 namespace muster::ice {
 
-/// Carries whole messages over `Muster::NodeLink`, in both directions of each connection. Nodes and replicas both use
-/// it. Any thread may call it, but only one at a time may send on a link. No function waits for a peer. The table must
-/// outlive the communicator.
+/// Holds the connections (*links*) between grid nodes and replicas; each side has its own table. Messages travel in
+/// both directions, as fragments in calls of `Muster::NodeLink`. Any thread may call the table, but only one at a time
+/// may send on a link. No function waits for a peer. The table must outlive the communicator.
 class link_table {
  public:
   using link_id = node_protocol::link_id;
@@ -24,7 +24,7 @@ class link_table {
   struct handlers {
     std::function<void(link_id, const Ice::ConnectionPtr&, byte_view message)> received{};
     std::function<void(link_id, std::string reason)> closed{};
-    /// Returns a new link id for a connection that a peer has opened. If this function is empty, messages are accepted
+    /// Returns a new link id for a connection that a peer has opened. If `accept` is not set, messages are accepted
     /// only on connections that were passed to `add`.
     std::function<link_id()> accept{};
   };
@@ -38,8 +38,8 @@ class link_table {
   void add(link_id id, const Ice::ConnectionPtr& connection);
   /// Sends a message. If too many bytes are still queued because the peer does not read, closes the link instead.
   void send(link_id id, byte_view message);
-  /// Closes the link after the queued messages have been sent, or at once if more than 1 MB is queued. Later messages
-  /// of the peer are dropped.
+  /// Closes the link after the queued messages have been sent, or at once if more than 1 MB is queued. Messages that
+  /// arrive after this call are dropped.
   void close(link_id id, std::string reason = {});
 
  private:

@@ -19,7 +19,7 @@ node_listener::node_listener(const Ice::ObjectAdapterPtr& internal, const config
       links_{settings.instance_name,
              {.received = std::bind_front(&node_listener::receive, this),
               .closed = [this](node_protocol::link_id link, const std::string&) { nodes_.handle_closed(link); },
-              .accept = [this] { return node_protocol::link_id{++last_link_}; }}} {
+              .accept = [this] { return node_protocol::link_id{++last_link_id_}; }}} {
   nodes_.attach(*this);
   internal->add(links_.make_servant(), links_.identity());
 }
@@ -53,7 +53,7 @@ void node_listener::receive(node_protocol::link_id link, const Ice::ConnectionPt
 
 result<void> node_listener::check_certificate(const Ice::ConnectionPtr& connection, const std::string& node) const {
   if (!requires_certificate_name_) {
-    // `IceSSL.VerifyPeer=1` lets clients in without a certificate. A node must have one nevertheless.
+    // With `IceSSL.VerifyPeer=1`, Ice accepts TLS connections without a certificate. Nodes must still send one.
     if (!verifies_peers_ || !is_anonymous(connection)) return {};
     return fail(errc::permission_denied, "node '{}' has sent no certificate; over TLS it needs IceSSL.CertFile", node);
   }

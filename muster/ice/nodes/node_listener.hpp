@@ -14,7 +14,7 @@
 namespace muster::ice {
 
 /// Accepts the connections (links) that grid nodes open to a replica. It checks a node's certificate before it passes
-/// the node's `hello` to the replica. The listener must outlive the communicator.
+/// the node's `hello` message to the replica. The listener must outlive the communicator.
 class node_listener final : public registry::node_transport {
  public:
   /// Adds its servant to the internal adapter, and attaches itself to `nodes`.
@@ -32,7 +32,7 @@ class node_listener final : public registry::node_transport {
   const bool verifies_peers_;  ///< IceSSL.VerifyPeer is not 0
   registry::node_registry& nodes_;
   event_log& log_;
-  std::atomic<std::uint64_t> last_link_{0};
+  std::atomic<std::uint64_t> last_link_id_{0};
   link_table links_;
 };
 

@@ -28,8 +28,8 @@ void replica_connector::open(const grid_node::new_link& request) {
   const auto link = request.link;
   const auto decoded = to_proxy(communicator_, request.replica.content());
   if (!decoded) return handlers_.closed(link, decoded.error().message);
-  const auto internal = requires_tls_ ? with_secure_endpoints_only(*decoded) : *decoded;
-  if (internal->ice_getEndpoints().empty()) {
+  const auto internal_proxy = requires_tls_ ? with_secure_endpoints_only(*decoded) : *decoded;
+  if (internal_proxy->ice_getEndpoints().empty()) {
     return handlers_.closed(link,
                             "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints requires TLS");
   }
@@ -37,7 +37,7 @@ void replica_connector::open(const grid_node::new_link& request) {
     const std::lock_guard lock{mutex_};
     wanted_links_.insert(link);
   }
-  const auto replica = internal->ice_identity(links_.identity())
+  const auto replica = internal_proxy->ice_identity(links_.identity())
                            ->ice_collocationOptimized(false)
                            ->ice_preferSecure(true)
                            ->ice_connectionId(fmt::format("muster-node-{}", link))

@@ -12,7 +12,7 @@ namespace muster::ice {
 
 /// Opens and holds a grid node's connections (*links*) to the replicas. The connector's object adapter has no
 /// endpoints, so the node takes commands only on connections that it has opened. Only one thread may call the
-/// connector. It must outlive the communicator.
+/// connector. The connector must outlive the communicator.
 class replica_connector {
  public:
   using link_id = node_protocol::link_id;
@@ -46,7 +46,7 @@ class replica_connector {
   const Ice::ObjectAdapterPtr adapter_;
 
   std::mutex mutex_;
-  std::set<link_id> wanted_links_;  ///< from `open` until `close`, even while still connecting
+  std::set<link_id> wanted_links_;  ///< opened and not yet closed, including links that are still connecting
 };
 
 }  // namespace muster::ice

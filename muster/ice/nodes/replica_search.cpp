@@ -12,7 +12,7 @@ namespace muster::ice {
 namespace {
 
 constexpr int search_timeout_ms = 3000;
-constexpr std::size_t sources_max = 256;
+constexpr std::size_t locators_max = 256;
 
 }  // namespace
 
@@ -22,7 +22,7 @@ replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, 
   const auto endpoints = locator->ice_getEndpoints();
   if (endpoints.empty()) {
     // The discovery plug-in's locator is an object in this process, and has no endpoints.
-    sources_.emplace("IceLocatorDiscovery", source{locator->ice_invocationTimeout(search_timeout_ms)});
+    locators_.emplace("IceLocatorDiscovery", known_locator{locator->ice_invocationTimeout(search_timeout_ms)});
     return;
   }
   requires_tls_ = locator->ice_isSecure() || std::ranges::all_of(endpoints, is_secure);
@@ -37,8 +37,8 @@ void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator) {
   const std::lock_guard lock{mutex_};
   for (const auto& endpoint : with_timeouts->ice_getEndpoints()) {
     if ((requires_tls_ && !is_secure(endpoint)) || endpoint->getInfo()->datagram()) continue;
-    if (sources_.size() < sources_max) {
-      sources_.emplace(endpoint->toString(), source{with_timeouts->ice_endpoints({endpoint})});
+    if (locators_.size() < locators_max) {
+      locators_.emplace(endpoint->toString(), known_locator{with_timeouts->ice_endpoints({endpoint})});
     }
   }
 }
@@ -47,7 +47,7 @@ void replica_search::ask() {
   std::vector<std::pair<std::string, std::shared_ptr<Ice::LocatorPrx>>> idle;
   {
     const std::lock_guard lock{mutex_};
-    for (auto& [endpoint, entry] : sources_) {
+    for (auto& [endpoint, entry] : locators_) {
       if (!std::exchange(entry.has_pending_request, true)) idle.emplace_back(endpoint, entry.locator);
     }
   }
@@ -58,19 +58,19 @@ void replica_search::ask(const std::string& endpoint, const std::shared_ptr<Ice:
   const auto connection = locator->ice_getCachedConnection();
   locator->findObjectByIdAsync(
       {"MusterReplica", instance_name_},
-      [this, endpoint](const std::shared_ptr<Ice::ObjectPrx>& internal) {
+      [this, endpoint](const std::shared_ptr<Ice::ObjectPrx>& internal_proxy) {
         finish_request(endpoint, {});
-        on_found_(to_encoded(internal));
+        on_found_(to_encoded(internal_proxy));
       },
       [this, endpoint, connection](const std::exception_ptr& failure) {
-        // If the network has silently dropped the connection, later requests would be lost on it as well.
+        // The network may have silently dropped the connection. Close it, so that the next request opens a new one.
         if (connection) connection->close(Ice::ConnectionClose::Forcefully);
         finish_request(endpoint, describe_failure(failure));
       });
   locator->findObjectByIdAsync(
       {"Locator", instance_name_},
-      [this](const std::shared_ptr<Ice::ObjectPrx>& all_locators) {
-        if (all_locators) add(all_locators);
+      [this](const std::shared_ptr<Ice::ObjectPrx>& locator_of_all_replicas) {
+        if (locator_of_all_replicas) add(locator_of_all_replicas);
       },
       [](const std::exception_ptr&) {});  // The request for `MusterReplica` above reports failures.
 }
@@ -78,14 +78,14 @@ void replica_search::ask(const std::string& endpoint, const std::shared_ptr<Ice:
 void replica_search::finish_request(const std::string& endpoint, const std::string& failure) {
   {
     const std::lock_guard lock{mutex_};
-    auto& entry = sources_.at(endpoint);
+    auto& entry = locators_.at(endpoint);
     entry.has_pending_request = false;
     if (std::exchange(entry.logged_failure, failure) == failure || failure.empty()) return;
   }
   log_.write(event{severity::warning, "locator_failed"}.with("endpoint", endpoint).with("message", failure));
 }
 
-/// Empty if the failure is not worth a line in the log.
+/// Returns an empty string if the failure is not worth a line in the log.
 std::string replica_search::describe_failure(const std::exception_ptr& failure) const {
   try {
     std::rethrow_exception(failure);

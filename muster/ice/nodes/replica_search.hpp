@@ -13,24 +13,24 @@
 
 namespace muster::ice {
 
-/// Finds the internal endpoints of replicas for a node. It asks each endpoint of the default locator separately, so a
-/// stopped replica does not hide the others. It also asks the locators of all replicas that it has heard of. So it can
-/// find a replica that `Ice.Default.Locator` does not list, even while all listed replicas are down. Any thread may
-/// call it. It must outlive the communicator.
+/// Finds the replicas' internal endpoints, to which a grid node connects. The search asks each endpoint of the default
+/// locator separately, so a stopped replica does not hide the others. It also remembers the locators of all replicas
+/// that it hears of. So it can find a replica that `Ice.Default.Locator` does not list, even after all listed replicas
+/// have gone down. Any thread may call this object. It must outlive the communicator.
 class replica_search {
  public:
-  using found_handler = std::function<void(catalog::encoded_proxy internal)>;
+  using found_handler = std::function<void(catalog::encoded_proxy internal_proxy)>;
 
   replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name, event_log& log,
                  found_handler on_found);
 
-  /// Also asks the endpoints of this locator from now on.
+  /// Adds the endpoints of `locator` to those that `ask` contacts.
   void add(const std::shared_ptr<Ice::ObjectPrx>& locator);
-  /// Asks each locator that has no request pending. Does not wait for the answers.
+  /// Asks each locator for its replica's endpoints, unless that locator has a request pending. Does not wait.
   void ask();
 
  private:
-  struct source {
+  struct known_locator {
     std::shared_ptr<Ice::LocatorPrx> locator;
     bool has_pending_request{false};
     std::string logged_failure{};
@@ -43,10 +43,10 @@ class replica_search {
   const std::string instance_name_;
   event_log& log_;
   const found_handler on_found_;
-  bool requires_tls_{false};  ///< all configured endpoints use TLS, so reported ones must, too
+  bool requires_tls_{false};  ///< the default locator uses only TLS, so `add` ignores endpoints without TLS
 
   std::mutex mutex_;
-  std::map<std::string, source> sources_;  ///< by endpoint
+  std::map<std::string, known_locator> locators_;  ///< by endpoint
 };
 
 }  // namespace muster::ice

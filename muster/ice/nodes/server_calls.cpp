@@ -59,20 +59,20 @@ void server_calls::start(const grid_node::set_properties& call, const answer_cal
 void server_calls::start(const grid_node::map_user& call, const answer_callback& finish) {
   const auto& user = call.user.empty() ? accounts_.default_user : call.user;
   if (user.empty()) return finish({});
-  result<std::string> without_account;  // the outcome if the user has no account; no error for the default user
+  result<std::string> result_if_no_account;  // A missing account is an error only if the call names a user.
   if (!call.user.empty()) {
-    without_account = fail(errc::not_found, "IceGrid.Node.{} has no account for user '{}'",
-                           accounts_.mapper ? "UserAccountMapper" : "UserAccounts", user);
+    result_if_no_account = fail(errc::not_found, "IceGrid.Node.{} has no account for user '{}'",
+                                accounts_.mapper ? "UserAccountMapper" : "UserAccounts", user);
   }
   if (!accounts_.mapper) {
     const auto found = accounts_.by_user.find(user);
-    return finish(found == accounts_.by_user.end() ? without_account : found->second);
+    return finish(found == accounts_.by_user.end() ? result_if_no_account : found->second);
   }
-  const auto on_failure = [finish, without_account, user](const std::exception_ptr& failure) {
+  const auto on_failure = [finish, result_if_no_account, user](const std::exception_ptr& failure) {
     try {
       std::rethrow_exception(failure);
     } catch (const IceGrid::UserAccountNotFoundException&) {
-      finish(without_account);
+      finish(result_if_no_account);
     } catch (...) {
       finish(
           fail(errc::unavailable, "IceGrid.Node.UserAccountMapper failed for user '{}': {}", user, to_text(failure)));

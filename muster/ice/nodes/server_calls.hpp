@@ -11,25 +11,24 @@
 
 namespace muster::ice {
 
-/// Makes a node's calls to the process objects of its servers, and finds the accounts of their users. No function waits
-/// for an answer. This object must outlive the communicator.
+/// Makes a grid node's remote calls: shuts a server down, sets its properties, or maps its user to an operating system
+/// account. No function waits for an answer. This object must outlive the communicator.
 class server_calls {
  public:
   struct accounts {
     std::shared_ptr<Ice::ObjectPrx> mapper{};                   ///< an `IceGrid::UserAccountMapper`, or null
     std::map<std::string, std::string, std::less<>> by_user{};  ///< each user's account; used if `mapper` is null
-    /// The user that is looked up for a server that names no user. It is not an error if this user has no account. May
-    /// be empty.
+    /// Used if a server's descriptor names no user; may be empty. It is not an error if this user has no account.
     std::string default_user{};
   };
 
-  /// `done` is called once for each call, on any thread.
+  /// `done` is called once for each call of `perform`, on any thread.
   server_calls(Ice::CommunicatorPtr communicator, accounts users, std::function<void(grid_node::call_done)> done);
 
   void perform(const grid_node::remote_call& call);
 
  private:
-  /// Receives the account for `map_user`, and an empty string for the other calls.
+  /// On success, the string is the account that `map_user` has found. It is empty for the other calls.
   using answer_callback = std::function<void(const result<std::string>&)>;
 
   void start(const grid_node::shut_down_process& call, const answer_callback& finish);
