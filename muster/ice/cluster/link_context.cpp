@@ -28,7 +28,7 @@ void receiver_gate::with_receiver(Function&& function) const {
   struct call_guard {
     const receiver_gate& gate;
     ~call_guard() {
-      // Notify under the lock, because the closing thread may destroy the gate.
+      // Notify under the lock, because the thread that waits in `close` may destroy the gate as soon as it wakes.
       const std::lock_guard lock{gate.mutex_};
       if (--gate.running_calls_ == 0) gate.calls_done_.notify_all();
     }

@@ -22,8 +22,8 @@
 
 namespace muster::ice {
 
-/// Guards the calls to the receiver. `close` waits for running calls and drops later ones. Calls may nest, but must not
-/// call `close`.
+/// Forwards the `handle_*` calls to a `transport_receiver`. `close` waits for the calls that are running, and the gate
+/// drops all later calls. While the receiver handles a call, it may call `handle_*` again, but must not call `close`.
 class receiver_gate {
  public:
   void open(std::shared_ptr<cluster::transport_receiver> receiver);
@@ -39,7 +39,7 @@ class receiver_gate {
   template <typename Function>
   void with_receiver(Function&& function) const;
 
-  mutable std::mutex mutex_;  // no other lock is taken under it
+  mutable std::mutex mutex_;  // no other lock is taken while this one is held
   mutable std::condition_variable calls_done_;
   mutable std::size_t running_calls_{0};
   std::shared_ptr<cluster::transport_receiver> receiver_;
@@ -47,6 +47,7 @@ class receiver_gate {
 
 /// The state shared by a transport's connections. Thread-safe. Internal to this folder.
 struct link_context {
+  /// The fields mean the same as in `cluster_transport_counters` (cluster_transport.hpp).
   struct atomic_counters {
     std::atomic<std::uint64_t> connections{0};
     std::atomic<std::uint64_t> refused{0};
@@ -62,19 +63,20 @@ struct link_context {
 
   /// The name of the node that should answer at this address, as set by `expect`; empty if none is set.
   [[nodiscard]] std::string expected_name_at(const std::string& address) const;
+  /// Records that the node `name` should answer at this address. An empty name clears the record.
   void expect(const std::string& address, std::string_view name);
   /// Whether `expect` has cleared the name at this address, which means that the node has left the cluster or was
-  /// removed. A refused connection is then not worth logging.
+  /// removed. If such a node refuses a connection, that is not worth logging.
   [[nodiscard]] bool has_departed(const std::string& address) const;
 
-  /// Logs a failure once per address, until `clear_failure` is called for it.
+  /// Logs only the first failure for each address. After `clear_failure(address)`, the next failure is logged again.
   void log_failure(std::string_view event_name, const std::string& address, std::string_view reason);
   void clear_failure(const std::string& address);
 
   /// These two functions increment and decrement the count of open and opening connections.
   void add_connection();
   void remove_connection();
-  /// Waits until that count is zero. Returns false on timeout.
+  /// Waits until no connection is open or opening. Returns false on timeout.
   [[nodiscard]] bool wait_until_idle(std::chrono::milliseconds timeout);
 
   event_log& log;
@@ -84,15 +86,15 @@ struct link_context {
     std::string host;
     int port{0};
   };
-  std::vector<listener> listeners;  ///< where this process listens; written before the adapter is activated
+  std::vector<listener> listeners;  ///< where this process listens; set before Ice's object adapter is activated
   std::size_t frame_bytes_max{0};
-  duration silence_timeout{};
+  duration silence_timeout{};  ///< how long a connection may go without a heartbeat
   receiver_gate receiver;
   atomic_counters counters;
   std::atomic<bool> is_stopped{false};
 
  private:
-  mutable std::mutex mutex_;  // no other lock is taken under it
+  mutable std::mutex mutex_;  // no other lock is taken while this one is held
   std::unordered_map<std::string, std::string> expected_names_;
   std::set<std::string, std::less<>> departed_;
   std::set<std::string, std::less<>> logged_failures_;

@@ -16,8 +16,8 @@ namespace {
 constexpr std::chrono::seconds gate_timeout{30};
 
 /// Counts calls, and runs a function inside `handle_frame`.
-struct gate_receiver final : cluster::transport_receiver {
-  explicit gate_receiver(std::function<void()> callback) : on_frame{std::move(callback)} {}
+struct counting_receiver final : cluster::transport_receiver {
+  explicit counting_receiver(std::function<void()> callback) : on_frame{std::move(callback)} {}
   void handle_frame(bytes, std::string_view) override {
     ++frames;
     on_frame();
@@ -34,7 +34,7 @@ TEST(receiver_gate, waits_for_running_calls_when_it_closes) {
   receiver_gate gate;
   std::promise<void> call_started;
   std::promise<void> may_return;
-  const auto receiver = std::make_shared<gate_receiver>([&] {
+  const auto receiver = std::make_shared<counting_receiver>([&] {
     call_started.set_value();
     may_return.get_future().wait();
   });
@@ -51,12 +51,12 @@ TEST(receiver_gate, waits_for_running_calls_when_it_closes) {
 
 TEST(receiver_gate, allows_nested_calls_and_does_not_block_them_while_closing) {
   receiver_gate gate;
-  const gate_receiver* receiver_ptr = nullptr;
+  const counting_receiver* receiver_ptr = nullptr;
   std::future<void> closed;
-  const auto receiver = std::make_shared<gate_receiver>([&] {
+  const auto receiver = std::make_shared<counting_receiver>([&] {
     gate.handle_connection_lost("first");
     closed = std::async(std::launch::async, [&] { gate.close(); });
-    // Repeats a nested call until `close` has begun, and the gate drops the call.
+    // Repeats a nested call until the gate drops it, which shows that `close` has begun.
     while (closed.wait_for(std::chrono::seconds{0}) != std::future_status::ready) {
       const int before = receiver_ptr->losses;
       gate.handle_connection_lost("again");

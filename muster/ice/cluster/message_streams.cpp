@@ -15,34 +15,33 @@
 namespace muster::ice {
 namespace {
 
-// `message_streams` has a communicator of its own, which gets only the program's properties with these prefixes. The
-// other properties configure the adapters, plug-ins and logs of the program's main communicator. These adapters,
-// plug-ins and logs must not be opened a second time.
-constexpr std::array<std::string_view, 19> inherited_by_streams{"Ice.ACM.Client.",
-                                                                "Ice.AcceptClassCycles",
-                                                                "Ice.ClassGraphDepthMax",
-                                                                "Ice.Default.",
-                                                                "Ice.HTTPProxy",
-                                                                "Ice.IPv4",
-                                                                "Ice.IPv6",
-                                                                "Ice.LocatorCache",
-                                                                "Ice.MessageSizeMax",
-                                                                "Ice.Override.",
-                                                                "Ice.Plugin.IceSSL",
-                                                                "Ice.PreferIPv6Address",
-                                                                "Ice.RetryIntervals",
-                                                                "Ice.SOCKSProxy",
-                                                                "Ice.TCP.",
-                                                                "Ice.ThreadPool.Client.",
-                                                                "Ice.Trace.",
-                                                                "Ice.Warn.",
-                                                                "IceSSL."};
+// `message_streams` has a communicator of its own, which gets only the program's properties with these prefixes. If it
+// got all properties, it would open the adapters, plug-ins and logs of the program's main communicator a second time.
+constexpr std::array<std::string_view, 19> inherited_prefixes{"Ice.ACM.Client.",
+                                                              "Ice.AcceptClassCycles",
+                                                              "Ice.ClassGraphDepthMax",
+                                                              "Ice.Default.",
+                                                              "Ice.HTTPProxy",
+                                                              "Ice.IPv4",
+                                                              "Ice.IPv6",
+                                                              "Ice.LocatorCache",
+                                                              "Ice.MessageSizeMax",
+                                                              "Ice.Override.",
+                                                              "Ice.Plugin.IceSSL",
+                                                              "Ice.PreferIPv6Address",
+                                                              "Ice.RetryIntervals",
+                                                              "Ice.SOCKSProxy",
+                                                              "Ice.TCP.",
+                                                              "Ice.ThreadPool.Client.",
+                                                              "Ice.Trace.",
+                                                              "Ice.Warn.",
+                                                              "IceSSL."};
 
 config::property_map stream_properties(const config::property_map& properties) {
   config::property_map out;
   for (const auto& [name, value] : properties) {
     const std::string_view name_view{name};
-    if (!std::ranges::any_of(inherited_by_streams,
+    if (!std::ranges::any_of(inherited_prefixes,
                              [&](std::string_view prefix) { return name_view.starts_with(prefix); })) {
       continue;
     }
@@ -56,7 +55,8 @@ config::property_map stream_properties(const config::property_map& properties) {
   return out;
 }
 
-/// Owns the log, because proxies keep the communicator's logger alive after the streams are destroyed.
+/// An Ice logger that shares ownership of its `event_log`. A decoded proxy keeps the communicator and its logger alive,
+/// even after `message_streams` is destroyed.
 struct owning_logger {
   explicit owning_logger(std::shared_ptr<event_log> log) : sink{std::move(log)}, logger{*sink} {}
   const std::shared_ptr<event_log> sink;

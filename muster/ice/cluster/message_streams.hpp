@@ -8,14 +8,15 @@
 
 namespace muster::ice {
 
-/// Makes Ice streams for decoding messages. It owns a communicator, created on first use (which takes a few
-/// milliseconds), and decoded proxies belong to that communicator. It is not the communicator of the cluster's
-/// transport, so calls through the proxies share no connection, thread or limit with the cluster.
+/// Makes Ice streams for decoding messages. The first `make_stream` creates a communicator, which takes a few
+/// milliseconds. Decoded proxies belong to this communicator. The cluster's transport uses other communicators, so
+/// calls through the proxies share no connection, thread or limit with the cluster.
 class message_streams final : public message::ice_streams {
  public:
   /// Uses only the properties that affect proxies and calls, plus Ice.AcceptClassCycles and Ice.ClassGraphDepthMax.
-  /// Ice.Override.ConnectTimeout defaults to 3 s and Ice.Override.CloseTimeout to 1 s. If Ice rejects the properties on
-  /// first use, that is logged once, and messages that contain proxies or Slice class instances cannot be decoded.
+  /// Ice.Override.ConnectTimeout defaults to 3 s and Ice.Override.CloseTimeout to 1 s. If Ice rejects the properties,
+  /// the first `make_stream` logs the error. Messages that contain proxies or Slice class instances then cannot be
+  /// decoded.
   message_streams(const config::property_map& properties, std::shared_ptr<event_log> log);
   /// Waits for the communicator's threads, so it must not run on one of them.
   ~message_streams() override;

@@ -1,5 +1,5 @@
-// Tests messages that contain proxies and Slice class instances. muster/message encodes them, and a communicator
-// decodes them.
+// Tests messages that contain proxies and Slice class instances. The code in muster/message encodes them.
+// Decoding needs an Ice communicator, which `message_streams` provides.
 
 #include "muster/ice/cluster/message_streams.hpp"
 
@@ -46,7 +46,7 @@ using message::reader;
 using message::writer;
 using message::testing::content_of;
 
-/// Has proxies and instances in every kind of container.
+/// Has proxies and Slice class instances in every kind of container.
 struct everything {
   static constexpr std::string_view message_name = "test.everything";
   gate_ptr gate;
@@ -71,6 +71,7 @@ std::shared_ptr<MusterTest::Hall> some_hall(const std::string& name, double heig
   return out;
 }
 
+/// The bytes of a message: a version, a size, and `block`, which is a value in Ice's encoding.
 bytes content_with_block(const bytes& block) {
   writer out;
   out.u8(message::content_version);
@@ -107,7 +108,7 @@ class messages_with_ice_types : public ::testing::Test {
 
   template <typename T>
   [[nodiscard]] std::optional<T> read(byte_view content) const {
-    return message::testing::message_of<T>(content, nullptr, &streams_);
+    return message::testing::message_of<T>(content, /*system=*/nullptr, &streams_);
   }
   template <typename T>
   [[nodiscard]] std::optional<T> round_trip(const T& message) const {
@@ -195,7 +196,7 @@ TEST_F(messages_with_ice_types, carry_a_cycle_only_if_a_property_allows_it) {
   top->next[0]->next.clear();
   EXPECT_FALSE(read<room_ptr>(content));
   const message_streams with_cycles{{{"Ice.AcceptClassCycles", "1"}}, log_};
-  const auto decoded = message::testing::message_of<room_ptr>(content, nullptr, &with_cycles);
+  const auto decoded = message::testing::message_of<room_ptr>(content, /*system=*/nullptr, &with_cycles);
   ASSERT_TRUE(decoded);
   EXPECT_EQ((*decoded)->next[0]->next[0], *decoded);
   (*decoded)->next[0]->next.clear();  // breaks the cycle to avoid a leak
@@ -276,15 +277,16 @@ TEST_F(messages_with_ice_types, reject_instances_that_are_nested_too_deeply) {
   EXPECT_FALSE(round_trip(nested(101)));
   EXPECT_FALSE(round_trip(nested(5000)));
   const message_streams shallow{{{"Ice.ClassGraphDepthMax", "3"}}, log_};
-  EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(nested(4)), nullptr, &shallow));
+  EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(nested(4)), /*system=*/nullptr, &shallow));
 }
 
-/// How a slice gives its type id.
-enum class naming { by_name, by_number, by_empty_name, by_nothing };
+/// How the type id is encoded in a slice (the part of an encoded instance that belongs to one class of its hierarchy).
+enum class type_id_form { name, compact_id, empty_name, omitted };
 
-/// Nested instances, each with one slice whose indirection table holds the next. Padding follows, so that decoding does
-/// not fail on the memory limit, which grows with the size of the message.
-bytes unknown_instances(std::size_t levels, naming mode) {
+/// A message with nested instances of an unknown class. Each instance has one slice, and that slice's indirection table
+/// holds the next instance. The decoder's memory limit grows with the size of a message, so the message is padded to
+/// keep decoding within that limit.
+bytes unknown_instances(std::size_t levels, type_id_form form) {
   constexpr unsigned has_table = 0x08;
   constexpr unsigned has_size_and_is_last = 0x30;
   writer block;
@@ -294,32 +296,33 @@ bytes unknown_instances(std::size_t levels, naming mode) {
     // Ice's kinds of type id: 0 none, 1 a string, 2 the index of an earlier string, 3 a compact id.
     const auto write_flags = [&](unsigned type_id_kind) { block.u8(static_cast<std::uint8_t>(flags | type_id_kind)); };
     block.u8(1);  // an instance
-    if (mode == naming::by_nothing) {
+    if (form == type_id_form::omitted) {
       write_flags(0);
-    } else if (mode == naming::by_number) {
+    } else if (form == type_id_form::compact_id) {
       write_flags(3);
       block.size(77);
     } else if (is_first) {
       write_flags(1);
-      block.string(mode == naming::by_name ? "::No::Such" : "");
+      block.string(form == type_id_form::name ? "::No::Such" : "");
     } else {
       write_flags(2);
       block.size(1);  // the same type as the first instance
     }
-    block.u32(4);  // the size of an empty slice, which includes these four bytes
-    if (left != 1) block.size(1);
+    block.u32(4);                  // the size of an empty slice, which includes these four bytes
+    if (left != 1) block.size(1);  // the indirection table has one entry
   }
   block.raw(bytes(levels * 16));
   return content_with_block(block.written());
 }
 
 TEST_F(messages_with_ice_types, reject_unknown_classes_that_are_nested_too_deeply) {
-  for (const auto mode : {naming::by_name, naming::by_number, naming::by_empty_name, naming::by_nothing}) {
-    const int index = static_cast<int>(mode);
-    EXPECT_TRUE(read<std::shared_ptr<Ice::Value>>(unknown_instances(50, mode))) << index;
-    EXPECT_TRUE(read<std::shared_ptr<Ice::Value>>(unknown_instances(2'000, mode))) << index;
-    EXPECT_FALSE(read<std::shared_ptr<Ice::Value>>(unknown_instances(6'000, mode))) << index;
-    EXPECT_FALSE(read<std::shared_ptr<Ice::Value>>(unknown_instances(300'000, mode))) << index;
+  for (const auto form :
+       {type_id_form::name, type_id_form::compact_id, type_id_form::empty_name, type_id_form::omitted}) {
+    const int index = static_cast<int>(form);
+    EXPECT_TRUE(read<std::shared_ptr<Ice::Value>>(unknown_instances(50, form))) << index;
+    EXPECT_TRUE(read<std::shared_ptr<Ice::Value>>(unknown_instances(2'000, form))) << index;
+    EXPECT_FALSE(read<std::shared_ptr<Ice::Value>>(unknown_instances(6'000, form))) << index;
+    EXPECT_FALSE(read<std::shared_ptr<Ice::Value>>(unknown_instances(300'000, form))) << index;
   }
 }
 
@@ -332,7 +335,7 @@ bytes row_of(std::size_t count) {
   block.size(count);
   for (std::size_t left = count; left != 0; --left) {
     block.u8(1);
-    block.u8(left == count ? 0x21 : 0x22);
+    block.u8(left == count ? 0x21 : 0x22);  // 0x22: the index of an earlier type name follows
     if (left == count) block.string("::MusterTest::Wide");
     if (left != count) block.size(2);  // the index of the second type name, `Wide`
   }
@@ -350,7 +353,7 @@ TEST_F(messages_with_ice_types, limit_the_memory_for_instances_in_proportion_to_
   EXPECT_TRUE(round_trip(large)) << "Muster's own encoding has enough bytes per instance";
 }
 
-/// A flat list of rooms, each of which refers to the previous one.
+/// A room "top" whose `next` lists `count` rooms. Each of those refers to the previous one. Encoded as in `row_of`.
 bytes chain_of(std::size_t count) {
   writer block;
   block.u8(1);
@@ -372,7 +375,7 @@ bytes chain_of(std::size_t count) {
 }
 
 TEST_F(messages_with_ice_types, reject_chains_too_long_to_destroy_recursively) {
-  const auto decoded = read<room_ptr>(chain_of(4'999));  // with "top", the limit of 5,000 instances
+  const auto decoded = read<room_ptr>(chain_of(4'999));  // these rooms and "top" reach the limit of 5,000 instances
   ASSERT_TRUE(decoded);
   EXPECT_EQ((*decoded)->next.at(4'998)->next.at(0), (*decoded)->next.at(4'997));
   EXPECT_FALSE(read<room_ptr>(chain_of(5'000)));
@@ -389,7 +392,7 @@ TEST_F(messages_with_ice_types, are_rejected_when_truncated_at_any_byte) {
 }
 
 TEST_F(messages_with_ice_types, reject_a_false_endpoint_count) {
-  // The proxy has a name, no category, no facet, mode, not secure, versions, and 2^31 - 1 endpoints.
+  // The bytes encode a twoway proxy for the identity "n". `ff ff ff ff 7f` claims that it has 2^31 - 1 endpoints.
   const bytes content = message::testing::from_hex("01 10 01 6e 00 00 00 00 01 00 01 01 ff ff ff ff 7f 00");
   EXPECT_FALSE(read<gate_ptr>(content));
   EXPECT_TRUE(read<gate_ptr>(message::testing::from_hex("01 0c 01 6e 00 00 00 00 01 00 01 01 00 00")));
@@ -425,7 +428,7 @@ TEST_F(messages_with_ice_types, are_decoded_or_rejected_after_random_corruption)
 TEST_F(messages_with_ice_types, carry_proxies_that_use_the_given_properties_and_short_default_timeouts) {
   const auto properties_with = [&](const config::property_map& properties) {
     const message_streams streams{properties, log_};
-    const auto decoded = message::testing::message_of<gate_ptr>(content_of(some_gate()), nullptr, &streams);
+    const auto decoded = message::testing::message_of<gate_ptr>(content_of(some_gate()), /*system=*/nullptr, &streams);
     EXPECT_TRUE(decoded);
     return decoded ? (*decoded)->ice_getCommunicator()->getProperties() : Ice::createProperties();
   };
@@ -441,8 +444,8 @@ TEST_F(messages_with_ice_types, carry_proxies_that_use_the_given_properties_and_
 
 TEST_F(messages_with_ice_types, are_dropped_and_logged_if_ice_fails_to_start) {
   const message_streams broken{{{"IceSSL.CAs", "/no/such/file"}}, log_};
-  EXPECT_FALSE(message::testing::message_of<gate_ptr>(content_of(some_gate()), nullptr, &broken));
-  EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(some_room("r")), nullptr, &broken));
+  EXPECT_FALSE(message::testing::message_of<gate_ptr>(content_of(some_gate()), /*system=*/nullptr, &broken));
+  EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(some_room("r")), /*system=*/nullptr, &broken));
   EXPECT_TRUE(log_->wait_for("proxies_not_readable", "/no/such/file"));
 }
 

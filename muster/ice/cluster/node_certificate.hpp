@@ -8,9 +8,9 @@
 
 namespace muster::ice {
 
-/// The name of the node that the peer's certificate belongs to: the first subject alternative name that is a URI
-/// `muster:NAME`, else the subject's CN. IceSSL has already verified the chain. Fails with `permission_denied` without
-/// TLS, without a certificate, or without a name in it.
+/// Returns the node name in the peer's certificate, whose chain IceSSL has already verified. The name comes from the
+/// first subject alternative name of the form `URI:muster:NAME`, or from the subject's CN if there is none. Fails with
+/// `permission_denied` if the connection has no TLS, the peer has no certificate, or the certificate has no name.
 [[nodiscard]] result<std::string> node_name_in_certificate(const Ice::ConnectionPtr& connection);
 
 }  // namespace muster::ice

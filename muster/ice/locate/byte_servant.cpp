@@ -10,8 +10,8 @@
 
 namespace muster::ice {
 
-object_types::object_types(std::string most_derived, std::initializer_list<std::string> others)
-    : most_derived_{std::move(most_derived)}, type_ids_{others} {
+object_types::object_types(std::string most_derived, std::initializer_list<std::string> bases)
+    : most_derived_{std::move(most_derived)}, type_ids_{bases} {
   type_ids_.push_back(most_derived_);
   type_ids_.emplace_back("::Ice::Object");
   std::sort(type_ids_.begin(), type_ids_.end());
@@ -58,7 +58,7 @@ void throw_no_such_operation(const Ice::Current& current) {
   throw Ice::OperationNotExistException{__FILE__, __LINE__, current.id, current.facet, current.operation};
 }
 
-void check_reply_size(const bytes& reply, const Ice::Current& current) {
+void warn_if_large_reply(const bytes& reply, const Ice::Current& current) {
   if (is_large_reply(reply.size())) {
     log_if_large_reply(current.adapter->getCommunicator(), current.operation, reply.size());
   }
@@ -68,7 +68,7 @@ bool byte_servant::ice_invoke(std::pair<const Ice::Byte*, const Ice::Byte*> in, 
                               const Ice::Current& current) {
   const byte_view params = to_view(in);
   switch (answer(current.operation, params, out)) {
-    case reply_kind::reply: check_reply_size(out, current); return true;
+    case reply_kind::reply: warn_if_large_reply(out, current); return true;
     case reply_kind::user_exception: return false;
     case reply_kind::not_handled: break;
   }

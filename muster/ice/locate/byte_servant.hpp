@@ -15,13 +15,13 @@
 
 namespace muster::ice {
 
-/// The Slice types of an object, for the operations that every Ice object has, such as `ice_isA`.
+/// Holds an object's Slice type ids, and answers the operations that every Ice object has, such as `ice_isA`.
 class object_types {
  public:
-  /// `most_derived` is what `ice_id` answers; `others` are its bases besides `::Ice::Object`.
-  explicit object_types(std::string most_derived, std::initializer_list<std::string> others = {});
+  /// `most_derived` is the type id that `ice_id` returns. `bases` are its base types, without `::Ice::Object`.
+  explicit object_types(std::string most_derived, std::initializer_list<std::string> bases = {});
 
-  /// Appends the answer to `ice_ping`, `ice_isA`, `ice_id` or `ice_ids` to `reply`. False for any other operation.
+  /// Appends the answer to `ice_ping`, `ice_isA`, `ice_id` or `ice_ids` to `reply`. Returns false for other operations.
   [[nodiscard]] bool answer(std::string_view operation, byte_view params, bytes& reply) const;
 
  private:
@@ -32,9 +32,9 @@ class object_types {
 [[noreturn]] void throw_marshal_error(const error& failure);
 [[noreturn]] void throw_no_such_operation(const Ice::Current& current);
 /// Logs the size of a reply if it may exceed the default `Ice.MessageSizeMax` of clients.
-void check_reply_size(const bytes& reply, const Ice::Current& current);
+void warn_if_large_reply(const bytes& reply, const Ice::Current& current);
 
-/// Returns the parameters that were read. If they are unreadable, throws the same exception as Ice's generated
+/// Returns the decoded request. If decoding has failed, throws the same exception as Ice's generated
 /// skeletons: `MarshalException`, or `UnsupportedEncodingException` for an encoding that Ice 3.7 does not know.
 template <typename Params>
 [[nodiscard]] locator::request<Params> unwrap(result<locator::request<Params>> decoded) {
@@ -42,8 +42,8 @@ template <typename Params>
   return *std::move(decoded);
 }
 
-/// Base of servants that answer from memory, and read and write the bytes of requests and replies themselves. They
-/// never wait, so they answer within the dispatch. Ice gets each reply in one buffer.
+/// Base class of servants that decode requests and encode replies themselves, without generated skeletons. They answer
+/// from memory and never wait, so their dispatch is synchronous. Ice gets each reply in one buffer.
 class byte_servant : public Ice::BlobjectArray {
  public:
   explicit byte_servant(object_types types) : types_{std::move(types)} {}
@@ -54,7 +54,8 @@ class byte_servant : public Ice::BlobjectArray {
  protected:
   enum class reply_kind : std::uint8_t { reply, user_exception, not_handled };
 
-  /// Appends the encapsulation of the reply or of the user exception. After `not_handled`, `object_types` is tried.
+  /// Appends the result or the user exception to `reply`, as an Ice encapsulation. If this returns `not_handled`,
+  /// `ice_invoke` passes the request to `object_types::answer`.
   [[nodiscard]] virtual reply_kind answer(const std::string& operation, byte_view params, bytes& reply) = 0;
 
  private:

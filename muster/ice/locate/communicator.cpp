@@ -35,8 +35,8 @@ class property_setter {
   void force(const std::string& name, std::string_view value) { properties_[name] = value; }
   [[nodiscard]] bool has(const std::string& name) const { return !value(name).empty(); }
   [[nodiscard]] std::string value(const std::string& name) const { return config::value_of(properties_, name); }
-  // Replaces the value "1" by `entry_point`. "1" is enough only in Ice's scripting languages, which have the plug-in
-  // built in.
+  // If the property `plugin` is "1", replaces it by `entry_point`. Ice for C++ needs the entry point to load a plug-in.
+  // "1" works only in Ice's scripting languages, which have the plug-in built in.
   void set_entry_point(const std::string& plugin, std::string_view entry_point) {
     if (has(plugin) && properties_[plugin] == "1") properties_[plugin] = entry_point;
   }
@@ -52,9 +52,10 @@ bool needs_tls(const config::registry_settings& settings) {
          has_secure_endpoint(endpoints.admin_session_manager) || has_secure_endpoint(settings.locator.default_locator);
 }
 
-// Returns `general_limit`, but at least 64 MB. Replicas exchange messages of up to 320 KB, but slaves also forward
-// registrations that they accepted under their own size limit, which may be higher than this replica's. Some limit is
-// needed: Ice allocates as much memory as the first bytes of a message ask for, even if the sender is unknown.
+// Returns the size limit, in KB, for messages from other replicas: `general_limit`, but at least 64 MB. Replication
+// needs only 320 KB. But a slave also forwards servers' registrations, and its own size limit may be higher than this
+// replica's. The size cannot be unlimited, because Ice allocates as much memory as a message's header asks for, even if
+// the sender is unknown.
 std::string internal_message_size_max(const std::string& general_limit) {
   constexpr std::int64_t min_kb = 65536;
   const auto kb = config::parse_integer(general_limit).value_or(0);
@@ -94,26 +95,26 @@ void set_adapter_properties(const config::registry_settings& settings, property_
   setter.set_default("IceGrid.Registry.Internal.ACM.Timeout", fmt::to_string(sessions.replica_session_timeout.count()));
 }
 
-// Sets the properties that replicas and nodes have in common.
+// Sets the properties that registry replicas and node daemons have in common.
 void set_daemon_properties(const config::locator_settings& locator, property_setter& setter) {
   // This program writes to syslog itself. Ice would open syslog a second time, with Ice's default facility.
   setter.force("Ice.UseSyslog", "");
   // This program reads its properties without Ice, so Ice would report them as unused.
   setter.force("Ice.Warn.UnusedProperties", "");
   setter.force("Ice.ServerIdleTime", "0");
-  // Before the admin adapter opens, this program replaces Ice's facet Process with one that ends the process cleanly.
+  // Delays the admin adapter, so that this program can first install a `Process` facet that ends the process cleanly.
   setter.force("Ice.Admin.DelayCreation", "1");
   // This enables the admin facets but opens no port: administrators reach the facets through their sessions.
   setter.set_default("Ice.Admin.Enabled", "1");
-  // The `Logger` facet uses a communicator of its own to send log messages. These timeouts limit its queue and its
-  // shutdown time if a remote logger is stuck.
+  // The `Logger` facet uses a communicator of its own to send log messages. If a remote logger is stuck, these timeouts
+  // limit how many messages queue up and how long a shutdown takes.
   setter.set_default("Ice.Admin.Logger.Properties", "Ice.Override.Timeout=5000 Ice.Override.CloseTimeout=500");
-  // A slave or a node receives messages from replicas on connections that it has opened itself. Ice dispatches them in
-  // the client thread pool, which must keep their order.
+  // A slave or a node receives messages from replicas on connections that it has opened itself. Ice dispatches such
+  // messages in the client thread pool, which must keep their order.
   setter.force("Ice.ThreadPool.Client.Serialize", "1");
-  // The callers in this program handle failures themselves. A silent second attempt would only double their timeouts.
+  // Turns off Ice's automatic retry. This program handles failed calls itself, and a retry would double each timeout.
   setter.set_default("Ice.RetryIntervals", "-1");
-  // Refused requests are counted and answered. With a log line for each, a client could fill the log.
+  // If Ice logged each refused request, a client could fill the log. This program counts and answers such requests.
   setter.set_default("Ice.Warn.Dispatch", "0");
 
   setter.set_entry_point("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
@@ -134,8 +135,8 @@ config::property_map with_node_defaults(const config::node_settings& settings, c
   return properties;
 }
 
-// Ice gets `completed`, which is `configured` with this program's defaults and overrides. An error message names the
-// `configured` values, because the operator knows only those.
+// Ice gets `completed`, which is `configured` with this program's defaults and overrides. Error messages quote the
+// `configured` values, because those are what the operator wrote.
 result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, const config::property_map& completed,
                                         event_log& log) {
   try {

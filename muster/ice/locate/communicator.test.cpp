@@ -6,7 +6,7 @@
 namespace muster::ice {
 namespace {
 
-config::registry_settings settings_at(const std::string& client_endpoints) {
+config::registry_settings settings_with(const std::string& client_endpoints) {
   config::registry_settings settings;
   settings.instance_name = "T";
   settings.replica_name = "Master";
@@ -19,7 +19,7 @@ config::registry_settings settings_at(const std::string& client_endpoints) {
 
 TEST(communicator, gives_each_adapter_one_thread_of_its_own_unless_configured_otherwise) {
   const auto completed =
-      with_registry_defaults(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Server.ThreadPool.Size", "3"}});
+      with_registry_defaults(settings_with("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Server.ThreadPool.Size", "3"}});
   EXPECT_EQ(completed.at("IceGrid.Registry.Client.ThreadPool.Size"), "1");
   EXPECT_EQ(completed.at("IceGrid.Registry.Server.ThreadPool.Size"), "3");
   EXPECT_EQ(completed.at("IceGrid.Registry.Internal.ThreadPool.Serialize"), "1");
@@ -29,7 +29,7 @@ TEST(communicator, gives_each_adapter_one_thread_of_its_own_unless_configured_ot
 
 TEST(communicator, bounds_idle_connections_by_the_session_timeouts) {
   const auto completed =
-      with_registry_defaults(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Server.ACM.Timeout", "5"}});
+      with_registry_defaults(settings_with("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Server.ACM.Timeout", "5"}});
   EXPECT_EQ(completed.at("IceGrid.Registry.Client.ACM.Timeout"), "17");
   EXPECT_EQ(completed.at("IceGrid.Registry.Server.ACM.Timeout"), "5");
   EXPECT_EQ(completed.at("IceGrid.Registry.Internal.ACM.Timeout"), "40");
@@ -37,17 +37,17 @@ TEST(communicator, bounds_idle_connections_by_the_session_timeouts) {
 
 TEST(communicator, removes_the_adapter_ids_of_the_registry) {
   const auto completed =
-      with_registry_defaults(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Client.AdapterId", "Elsewhere"}});
+      with_registry_defaults(settings_with("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Client.AdapterId", "Elsewhere"}});
   EXPECT_EQ(completed.at("IceGrid.Registry.Client.AdapterId"), "");
 }
 
 TEST(communicator, loads_tls_where_an_endpoint_needs_it) {
-  const auto plain = with_registry_defaults(settings_at("tcp -h 127.0.0.1:ws -h 127.0.0.1"), {});
+  const auto plain = with_registry_defaults(settings_with("tcp -h 127.0.0.1:ws -h 127.0.0.1"), {});
   EXPECT_EQ(plain.count("Ice.Plugin.IceSSL"), 0U);
-  const auto tls = with_registry_defaults(settings_at("tcp -h 127.0.0.1: ssl -h 127.0.0.1"), {});
+  const auto tls = with_registry_defaults(settings_with("tcp -h 127.0.0.1: ssl -h 127.0.0.1"), {});
   EXPECT_EQ(tls.at("Ice.Plugin.IceSSL"), "IceSSL:createIceSSL");
   tests::event_recorder log;
-  const auto created = make_communicator(settings_at("ssl -h 127.0.0.1"), {}, log);
+  const auto created = make_communicator(settings_with("ssl -h 127.0.0.1"), {}, log);
   ASSERT_TRUE(created) << created.error().message;
   EXPECT_NO_THROW((void)(*created)->stringToProxy("x:ssl -h 127.0.0.1 -p 1"));
   (*created)->destroy();
@@ -56,7 +56,7 @@ TEST(communicator, loads_tls_where_an_endpoint_needs_it) {
 TEST(communicator, names_the_property_that_ice_refused) {
   tests::event_recorder log;
   const auto created =
-      make_communicator(settings_at("tcp -h 127.0.0.1"), {{"Ice.Plugin.Missing", "NoSuchLibrary:create"}}, log);
+      make_communicator(settings_with("tcp -h 127.0.0.1"), {{"Ice.Plugin.Missing", "NoSuchLibrary:create"}}, log);
   ASSERT_FALSE(created);
   EXPECT_EQ(created.error().code, errc::invalid_argument);
   EXPECT_EQ(created.error().message.find("Ice.Plugin.Missing=NoSuchLibrary:create: "), 0U) << created.error().message;
@@ -66,7 +66,7 @@ TEST(communicator, names_the_property_that_ice_refused) {
 TEST(communicator, names_the_unusable_tls_property_but_shows_no_password) {
   tests::event_recorder log;
   const auto error_for = [&](const config::property_map& properties) {
-    const auto created = make_communicator(settings_at("ssl -h 127.0.0.1"), properties, log);
+    const auto created = make_communicator(settings_with("ssl -h 127.0.0.1"), properties, log);
     return created ? std::string{"not refused"} : created.error().message;
   };
   EXPECT_EQ(error_for({{"IceSSL.CertFile", "/nowhere.pem"}, {"IceSSL.Password", "secret"}}),
@@ -81,7 +81,7 @@ TEST(communicator, names_the_unusable_tls_property_but_shows_no_password) {
 
 TEST(communicator, logs_the_messages_of_the_run_time_as_events) {
   tests::event_recorder log;
-  const auto created = make_communicator(settings_at("tcp -h 127.0.0.1"), {}, log);
+  const auto created = make_communicator(settings_with("tcp -h 127.0.0.1"), {}, log);
   ASSERT_TRUE(created);
   (*created)->getLogger()->warning("look here");
   (*created)->getLogger()->cloneWithPrefix("plug-in")->error("and here");

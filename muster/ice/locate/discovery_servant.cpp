@@ -10,7 +10,8 @@ namespace muster::ice {
 
 byte_servant::reply_kind discovery_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
   if (operation != "findLocator") return reply_kind::not_handled;
-  // The parameters are encoded like an adapter's registration, so `adapter_id` receives the instance name.
+  // The parameters are a string and a proxy, as in an adapter's registration, so the same decoder reads them.
+  // `adapter_id` then holds the instance name of the grid that the client looks for.
   const auto request = unwrap(locator::read_adapter_registration(params));
   find_locator(request.params.adapter_id, request.params.proxy);
   locator::append(reply, locator::void_reply(request.version));
@@ -43,7 +44,7 @@ void discovery_servant::find_locator(std::string_view instance, const catalog::e
             [](const std::exception_ptr&) {});
     trace(1, "discovery_answered", instance);
   } catch (const Ice::LocalException&) {
-    // The client's address cannot be used. The client notices nothing but a missing answer, as for a lost datagram.
+    // Ice cannot send to the client's address. To the client, this looks like a lost datagram.
     trace(1, "discovery_answer_failed", instance);
   }
 }

@@ -9,10 +9,10 @@
 namespace muster::ice {
 
 /// Serves `IceLocatorDiscovery/Lookup`, by which clients with the plug-in IceLocatorDiscovery find a locator. A client
-/// sends its request by multicast and names an object of its own. The servant answers by calling that object.
+/// multicasts a request that contains a callback proxy. The servant answers by calling `foundLocator` on that proxy.
 ///
-/// The answer is always a datagram. Unlike Ice's own registry, this servant never connects to a stream endpoint that a
-/// client names, because any host on the network could then make it open connections to other hosts.
+/// The answer is always a datagram. Unlike `icegridregistry`, this servant never connects to a TCP or TLS endpoint in
+/// the callback proxy. Otherwise any host on the network could make the registry open connections to other hosts.
 class discovery_servant final : public byte_servant {
  public:
   discovery_servant(registry::service& service, Ice::CommunicatorPtr communicator, event_log& log, int trace_level)

@@ -1,5 +1,5 @@
-// Tests the answers to the plug-in IceLocatorDiscovery, over datagrams on loopback. "T" is the instance name of
-// every `running_replica` here.
+// Tests how a registry answers the requests of the plug-in IceLocatorDiscovery, over UDP on loopback. "T" is the
+// instance name of every `running_replica` here.
 
 #include <gtest/gtest.h>
 

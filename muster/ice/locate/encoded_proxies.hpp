@@ -12,8 +12,8 @@ namespace muster::ice {
 /// proxies in this encoded form.
 [[nodiscard]] catalog::encoded_proxy to_encoded(const std::shared_ptr<Ice::ObjectPrx>& proxy);
 
-/// A direct proxy with the published endpoints of an adapter. Its identity is a placeholder: the proxy of a well-known
-/// object is made from it by replacing the identity. Null for a null adapter.
+/// A direct proxy with the published endpoints of an adapter. Its identity is a placeholder, which callers replace to
+/// get the proxy of a well-known object. Returns the null proxy if `adapter` is null.
 [[nodiscard]] catalog::encoded_proxy published_endpoints(const Ice::ObjectAdapterPtr& adapter);
 
 }  // namespace muster::ice

@@ -7,7 +7,7 @@
 
 namespace muster::ice {
 
-/// Serves `Ice/LocatorFinder` (`Ice::LocatorFinder`), from which clients that know only an address get the locator.
+/// Serves the object `Ice/LocatorFinder`. A client that knows only the registry's address asks it for the locator.
 class finder_servant final : public byte_servant {
  public:
   explicit finder_servant(registry::service& service)

@@ -37,7 +37,7 @@ const Ice::CommunicatorPtr& communicator() {
   return holder.communicator();
 }
 
-/// The encapsulation of these values as the run time writes it.
+/// The encapsulation that Ice's own `OutputStream` writes for these values.
 template <typename... Values>
 bytes written_by_ice(encoding version, const Values&... values) {
   Ice::OutputStream out{communicator(), version_of(version)};
@@ -97,7 +97,7 @@ RC_GTEST_PROP(ice_encoding, of_a_proxy_is_rewritten_as_the_runtime_writes_it, ()
   RC_ASSERT(from_1_1.at_end());
   RC_ASSERT(out == in_1_0);
 
-  // A proxy in encoding 1.0 has no fields for its protocol and encoding versions. The run time fills in defaults, and
+  // A proxy in encoding 1.0 has no fields for its protocol and encoding versions. Ice fills in defaults, and
   // `transcode_proxy` must fill in the same ones.
   Ice::InputStream in{communicator(), Ice::Encoding_1_0, in_1_0};
   std::shared_ptr<Ice::ObjectPrx> decoded;

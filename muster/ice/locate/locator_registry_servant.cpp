@@ -38,7 +38,7 @@ void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const
   }
   bytes reply;
   if (!types_.answer(current.operation, params, reply)) throw_no_such_operation(current);
-  response(true, to_range(reply));
+  response(/*ok=*/true, to_range(reply));
 }
 
 void locator_registry_servant::set_adapter(const locator::request<locator::adapter_registration>& request,
@@ -83,13 +83,13 @@ registry::registration_done locator_registry_servant::make_reply_callback(locato
     auto& counters = metrics_.registrations[kind];
     if (outcome) {
       counters[is_removal ? outcome_label::removed : outcome_label::registered].add();
-      response(true, to_range(locator::void_reply(version)));
+      response(/*ok=*/true, to_range(locator::void_reply(version)));
       return;
     }
     const auto& refusal = outcome.error();
     counters[outcome_of(refusal.failure)].add();
     if (const auto exception = to_locator_exception(refusal.failure)) {
-      response(false, to_range(locator::exception_reply(version, *exception)));
+      response(/*ok=*/false, to_range(locator::exception_reply(version, *exception)));
     } else {
       error(to_exception(refusal));
     }

@@ -13,12 +13,12 @@
 namespace muster::ice {
 
 /// Serves `<instance>/LocatorRegistry` (`Ice::LocatorRegistry`), where servers register their adapters. The registry's
-/// strand handles the registrations one at a time. The registration of a deployed adapter goes to the adapter's node.
-/// The registration of a dynamic adapter is answered once it is durable and every active replica has it. If a
-/// registration is refused, the answer gives the reason.
+/// strand (the thread that owns its state) handles the registrations one at a time. If a deployed application describes
+/// the adapter, the registration goes to the node that runs the server. Any other registration is answered once it is
+/// on disk and every caught-up replica has it. If a registration is refused, the answer gives the reason.
 class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  public:
-  /// `logs_registrations`: whether to log successful registrations of adapters. The service always logs refused ones.
+  /// `logs_registrations`: whether to log successful registrations of adapters. `service` always logs refused ones.
   locator_registry_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
                            bool logs_registrations)
       : service_{service}, metrics_{metrics}, log_{log}, logs_registrations_{logs_registrations} {}
@@ -39,7 +39,7 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
   /// A callback that logs a successful registration, and then calls `done`.
   [[nodiscard]] registry::registration_done with_logging(const registry::adapter_registration& registration,
                                                          registry::registration_done done);
-  /// A callback that counts the service's outcome and turns it into the answer to the server.
+  /// A callback that counts the outcome of a registration in the metrics, and then replies to the server.
   [[nodiscard]] registry::registration_done make_reply_callback(locator::encoding version,
                                                                 metrics::registration_kind kind, bool is_removal,
                                                                 response_callback response, exception_callback error);

@@ -48,10 +48,10 @@ locator_servant::scratch& locator_servant::scratch_of_this_thread() {
 byte_servant::reply_kind locator_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
   if (operation == "findObjectById") return find_object(params, reply);
 
-  const auto reply_with_proxy = [&](const auto& pick) {
+  const auto reply_with_proxy = [&](const auto& select_proxy) {
     const auto request = unwrap(locator::read_no_params(params));
     const auto state = service_.current();
-    locator::append_proxy_reply(request.version, pick(*state->view.builtins).content(), reply);
+    locator::append_proxy_reply(request.version, select_proxy(*state->view.builtins).content(), reply);
     return reply_kind::reply;
   };
   if (operation == "getRegistry") {
@@ -70,7 +70,7 @@ byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& r
   const auto request = unwrap(locator::read_identity(params));
   const auto state = service_.current();
   auto lookup = locator::resolver::find_object(state->view, request.params);
-  // `<instance>/MusterReplica` is not in the view; its proxy comes from the options.
+  // `state->view` does not contain `<instance>/MusterReplica`. `is_reserved` checks that the category is `<instance>`.
   if (!lookup.is_found() && request.params.name == replica_object_name &&
       state->view.builtins->is_reserved(request.params)) {
     lookup = {locate_result::status_code::found, options_.replica.content()};
@@ -106,16 +106,16 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
   return true;
 }
 
-// The callback may use `this`: Ice destroys the servant's object adapter only after all requests to it are answered.
+// `on_done` can safely use `this`: Ice keeps an object adapter and its servants until every request is answered.
 void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
                                    locator::activation_candidates candidates, const Ice::Current& current) {
   std::string id{request.params};
   auto on_done = [this, id, version = request.version, current,
                   pending = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
     try {
-      // The wait fails if this replica is stopping or has too many requests. The answer is then an exception, which
-      // makes the client's Ice send the request again; a null proxy would not. A stopping replica has closed its
-      // endpoints by then, so the second request goes to another replica.
+      // `await_active` fails if this replica is stopping or has too many requests. Answer with an exception, because
+      // Ice on the client retries after an exception, but not after a null proxy. A stopping replica has already closed
+      // its endpoints, so the retry goes to another replica.
       if (!outcome) throw Ice::UnknownException{__FILE__, __LINE__, outcome.error().cause.message};
       const auto state = service_.current();
       auto& buffers = scratch_of_this_thread();
@@ -140,7 +140,7 @@ void locator_servant::write_answer(IceInternal::IncomingBase& incoming, const ad
   const bool is_known = lookup.status != locate_result::status_code::unknown;
   if (is_known) {
     locator::append_proxy_reply(request.version, lookup.proxy, reply);
-    check_reply_size(reply, current);
+    warn_if_large_reply(reply, current);
   } else {
     if (options_.logs_unknown) log_unknown("adapter", std::string{request.params});
     locator::append(reply, locator::exception_reply(request.version, locator_exception::adapter_not_found));

@@ -15,9 +15,9 @@ namespace muster::ice {
 
 struct locator_servant_options {
   /// The proxy through which other replicas call this one. `findObjectById` returns it for `<instance>/MusterReplica`.
-  /// Each replica returns its own, so another replica can find out which replica is behind an endpoint of the locator.
+  /// By sending that request to one of the locator's endpoints, a peer learns which replica listens there.
   catalog::encoded_proxy replica;
-  std::uint64_t seed{};
+  std::uint64_t seed{};  ///< for random choices among the adapters of a replica group
   /// Log requests for unknown objects and adapters (IceGrid.Registry.Trace.Locator).
   bool logs_unknown{false};
 };
@@ -29,9 +29,9 @@ class locator_servant final : public byte_servant {
   locator_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
                   locator_servant_options options);
 
-  /// Dispatches `findAdapterById` as generated skeletons do, but becomes asynchronous only for a request that waits for
-  /// a server to start. Ice's asynchronous base classes would cost every request several allocations. Returns false if
-  /// the request waits.
+  /// Dispatches `findAdapterById` through the Ice internals that generated skeletons use. If the request must wait for
+  /// a server to start, returns false and answers later. All other requests are answered synchronously, because Ice's
+  /// asynchronous base classes would cost every request several allocations.
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
 
  protected:

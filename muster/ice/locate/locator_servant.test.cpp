@@ -1,4 +1,5 @@
-// Locate requests and registrations that need a node, over real connections. The test acts as the node.
+// Tests the locate requests and registrations for which a registry replica must ask a node daemon. Clients use real
+// connections, and the test plays the node. "T" is the registry's instance name.
 
 #include <gtest/gtest.h>
 
@@ -41,7 +42,7 @@ struct replica_with_node {
   replica_with_node() {
     replica.wait_until_ready();
     replica.service().nodes().attach(requests);
-    const auto application = locator::testing::application("app", "", nullptr, {{.adapter = "A"}});
+    const auto application = locator::testing::application("app", /*group=*/"", /*policy=*/nullptr, {{.adapter = "A"}});
     EXPECT_TRUE(replica.propose(
         catalog::add_application{"id", {}, std::make_shared<const IceGrid::ApplicationDescriptor>(application)}));
     send_as_node(node_protocol::hello{.facts = {.name = "n"}});
@@ -56,7 +57,7 @@ struct replica_with_node {
   void report_active() {
     send_as_node(node_protocol::report{{{.id = "server of A",
                                          .state = node_protocol::server_state::active,
-                                         .adapters = {{"A", locator::testing::dummy({7})}}}}});
+                                         .adapters = {{"A", locator::testing::dummy(/*ports=*/{7})}}}}});
   }
 
   request_recorder requests;
