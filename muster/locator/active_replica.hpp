@@ -6,9 +6,9 @@
 
 namespace muster::locator {
 
-/// The endpoints of an active replica, from which its well-known objects are built. Each proxy is direct and has the
-/// published endpoints of one object adapter; the proxy's identity does not matter. A null proxy means that the adapter
-/// is not configured.
+/// The endpoints of an active registry replica. The proxies of the replica's well-known objects, such as its locator,
+/// are built from them. Each field of type `encoded_proxy` is a direct proxy with the published endpoints of one object
+/// adapter; the proxy's identity does not matter. A null proxy means that the adapter is not configured.
 struct active_replica {
   std::string name{};
   bool is_master{false};

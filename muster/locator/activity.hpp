@@ -12,19 +12,21 @@
 
 namespace muster::locator {
 
-/// Whether an adapter that is not registered now can become active for a locate request.
+/// Whether an inactive object adapter can become active, so that a locate request for it can be answered.
 enum class startability : std::uint8_t {
   startable,    ///< its server starts on demand
   starting,     ///< its server is being activated
-  awaited,      ///< its node is expected to report soon
-  last_resort,  ///< tried last: its server has just failed, or its node has not reported the server or misses pings
-  none,         ///< its node is down, or its server is disabled, does not start on demand or runs without the adapter
+  awaited,      ///< its node is expected to connect and report its servers soon
+  last_resort,  ///< its server has just failed to start, or its node misses pings or has not reported that server
+  /// It cannot become active: its node is down, or its server is disabled, or the server does not start on demand, or
+  /// the server already runs without this adapter.
+  none,
 };
 
 enum class node_presence : std::uint8_t {
-  awaited,     ///< its first report is expected soon
-  responsive,  ///< it has reported, and answers pings
-  silent,      ///< it has missed several pings, but still has its session
+  awaited,     ///< the node is expected to connect and report its servers soon
+  responsive,  ///< the node has reported its servers, and answers pings
+  silent,      ///< the node has missed several pings, but still has its session with this replica
 };
 
 struct node_activity final : catalog::counted<node_activity> {
@@ -35,7 +37,7 @@ struct node_activity final : catalog::counted<node_activity> {
 
   std::string name;
   node_presence presence;
-  std::array<float, 3> load;  ///< indexed by `load_sample`; negative if the node cannot measure it
+  std::array<float, 3> load;  ///< averages over 1, 5 and 15 minutes; negative if the node cannot measure them
 };
 
 struct server_activity final : catalog::counted<server_activity> {
@@ -50,12 +52,13 @@ struct server_activity final : catalog::counted<server_activity> {
   std::string name;
   bool is_enabled;
   locator::startability startability;
-  float load_factor;  ///< multiplies the load of its node
+  float load_factor;  ///< the server's load is its node's load times this factor
 };
 
-/// The part of the nodes' reports that locate requests and queries need. Copies are cheap and share their structure.
+/// What the node daemons have reported about themselves and their servers, as far as locate requests and queries need
+/// it. Copies are cheap and share their structure.
 struct activity {
-  /// The direct proxies of the registered adapters of enabled servers.
+  /// The active adapters of enabled servers, with their direct proxies.
   catalog::adapter_map adapters;
   catalog::persistent_map<catalog::by_id<server_activity>> servers;
   catalog::persistent_map<catalog::by_id<node_activity>> nodes;
@@ -63,8 +66,9 @@ struct activity {
 
   [[nodiscard]] startability startability_of(const descriptor::adapter_entry& adapter) const noexcept;
 
-  /// The load of the adapter's node, multiplied by the server's load factor. Infinite unless the node is responsive and
-  /// has reported the server; `assumed_load` if it cannot measure its load. `sample` indexes `node_activity::load`.
+  /// The load of the adapter's node, multiplied by the server's load factor. `sample` is an index into
+  /// `node_activity::load`. Returns infinity unless the node is responsive and has reported the server. Returns
+  /// `assumed_load` if the node cannot measure its load.
   [[nodiscard]] float load_of(const descriptor::adapter_entry& adapter, std::size_t sample) const noexcept;
 };
 

@@ -45,7 +45,8 @@ usable_members usable_members_of(const catalog::replica_group& group, const acti
   return members;
 }
 
-// Adapters may name a group that no application deploys yet. Such a group returns all its members.
+// An adapter's descriptor may name a replica group that no application defines yet. Such a group gets default settings
+// with `n_replicas = 0`, which means that a reply contains all members.
 const descriptor::replica_group_entry& settings_of(const catalog::replica_group& group) {
   static const auto undeployed_settings = [] {
     descriptor::replica_group_entry settings;
@@ -88,8 +89,8 @@ void order_by_policy(candidates& list, const descriptor::replica_group_entry& se
       });
       return;
     case load_balancing::round_robin:
-      // The rotation is over the usable members only. If it were over all members, the one after a dead member would
-      // get the requests of both.
+      // The rotation is over the usable members only. If it were over all members, the member after a dead one would
+      // get twice its share of requests.
       std::sort(list.begin(), list.end(), has_lower_id);
       std::rotate(list.begin(), list.begin() + static_cast<std::ptrdiff_t>(rotation % list.size()), list.end());
       return;

@@ -11,7 +11,7 @@
 namespace muster::locator {
 
 /// The two versions of the Ice encoding ("Data Encoding" in the Ice manual). A reply has the version of its request.
-/// The registry stores everything in 1.1.
+/// The registry stores everything in version 1.1.
 enum class encoding : std::uint8_t { v1_0 = 0, v1_1 = 1 };
 
 /// Every encapsulation begins with its size, major version and minor version.
@@ -20,8 +20,8 @@ inline constexpr std::size_t encapsulation_header_bytes = 6;
 /// The null proxy, in both versions: an identity whose name and category are empty.
 inline constexpr std::uint8_t null_proxy[]{0, 0};
 
-/// Reads the basic types of the Ice encoding, which are the same in both versions. Like `byte_reader`, it stays failed
-/// after the first read that fails, so a caller can read a whole record and check once.
+/// Reads the basic types of the Ice encoding, which are the same in both versions. After one read has failed,
+/// `failed()` stays true, so a caller can read a whole record and check once at the end.
 class ice_reader {
  public:
   explicit ice_reader(byte_view input) noexcept : rest_{input} {}
@@ -40,7 +40,7 @@ class ice_reader {
     return std::bit_cast<std::int32_t>(std::uint32_t{content[0]} | std::uint32_t{content[1]} << 8U |
                                        std::uint32_t{content[2]} << 16U | std::uint32_t{content[3]} << 24U);
   }
-  /// A size: one byte, or 255 and a signed 32-bit integer. A negative size makes the reader fail.
+  /// A size is one byte, or the byte 255 followed by a signed 32-bit integer. A negative size makes the reader fail.
   [[nodiscard]] std::size_t size() noexcept {
     const std::uint8_t first = u8();
     if (first != 255) return first;
@@ -48,13 +48,13 @@ class ice_reader {
     if (long_size < 0) set_failed();
     return long_size < 0 ? 0 : static_cast<std::size_t>(long_size);
   }
-  /// The number of items in a sequence. Fails if the remaining bytes cannot hold that many items of `item_bytes_min`.
+  /// Reads a sequence's length. Fails if the input cannot hold that many items of `item_bytes_min` bytes each.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min) noexcept {
     const std::size_t item_count = size();
     if (item_count > rest_.size() / item_bytes_min) set_failed();
     return failed_ ? 0 : item_count;
   }
-  /// The following functions return views into the input.
+  /// `string` and `take` return views into the input.
   [[nodiscard]] std::string_view string() noexcept {
     const byte_view content = take(size());
     return {reinterpret_cast<const char*>(content.data()), content.size()};

@@ -7,9 +7,9 @@
 
 namespace muster::locator {
 
-/// The order in which Ice 3.7 lists names that were registered at run time. Its database stores each string with its
-/// length in front, so shorter strings come first. Clients see this order in lists and in the endpoints of a replica
-/// group.
+/// The order in which IceGrid 3.7 lists the adapters and objects that were registered at run time. Its database sorts
+/// by encoded keys, which begin with the string's length, so "b" comes before "aa". Clients see this order in lists and
+/// in the endpoints of a replica group.
 [[nodiscard]] inline bool key_less(std::string_view left, std::string_view right) noexcept {
   return std::tuple{left.size(), left} < std::tuple{right.size(), right};
 }

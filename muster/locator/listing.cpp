@@ -13,7 +13,7 @@ namespace muster::locator {
 
 namespace {
 
-// An entry with its sort key, which is read from the proxy only once.
+// An entry together with its identity, so that sorting need not read the identity from the proxy again and again.
 struct keyed_object {
   catalog::identity_view id;
   object_entry entry;
@@ -43,8 +43,8 @@ bool is_plain(std::string_view text) {
                      [](char c) { return c >= ' ' && c <= '~' && c != '/' && c != '\\' && c != '"' && c != '\''; });
 }
 
-// The identity as text, in a reused buffer. Nearly all identities are plain, so they are joined here directly; only the
-// others go through Ice's slower conversion.
+// Writes the identity as text into `buffer`. Nearly all identities need no escapes, so this function joins category and
+// name itself. Only the other identities go through Ice's slower conversion.
 const std::string& text_of(catalog::identity_view id, std::string& buffer) {
   if (id.name.empty() || !is_plain(id.name) || !is_plain(id.category)) return buffer = catalog::to_text(id);
   buffer.assign(id.category);
@@ -54,8 +54,8 @@ const std::string& text_of(catalog::identity_view id, std::string& buffer) {
 
 object_entry entry_of(const catalog::object& object) { return {object.proxy(), object.type(), object.application()}; }
 
-// Visits all listed objects: first the registry's own, then the catalog's. A catalog object is skipped if the registry
-// has its own object with the same identity.
+// Visits the registry's built-in objects that have `is_listed` set, and then the catalog objects in `stored`. Skips a
+// catalog object if a built-in object has the same identity.
 template <typename Stored, typename Visit>
 void for_each_listed(const view& current, const Stored& stored, Visit&& visit) {
   for (const auto& builtin : current.builtins->objects()) {

@@ -10,10 +10,11 @@ constexpr std::uint16_t type_udp = 3;
 constexpr std::uint16_t type_ws = 4;
 constexpr std::uint16_t type_wss = 5;
 
-// An endpoint without content: type, size and version.
+// The smallest endpoint has only its type (two bytes) and the header of an empty encapsulation.
 constexpr std::size_t endpoint_bytes_min = 2 + encapsulation_header_bytes;
 
-// In 1.0 a udp endpoint carries protocol and encoding versions. Ice writes these values and ignores them on reading.
+// In encoding 1.0, a udp endpoint contains a protocol version and an encoding version. Ice writes 1.0 for both, and
+// ignores them when it reads the endpoint.
 constexpr std::uint8_t udp_versions_1_0[]{1, 0, 1, 0};
 
 struct endpoint {
@@ -74,7 +75,7 @@ void append_endpoint(const endpoint& source, encoding to, bytes& out) {
       return end_encapsulation(out, start);
     }
   }
-  // This endpoint cannot be rewritten, so it keeps its own version along with its content.
+  // The endpoint is malformed, or its type or encoding is unknown. Copy it unchanged, with its original version.
   out.resize(start + encapsulation_header_bytes);
   out[start + 4] = source.major;
   out[start + 5] = source.minor;

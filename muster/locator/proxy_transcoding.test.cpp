@@ -113,7 +113,7 @@ TEST(proxy_transcoding, treats_an_identity_without_a_name_as_the_null_proxy_as_i
 }
 
 TEST(proxy_transcoding, copies_an_endpoint_whose_content_does_not_fit_its_type) {
-  // A tcp endpoint that ends one byte after its port, and an endpoint in an unknown later encoding.
+  // A proxy with two tcp endpoints. The first is cut off one byte after its port. The second has encoding 2.5.
   const auto unusual = from_hex(
       "0178000000000100010102"
       "01000d0000000101016801000000"

@@ -59,7 +59,8 @@ float load_of(const view& current, byte_view proxy, load_sample sample) {
   return lowest_load;
 }
 
-// Picks at random one of the objects of the type that have the lowest rank. It skips the objects of disabled servers.
+// Returns the object of `type` for which `rank_of` is lowest, and breaks ties at random. Skips the objects of disabled
+// servers.
 template <typename Rank>
 byte_view pick_lowest(const view& current, std::string_view type, prng& random, const Rank& rank_of) {
   byte_view picked = null_proxy;
@@ -70,7 +71,7 @@ byte_view pick_lowest(const view& current, std::string_view type, prng& random, 
     if (rank > lowest) return;
     if (rank < lowest) tie_count = 0;
     lowest = rank;
-    // Reservoir sampling: the k-th object replaces the pick with probability 1/k, which makes it uniform.
+    // Reservoir sampling: the k-th tied object replaces `picked` with probability 1/k, so all are equally likely.
     if (random.below(++tie_count) == 0) picked = proxy;
   });
   return picked;
@@ -87,12 +88,12 @@ byte_view find_object_of_type(const view& current, std::string_view type, prng& 
   const std::size_t index = random.below(stored_count + builtin_proxies.size());
   if (index >= stored_count) return builtin_proxies[index - stored_count];
   if (const auto& object = stored->nth(index); is_enabled_object(current, object)) return object.proxy();
-  // That object's server is disabled. With equal ranks, this picks any enabled object.
+  // That object's server is disabled. Pick again among the enabled objects, by giving them all the same rank.
   return pick_lowest(current, type, random, [](byte_view) { return 0.0F; });
 }
 
 byte_view find_object_of_type_on_least_loaded_node(const view& current, const type_and_sample& criteria, prng& random) {
-  // Without deployed applications no object depends on a node, so there is no need to check each object.
+  // Without deployed applications no object depends on a node, so all objects have the same load.
   if (current.state.deployed_adapters().empty() && current.state.applications().empty()) {
     return find_object_of_type(current, criteria.type, random);
   }

@@ -12,9 +12,9 @@
 
 namespace muster::locator {
 
-/// The operations of `IceGrid::Query`. `findObjectById` is not here: it uses `resolver::find_object`, and returns a
-/// null proxy for an unknown object. Returned proxies point into the given `view`. As in Ice 3.7, the queries by type
-/// leave out the objects of disabled servers.
+/// The operations of `IceGrid::Query`. Returned proxies point into the given `view`. As in Ice 3.7, the queries by type
+/// leave out the objects of disabled servers. For `findObjectById`, the servant calls `resolver::find_object` instead,
+/// and returns a null proxy if the object is unknown.
 
 /// A random object of the type, each with the same probability; the null proxy if there is none.
 [[nodiscard]] byte_view find_object_of_type(const view& current, std::string_view type, prng& random);
@@ -25,10 +25,10 @@ namespace muster::locator {
 [[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& current, const type_and_sample& criteria,
                                                                  prng& random);
 
-/// A list with more objects than this is not sorted, because sorting would block the dispatch thread for too long.
+/// `find_all_objects_of_type` sorts at most this many objects. More would block Ice's dispatch thread for too long.
 inline constexpr std::size_t ordered_objects_max = 10'000;
 
-/// All objects of a type, in the order of `list_objects_of_type` if there are at most `ordered_objects_max`.
+/// All objects of a type. Unless they are too many to sort, they have the order of `list_objects_of_type`.
 [[nodiscard]] std::vector<byte_view> find_all_objects_of_type(const view& current, std::string_view type);
 
 /// For the proxy of a replicated object: one indirect proxy for each member of its replica group, with the member's

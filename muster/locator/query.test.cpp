@@ -13,9 +13,9 @@
 namespace muster::locator {
 namespace {
 
-using testing::application;
-using testing::direct;
-using testing::dummy;  // a proxy with one endpoint for each given port
+using testing::application;  // takes a name, a replica group's id and policy, and the servers
+using testing::direct;       // a proxy with the given identity and ports
+using testing::dummy;        // a proxy with one endpoint for each given port
 using testing::identity_of;
 using testing::policy;  // its argument is the group's n-replicas
 using testing::view_builder;
@@ -28,7 +28,7 @@ std::shared_ptr<const well_known> master_builtins() {
   master.is_master = true;
   master.client = dummy({9});
   master.server = dummy({9});
-  return well_known::make("T", "Master", std::vector{master});
+  return well_known::make(/*instance_name=*/"T", "Master", std::vector{master});
 }
 
 IceGrid::ObjectDescriptor object_descriptor(std::string name, std::string category, std::string type) {
@@ -100,7 +100,8 @@ TEST(query, on_the_least_loaded_node_prefers_objects_that_need_no_node_while_all
   EXPECT_NEAR(counts["a"], 500, 100);
 }
 
-/// The objects "a" and "b" of type "::T", on the nodes "n" and "m", with loads for 1, 5 and 15 minutes.
+/// Two objects of type "::T": "a" in adapter "A" on node "n", and "b" in adapter "B" on node "m". Each node has three
+/// load averages, for 1, 5 and 15 minutes.
 view_builder objects_on_two_nodes() {
   view_builder registry;
   registry.application(application("app", "", nullptr,
@@ -125,7 +126,7 @@ TEST(query, on_the_least_loaded_node_compares_the_load_average_of_the_requested_
 
 TEST(query, by_type_leaves_out_the_objects_of_disabled_servers) {
   auto registry = objects_on_two_nodes();
-  registry.disabled("A");
+  registry.disabled("A");  // disables the server of adapter "A"
   prng random{1};
   for (int i = 0; i < 10; ++i) EXPECT_EQ(identity_of(find_object_of_type(registry, "::T", random)), "b");
   EXPECT_EQ(identity_of(find_object_of_type_on_least_loaded_node(registry, {"::T", {}}, random)), "b");

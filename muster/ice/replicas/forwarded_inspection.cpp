@@ -6,8 +6,8 @@
 #include "muster/ice/replicas/replica_transport.hpp"
 #include "muster/node_protocol/message_codec.hpp"
 
-// Both ends of `Muster::Replica::inspect`, with which the master calls a slave's admin facets or reads its output
-// files.
+// The master's side and the slave's side of `Muster::Replica::inspect`. With this operation, the master calls a slave's
+// admin facets or reads the slave's output files.
 namespace muster::ice {
 namespace {
 

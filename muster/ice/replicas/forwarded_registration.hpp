@@ -6,11 +6,12 @@
 
 namespace muster::ice {
 
-// A slave forwards registrations to its master. If the master refuses one, it throws `Muster::RegistrationRefused`.
+// When a server registers an adapter or its process with a slave, the slave may forward the request to the master. The
+// master refuses such a request by throwing `Muster::RegistrationRefused`.
 
 /// The exception that the master throws for a refusal.
 [[nodiscard]] std::exception_ptr to_slice(const registry::registration_refusal& refusal);
-/// The outcome that the slave reports for an exception of the forwarded request.
+/// The outcome that the slave reports if the forwarded request fails with `exception`.
 [[nodiscard]] registry::registration_outcome to_outcome(const std::exception_ptr& exception);
 
 }  // namespace muster::ice

@@ -31,12 +31,14 @@ class replica_transport::discovery_round {
   /// replicas that the locator names.
   ///
   /// A configured locator with TLS is trusted: the operator has chosen it, and its certificate proves its identity.
-  /// Such a locator may name any replica. The other locators are not trusted: those recorded for known replicas, those
-  /// that another locator reported, and configured ones without TLS. If all internal endpoints of this replica use TLS,
-  /// it uses only TLS to contact a replica that an untrusted locator names. Without this rule, a process that listens
-  /// at a client endpoint, or at an address that a replica had before the grid used TLS, could lead a slave to a false
-  /// master.
-  enum class source { configured, recorded, reported };
+  /// All other locators are untrusted. A replica whose internal endpoints all use TLS also insists on TLS for the
+  /// replicas that an untrusted locator names. Otherwise an impostor could lead a slave to a false master, by listening
+  /// at a client endpoint or at an address that a replica had before the grid used TLS.
+  enum class source {
+    configured,  ///< it is the default locator, or was found through the discovery plug-in
+    recorded,    ///< it belongs to a replica that this replica has met before
+    reported,    ///< another locator named it
+  };
 
   /// At each endpoint of `locator`, looks up the replica that runs there, and then asks that replica to describe
   /// itself. Unless `origin` is `reported`, also gets the other locators that `locator` knows, and asks them in the
@@ -45,7 +47,8 @@ class replica_transport::discovery_round {
                           source origin) {
     const Ice::Identity locator_id{"Locator", self->transport_->options_.instance_name};
     for (const auto& endpoint : locator->ice_getEndpoints()) {
-      // A configured endpoint may be trusted, so it is asked even if it was already asked under another `origin`.
+      // An endpoint may be asked twice: once as a configured one and once under another `origin`. Only the answer to
+      // the configured one can be trusted, so that request must not be skipped.
       if (!self->mark_as_asked(fmt::format("{} {}", origin == source::configured, endpoint->toString()))) continue;
       const bool is_trusted = origin == source::configured && is_secure(endpoint);
       auto endpoint_locator = Ice::uncheckedCast<Ice::LocatorPrx>(locator->ice_endpoints({endpoint})
@@ -65,24 +68,24 @@ class replica_transport::discovery_round {
       if (origin == source::reported) continue;
       find_object(
           endpoint_locator, locator_id,
-          [self](const std::shared_ptr<Ice::ObjectPrx>& others) {
-            if (others) ask_locator(self, others->ice_twoway(), source::reported);
+          [self](const std::shared_ptr<Ice::ObjectPrx>& other_locators) {
+            if (other_locators) ask_locator(self, other_locators->ice_twoway(), source::reported);
           },
           [self](const std::exception_ptr&) {});
     }
   }
 
-  /// Asks a replica at the internal endpoints that were recorded for it.
+  /// Asks a replica that this replica has met before. `internal` has its last known internal endpoints.
   static void ask_recorded_replica(const std::shared_ptr<discovery_round>& self,
                                    const std::shared_ptr<Ice::ObjectPrx>& internal) {
     ask_replica(self, self->apply_tls_requirement(internal, source::recorded));
   }
 
-  /// Asks a replica at its internal endpoints, at most once a round.
+  /// Asks the replica at the endpoints of `internal` to describe itself, at most once a round.
   static void ask_replica(const std::shared_ptr<discovery_round>& self,
                           const std::shared_ptr<Ice::ObjectPrx>& internal) {
     if (!self->is_new_replica(internal)) return;
-    // With a connection id of its own, this connection is shared with no other proxies to the same endpoints.
+    // The connection id keeps Ice from sharing the connection with unrelated proxies to the same endpoints.
     connect_and_ask(self, internal->ice_identity(self->transport_->identity())
                               ->ice_locator(nullptr)
                               ->ice_collocationOptimized(false)
@@ -101,7 +104,7 @@ class replica_transport::discovery_round {
             if (link->try_begin_question()) {
               send_question({self, is_retry ? nullptr : replica}, link);
             } else {
-              link->close();
+              link->close();  // Earlier questions on this connection got no answer, so open a new one.
               connect_and_ask(self, replica, is_retry);
             }
           },
@@ -124,7 +127,7 @@ class replica_transport::discovery_round {
   using found_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
   using failure_handler = std::function<void(const std::exception_ptr&)>;
 
-  /// Looks up an object. Tries again if the connection was lost. A connection from an earlier round may have ended
+  /// Looks up an object. Tries once more if the connection was lost: a connection from an earlier round may have ended
   /// while this process was suspended, and Ice notices that only at the next request.
   static void find_object(const std::shared_ptr<Ice::LocatorPrx>& locator, const Ice::Identity& id,
                           const found_handler& on_found, const failure_handler& on_failed, bool is_retry = false) {
@@ -168,7 +171,7 @@ class replica_transport::discovery_round {
             [](const std::exception_ptr&) {});
       });
     } catch (...) {
-      // The locator answered or cannot be reached, so the connection is not silent.
+      // Any other failure means that the locator answered or that there is no connection to close.
     }
   }
 
@@ -195,8 +198,8 @@ class replica_transport::discovery_round {
     const auto own = own_proxy();
     if (!own || !std::ranges::all_of(own->ice_getEndpoints(), is_secure)) return other;
     auto secure = with_secure_endpoints_only(other);
-    // Nothing is logged if the locator is only a reported one: a trusted locator may name the same replica, which is
-    // then contacted after all.
+    // Warn if no endpoint is left, but not if a `reported` locator named the replica. A trusted locator may name the
+    // same replica, which is then contacted after all.
     if (origin != source::reported && secure->ice_getEndpoints().empty() && !other->ice_getEndpoints().empty()) {
       log_once(other->ice_getEndpoints().front(),
                "it has no internal endpoint with TLS; this replica has only such endpoints, so it contacts replicas "
@@ -205,8 +208,8 @@ class replica_transport::discovery_round {
     return secure;
   }
 
-  /// Logs failures that only an operator can fix, such as a refused certificate. Replicas that do not run are normal
-  /// in a search, so they are not logged.
+  /// Logs failures that only an operator can fix, such as a refused certificate. It is normal that some replicas are
+  /// down, so that is not logged.
   void log_failure(const Ice::EndpointPtr& endpoint, const std::exception_ptr& exception) {
     try {
       std::rethrow_exception(exception);
@@ -222,11 +225,11 @@ class replica_transport::discovery_round {
                  "it closed the connection immediately; it probably does not accept this replica's certificate");
       }
     } catch (...) {
-      // No replica runs there, or its locator does not serve yet.
+      // No replica runs there, or its locator does not accept requests yet.
     }
   }
 
-  /// Logs a failure unless the previous round had the same one. A search repeats its rounds until it succeeds.
+  /// Logs a failure unless this round or the previous one already had it. Rounds repeat until the search succeeds.
   void log_once(const Ice::EndpointPtr& endpoint, const std::string& reason) {
     auto text = fmt::format("{}: {}", endpoint->toString(), reason);
     {
@@ -252,7 +255,7 @@ class replica_transport::discovery_round {
     return mark_as_asked(std::move(key));
   }
 
-  /// Returns false if this round has already asked at `key`, or has reached `asked_max`.
+  /// Adds `key` to `asked_`. Returns false if it is there already, or if `asked_` is full.
   bool mark_as_asked(std::string key) {
     const std::lock_guard lock{mutex_};
     return asked_.size() < asked_max && asked_.insert(std::move(key)).second;
@@ -266,13 +269,13 @@ class replica_transport::discovery_round {
   const std::shared_ptr<replica_transport> transport_;
   const replication::describe question_;
   std::mutex mutex_;
-  std::set<std::string> asked_;     ///< locators by endpoint, replicas by all their internal endpoints
+  std::set<std::string> asked_;     ///< one key for each locator endpoint and each replica that this round asked
   std::set<std::string> failures_;  ///< all failures of this round, including those that were not logged again
 };
 
 void replica_transport::discover(replication::discover request) {
   const auto round = std::make_shared<discovery_round>(shared_from_this(), request.question);
-  decltype(pending_questions_) dropped;
+  decltype(pending_questions_) dropped;  // outlives the lock, because `~discovery_round` takes the same mutex
   {
     const std::lock_guard lock{mutex_};
     dropped.swap(pending_questions_);

@@ -33,7 +33,7 @@ void replica_link::send(const replication::message& message, std::uint8_t versio
           [](const std::exception_ptr&) {},  // The connection's close callback reports the failure.
           [self, frame_bytes](bool) { self->in_flight_bytes_.fetch_sub(frame_bytes); });
     } catch (const Ice::LocalException&) {
-      return;  // The connection is closed or the communicator destroyed. The close callback reports that, too.
+      return;  // The connection is closed or the communicator is destroyed. The close callback reports both.
     }
   }
 }

@@ -20,11 +20,11 @@ namespace muster::ice {
 ///
 /// Messages are oneway requests and arrive in the order of `send`: Ice keeps the order on the connection, and the peer
 /// dispatches them on one thread. Ice's send queue has no bound. So this class counts the queued bytes, and closes the
-/// connection if they exceed `in_flight_bytes_max` because the peer does not read.
+/// connection if they exceed `in_flight_bytes_max`. That happens when the peer stops reading.
 class replica_link : public std::enable_shared_from_this<replica_link> {
  public:
-  /// Heartbeats keep `connection` open, and it is never closed for being idle. Ice counts its own writes as activity,
-  /// so its idle timeout would not detect a dead connection anyway; `try_begin_question` does.
+  /// Turns on heartbeats for `connection` and turns off Ice's idle timeout. That timeout would not detect a dead
+  /// connection anyway, because Ice counts its own writes as activity. `try_begin_question` detects one instead.
   replica_link(replication::peer_id id, Ice::ConnectionPtr connection, const Ice::Identity& remote,
                std::size_t in_flight_bytes_max);
 
@@ -33,20 +33,20 @@ class replica_link : public std::enable_shared_from_this<replica_link> {
   /// A twoway proxy to the replica at the other end, bound to this connection.
   [[nodiscard]] const std::shared_ptr<Muster::ReplicaPrx>& remote() const noexcept { return twoway_; }
 
-  /// Sends a message. Any thread may call it, but only the registry's strand may send a message that is large enough to
-  /// need several frames. If more than `in_flight_bytes_max` bytes are already queued, it closes the connection
-  /// instead, and the close callback reports that. A single message may be larger than this limit.
+  /// Sends a message, or closes the connection if more than `in_flight_bytes_max` bytes are already queued. The caller
+  /// learns of that through the connection's close callback. A single message may be larger than the limit. Any thread
+  /// may send, but only the registry's strand may send a message that is large enough to need several frames.
   void send(const replication::message& message, std::uint8_t version);
 
-  /// Counts a question (a `describe` message) that is about to be sent. Returns false if several were sent and nothing
-  /// has arrived since. The caller should then open a new connection, because the network may be silently dropping the
-  /// packets of this one.
+  /// Counts a question (a `describe` message) that is about to be sent. Returns false if `unanswered_questions_max`
+  /// questions were sent since the last frame arrived. The caller should then open a new connection, because the
+  /// network may be silently dropping the packets of this one.
   [[nodiscard]] bool try_begin_question() noexcept {
     return unanswered_questions_.fetch_add(1) < unanswered_questions_max;
   }
 
-  /// Adds a frame, on the connection's dispatch thread. Returns the message if this frame completes one. Errors are
-  /// those of `frame_assembly::add` and `replication::decode`; the caller must then close the connection.
+  /// Takes a received frame, on the connection's dispatch thread. Returns the message if this frame completes one.
+  /// Fails if `frame_assembly::add` or `replication::decode` fails; the caller must then close the connection.
   [[nodiscard]] result<std::optional<replication::message>> receive(byte_view frame);
 
   void close() noexcept;

@@ -9,7 +9,7 @@ namespace muster::ice {
 
 class replica_transport;
 
-/// Takes the requests of other replicas. It passes them to the transport and `registry::service`, and never blocks.
+/// Passes the requests of other replicas to `replica_transport` or `registry::service`. It never blocks.
 class replica_servant final : public Muster::Replica {
  public:
   explicit replica_servant(std::weak_ptr<replica_transport> transport) : transport_{std::move(transport)} {}
@@ -30,7 +30,7 @@ class replica_servant final : public Muster::Replica {
                      const Ice::Current& current) override;
 
  private:
-  /// Decodes the proxy, calls `make_registration` with it, and passes the result to the service.
+  /// Reads the proxy in `encoded`, calls `make_registration` with it, and passes the registration to the service.
   template <typename MakeRegistration>
   void handle_registration(const byte_range& encoded, const MakeRegistration& make_registration,
                            std::function<void()> response, std::function<void(std::exception_ptr)> exception,

@@ -75,7 +75,7 @@ std::shared_ptr<Ice::Object> replica_transport::servant() {
 
 void replica_transport::close() {
   std::vector<std::shared_ptr<replica_link>> links;
-  decltype(pending_questions_) dropped;
+  decltype(pending_questions_) dropped;  // outlives the lock, because `~discovery_round` takes the same mutex
   {
     const std::lock_guard lock{mutex_};
     is_closed_ = true;
@@ -134,7 +134,7 @@ void replica_transport::shut_down(replication::peer_id slave) {
   try {
     link->remote()->ice_oneway()->shutdownAsync(nullptr, [](const std::exception_ptr&) {});
   } catch (const Ice::LocalException&) {
-    // The slave has already ended.
+    // The connection to the slave is closed already.
   }
 }
 
@@ -151,20 +151,20 @@ std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPt
   {
     const std::lock_guard lock{mutex_};
     if (is_closed_) return nullptr;
-    if (const auto found = by_connection_.find(connection.get()); found != by_connection_.end()) {
+    if (const auto found = peer_by_connection_.find(connection.get()); found != peer_by_connection_.end()) {
       return links_.at(found->second);
     }
     try {
-      link = std::make_shared<replica_link>(replication::peer_id{++last_peer_}, connection, identity(),
+      link = std::make_shared<replica_link>(replication::peer_id{++last_peer_id_}, connection, identity(),
                                             options_.in_flight_bytes_max);
       connection->setAdapter(bidirectional_adapter_);
     } catch (const Ice::LocalException&) {
       return nullptr;  // The connection was closed meanwhile.
     }
     links_.emplace(link->id().value(), link);
-    by_connection_.emplace(connection.get(), link->id().value());
+    peer_by_connection_.emplace(connection.get(), link->id().value());
   }
-  // Ice calls this immediately, on another thread, if the connection is closed already.
+  // If the connection is closed already, Ice runs the callback immediately, on another thread.
   connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
     if (const auto self = weak.lock()) self->handle_closed(closed);
   });
@@ -176,10 +176,10 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
   replication::peer_id peer;
   {
     const std::lock_guard lock{mutex_};
-    const auto found = by_connection_.find(connection.get());
-    if (found == by_connection_.end()) return;
+    const auto found = peer_by_connection_.find(connection.get());
+    if (found == peer_by_connection_.end()) return;
     peer = replication::peer_id{found->second};
-    by_connection_.erase(found);
+    peer_by_connection_.erase(found);
     links_.erase(peer.value());
     if (const auto pending = pending_questions_.find(peer.value()); pending != pending_questions_.end()) {
       unanswered = std::move(pending->second);
@@ -226,8 +226,8 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   const auto& reason = *problem;
   log_.write(
       event{severity::error, "replica_certificate_refused"}.with("replica", sender->name).with("message", reason));
-  // The refusal puts the reason into the peer's log as well. Its `from` is a copy of the peer's description, with this
-  // replica's name and role.
+  // Answer with a refusal, so that the peer logs the reason too. To fill in the refusal's `from`, copy the peer's
+  // description and put in this replica's name and role.
   replication::refused refusal{.attempt = 0,
                                .reason = replication::refusal::session_unwanted,
                                .message = fmt::format("replica '{}' refuses: {}", options_.replica_name, reason),

@@ -35,8 +35,8 @@ struct replica_transport_options {
 
 /// Exchanges messages with other replicas over Ice (`Muster::Replica`), for the replication core.
 ///
-/// Each connection is one peer, whichever side opened it, and carries requests in both directions. No function blocks:
-/// the strand's calls start asynchronous requests, and incoming messages are passed to the service.
+/// Each connection gets its own `peer_id` and carries requests in both directions, whichever side opened it. No
+/// function blocks: outgoing requests are asynchronous, and incoming messages are passed to `registry::service`.
 class replica_transport final : public registry::transport, public std::enable_shared_from_this<replica_transport> {
  public:
   [[nodiscard]] static std::shared_ptr<replica_transport> make(Ice::CommunicatorPtr communicator,
@@ -47,7 +47,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   void attach(registry::service& service);
   /// Sets this replica's internal endpoints, so that `discover` skips this replica.
   void set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal);
-  /// The servant of `<instance>/MusterReplica`, for the internal adapter.
+  /// The servant of `<instance>/MusterReplica`. The caller adds it to the replica's internal object adapter.
   [[nodiscard]] std::shared_ptr<Ice::Object> servant();
   [[nodiscard]] Ice::Identity identity() const { return {"MusterReplica", options_.instance_name}; }
   /// Closes all connections and drops all later messages.
@@ -63,7 +63,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   void inspect(replication::peer_id slave, const node_protocol::inspection& request,
                const node_protocol::inspection_done& done) override;
 
-  // For the servant.
+  // `replica_servant` calls the following functions.
   /// Returns the connection's link, and makes the link if there is none yet. Null after `close`.
   [[nodiscard]] std::shared_ptr<replica_link> link_of(const Ice::ConnectionPtr& connection);
   void handle_frame(const Ice::ConnectionPtr& connection, byte_view frame);
@@ -71,8 +71,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   [[nodiscard]] const replica_transport_options& options() const noexcept { return options_; }
 
  private:
-  /// One round of `discover`. Each pending request holds a reference to it. When the last reference is released, all
-  /// requests are answered or have failed, and the destructor notifies the service.
+  /// The work of one call of `discover`. Each pending request holds a reference to the round. So the destructor runs
+  /// when all requests are answered or have failed, and it tells the service that the round is complete.
   class discovery_round;
   friend class discovery_round;
   struct pending_question;
@@ -84,11 +84,11 @@ class replica_transport final : public registry::transport, public std::enable_s
   template <typename Send>
   void forward(replication::peer_id master, registry::registration_done done, const Send& send);
   void handle_closed(const Ice::ConnectionPtr& connection);
-  /// Sends `describe` once more, because its connection ended before the answer came. If this process was suspended,
-  /// the connection may have ended long ago, and the first `describe` never arrived.
+  /// Sends `describe` once more, because its connection ended before the answer came. For example, the connection may
+  /// have ended unnoticed while this process was suspended, so that the first `describe` never arrived.
   static void repeat_question(const pending_question& unanswered);
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
-  /// Why the connection's certificate does not match the sender that the peer claims to be; nothing if it does.
+  /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
                                                                const replication::self_description& sender) const;
   void log_refused_question(const replica_link& link, const replication::refused& refusal);
@@ -104,8 +104,8 @@ class replica_transport final : public registry::transport, public std::enable_s
 
   mutable std::mutex mutex_;  // never held while the service or a proxy is called
   std::unordered_map<std::uint64_t, std::shared_ptr<replica_link>> links_;
-  std::unordered_map<const Ice::Connection*, std::uint64_t> by_connection_;
-  std::uint64_t last_peer_{0};
+  std::unordered_map<const Ice::Connection*, std::uint64_t> peer_by_connection_;
+  std::uint64_t last_peer_id_{0};
   /// A `describe` message that waits for its answer.
   struct pending_question {
     std::shared_ptr<discovery_round> round;
@@ -113,8 +113,8 @@ class replica_transport final : public registry::transport, public std::enable_s
     std::shared_ptr<Ice::ObjectPrx> retry_target;
   };
   std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< by peer
-  std::set<std::string> logged_failures_;                                  ///< the failures of the last round
-  std::string logged_refusal_;  ///< the last refusal in the log, which is not logged again
+  std::set<std::string> logged_failures_;                                  ///< the last discovery round's failures
+  std::string logged_refusal_;  ///< the message of the refusal that was logged last, to avoid repeats
   bool is_closed_{false};
 };
 
