@@ -1,6 +1,7 @@
 #pragma once
 
-// The effects of the protocol. The *driver* is the code that calls `participant::poll_ready` and carries them out.
+// A `participant` runs the membership protocol in one process. Its *driver* is the code that fetches the effects below
+// with `participant::poll_ready` and carries them out.
 
 #include <cstdint>
 #include <optional>
@@ -29,8 +30,8 @@ struct outgoing {
   [[nodiscard]] const std::string& destination() const noexcept { return to ? to->address : address; }
 };
 
-/// A change of the member list. Each incarnation gets one `up`, then alternately `unreachable` and `reachable`, and
-/// finally `left` or `removed`.
+/// A change of the member list. Each incarnation (one run of a process) gets one `up`, then alternately `unreachable`
+/// and `reachable`, and finally `left` or `removed`.
 struct event {
   event_kind kind{};
   member_ptr member;
@@ -38,11 +39,11 @@ struct event {
   friend bool operator==(const event&, const event&) = default;
 };
 
-/// This process was removed from the cluster while it was alive. The owner of the `participant` replaces it with a new
+/// This process was removed from the cluster while it was alive. The driver replaces the `participant` with a new
 /// one whose incarnation is higher than `above`. The other members forget the old incarnation's state.
 struct rejoin {
   incarnation above;
-  std::string invited_by;          ///< for `options::invited_by` of the next participant; may be empty
+  std::string invited_by;          ///< the address of the member that told us to rejoin; may be empty
   std::vector<std::string> seeds;  ///< the configured seeds, plus live members if `invited_by` is empty
   std::string reason;              ///< for the log
 };
@@ -58,7 +59,7 @@ struct join_refusal {
 struct ready {
   std::vector<outgoing> messages;
   std::vector<event> events;
-  /// `participant::members()` has changed. The snapshot is built only when it is requested.
+  /// `participant::members()` has changed. The new list is built only when that function is called.
   bool members_changed{false};
   /// This process has joined its cluster or started a new one. Reported once.
   bool joined{false};
@@ -66,19 +67,19 @@ struct ready {
   /// With keep_majority: whether this process *serves*, that is, may do work that only one side of a split may do. Set
   /// only on a change; a participant starts out serving.
   std::optional<bool> serves;
-  /// Unreachable members that have certainly stopped serving, so their work may be taken over. This holds until the
-  /// member is reachable again or this process stops serving. When this process serves again, these members are
+  /// Unreachable members that have certainly stopped serving, so their work may be taken over. A report is valid until
+  /// the member is reachable again or this process stops serving. When this process serves again, these members are
   /// reported again. Without keep_majority every unreachable member is reported immediately.
   std::vector<member_ptr> silenced;
-  /// The graceful leave is done. Nothing follows.
+  /// This process has left the cluster gracefully.
   bool left{false};
-  /// The owner must replace this participant. Nothing follows.
+  /// The driver must replace this participant.
   std::optional<membership::rejoin> rejoin;
-  /// With keep_majority: this side of a split must stop serving, and the string gives the reason. Nothing follows. The
-  /// owner may make a new participant, as after `rejoin`.
+  /// With keep_majority: this process is on the losing side of a split and must leave the cluster. The string gives the
+  /// reason. The driver may make a new participant, as after `rejoin`.
   std::optional<std::string> must_leave;
   /// Another running process has the same name as this process. The string is a message with the other process's
-  /// address. Nothing follows.
+  /// address.
   std::optional<std::string> replaced;
 
   [[nodiscard]] bool ended() const noexcept { return left || rejoin || must_leave || replaced; }

@@ -14,11 +14,11 @@ constexpr std::size_t relayed_probes_max = 1024;
 
 void participant::protocol::receive(const message& message) {
   const header& from = message.from;
-  const incarnation addressee = from.to;  // 0 means any
+  const incarnation addressee = from.to;  // 0 means any incarnation
   if (from.name == self_->name && from.incarnation == self_->incarnation) {
     // We sent this message to an address that leads back to this process. For example, a member on another host may
-    // advertise an address that this host has too, such as 172.17.0.1. Drop the message, because it says nothing about
-    // the intended receiver. If it is a `hello` to a seed, note that the seed is this process.
+    // advertise an address that this host has too, such as 172.17.0.1. Drop the message: an answer from us would not
+    // show that the other member is alive. If the message is a `hello` to a seed, note that the seed is this process.
     if (const auto* hello_body = std::get_if<hello>(&message.body)) {
       if (const auto pending = pending_hellos_.find(hello_body->sequence); pending != pending_hellos_.end()) {
         for (seed& seed : seeds_) {
@@ -161,8 +161,8 @@ void participant::protocol::handle(const member_ptr& from, const ack& answer) {
     const bool was_hello = found->second.is_hello;
     end_probe(answer.sequence);
     awareness_.lower_score();
-    // A `hello` cannot tell the target that it is suspect or unreachable. So follow it with a ping, which carries that
-    // claim for the target to refute.
+    // If we consider the target suspect or unreachable, the target must hear this claim in order to refute it. A
+    // `hello` carries no claims, so send a ping as well.
     if (const slot index = table_.find(*target);
         was_hello && index != none && table_.at(index).state != claim_state::alive) {
       start_probe(index, /*is_urgent=*/false);
@@ -186,11 +186,11 @@ void participant::protocol::handle(const member_ptr& from, const ping_request& r
   if (table_.at(index).knows_us) {
     send(target, ping{.sequence = sequence}, traffic::probe);
   } else {
-    send_without_news(target, {}, target->incarnation,
+    send_without_news(target, /*address=*/{}, target->incarnation,
                       hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
                       traffic::probe);
   }
-  // If the target stays silent, send the `nack` before the asker's probe_timeout expires (Lifeguard, section IV-A).
+  // If the target stays silent, this timer sends a `nack` before the asker times out (Lifeguard, section IV-A).
   set_timer(now_ + options_.probe_timeout * 4 / 5, timer_kind::relay_ends, sequence);
 }
 

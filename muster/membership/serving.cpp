@@ -32,13 +32,13 @@ void participant::protocol::ask_for_vote(slot index) {
   if (!request.is_ping) {
     // The voter may not know us yet and would then drop a ping, so ask with a `hello`.
     send_without_news(
-        voter.member, {}, voter.member->incarnation,
+        voter.member, /*address=*/{}, voter.member->incarnation,
         hello{.purpose = hello_purpose::introduce, .sequence = request.sequence, .sender = own_introduction()},
         traffic::probe);
     return majority_lease_->record_request(index, std::move(request));
   }
-  // A member raises its counter to refute a claim that it is suspect or unreachable. Sending our current counter shows
-  // the voter which of these claims are out of date.
+  // A member raises its counter to refute a claim that it is suspect or unreachable. We send our current counter, so
+  // that the voter can discard any claim about us that has a lower counter.
   const claim own_claim{.state = claim_state::alive,
                         .name = self_->name,
                         .incarnation = self_->incarnation,
@@ -87,8 +87,8 @@ std::optional<claim> participant::protocol::refusal_of_support(const member& ask
   if (phase_ != phase::leaving && table_.find(asker) != none && majority_lease_->may_support(asker, now_with_pauses_)) {
     return std::nullopt;
   }
-  // Refuse the vote by calling the asker unreachable. The asker refutes such a claim by raising its own counter above
-  // the claim's. This claim always has counter 0, so even repeated refusals make the asker raise its counter at most
+  // Refuse the vote by calling the asker unreachable. The asker refutes this claim by raising its own counter above the
+  // counter in the claim. We always send counter 0, so even repeated refusals make the asker raise its counter at most
   // once.
   return claim{.state = claim_state::unreachable, .name = asker.name, .incarnation = asker.incarnation, .counter = 0};
 }
@@ -103,7 +103,8 @@ void participant::protocol::update_lease() {
   if (changes.serves) out_.serves = changes.serves;
   for (const slot index : changes.silenced) out_.silenced.push_back(table_.at(index).member);
   if (changes.must_rejoin && is_staying) {
-    request_rejoin(self_->incarnation, {}, "a removed member may have taken over the work of this incarnation");
+    request_rejoin(self_->incarnation, /*invited_by=*/{},
+                   "a removed member may have taken over the work of this incarnation");
   }
 }
 

@@ -109,10 +109,11 @@ TEST(serving, is_resumed_by_more_than_half_of_the_members_after_all_had_to_leave
 
 TEST(serving, never_happens_on_both_sides_even_if_one_gains_members_that_the_other_never_saw) {
   majority_cluster net{4};
-  net.split({"x0", "x1"});  // before they start, so they form a cluster of their own
+  net.split({"x0", "x1"});  // x0 and x1 are cut off before they start, so they form a cluster of their own
   for (const auto* name : {"x0", "x1"}) net.start(majority_options(name, {"x0", "n03"}));
   net.run(minutes{2});
-  // Restart n02, which makes it a newcomer. It will count the much older x0 and x1 as established members.
+  // Restart n02. Because x0 and x1 started much earlier, n02 will take them for long-standing members when it meets
+  // them. So their votes could give n02 a majority.
   net.start(majority_options("n02"));
   net.run(seconds{1});
   net.heal();
@@ -167,7 +168,7 @@ TEST(serving, without_keep_majority_an_unreachable_member_is_silenced_immediatel
   EXPECT_TRUE(net.at("n01").serves);
 }
 
-/// Random splits, one-way losses, pauses, crashes and restarts. At every change the network checks that no serving
+/// Random splits, one-way losses, pauses, crashes and restarts. Throughout the run, `network` checks that no serving
 /// member has been silenced by another serving member.
 class random_faults {
  public:

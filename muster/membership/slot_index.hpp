@@ -12,9 +12,10 @@
 
 namespace muster::membership {
 
-/// A hash index from 64-bit keys to the slots of a table. It stores no keys: the caller supplies a slot's key. Each
-/// entry (*cell*) takes only four bytes, because a simulation has indexes for 10,000 participants. A cell holds the
-/// slot and eight bits of the key (the *tag*), which filter out most mismatches.
+/// A hash index from 64-bit keys to the *slots* (row numbers) of a table. It stores no keys: the caller supplies a
+/// slot's key. Each entry (*cell*) takes only four bytes, because a simulation holds the indexes of 10,000 cluster
+/// members in one process. A cell holds the slot and eight bits of the key (the *tag*), which filter out most
+/// mismatches.
 ///
 /// Uses linear probing. Erasing moves later cells back, so there are no tombstones (Knuth, The Art of Computer
 /// Programming, volume 3, section 6.4, algorithm R).
@@ -40,7 +41,7 @@ class slot_index {
   void prefetch(std::uint64_t key) const noexcept {
     if (!cells_.empty()) __builtin_prefetch(&cells_[home(key)]);
   }
-  /// The first candidate that `find` would test, or `none`.
+  /// The first slot that `find` would pass to `matches`, or `none`.
   [[nodiscard]] slot first_candidate(std::uint64_t key) const noexcept {
     return find(key, [](slot) { return true; });
   }
@@ -82,7 +83,7 @@ class slot_index {
   using cell = std::uint32_t;
   static constexpr cell tag_mask = 0xff000000U;
 
-  /// Uses the key's upper bits, because the lower ones select the home cell.
+  /// Uses the key's upper bits, because the lower ones select the first probe position (`home`).
   [[nodiscard]] static cell tag_of(std::uint64_t key) noexcept { return static_cast<cell>(key >> 32U) & tag_mask; }
   [[nodiscard]] static slot slot_of(cell value) noexcept { return value & ~tag_mask; }
   [[nodiscard]] std::size_t mask() const noexcept { return cells_.size() - 1; }

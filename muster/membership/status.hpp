@@ -12,7 +12,7 @@ enum class event_kind : std::uint8_t {
   unreachable,  ///< does not answer
   reachable,    ///< answers again
   left,         ///< left gracefully; no `removed` follows
-  removed,      ///< was unreachable for too long, or a new incarnation has taken its name or address
+  removed,      ///< was unreachable for too long, or a newer process has taken its name or address
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;
@@ -31,16 +31,16 @@ struct counters {
   std::uint64_t messages_received{0};
   std::uint64_t messages_sent{0};
   std::uint64_t bytes_sent{0};
-  std::uint64_t malformed{0};       ///< received messages that could not be decoded
+  std::uint64_t malformed{0};       ///< received messages that were undecodable or invalid
   std::uint64_t from_strangers{0};  ///< sent by a non-member, but of a kind that only members may send
-  std::uint64_t from_removed{0};    ///< sent by a removed incarnation, which is then told of its removal
-  std::uint64_t misdirected{0};     ///< meant for another incarnation
-  std::uint64_t impersonated{0};    ///< the sender's name differs from its certificate
+  std::uint64_t from_removed{0};    ///< sent by a process that has been removed from the cluster
+  std::uint64_t misdirected{0};     ///< meant for another incarnation (run of a process) at this address
+  std::uint64_t impersonated{0};    ///< the sender's name differs from the name in its certificate
   std::uint64_t other_cluster{0};
   std::uint64_t over_bound{0};  ///< members that were not added because of members_max
   std::uint64_t probes{0};
   std::uint64_t probes_failed{0};
-  std::uint64_t suspicions{0};   ///< raised by this participant
+  std::uint64_t suspicions{0};   ///< how often this participant has raised a suspicion against a member
   std::uint64_t refutations{0};  ///< how often this participant has refuted a suspicion of itself
   std::uint64_t tables_sent{0};  ///< messages that carried all or a part of the member table
   std::uint64_t pauses{0};       ///< how often this process was paused
@@ -55,7 +55,7 @@ struct status {
   std::size_t remembered{0};        ///< removed incarnations that this participant still remembers
   std::size_t pending_news{0};      ///< claims about members that are queued for gossip
   std::size_t awareness{0};         ///< rises with each sign that this process is slow; 0 is healthy
-  std::size_t size_to_remember{0};  ///< the cluster size to pass to the next incarnation as `options::former_size`
+  std::size_t size_to_remember{0};  ///< the cluster size to pass as `options::former_size` if this process rejoins
   membership::counters counters;
 };
 

@@ -1,5 +1,5 @@
-// Which messages a member of a cluster accepts from which senders. A *stranger* is a sender that it does not know as a
-// member.
+// Which messages a member of a cluster accepts from which senders. A *stranger* is a sender that is not in the
+// receiver's member table.
 #include <gtest/gtest.h>
 
 #include "muster/membership/message_codec.hpp"
@@ -175,7 +175,7 @@ TEST(refutation, answers_every_suspicion_with_a_higher_counter) {
   EXPECT_GT(net.at("a").participant->status().awareness, 0U);
 }
 
-// Unless the refutation is sent again, a member that missed it would declare the suspect unreachable.
+// `b` acts as if it had missed the refutation. Unless `a` sends the refutation again, `b` will declare `a` unreachable.
 TEST(refutation, is_sent_to_a_member_that_passes_on_an_old_suspicion) {
   network net;
   net.start_all({"a", "b", "c"});

@@ -16,7 +16,8 @@ class suspicion {
   /// `member_count` is the size of the cluster. If no other member could confirm, the minimum timeout applies.
   suspicion(const options& options, std::size_t member_count, incarnation first_accuser, instant now);
 
-  /// Returns true if the accuser is new and shortens the timeout. The confirmation is then worth gossiping.
+  /// Records that the member `accuser` shares the suspicion. Returns true if this shortens the timeout; the
+  /// confirmation is then worth gossiping.
   bool confirm(incarnation accuser);
   [[nodiscard]] instant deadline() const;
 

@@ -10,12 +10,13 @@ namespace {
 constexpr duration hello_lifetime = std::chrono::seconds{30};
 constexpr std::size_t pending_hellos_max = 256;
 
-/// An upper bound on the size of a `records` message without its claims: the header, then each field.
+/// An upper bound on the size of a `records` message without its claims. The terms are the sizes of the encoded fields.
 constexpr std::size_t records_overhead_bytes =
     2 + 2 + name_bytes_max + 16 + 10 + (1 + cluster_bytes_max + 2 + 2 + address_bytes_max + 2 + meta_bytes_max + 5) +
     2 + 16 + 3;
 
-/// `low` and `high` are a bit mask of the selected buckets; `low` covers buckets 0 to 63.
+/// Members are divided into buckets by their keys. `low` has a bit for each of the buckets 0 to 63, and `high` for the
+/// rest. Returns whether the bit of this key's bucket is set.
 bool is_in_buckets(std::uint64_t key, std::size_t bucket_count, std::uint64_t low, std::uint64_t high) {
   const std::uint64_t bucket = key % bucket_count;
   return (((bucket < 64 ? low : high) >> (bucket % 64)) & 1U) != 0;
@@ -49,21 +50,21 @@ void participant::protocol::join_seeds() {
       return;
     }
   }
-  bool has_sent = false;
+  bool has_asked_seed = false;
   bool may_start_cluster = seeds_.empty();
   for (const seed& seed : seeds_) {
     if (seed.is_self) {
       may_start_cluster = true;
     } else {
       send_hello(nullptr, seed.address, hello_purpose::join);
-      has_sent = true;
+      has_asked_seed = true;
     }
   }
-  // A process that is one of the seeds may be the first of the cluster. So after one round without an answer it counts
-  // as joined, and finds the other seeds later.
-  if (!has_sent || (may_start_cluster && join_rounds_ > 0)) {
+  // If this process is itself a seed, it may be the first process of the cluster. So after one round without an answer
+  // it counts as joined, and finds the other seeds later.
+  if (!has_asked_seed || (may_start_cluster && join_rounds_ > 0)) {
     mark_joined();
-    if (!has_sent) return;
+    if (!has_asked_seed) return;
   }
   ++join_rounds_;
   if (phase_ == phase::joining) {
@@ -91,18 +92,18 @@ void participant::protocol::compare_tables() {
   if (phase_ == phase::leaving) return;
   const slot index =
       table_.pick(random_, [&](slot candidate) { return table_.at(candidate).state == claim_state::alive; });
-  if (index != none) send_hello(table_.at(index).member, {}, hello_purpose::compare);
+  if (index != none) send_hello(table_.at(index).member, /*address=*/{}, hello_purpose::compare);
 }
 
 void participant::protocol::try_to_heal() {
   next_heal_ = now_ + jittered(options_.heal_interval);
   if (phase_ == phase::leaving) return;
-  // Try one unreachable member, one address of a removed member, and one seed. With a single pick among all of them,
-  // the most numerous kind would get nearly all attempts.
+  // Try one unreachable member, one address of a removed member, and one seed. If we picked just one target from all
+  // three groups together, the largest group would get nearly all attempts.
   if (table_.unreachable() > 0) {
     const slot index =
         table_.pick(random_, [&](slot candidate) { return table_.at(candidate).state == claim_state::unreachable; });
-    send_hello(table_.at(index).member, {}, hello_purpose::compare);
+    send_hello(table_.at(index).member, /*address=*/{}, hello_purpose::compare);
   }
   while (!former_members_.empty()) {
     std::swap(former_members_[random_.below(former_members_.size())], former_members_.back());
@@ -165,13 +166,13 @@ void participant::protocol::handle_hello(const message& message, const hello& he
   const member_ptr sender = table_.at(index).member;
   switch (hello.purpose) {
     case hello_purpose::introduce: send(sender, ack{.sequence = hello.sequence}, traffic::probe); break;
-    case hello_purpose::join:  // a single bucket holds all members
+    case hello_purpose::join:  // send the whole table, as one bucket
       send_table(sender, hello.sequence, /*bucket_count=*/1, /*low=*/1, /*high=*/0, /*wants_reply=*/false);
       break;
     case hello_purpose::compare: {
       digest answer{.sequence = hello.sequence, .sender = own_introduction(), .buckets = {}};
       if (hello.root != table_.root()) answer.buckets = table_.buckets(table_.bucket_count());
-      send_without_news(sender, {}, sender->incarnation, std::move(answer), traffic::bulk);
+      send_without_news(sender, /*address=*/{}, sender->incarnation, std::move(answer), traffic::bulk);
       break;
     }
   }
@@ -247,7 +248,7 @@ void participant::protocol::handle_records(const message& message, const records
     send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, /*wants_reply=*/false);
   } else if (is_join && !was_alone && part.is_last) {
     // We already knew other members, so this join merges two clusters. The other cluster needs our table too.
-    send_hello(sender, {}, hello_purpose::compare);
+    send_hello(sender, /*address=*/{}, hello_purpose::compare);
   }
 }
 
@@ -258,7 +259,7 @@ void participant::protocol::send_table(const member_ptr& to, std::uint64_t seque
   std::size_t bytes_used = 0;
   const auto flush = [&] {
     ++counters_.tables_sent;
-    send_without_news(to, {}, to->incarnation, part, traffic::bulk);
+    send_without_news(to, /*address=*/{}, to->incarnation, part, traffic::bulk);
     part.table.clear();
     bytes_used = 0;
   };

@@ -27,8 +27,8 @@ using std::chrono::milliseconds;
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-/// Runs participants in virtual time on a network with injectable faults, and checks the invariants on all their
-/// effects. The same seed and calls give the same run.
+/// Runs the membership protocol of several processes (one `participant` each) in virtual time, on a network with
+/// injectable faults. Checks their outputs for consistency. The same seed and calls give the same results.
 class network {
  public:
   struct process {
@@ -37,7 +37,7 @@ class network {
     // The current run of the process:
     std::unique_ptr<prng> random;
     std::unique_ptr<membership::participant> participant;
-    std::uint64_t run_number{0};  ///< counts the runs; events for an earlier run are dropped
+    std::uint64_t run_number{0};  ///< rises at each start and stop; inputs for an earlier run are dropped
     bool paused{false};
     std::vector<std::function<void()>> queued_inputs;
     instant wakes_at{instant_never};
@@ -56,9 +56,9 @@ class network {
     std::optional<std::string> replaced;
     bool left{false};  ///< until the next `start`
     // With keep_majority:
-    bool serves{true};
-    bool just_resumed{false};  ///< resumed, but its participant has not been polled yet
-    std::set<std::pair<std::string, incarnation>> silenced;
+    bool serves{true};                                       ///< may do work reserved for one side of a split
+    bool just_resumed{false};                                ///< resumed, but its participant has not been polled yet
+    std::set<std::pair<std::string, incarnation>> silenced;  ///< the members that it reported as no longer serving
   };
 
   struct faults {
@@ -69,9 +69,9 @@ class network {
   };
 
   faults link_faults;
-  /// Whether to record and check every event, and check every member list. Too slow for hundreds of members.
-  bool checks{true};
-  /// Whether a process that gets `must_leave` or `rejoin` rejoins automatically.
+  /// Whether to record and check all events and member lists. The checks are too slow for hundreds of members.
+  bool checks_enabled{true};
+  /// Whether a process is restarted when its participant reports `ready::must_leave` or `ready::rejoin`.
   bool auto_rejoin{true};
   std::function<void(const process& from, const outgoing& message)> on_send = [](const auto&, const auto&) {};
 
@@ -139,11 +139,11 @@ class network {
 
   /// Like kill -9. The host still answers, so new connections are refused. Open connections break, unless `quietly`.
   void crash(const std::string& name, bool quietly = false) {
-    process& host = processes_.at(name);
-    if (!host.participant) return;
-    stop(host);
+    process& victim = processes_.at(name);
+    if (!victim.participant) return;
+    stop(victim);
     if (!quietly) {
-      const std::string address = host.settings.address;
+      const std::string address = victim.settings.address;
       for (auto& [other_name, other] : processes_) {
         if (other.participant && other.participant->find_at(address) && !is_cut(name, other_name)) {
           schedule_for(random_delay(), other,
@@ -153,8 +153,8 @@ class network {
     }
   }
 
-  /// Like `crash`, but the listening socket closes last. The socket accepts one more connection from each peer, and
-  /// that connection then breaks.
+  /// Like `crash`, but the listening socket stays open a little longer. It accepts one more connection from each peer,
+  /// and that connection then breaks.
   void crash_slowly(const std::string& name) {
     for (const auto& [other, process] : processes_) {
       last_connections_.insert({other, processes_.at(name).settings.address});
@@ -264,7 +264,7 @@ class network {
     return out;
   }
 
-  /// The expected view when all these processes run and reach each other.
+  /// What `view` should return when exactly the named processes run and reach each other.
   [[nodiscard]] std::string truth(const std::vector<std::string>& names) {
     std::map<std::string, incarnation> sorted;
     for (const auto& name : names) {
@@ -314,7 +314,7 @@ class network {
 
   void schedule(instant time, std::function<void()> callback) { queue_.push({time, ++order_, std::move(callback)}); }
 
-  /// Schedules an action for the current run of a process. A pause delays it.
+  /// Schedules an action for the current run of a process. If the process is paused, the action waits until `resume`.
   void schedule_for(duration delay, process& to, std::function<void(process&)> callback) {
     schedule(now_ + delay, [this, &to, run_number = to.run_number, callback = std::move(callback)] {
       deliver(to, run_number, callback);
@@ -345,7 +345,7 @@ class network {
     if (!process.participant || process.paused) return;
     const instant deadline = std::max(process.participant->next_deadline(), now_);
     if (deadline >= process.wakes_at && process.wakes_at > now_) {
-      return;  // an earlier wake-up is scheduled and will reschedule
+      return;  // an earlier tick is already scheduled, and it will call this function again
     }
     process.wakes_at = deadline;
     if (deadline != instant_never) {
@@ -376,7 +376,7 @@ class network {
       transmit(process, message);
     }
     for (auto& event : effects.events) {
-      if (checks) {
+      if (checks_enabled) {
         check_event(process, event);
         process.events.push_back(event);
       }
@@ -385,7 +385,7 @@ class network {
     for (auto& refusal : effects.refusals) {
       process.refusals.push_back(refusal);
     }
-    if (effects.members_changed && checks) check_members(process);
+    if (effects.members_changed && checks_enabled) check_members(process);
     track_serving(process, effects);
     if (effects.ended()) handle_end(process, effects);
   }
@@ -399,21 +399,21 @@ class network {
       process.silenced.insert(incarnation_of(*peer));
     }
     process.serves = effects.serves.value_or(process.serves);
-    if (process.settings.keep_majority && checks && (effects.serves || !effects.silenced.empty()) && !effects.ended()) {
+    if (process.settings.keep_majority && checks_enabled && (effects.serves || !effects.silenced.empty()) &&
+        !effects.ended()) {
       check_serving();
     }
   }
 
-  /// A member *serves* while it may do work that only one side of a split may do. Checks that if two members both
-  /// serve, neither has reported the other as stopped (`ready::silenced`).
+  /// If two members both serve (see `process::serves`), neither may have reported the other in `ready::silenced`.
   void check_serving() {
-    const auto may_act = [](const process& process) {
+    const auto is_serving = [](const process& process) {
       return process.participant && !process.paused && !process.just_resumed && process.serves;
     };
-    for (const auto& [name, host] : processes_) {
+    for (const auto& [name, observer] : processes_) {
       for (const auto& [other_name, other] : processes_) {
-        if (may_act(host) && may_act(other)) {
-          EXPECT_FALSE(host.silenced.contains({other.settings.name, other.last_incarnation}))
+        if (is_serving(observer) && is_serving(other)) {
+          EXPECT_FALSE(observer.silenced.contains({other.settings.name, other.last_incarnation}))
               << other_name << " serves, and " << name << " has silenced it, at "
               << std::chrono::duration_cast<milliseconds>(now_.time_since_epoch()).count() << " ms";
         }
@@ -448,14 +448,15 @@ class network {
     const std::string to_address = message.destination();
     const auto found = by_address_.find(looped_back_.contains(to_address) ? from.settings.address : to_address);
     if (found == by_address_.end()) {
-      // No process listens there. An unknown host is silent; the host of a dead process refuses.
+      // No process listens at the address. If a process has died there, its host refuses the connection. Otherwise the
+      // message is silently lost.
       const auto owner = std::ranges::find_if(
           processes_, [&](const auto& entry) { return entry.second.settings.address == to_address; });
       if (owner != processes_.end() && !is_cut(from.name, owner->first) && !is_cut(owner->first, from.name)) {
         if (last_connections_.contains({from.name, to_address})) {
           schedule_for(random_delay(), from, [this, to_address](process& to) {
             if (last_connections_.erase({to.name, to_address}) != 0) {
-              to.participant->handle_connection_lost(to_address, now_);  // the messages on it are lost
+              to.participant->handle_connection_lost(to_address, now_);  // the message is lost with the connection
             }
           });
           return;
@@ -527,7 +528,7 @@ class network {
   std::map<std::string, std::string> by_address_;
   std::set<std::pair<std::string, std::string>> cuts_;
   std::set<std::string> looped_back_;
-  /// The connections that `crash_slowly` still allows: (peer's name, address of the dying process).
+  /// After `crash_slowly`: the pairs (peer's name, address of the dead process) for which one more connect succeeds.
   std::set<std::pair<std::string, std::string>> last_connections_;
   std::priority_queue<scheduled_action, std::vector<scheduled_action>, std::greater<>> queue_;
   std::uint64_t order_{0};

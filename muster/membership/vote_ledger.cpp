@@ -10,7 +10,7 @@ vote_ledger::voter_view vote_ledger::entry::view_of(const entry& other) const {
   return found == views.end() ? voter_view{} : found->second;
 }
 
-// --- changes of the table ---
+// --- changes of the member table ---
 
 void vote_ledger::add(const member_ptr& member, instant now) {
   forget(member->key);
@@ -26,17 +26,19 @@ void vote_ledger::add(const member_ptr& member, instant now) {
 
 void vote_ledger::end_unreachable_period(entry& entry, instant now) const {
   // If the member was unreachable for `lease_` or longer, others may have counted our vote to exclude it. We must not
-  // vote to support it until that vote has expired. After a shorter time no such vote exists, so we may support the
+  // support the member until that vote has expired. After a shorter time no such vote exists, so we may support the
   // member immediately.
-  if (entry.lost_at && *entry.lost_at + lease_ <= now) entry.support_withheld_until = now + long_lease();
-  entry.lost_at.reset();
+  if (entry.unreachable_since && *entry.unreachable_since + lease_ <= now) {
+    entry.support_withheld_until = now + long_lease();
+  }
+  entry.unreachable_since.reset();
   ++entry.revision;
 }
 
 void vote_ledger::set_unreachable(const member& member, instant now) {
-  entry& lost = members_.at(member.key);
-  end_unreachable_period(lost, now);  // it may be unreachable already, with a lower `claim::counter`
-  lost.lost_at = now;
+  entry& unreachable = members_.at(member.key);
+  end_unreachable_period(unreachable, now);  // the member may be unreachable already; then a new period starts
+  unreachable.unreachable_since = now;
 }
 
 void vote_ledger::set_reachable(const member& member, instant now) {
@@ -77,11 +79,11 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
       if (!other.stopped_at && voter.added_at <= *other.removed_at && view.revision != other.revision) {
         out.push_back({other.member, fact::removed, /*with_address=*/false, other.revision});
       }
-    } else if (other.lost_at) {
+    } else if (other.unreachable_since) {
       // If the receiver has only just become reachable, it may have been on the same side of a partition as `other`.
       // Give it one lease to compare member tables with us first. Otherwise our statement would make the receiver
       // briefly mark `other` as unreachable, although it can reach `other`.
-      if (voter.reachable_since <= *other.lost_at || voter.reachable_since + lease_ <= now) {
+      if (voter.reachable_since <= *other.unreachable_since || voter.reachable_since + lease_ <= now) {
         out.push_back({other.member, fact::unreachable, /*with_address=*/has_never_confirmed, other.revision});
       }
     } else if (has_never_confirmed) {
@@ -109,8 +111,8 @@ void vote_ledger::handle_confirmation(const member& from, std::span<const statem
   entry& voter = members_.at(from.key);
   voter.met_at = voter.met_at.value_or(now);
   for (const statement& statement : statements) {
-    // Skip a statement that is outdated, for example because the voter's answer carried later news about its subject.
-    // The statement's revision then differs from that of the subject's entry.
+    // Skip the statement if its subject's state has changed since we sent the ping. For example, the voter's answer may
+    // have carried later news about the subject.
     const auto subject = members_.find(statement.subject->key);
     if (subject == members_.end() || subject->second.revision != statement.revision) continue;
     voter_view& view = voter.views[statement.subject->key];
@@ -142,20 +144,21 @@ bool vote_ledger::must_withhold_support(const member& from, instant now) const {
 template <typename Agrees>
 bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees) const {
   int lead = 0;  // our vote and the rival's cancel out: each votes for itself
-  std::string_view lowest = std::min(own_address_, rival.member->address);
-  bool lowest_is_in_favour = lowest == own_address_;
+  std::string_view lowest_address = std::min(own_address_, rival.member->address);
+  bool lowest_is_in_favour = lowest_address == own_address_;
   for (const auto& [key, voter] : members_) {
     if (&voter == &rival) continue;
     const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
-    // The last vote of a stopped voter counts only against us, and only for one more lease.
+    // If a voter has stopped, a last vote in our favour is dropped at once. A vote against us counts for another lease.
     if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
-    // Skip a vote in our favour unless the voter is certainly in the rival's table, where it counts against the rival.
-    // Skip a vote against us if we added the voter after our last message to the rival. The rival then cannot know
-    // that the voter is in our table, so it does not count the vote either.
+    // A vote in our favour counts only if the voter is certainly in the rival's table. Only then does the rival count
+    // the same vote against itself.
+    // A vote against us does not count if we added the voter after our last message to the rival. The rival then cannot
+    // know that the voter is in our table, so it does not count the vote either.
     if (is_in_favour ? voter.removed_at || !rival.view_of(voter).knows : rival.last_sent_at < voter.added_at) continue;
     lead += is_in_favour ? 1 : -1;
-    if (voter.member->address.compare(lowest) < 0) {
-      lowest = voter.member->address;
+    if (voter.member->address.compare(lowest_address) < 0) {
+      lowest_address = voter.member->address;
       lowest_is_in_favour = is_in_favour;
     }
   }
@@ -163,7 +166,8 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
 }
 
 bool vote_ledger::is_supported_against(const entry& rival, instant now) const {
-  // The rival cannot declare that we have stopped serving (silence us) within one lease after it met or supported us.
+  // No count is needed if the rival cannot have silenced us: it has never pinged us, or we added it within the last
+  // lease, or it still supports us.
   if (!rival.has_pinged_us || now <= rival.added_at + lease_ || now <= rival.supports_until) return true;
   return outvotes(rival, now, [](const entry& voter, instant time) { return time <= voter.supports_until; });
 }
@@ -177,7 +181,8 @@ bool vote_ledger::is_excluded(const entry& rival, instant now) const {
 
 bool vote_ledger::try_silence(const member& member, instant now) {
   entry& rival = members_.at(member.key);
-  const bool has_waited = rival.lost_at && rival.met_at && std::max(*rival.lost_at, *rival.met_at) + 2 * lease_ <= now;
+  const bool has_waited =
+      rival.unreachable_since && rival.met_at && std::max(*rival.unreachable_since, *rival.met_at) + 2 * lease_ <= now;
   if (has_waited && is_excluded(rival, now)) rival.is_silenced = true;
   return rival.is_silenced;
 }
@@ -200,13 +205,13 @@ bool vote_ledger::is_removal_confirmed(const entry& removed, instant now) const 
 }
 
 bool vote_ledger::settle_removals(instant now) {
-  std::vector<std::uint64_t> ended;
+  std::vector<std::uint64_t> expired;
   std::vector<std::uint64_t> maybe_running;
   for (const auto& [key, member] : members_) {
     if (member.removed_at && !member.stopped_at) maybe_running.push_back(key);
-    if (member.removed_at && member.stopped_at && *member.stopped_at + long_lease() < now) ended.push_back(key);
+    if (member.removed_at && member.stopped_at && *member.stopped_at + long_lease() < now) expired.push_back(key);
   }
-  for (const std::uint64_t key : ended) forget(key);
+  for (const std::uint64_t key : expired) forget(key);
 
   // Removed members may vote for each other, so they are forgotten together or not at all.
   const auto is_confirmed = [&](std::uint64_t key) { return is_removal_confirmed(members_.at(key), now); };

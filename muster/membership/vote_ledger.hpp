@@ -13,30 +13,31 @@
 
 namespace muster::membership {
 
-/// With `options::keep_majority`: decides by votes whether this participant (the local member) or another member, its
-/// *rival*, may *serve*, that is, do work that only one side of a partition may do. Members vote in their answers to
-/// pings. A voter *supports* a member that it considers reachable, and *excludes* one that it has confirmed as
-/// unreachable or removed. This participant may *silence* a rival, that is, conclude that the rival has stopped
-/// serving, only while it wins the count of votes that exclude the rival. The rival may serve only while it wins its
-/// own count of votes that support it. They cannot both win at the same time, even if their member tables differ;
-/// docs/protocols/membership.md has the proof.
+/// With `options::keep_majority`: decides by votes who may *serve*, that is, do work that only one side of a partition
+/// may do. Members vote in their answers to pings, and a vote is valid for a time span called a *lease*. A voter
+/// *supports* a member that it considers reachable, and *excludes* one that it has confirmed as unreachable or removed.
 ///
-/// Internal to this folder. All times come from the driver's clock, so they include pauses of the process.
+/// Every other member is a *rival* of this participant (the local member), and we keep one count of votes per
+/// rival. To *silence* a rival is to conclude that the rival has stopped serving. We may do so only while the voters
+/// that exclude the rival win our count. The rival may serve only while the voters that support it win its own count.
+/// We and the rival cannot both win, even if our member tables differ; docs/protocols/membership.md has the proof.
+///
+/// Internal to this folder. All times include pauses of the process.
 class vote_ledger {
  public:
-  /// A fact that a ping states about a third member, and that the answer confirms.
+  /// A fact that our ping tells a voter about a third member, the subject. The voter confirms it by answering.
   struct statement {
     enum class fact : std::uint8_t { exists, unreachable, removed };
 
     member_ptr subject;
     fact kind{};
-    bool with_address{false};   ///< the receiver may not know the member yet
-    std::uint64_t revision{0};  ///< tells the successive states of the subject apart
+    bool with_address{false};   ///< include the subject's address, because the voter may not know it yet
+    std::uint64_t revision{0};  ///< the subject's `entry::revision` when the statement was made
   };
 
   vote_ledger(std::string own_address, duration lease) : own_address_{std::move(own_address)}, lease_{lease} {}
 
-  // --- changes of the table ---
+  // --- changes of the member table ---
 
   void add(const member_ptr& member, instant now);
   void set_unreachable(const member& member, instant now);
@@ -50,11 +51,11 @@ class vote_ledger {
 
   /// The statements for the next ping to a member, least recently confirmed first.
   [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
-  /// Records that a message that can carry gossip went to `to`, so `to` may now know every member known here.
+  /// Call this for each message that can carry gossip. From then on, `to` may know any member that is now in our table.
   void record_sent(const member& to, instant now);
   /// `mentioned` holds the keys of the current members that the ping names.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
-  /// A ping with these statements was answered. The caller must merge the answer's news into the table first.
+  /// `from` has answered a ping with these statements. The caller must first apply the answer's news to the table.
   void handle_confirmation(const member& from, std::span<const statement> statements, instant sent_at, instant now);
   void handle_support(const member& from, instant sent_at);
   /// Whether a third member may still rely on our vote to exclude `from`.
@@ -67,17 +68,17 @@ class vote_ledger {
   [[nodiscard]] bool try_silence(const member& member, instant now);
   /// True if no rival can have silenced this participant, and no member that this participant has silenced can serve.
   [[nodiscard]] bool allows_serving(instant now) const;
-  /// Forgets removed members that can no longer affect a count. Returns false if this participant can never win the
-  /// count against some removed rival.
+  /// Forgets removed members that can no longer affect a count. Returns false if there is a removed rival against which
+  /// this participant can never win its count.
   [[nodiscard]] bool settle_removals(instant now);
   /// The next time after `now` at which `allows_serving` may turn false.
   [[nodiscard]] instant next_expiry(instant now) const;
 
  private:
-  /// One member's (the voter's) view of another member, as far as this participant knows it.
+  /// What we know about a voter's opinion of one other member.
   struct voter_view {
     bool knows{false};                  ///< the voter has the other member in its table
-    instant stated_at{instant::min()};  ///< when the latest confirmed statement was sent
+    instant stated_at{instant::min()};  ///< when we sent the latest statement that the voter confirmed
     std::uint64_t revision{0};          ///< the revision in that statement
     instant first_confirmed_at;         ///< when the voter first confirmed this revision
     /// From this time until `excludes_until`, the voter does not support the other member.
@@ -86,27 +87,27 @@ class vote_ledger {
   };
   struct entry {
     member_ptr member;
-    std::uint64_t revision{1};  ///< rises when the member's state changes, so unanswered statements become invalid
+    std::uint64_t revision{1};  ///< rises when the member's state changes; this invalidates earlier statements
     instant added_at;
     instant reachable_since;
-    std::optional<instant> lost_at;  ///< since when it is unreachable
+    std::optional<instant> unreachable_since;
     std::optional<instant> stopped_at;
     std::optional<instant> removed_at;
-    std::optional<instant> met_at;  ///< when it first answered a ping; since then it treats this participant as a rival
-    bool has_pinged_us{false};      ///< if so, it may silence this participant
+    std::optional<instant> met_at;  ///< when this member first answered our ping; since then it treats us as a rival
+    bool has_pinged_us{false};      ///< a member that has never pinged us cannot silence us
     bool is_silenced{false};
     instant last_sent_at{instant::min()};
-    instant supports_until{instant::min()};  ///< when its vote for this participant expires
+    instant supports_until{instant::min()};  ///< when this member's support for us expires
     instant support_withheld_until{instant::min()};
     std::map<std::uint64_t, voter_view> views;  ///< its views of other members, by their keys
 
     [[nodiscard]] voter_view view_of(const entry& other) const;
   };
 
-  /// One lease (the time for which a vote is valid) plus a margin for clock drift between members.
+  /// One lease plus a margin for clock drift between members.
   [[nodiscard]] duration long_lease() const noexcept { return lease_ * 21 / 20; }
   void end_unreachable_period(entry& entry, instant now) const;
-  /// Whether we win our count against the rival. `agrees(voter, time)` says if the voter is on our side then.
+  /// Whether we win our count against the rival. `agrees(voter, time)` says if the voter is on our side at `time`.
   template <typename Agrees>
   [[nodiscard]] bool outvotes(const entry& rival, instant now, const Agrees& agrees) const;
   [[nodiscard]] bool is_supported_against(const entry& rival, instant now) const;
@@ -116,7 +117,7 @@ class vote_ledger {
 
   std::string own_address_;
   duration lease_;
-  std::map<std::uint64_t, entry> members_;  // by key; all but this participant
+  std::map<std::uint64_t, entry> members_;  // by `member::key`; all members except this participant
 };
 
 }  // namespace muster::membership
