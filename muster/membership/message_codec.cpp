@@ -11,7 +11,7 @@ namespace muster::membership {
 
 namespace {
 
-/// The kind byte. Never reuse a number.
+/// The second byte of a message, which says what type of body it has. Never reuse a number.
 enum class kind : std::uint8_t {
   ping = 1,
   ack = 2,
@@ -28,7 +28,7 @@ enum class kind : std::uint8_t {
 // A claim's first byte: the member's `claim_state` (alive, suspect and so on), and whether the member's address and
 // metadata follow.
 constexpr std::uint8_t state_bits = 0x07;
-constexpr std::uint8_t details_bit = 0x08;
+constexpr std::uint8_t address_bit = 0x08;
 constexpr std::size_t claim_bytes_min = 1 + 2 + 8 + 1;  // first byte, name, incarnation, counter or ttl
 
 bool is_handshake(kind value) {
@@ -43,7 +43,7 @@ std::size_t varint_bytes(std::uint64_t value) noexcept {
 
 std::size_t blob_bytes(std::size_t length) noexcept { return varint_bytes(length) + length; }
 
-// --- reading within bounds (`in.size()` reads a varint, and `out.size(n)` writes one) ---
+// --- reading fields and checking their limits (`in.size()` reads a varint, and `out.size(n)` writes one) ---
 
 std::string_view get_text(byte_reader& in, std::size_t bytes_max, bool may_be_empty = false) {
   const std::string_view text = in.string();
@@ -78,11 +78,11 @@ incarnation get_incarnation(byte_reader& in, bool may_be_zero = false) {
   return value;
 }
 
-// --- parts ---
+// --- claims and introductions, which several kinds of message contain ---
 
 void put(byte_writer& out, const claim& claim) {
-  const bool with_details = !is_final(claim.state) && !claim.address.empty();
-  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(claim.state) | (with_details ? details_bit : 0U)));
+  const bool has_address = !is_final(claim.state) && !claim.address.empty();
+  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(claim.state) | (has_address ? address_bit : 0U)));
   out.string(claim.name);
   out.u64(claim.incarnation.value());
   if (is_final(claim.state)) {
@@ -91,7 +91,7 @@ void put(byte_writer& out, const claim& claim) {
   }
   out.size(claim.counter);
   if (claim.state == claim_state::suspect) out.u64(claim.accuser.value());
-  if (with_details) {
+  if (has_address) {
     out.string(claim.address);
     out.blob(claim.meta);
   }
@@ -101,8 +101,8 @@ claim get_claim(byte_reader& in) {
   claim out;
   const std::uint8_t flags = in.u8();
   const auto state = static_cast<std::uint8_t>(flags & state_bits);
-  const bool with_details = (flags & details_bit) != 0;
-  if ((flags & ~(state_bits | details_bit)) != 0 || state > static_cast<std::uint8_t>(claim_state::removed)) {
+  const bool has_address = (flags & address_bit) != 0;
+  if ((flags & ~(state_bits | address_bit)) != 0 || state > static_cast<std::uint8_t>(claim_state::removed)) {
     in.set_failed();
     return out;
   }
@@ -111,12 +111,12 @@ claim get_claim(byte_reader& in) {
   out.incarnation = get_incarnation(in);
   if (is_final(out.state)) {
     out.ttl_s = get_varint32(in);
-    if (with_details) in.set_failed();
+    if (has_address) in.set_failed();
     return out;
   }
   out.counter = get_varint32(in);
   if (out.state == claim_state::suspect) out.accuser = get_incarnation(in, /*may_be_zero=*/true);
-  if (with_details) {
+  if (has_address) {
     out.address = get_text(in, address_bytes_max);
     out.meta = get_meta(in);
   }
@@ -208,7 +208,7 @@ void put(byte_writer& out, const hello& hello) {
 }
 hello get_hello(byte_reader& in) {
   hello out;
-  out.purpose = get_enum(in, hello_purpose::compare);
+  out.purpose = get_enum(in, /*last=*/hello_purpose::compare);
   out.sequence = in.size();
   out.sender = get_introduction(in);
   out.root = in.u64();
@@ -224,7 +224,7 @@ void put(byte_writer& out, const refused& answer) {
 refused get_refused(byte_reader& in) {
   refused out;
   out.sequence = in.size();
-  out.reason = get_enum(in, refusal::full);
+  out.reason = get_enum(in, /*last=*/refusal::full);
   out.sender = get_introduction(in);
   return out;
 }
@@ -242,7 +242,7 @@ digest get_digest(byte_reader& in) {
   digest out;
   out.sequence = in.size();
   out.sender = get_introduction(in);
-  const std::size_t count = in.count(8);
+  const std::size_t count = in.count(/*item_bytes_min=*/8);
   if (count > buckets_max || (count != 0 && !std::has_single_bit(count))) {
     in.set_failed();
     return out;
@@ -378,7 +378,7 @@ result<message> decode(byte_view input) {
   out.body = *std::move(content);
   if (carries_news(message_kind)) out.news = get_claims(in);
   if (version == handshake_version && !in.failed()) {
-    return out;  // a newer build may append fields
+    return out;  // ignore any remaining bytes: a newer build may have appended fields
   }
   if (auto finished = in.finish("a membership message"); !finished) return fail(std::move(finished).error());
   return out;

@@ -18,9 +18,9 @@ namespace {
 class generator {
  public:
   std::string_view text(std::size_t min, std::size_t max) {
-    std::string out(min + number(static_cast<std::uint64_t>(max - min)), 'x');
+    std::string out(min + up_to(static_cast<std::uint64_t>(max - min)), 'x');
     for (char& character : out) {
-      character = static_cast<char>(number(255));
+      character = static_cast<char>(up_to(255));
     }
     return texts_.emplace_back(std::move(out));
   }
@@ -30,7 +30,7 @@ class generator {
     return {reinterpret_cast<const std::uint8_t*>(content.data()), content.size()};
   }
 
-  static std::uint64_t number(std::uint64_t max) {
+  static std::uint64_t up_to(std::uint64_t max) {
     return *rc::gen::arbitrary<std::uint64_t>() % (max + (max == ~std::uint64_t{0} ? 0 : 1));
   }
   static std::uint64_t any() { return *rc::gen::arbitrary<std::uint64_t>(); }
@@ -39,7 +39,7 @@ class generator {
 
   membership::claim claim() {
     membership::claim out;
-    out.state = static_cast<claim_state>(number(4));
+    out.state = static_cast<claim_state>(up_to(4));
     out.name = text(1, name_bytes_max);
     out.incarnation = any_incarnation();
     if (is_final(out.state)) {
@@ -48,7 +48,7 @@ class generator {
     }
     out.counter = any32();
     if (out.state == claim_state::suspect) out.accuser = incarnation{any()};
-    if (number(1) == 0) {
+    if (up_to(1) == 0) {
       out.address = text(1, address_bytes_max);
       out.meta = blob(meta_bytes_max);
     }
@@ -57,7 +57,7 @@ class generator {
 
   std::vector<membership::claim> claims() {
     std::vector<membership::claim> out;
-    for (std::uint64_t i = number(4); i > 0; --i) {
+    for (std::uint64_t i = up_to(4); i > 0; --i) {
       out.push_back(claim());
     }
     return out;
@@ -65,7 +65,7 @@ class generator {
 
   membership::introduction introduction() {
     return {.cluster = text(1, cluster_bytes_max),
-            .versions = {static_cast<std::uint8_t>(number(255)), static_cast<std::uint8_t>(number(255))},
+            .versions = {static_cast<std::uint8_t>(up_to(255)), static_cast<std::uint8_t>(up_to(255))},
             .address = text(1, address_bytes_max),
             .meta = blob(meta_bytes_max),
             .counter = any32()};
@@ -74,25 +74,25 @@ class generator {
   membership::message message() {
     membership::message out;
     out.from = {.name = text(1, name_bytes_max), .incarnation = any_incarnation(), .to = incarnation{any()}};
-    const std::uint64_t kind = number(9);
+    const std::uint64_t kind = up_to(9);
     switch (kind) {
       case 0: out.body = ping{any()}; break;
       case 1: out.body = ack{any()}; break;
       case 2: out.body = ping_request{any(), text(1, name_bytes_max), any_incarnation()}; break;
-      case 3: out.body = nack{any(), number(1) == 1}; break;
+      case 3: out.body = nack{any(), up_to(1) == 1}; break;
       case 4: out.body = gossip{}; break;
-      case 5: out.body = hello{static_cast<hello_purpose>(number(2)), any(), introduction(), any()}; break;
-      case 6: out.body = refused{any(), static_cast<refusal>(number(2)), introduction()}; break;
+      case 5: out.body = hello{static_cast<hello_purpose>(up_to(2)), any(), introduction(), any()}; break;
+      case 6: out.body = refused{any(), static_cast<refusal>(up_to(2)), introduction()}; break;
       case 7: {
         digest table_digest{any(), introduction(), {}};
-        table_digest.buckets.resize(number(1) == 0 ? 0 : std::size_t{1} << number(7), any());
+        table_digest.buckets.resize(up_to(1) == 0 ? 0 : std::size_t{1} << up_to(7), any());
         out.body = table_digest;
         break;
       }
       case 8: {
-        records part{.sequence = any(), .sender = introduction(), .is_last = number(1) == 1, .table = claims()};
-        if (number(1) == 0) {
-          part.bucket_count = static_cast<std::uint8_t>(1U << number(7));
+        records part{.sequence = any(), .sender = introduction(), .is_last = up_to(1) == 1, .table = claims()};
+        if (up_to(1) == 0) {
+          part.bucket_count = static_cast<std::uint8_t>(1U << up_to(7));
           part.wanted_low = any();
           part.wanted_high = any();
         }
@@ -100,8 +100,8 @@ class generator {
         break;
       }
       default: {
-        removed_notice notice{introduction(), any(), text(0, address_bytes_max), number(1) == 1, {}, {}, {}};
-        if (number(1) == 0) {
+        removed_notice notice{introduction(), any(), text(0, address_bytes_max), up_to(1) == 1, {}, {}, {}};
+        if (up_to(1) == 0) {
           notice.successor = any_incarnation();
           notice.successor_name = text(1, name_bytes_max);
           notice.successor_address = text(0, address_bytes_max);
@@ -130,16 +130,16 @@ RC_GTEST_PROP(message_codec, round_trips_every_message, ()) {
 RC_GTEST_PROP(message_codec, refuses_every_message_that_was_cut_short, ()) {
   generator source;
   bytes content = encode(source.message());
-  content.resize(static_cast<std::size_t>(generator::number(content.size() - 1)));
+  content.resize(static_cast<std::size_t>(generator::up_to(content.size() - 1)));
   RC_ASSERT(!decode(content).has_value());
 }
 
 RC_GTEST_PROP(message_codec, rejects_or_round_trips_corrupted_bytes, ()) {
   generator source;
   bytes content = encode(source.message());
-  for (std::uint64_t i = 1 + generator::number(3); i > 0; --i) {
-    content[static_cast<std::size_t>(generator::number(content.size() - 1))] =
-        static_cast<std::uint8_t>(generator::number(255));
+  for (std::uint64_t i = 1 + generator::up_to(3); i > 0; --i) {
+    content[static_cast<std::size_t>(generator::up_to(content.size() - 1))] =
+        static_cast<std::uint8_t>(generator::up_to(255));
   }
   if (const auto decoded = decode(content)) {
     const bytes reencoded = encode(*decoded);
@@ -157,11 +157,11 @@ RC_GTEST_PROP(message_codec, encoded_bytes_equals_the_size_of_the_encoded_claim,
   RC_ASSERT(encode(message).size() == before + encoded_bytes(message.news[0]));
 }
 
-// --- the wire format of docs/protocols/membership.md, which other versions must read ---
+// --- the wire format (docs/protocols/membership.md), which must not change, because other builds read it ---
 
 const bytes meta{0xaa};
 const header a_to_b{.name = "a", .incarnation = incarnation{0x0102030405060708}, .to = incarnation{9}};
-const introduction a_introduction{
+const introduction introduction_of_a{
     .cluster = "shop", .versions = {1, 1}, .address = "x:1", .meta = meta, .counter = 300};
 
 TEST(membership_golden_file, holds_every_kind_of_message) {
@@ -185,21 +185,23 @@ TEST(membership_golden_file, holds_every_kind_of_message) {
   const claim left_claim{.state = claim_state::left, .name = "g", .incarnation = incarnation{1}, .ttl_s = 1};
   tests::expect_golden<message>(
       "membership-1",
-      {{"ping", message_of(ping{200}, news)},
+      {{"ping", message_of(ping{/*sequence=*/200}, news)},
        {"ack", message_of(ack{7})},
-       {"ping_request", message_of(ping_request{7, "c", incarnation{5}})},
-       {"nack", message_of(nack{7, true})},
+       {"ping_request", message_of(ping_request{/*sequence=*/7, "c", incarnation{5}})},
+       {"nack", message_of(nack{7, /*refused=*/true})},
        {"gossip", message_of(gossip{})},
-       {"hello", message_of(hello{hello_purpose::join, 7, a_introduction, 0x11})},
-       {"refused", message_of(refused{7, refusal::other_cluster, a_introduction})},
-       {"digest", message_of(digest{7, a_introduction, {1, 2}})},
+       {"hello", message_of(hello{hello_purpose::join, 7, introduction_of_a, /*root=*/0x11})},
+       {"refused", message_of(refused{7, refusal::other_cluster, introduction_of_a})},
+       {"digest", message_of(digest{7, introduction_of_a, /*buckets=*/{1, 2}})},
        {"records", message_of(records{.sequence = 7,
-                                      .sender = a_introduction,
+                                      .sender = introduction_of_a,
                                       .is_last = true,
                                       .bucket_count = 2,
                                       .wanted_low = 3,
                                       .table = {left_claim}})},
-       {"removed_notice", message_of(removed_notice{a_introduction, 3, "w", true, incarnation{6}, "a", "v"})}},
+       {"removed_notice",
+        message_of(removed_notice{introduction_of_a, /*side_size=*/3, /*side_lowest=*/"w", /*is_answer=*/true,
+                                  /*successor=*/incarnation{6}, /*successor_name=*/"a", /*successor_address=*/"v"})}},
       encode, [](const bytes& content) { return decode(content); });
 }
 
@@ -213,7 +215,8 @@ TEST(message_bytes, the_digest_of_an_identity_is_the_same_in_every_build) {
 // --- invalid input ---
 
 TEST(message_codec, accepts_extra_bytes_from_a_newer_version_after_a_hello_but_not_after_a_ping) {
-  bytes content = encode({.from = a_to_b, .body = hello{hello_purpose::join, 7, a_introduction, 0}, .news = {}});
+  bytes content =
+      encode({.from = a_to_b, .body = hello{hello_purpose::join, 7, introduction_of_a, /*root=*/0}, .news = {}});
   content.insert(content.end(), {1, 2, 3});
   EXPECT_TRUE(decode(content));
   content = encode({.from = a_to_b, .body = ping{7}, .news = {}});
@@ -229,7 +232,7 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
   content[1] = 200;
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   content[0] = handshake_version;
-  content[1] = 1;
+  content[1] = 1;  // a ping, which never has this version
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   EXPECT_EQ(decode(bytes{}).error().code, errc::corrupt);
 }
@@ -244,16 +247,17 @@ TEST(message_codec, refuses_fields_beyond_their_bounds) {
   EXPECT_FALSE(
       decode(encode({.from = {.name = "a", .incarnation = incarnation{0}, .to = {}}, .body = gossip{}, .news = {}})))
       << "no process has the incarnation 0";
-  introduction oversized = a_introduction;
+  introduction oversized = introduction_of_a;
   const std::string long_address(address_bytes_max + 1, 'a');
   oversized.address = long_address;
-  EXPECT_FALSE(decode(encode({.from = a_to_b, .body = hello{hello_purpose::join, 1, oversized, 0}, .news = {}})));
+  EXPECT_FALSE(
+      decode(encode({.from = a_to_b, .body = hello{hello_purpose::join, 1, oversized, /*root=*/0}, .news = {}})));
   EXPECT_FALSE(decode(bytes(any_message_bytes_max + 1, 1)));
 }
 
 TEST(message_codec, rejects_a_count_that_the_message_cannot_hold) {
   bytes content = encode({.from = a_to_b, .body = gossip{}, .news = {}});
-  content.back() = 0xff;  // the count of claims becomes the start of a huge varint
+  content.back() = 0xff;  // the last byte is the number of claims; turn it into a huge varint
   content.insert(content.end(), {0xff, 0xff, 0xff, 0x0f});
   EXPECT_EQ(decode(content).error().code, errc::corrupt);
 }

@@ -14,8 +14,9 @@
 /// duplicated or reordered. Strings and blobs are views into the decoded bytes or the sender's data.
 namespace muster::membership {
 
-/// The state that a `claim` reports for an incarnation (one run of a member). The claim with the higher counter wins;
-/// at equal counters, the later enumerator wins. `left` and `removed` are final and always win.
+/// The state that a `claim` reports for an incarnation (one run of a member). Of two conflicting claims, the one with
+/// the higher `claim::counter` wins. At equal counters, the state that is listed later here wins. `left` and `removed`
+/// are final and always win.
 enum class claim_state : std::uint8_t { alive, suspect, unreachable, left, removed };
 
 [[nodiscard]] std::string_view to_string(claim_state value) noexcept;
@@ -27,17 +28,17 @@ struct claim {
   std::string_view name;
   membership::incarnation incarnation;
   std::uint32_t counter{0};    ///< SWIM's incarnation number: the member raises it to refute a claim; 0 when final
-  std::string_view address{};  ///< set only in `alive` claims and for current members in `records`
-  byte_view meta{};            ///< set whenever `address` is
-  /// For `suspect`: the member whose ping got no answer, or zero. Receivers count how many share the suspicion.
+  std::string_view address{};  ///< may be empty; a `records` message gives it for each current member
+  byte_view meta{};            ///< the member's metadata; sent only together with `address`
+  /// For `suspect`: the member whose ping got no answer, or zero. Receivers count the distinct accusers.
   membership::incarnation accuser{};
   std::uint32_t ttl_s{0};  ///< for final claims: how long the sender will remember the claim
 
   friend bool operator==(const claim& left, const claim& right) noexcept;
 };
 
-/// The sender and the intended receiver. `to` keeps a process from answering messages meant for its predecessor. It is
-/// zero in a `hello` (join or compare), which is meant for whichever process is at the address.
+/// The sender and the intended receiver. `to` keeps a restarted process from answering messages meant for its previous
+/// run. `to` is zero in a `hello` with the purpose `join` or `compare`, which any process at the address may answer.
 struct header {
   std::string_view name;
   membership::incarnation incarnation;
@@ -70,7 +71,7 @@ struct ping {
   friend bool operator==(const ping&, const ping&) = default;
 };
 
-/// The answer to `ping` and to `hello` (introduce). Also relayed for a `ping_request`.
+/// Answers a `ping`, a `hello` with the purpose `introduce`, or a `ping_request` whose target has responded.
 struct ack {
   std::uint64_t sequence{0};
   friend bool operator==(const ack&, const ack&) = default;
@@ -91,7 +92,7 @@ struct nack {
   friend bool operator==(const nack&, const nack&) = default;
 };
 
-/// Carries only news.
+/// Carries nothing but `message::news`.
 struct gossip {
   friend bool operator==(const gossip&, const gossip&) = default;
 };
@@ -100,7 +101,7 @@ struct gossip {
 
 enum class hello_purpose : std::uint8_t {
   introduce,  ///< probes a member that may not know the sender yet; answered by `ack`
-  join,       ///< answered by `records` with the whole table
+  join,       ///< answered by `records` with the whole member table
   compare,    ///< answered by `digest`
 };
 
@@ -109,14 +110,14 @@ struct hello {
   hello_purpose purpose{};
   std::uint64_t sequence{0};
   introduction sender;
-  std::uint64_t root{0};  ///< for `compare`: the hash of the sender's table
+  std::uint64_t root{0};  ///< for `compare`: the hash of the sender's member table
   friend bool operator==(const hello&, const hello&) = default;
 };
 
 enum class refusal : std::uint8_t {
   other_cluster,
   no_common_version,
-  full,  ///< the receiver has reached members_max
+  full,  ///< the refusing process already knows `options::members_max` members
 };
 
 [[nodiscard]] std::string_view to_string(refusal value) noexcept;
@@ -129,8 +130,9 @@ struct refused {
   friend bool operator==(const refused&, const refused&) = default;
 };
 
-/// The answer to `hello` (compare). It has no buckets if the two tables are equal. Otherwise their number is a power of
-/// two, and a member belongs to the bucket `identity_key(name, incarnation) % buckets.size()`.
+/// Answers a `hello` with the purpose `compare`. The sender divides its member table into buckets and sends the hash of
+/// each. A member belongs to the bucket `identity_key(name, incarnation) % buckets.size()`. The number of buckets is a
+/// power of two, or zero if the sender's table has the hash `hello::root`.
 struct digest {
   std::uint64_t sequence{0};
   introduction sender;
@@ -140,8 +142,8 @@ struct digest {
 
 inline constexpr std::size_t buckets_max = 128;
 
-/// A part of a member table. Each part can be merged on its own. If one is lost, the next comparison repairs the
-/// difference.
+/// A part of a member table. Each part can be merged on its own. If a part is lost, a later comparison of tables
+/// finds the missing claims.
 struct records {
   std::uint64_t sequence{0};  ///< the sequence number of the `hello` or `digest` that it answers
   introduction sender;
@@ -161,7 +163,7 @@ struct removed_notice {
   std::uint64_t side_size{0};         ///< how many members the sender reaches, itself included
   std::string_view side_lowest;       ///< the lowest address among them
   bool is_answer{false};              ///< this notice answers one that the receiver sent
-  membership::incarnation successor;  ///< the new holder of the receiver's name or address, or zero
+  membership::incarnation successor;  ///< the incarnation that now has the receiver's name or address, or zero
   std::string_view successor_name;
   std::string_view successor_address;
   friend bool operator==(const removed_notice&, const removed_notice&) = default;

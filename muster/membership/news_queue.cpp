@@ -16,67 +16,67 @@ void news_queue::put(item news) {
   const member* const member = news.member.get();
   slot index = by_member_.find(key_of(member), [&](slot other) { return items_[other].member.get() == member; });
   if (index != slot_index::none) {
-    unlink(index);
+    dequeue(index);
   } else {
-    if (free_.empty()) {
+    if (free_slots_.empty()) {
       index = static_cast<slot>(items_.size());
       reserve_one_more(items_);
       items_.emplace_back();
     } else {
-      index = free_.back();
-      free_.pop_back();
+      index = free_slots_.back();
+      free_slots_.pop_back();
     }
     items_[index].member = news.member;
     by_member_.insert(index, [&](slot other) { return key_of(items_[other].member.get()); });
   }
-  items_[index] = {std::move(news), 0, --next_age_};
-  insert(/*times=*/0, std::span{&index, 1});
+  items_[index] = {std::move(news), /*times_sent=*/0, /*age=*/--next_age_};
+  insert(/*times_sent=*/0, std::span{&index, 1});
 }
 
 void news_queue::clear() {
   clear_and_free(items_);
-  clear_and_free(free_);
+  clear_and_free(free_slots_);
   by_member_.clear();
   clear_and_free(by_transmissions_);
   clear_and_free(taken_);
 }
 
-void news_queue::insert(std::size_t times, std::span<const slot> group) {
-  if (times >= by_transmissions_.size()) by_transmissions_.resize(times + 1);
-  std::deque<slot>& level = by_transmissions_[times];
+void news_queue::insert(std::size_t times_sent, std::span<const slot> group) {
+  if (times_sent >= by_transmissions_.size()) by_transmissions_.resize(times_sent + 1);
+  std::deque<slot>& queue = by_transmissions_[times_sent];
   const auto age_of = [&](slot index) { return items_[index].age; };
   while (!group.empty()) {
-    // Usually the whole group is newer or older than the queued items, so this loop runs only once.
-    const auto position = std::ranges::lower_bound(level, age_of(group.front()), {}, age_of);
+    // Usually the whole group is newer or older than all items in `queue`, so this loop runs only once.
+    const auto position = std::ranges::lower_bound(queue, age_of(group.front()), {}, age_of);
     std::size_t count = group.size();
-    if (position != level.end()) {
+    if (position != queue.end()) {
       const std::uint64_t next_age = age_of(*position);
       count = static_cast<std::size_t>(std::ranges::lower_bound(group, next_age, {}, age_of) - group.begin());
     }
-    level.insert(position, group.begin(), group.begin() + static_cast<std::ptrdiff_t>(count));
+    queue.insert(position, group.begin(), group.begin() + static_cast<std::ptrdiff_t>(count));
     group = group.subspan(count);
   }
 }
 
-void news_queue::unlink(slot index) {
-  std::deque<slot>& level = by_transmissions_[items_[index].times];
+void news_queue::dequeue(slot index) {
+  std::deque<slot>& queue = by_transmissions_[items_[index].times_sent];
   const auto age_of = [&](slot slot) { return items_[slot].age; };
-  level.erase(std::ranges::lower_bound(level, items_[index].age, {}, age_of));
+  queue.erase(std::ranges::lower_bound(queue, items_[index].age, {}, age_of));
 }
 
 void news_queue::take(std::vector<claim>& out, std::size_t space_bytes) {
   // If an item does not fit, a later and smaller one may. The search ends after a few items that do not fit.
   int skips_left = 8;
-  for (std::deque<slot>& level : by_transmissions_) {
+  for (std::deque<slot>& queue : by_transmissions_) {
     // A long queue does not fit in the CPU cache, so prefetch the next items.
     constexpr std::size_t items_ahead = 8;
     constexpr std::size_t members_ahead = 4;
-    for (std::size_t i = 0; i < level.size() && skips_left > 0;) {
-      if (i + items_ahead < level.size()) {
-        __builtin_prefetch(&items_[level[i + items_ahead]]);
-        __builtin_prefetch(items_[level[i + members_ahead]].member.get());
+    for (std::size_t i = 0; i < queue.size() && skips_left > 0;) {
+      if (i + items_ahead < queue.size()) {
+        __builtin_prefetch(&items_[queue[i + items_ahead]]);
+        __builtin_prefetch(items_[queue[i + members_ahead]].member.get());
       }
-      const slot index = level[i];
+      const slot index = queue[i];
       const claim claim = to_claim(items_[index]);
       const std::size_t claim_bytes = encoded_bytes(claim);
       if (claim_bytes > space_bytes) {
@@ -88,9 +88,9 @@ void news_queue::take(std::vector<claim>& out, std::size_t space_bytes) {
       out.push_back(claim);
       taken_.push_back(index);
       if (i == 0) {
-        level.pop_front();
+        queue.pop_front();
       } else {
-        level.erase(level.begin() + static_cast<std::ptrdiff_t>(i));
+        queue.erase(queue.begin() + static_cast<std::ptrdiff_t>(i));
       }
     }
   }
@@ -98,17 +98,17 @@ void news_queue::take(std::vector<claim>& out, std::size_t space_bytes) {
 
 void news_queue::mark_sent(std::size_t times_max) {
   for (std::size_t i = 0; i < taken_.size();) {
-    const std::uint32_t times = items_[taken_[i]].times + 1;
+    const std::uint32_t times_sent = items_[taken_[i]].times_sent + 1;
     const std::size_t first = i;
     // Advance `i` past the items that have been sent as often as `taken_[first]`.
-    for (; i < taken_.size() && items_[taken_[i]].times + 1 == times; ++i) {
+    for (; i < taken_.size() && items_[taken_[i]].times_sent + 1 == times_sent; ++i) {
     }
     const std::span group{taken_.data() + first, i - first};
     for (const slot index : group) {
-      items_[index].times = times;
+      items_[index].times_sent = times_sent;
     }
-    if (times < times_max) {
-      insert(times, group);
+    if (times_sent < times_max) {
+      insert(times_sent, group);
     } else {
       std::ranges::for_each(group, [&](slot index) { drop(index); });
     }
@@ -120,7 +120,7 @@ void news_queue::mark_sent(std::size_t times_max) {
 void news_queue::drop(slot index) {
   by_member_.erase(index, [&](slot other) { return key_of(items_[other].member.get()); });
   items_[index].member.reset();
-  free_.push_back(index);
+  free_slots_.push_back(index);
 }
 
 claim to_claim(const news_queue::item& news) noexcept {

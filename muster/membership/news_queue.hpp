@@ -13,11 +13,11 @@
 namespace muster::membership {
 
 /// The news that the local member still has to gossip. Each item is a `claim` about the state of a member, and there is
-/// at most one item for each incarnation (run) of a member. The least-sent item goes first, then the newest (SWIM,
-/// section 4.1). An item is dropped once it has been sent often enough.
+/// at most one item for each incarnation (run) of a member. The item that has been sent least often goes first
+/// (SWIM, section 4.1); at a tie, the newest does. An item is dropped once it has been sent often enough.
 ///
-/// A mass join queues every new member here, so items are kept small (about 60 bytes) and an empty queue frees its
-/// memory. Internal to this folder.
+/// When many members join at once, the queue holds an item for each. So items are kept small (about 60 bytes), and an
+/// empty queue frees its memory. Internal to this folder.
 class news_queue {
  public:
   struct item {
@@ -33,10 +33,11 @@ class news_queue {
   void clear();
 
   [[nodiscard]] bool empty() const noexcept { return size() == 0; }
-  [[nodiscard]] std::size_t size() const noexcept { return items_.size() - free_.size() - taken_.size(); }
+  [[nodiscard]] std::size_t size() const noexcept { return items_.size() - free_slots_.size() - taken_.size(); }
 
-  /// Appends claims to `out`, up to `space_bytes`. Their views point into the queued items. After encoding the claims,
-  /// call `mark_sent`: it counts the transmission and drops items that were sent `times_max` times.
+  /// Appends to `out` as many claims as fit into `space_bytes` when encoded. The claims hold views into the items, so
+  /// encode them before you call `mark_sent`. That call counts the transmission and puts the items back into the
+  /// queue, except those that have now been sent `times_max` times.
   void take(std::vector<claim>& out, std::size_t space_bytes);
   void mark_sent(std::size_t times_max);
 
@@ -44,26 +45,26 @@ class news_queue {
   using slot = slot_index::slot;
 
   struct queued_item : item {
-    std::uint32_t times{0};  ///< transmissions so far
-    std::uint64_t age{0};    ///< lower is newer
+    std::uint32_t times_sent{0};
+    std::uint64_t age{0};  ///< lower is newer
   };
   static_assert(sizeof(queued_item) <= 48);
 
   [[nodiscard]] static std::uint64_t key_of(const member* member) noexcept;
   void drop(slot index);
-  /// Queues items that have been sent `times` times. `group` is sorted by age.
-  void insert(std::size_t times, std::span<const slot> group);
-  void unlink(slot index);
+  /// Queues items that have been sent `times_sent` times. `group` is sorted by age.
+  void insert(std::size_t times_sent, std::span<const slot> group);
+  void dequeue(slot index);
 
   std::vector<queued_item> items_;
-  std::vector<slot> free_;
+  std::vector<slot> free_slots_;
   slot_index by_member_;
   std::vector<std::deque<slot>> by_transmissions_;  // indexed by the number of transmissions; newest item first
-  std::vector<slot> taken_;                         // in the order taken
+  std::vector<slot> taken_;                         // the items between `take` and `mark_sent`, in order
   std::uint64_t next_age_{~std::uint64_t{0}};       // counts down
 };
 
-/// The claim's views point into the item's member.
+/// The claim's name, address and metadata are views into `*news.member`.
 [[nodiscard]] claim to_claim(const news_queue::item& news) noexcept;
 
 }  // namespace muster::membership

@@ -16,33 +16,35 @@ namespace muster::membership {
 
 class member_pool;
 
-/// The identity of a process, and the timing and bounds of the protocol. The defaults tolerate a pause of 2 s and
-/// detect a silent member within 5 s in a cluster of ten. The terms and formulas come from SWIM (Das, Gupta, Motivala,
-/// DSN 2002) and Lifeguard (Dadgar, Phillips, Currey, DSN 2018).
+/// The identity of a process, and the timing and bounds of the protocol. In a cluster of ten, the defaults tolerate a
+/// member that pauses for 2 s, and detect a silent member within 5 s. The terms and formulas come from SWIM (Das,
+/// Gupta, Motivala, DSN 2002) and Lifeguard (Dadgar, Phillips, Currey, DSN 2018).
 struct options {
   std::string name;                     ///< unique in the cluster; not empty, name_bytes_max at most
-  membership::incarnation incarnation;  ///< from `make_incarnation`; not zero
+  membership::incarnation incarnation;  ///< identifies this run of the process; from `make_incarnation`; not zero
   std::string address;                  ///< how others reach this process; not empty, address_bytes_max at most
-  bytes meta;                           ///< shown to all members; meta_bytes_max at most
+  bytes meta;                           ///< metadata that all members can read; meta_bytes_max at most
   std::string cluster;                  ///< a process of another cluster is refused; not empty
   /// The addresses to join, which may include this process's own. Without seeds, the process starts a new cluster.
   std::vector<std::string> seeds;
   /// The address of the member that told this process to rejoin (`rejoin::invited_by`); may be empty. The first join
-  /// attempt goes only to this address. After a split the seeds may be on the other side, and joining both sides at
-  /// once would carry news of removals from one side to the other.
+  /// attempt goes only to this address. After a partition, that member and the seeds may be on different sides that
+  /// have removed each other. A process that joined both sides at once would carry these removals across.
   std::string invited_by;
-  /// True if this process has never been a member. It then replaces a member with the same name, even if that member
-  /// has a higher incarnation, as happens when the clock was set back. False after `ready::rejoin`, so that two
-  /// processes do not keep replacing each other.
+  /// True if this process has never been a member. It then replaces a member with the same name, even one with a higher
+  /// incarnation. (Incarnations come from the clock, which may have been set back.) Set it to false when the process
+  /// rejoins (`ready::rejoin`), so that two processes with the same name do not keep replacing each other.
   bool has_just_started{true};
-  /// With keep_majority, after `ready::must_leave` or `ready::rejoin`: the last `status::size_to_remember`. That is how
-  /// many members the cluster had. The process serves (see keep_majority) only after a member of the majority has voted
-  /// that it may, or after it reaches more than half of that many members, itself included.
+  /// With keep_majority: how many members the cluster had before this process got `ready::must_leave` or
+  /// `ready::rejoin`. Take it from `status::size_to_remember`. The process does not serve (see keep_majority) until a
+  /// member of the majority votes for it, or until it reaches more than former_size / 2 members, itself included.
   std::size_t former_size{0};
-  /// If true, the side of a split without a majority of the previous members gets `ready::must_leave`. That side stops
-  /// *serving*, that is, doing work that only one side may do (`ready::serves`), before the other side may take the
-  /// work over (`ready::silenced`). Every member pings every other one six times per majority_delay, which suits tens
-  /// of members, not thousands. Steady clocks must keep running while a process is paused or its machine is suspended.
+  /// If true, only the side of a partition that has a majority of the members keeps *serving*, that is, doing work that
+  /// only one side may do. The minority stops serving (`ready::serves`) and later gets `ready::must_leave`. The
+  /// majority is told that it may take over the work (`ready::silenced`) only after the minority has stopped.
+  ///
+  /// Every member pings every other one six times per majority_delay, which suits tens of members, not thousands.
+  /// Steady clocks must keep running while a process is paused or its machine is suspended.
   /// docs/protocols/membership.md states the guarantee and its limits.
   bool keep_majority{false};
 
@@ -53,12 +55,12 @@ struct options {
   std::size_t indirect_probes{3};  ///< SWIM's k: how many members are asked to probe a silent member
   /// A suspect becomes unreachable after suspicion_time * max(1, log10(members)) if enough members confirm the
   /// suspicion. Without any confirmation it takes suspicion_max_factor times as long. The suspect can refute the
-  /// suspicion until then, so a pause that ends earlier (garbage collection, a loaded host, VM migration) is harmless.
+  /// suspicion until then, so a shorter pause of its process (a loaded host, VM migration) is harmless.
   /// A killed process is still detected immediately, because its host refuses connections.
   duration suspicion_time{std::chrono::seconds{2}};
   double suspicion_max_factor{1.5};
   std::size_t suspicion_confirmations{3};  ///< confirmations needed for the shortest timeout
-  std::size_t awareness_max{8};            ///< a slow process multiplies its probe timeout by up to 1 + this
+  std::size_t awareness_max{8};            ///< a slow process waits up to (1 + awareness_max) * probe_timeout
   duration removal_timeout{std::chrono::seconds{60}};  ///< an unreachable member is removed after this time
   /// A process that misses a deadline by this much assumes that it was paused, and suspects no member because of
   /// answers that it missed meanwhile.
@@ -72,27 +74,27 @@ struct options {
   duration sync_interval{std::chrono::seconds{10}};
   /// The time between attempts to contact unreachable members, removed members and seeds that are not members.
   duration heal_interval{std::chrono::seconds{5}};
-  /// How long a removed incarnation is remembered. Older gossip that calls it alive could add it again, so this must be
-  /// longer than gossip circulates.
+  /// How long a removed incarnation is remembered. Once it is forgotten, old gossip that calls it alive would add it
+  /// again. So this time must be longer than gossip circulates.
   duration removed_horizon{std::chrono::hours{1}};
 
-  // Joining, leaving, splits.
+  // Joining, leaving, partitions.
   duration join_retry_min{std::chrono::milliseconds{500}};  ///< first retry delay; doubles, with jitter
   duration join_retry_max{std::chrono::seconds{10}};
-  duration leave_timeout{std::chrono::seconds{2}};  ///< the longest that `leave` waits for confirmations
+  duration leave_timeout{std::chrono::seconds{2}};  ///< how long a leaving process waits for confirmations
   /// With keep_majority: how long members must be unreachable before the smaller side leaves. Must be shorter than
   /// removal_timeout. A member stops serving when no majority has answered it for half of this time.
   duration majority_delay{std::chrono::seconds{10}};
 
   // Size limits.
-  std::size_t message_bytes_max{1400};                  ///< probes and gossip; 1024 to 65,536
-  std::size_t chunk_bytes_max{std::size_t{16} * 1024};  ///< a part of the table of members; 2048 to 65,536
+  std::size_t message_bytes_max{1400};                  ///< for a probe or gossip message; 1024 to 65,536
+  std::size_t chunk_bytes_max{std::size_t{16} * 1024};  ///< for a message with part of the member table; 2048 to 65,536
   std::size_t members_max{20'000};
   std::size_t removed_max{16'384};         ///< removed incarnations that are remembered
   std::size_t former_addresses_max{1024};  ///< addresses of removed members, retried so that partitions heal
   std::size_t seeds_max{64};
 
-  /// Shared by the participants of a simulation. If null, every participant makes its own member objects.
+  /// Lets the simulated processes of a test share their `member` objects, to save memory. May be null.
   member_pool* pool{nullptr};
 };
 

@@ -17,22 +17,23 @@
 
 namespace muster::membership {
 
-/// One process's side of the membership protocol: SWIM with Lifeguard, as a sans-IO object owned by one strand.
+/// One process's side of the membership protocol: SWIM with Lifeguard, as a sans-IO object. It is not thread-safe.
 ///
-/// Inputs are `handle_*`; `poll_ready` returns the effects as data. After any number of inputs the driver runs:
+/// The owner passes inputs to `handle_*`, and gets the effects as data from `poll_ready`. After any inputs it runs:
 ///
 ///     for (auto effects = local.poll_ready(now()); !effects.empty(); effects = local.poll_ready(now())) {
 ///       send(effects.messages); publish(effects.events); if (effects.members_changed) show(local.members()); ...
 ///     }
 ///     wake_at(local.next_deadline());   // then handle_tick
 ///
-/// One object is one incarnation. After `ready::rejoin` the owner makes a new one.
+/// A participant lasts for one *incarnation*: one stay of the process in the cluster. After `ready::rejoin` the owner
+/// makes a new participant.
 ///
 /// Invariants:
 /// - each incarnation is up, then alternately unreachable and reachable, then left or removed;
 /// - no gossip brings a removed incarnation back within `options::removed_horizon`;
 /// - no two members share a name or an address;
-/// - the options bound every message, table and list.
+/// - the size of every message, table and list has an upper limit.
 class participant {
  public:
   /// `random` and `options.pool` must outlive the participant. Fails with `invalid_argument` for bad options.
@@ -54,7 +55,7 @@ class participant {
   void handle_tick(instant now);
 
   /// Returns a message that introduces this participant to a member. Send it before any other traffic, because members
-  /// drop traffic from non-members. The result is empty once the member is seen to know this incarnation.
+  /// drop traffic from non-members. The result is empty if the member has shown that it knows this participant.
   [[nodiscard]] bytes introduction_to(const member& target);
 
   [[nodiscard]] ready poll_ready(instant now);
@@ -63,12 +64,13 @@ class participant {
   /// With `keep_majority`, a participant *serves* (may do its work) only while a majority answers it. Returns the time
   /// at which it will stop serving if it gets no more input. Without `keep_majority`: `instant_never`.
   [[nodiscard]] instant serves_until(instant now) const;
-  /// Until when at least `count` other members support this participant. A member supports it for a limited time by
-  /// answering a ping without calling it unreachable. Without `keep_majority`: `instant_never`.
+  /// Returns the time until which at least `count` other members support this participant. A member gives support by
+  /// answering a ping without calling the sender unreachable. The support expires half of `options::majority_delay`
+  /// after the ping was sent. Without `keep_majority`: `instant_never`.
   [[nodiscard]] instant supported_until(std::size_t count) const;
 
   [[nodiscard]] const member_ptr& self() const noexcept;
-  /// The current snapshot, built by the first call after a change.
+  /// A snapshot of the member list. The first call after a change builds a new one.
   [[nodiscard]] std::shared_ptr<const member_list> members() const;
   /// The current member with this name (`find_at`: at this address), or null.
   [[nodiscard]] member_ptr find(std::string_view name) const;

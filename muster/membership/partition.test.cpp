@@ -6,6 +6,7 @@
 namespace muster::membership::testing {
 namespace {
 
+/// A network of `count` processes, named n00, n01 and so on, that have all joined through the seed n00.
 class seeded_cluster : public network {
  public:
   explicit seeded_cluster(std::size_t count, std::uint64_t random_seed = 1, bool keep_majority = false)

@@ -11,9 +11,8 @@ void participant::protocol::probe_next() {
     return;
   }
   next_probe_ = now_ + options_.probe_interval;
-  // Random probing can leave a member unprobed for seconds. So one probe in two goes to our successor on a
-  // ring of all members. Each member is then probed regularly by its predecessor, which limits the time to detect a
-  // failure.
+  // Random probing can leave a member unprobed for seconds. So every second probe goes to our successor on a ring of
+  // all members. Each member is then probed regularly by its predecessor, which limits the time to detect a failure.
   const slot successor = is_ring_successor_turn_ ? ring_successor() : none;
   is_ring_successor_turn_ = !is_ring_successor_turn_;
   if (const slot index = successor != none ? successor : table_.next_to_probe(random_); index != none) {
@@ -68,13 +67,13 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
   const probe& probe = probes_.at(sequence);
   const member_ptr target = probe.target;
   if (probe.is_hello) {
-    send_without_news(target, {}, target->incarnation,
+    send_without_news(target, /*address=*/{}, target->incarnation,
                       hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
                       traffic::probe);
     return;
   }
-  // If our own table lists the target as suspect or unreachable, `send` adds that claim. A challenged member is alive
-  // in our table, so the claim for it to refute is made here.
+  // If our own table lists the target as suspect or unreachable, `send` adds that claim to the ping. In a challenge,
+  // only another member's table lists the target that way, so we build the claim here.
   std::optional<claim> accusation;
   if (const slot index = table_.find(*target);
       probe.is_challenge && index != none && table_.at(index).state == claim_state::alive) {
@@ -99,17 +98,16 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   if (found == probes_.end() || found->second.asked_relays) return;
   probe& probe = found->second;
   const member_ptr target = probe.target;
-  // An unreachable member is probed indirectly only with `keep_majority`, to confirm that it refuses connections and so
-  // has stopped. Otherwise relays cannot help: only the member's own refutation makes it reachable again, and a relayed
-  // `ack` is not a refutation.
+  // Relays are normally of no use for an unreachable target: it becomes reachable only by refuting the claim that it is
+  // unreachable, and a relayed `ack` is no refutation. There is one exception, with `keep_majority`: if the target's
+  // host has refused our connection, relays can confirm that the target has stopped.
   const slot target_index = table_.find(*target);
   const bool is_unreachable = target_index != none && table_.at(target_index).state == claim_state::unreachable;
   if (target_index == none || (is_unreachable && !(majority_lease_ && probe.refused))) return;
   probe.asked_relays = true;
   const auto is_eligible = [&](slot index) {
     const auto& entry = table_.at(index);
-    // Do not use a member as a relay if our probe of it is failing too: it may have died of the same cause as the
-    // target.
+    // Skip a member that we are also probing through relays: it may have died together with the target.
     const auto relay_probe = probe_by_target_.find(entry.member.get());
     return entry.state == claim_state::alive && *entry.member != *target &&
            (relay_probe == probe_by_target_.end() || !probes_.at(relay_probe->second).asked_relays) &&
@@ -170,12 +168,12 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
   if (found == probes_.end() || !found->second.refused || !found->second.asked_relays) return;
   constexpr std::size_t relays_max = 16;  // in total, including replacements for dead relays
-  const auto all_relays_gone = [](const probe& probe) {
+  const auto all_relays_down = [](const probe& probe) {
     return !probe.relays.empty() && std::ranges::all_of(probe.relays, [](const relay& relay) {
       return relay.reply == relay::answer::relay_down;
     });
   };
-  if (probe& pending = found->second; all_relays_gone(pending) && pending.relays.size() < relays_max) {
+  if (probe& pending = found->second; all_relays_down(pending) && pending.relays.size() < relays_max) {
     const std::size_t before = pending.relays.size();
     pending.asked_relays = false;  // lets `probe_indirectly` ask further relays
     probe_indirectly(sequence);
@@ -190,8 +188,8 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   end_probe(sequence);
   if (index != none && majority_lease_) majority_lease_->set_stopped(index, now_with_pauses_);
   if (index != none && table_.at(index).state != claim_state::unreachable) {
-    // Every relay that answered found that no process listens at the target's address. So the target becomes
-    // unreachable at once, without being a suspect first.
+    // The target's host has refused us and every relay that answered, so no process listens at the target's address.
+    // The target becomes unreachable at once, without being a suspect first.
     table_.set_knows_us(index, false);
     set_unreachable(index, table_.at(index).counter);
   }
@@ -206,7 +204,7 @@ void participant::protocol::end_relayed_probe(std::uint64_t sequence, bool is_re
 }
 
 void participant::protocol::probe_challenged_members() {
-  constexpr std::size_t batch_size = 16;  // after a long split there may be thousands of challenges
+  constexpr std::size_t batch_size = 16;  // after a long partition there may be thousands of challenges
   next_challenge_ = instant_never;
   for (std::size_t i = 0; i < batch_size && !challenged_.empty(); ++i) {
     const member_ptr member = std::move(challenged_.back());

@@ -10,8 +10,9 @@ namespace muster::membership {
 
 namespace {
 
-/// The most bytes that a message needs for its version, kind, header and body. This excludes the sender's name, and the
-/// news. The largest body that carries news is a `ping_request`, which holds its target's name.
+/// The most bytes that a message with news needs besides the sender's name and the claims. The terms are: version and
+/// kind, the length of the sender's name, two incarnations, the largest body (a `ping_request`: sequence, length of the
+/// name, name, incarnation), and the number of claims.
 constexpr std::size_t overhead_bytes = 2 + 2 + 16 + 10 + 2 + name_bytes_max + 8 + 3;
 
 }  // namespace
@@ -26,7 +27,7 @@ participant::protocol::protocol(options options, prng& random, instant now)
       awareness_{options_.awareness_max},
       now_with_pauses_{now},
       now_{now},
-      // Start at a random number, so that an answer meant for a previous incarnation matches none of our requests.
+      // Start at a random number, so that an answer meant for a previous incarnation is unlikely to match a request.
       sequence_{random_.below(std::uint64_t{1} << 14U)},
       join_delay_{options_.join_retry_min} {
   table_.add(self_, claim_state::alive, /*counter=*/0, random_);
@@ -46,9 +47,8 @@ void participant::protocol::advance(instant now) {
   if (now <= now_with_pauses_) {
     return;  // if the clock jumps back, time stands still until it catches up
   }
-  // A deadline that was missed by a long time means that this process was paused and has unread messages. Subtract the
-  // pause and one probe timeout from the internal time, so that the process reads the answers before it suspects a
-  // member.
+  // If a deadline is long overdue, this process was paused, and answers to its probes may be waiting unread. Subtract
+  // the pause and one probe timeout from `now_`, so that the process reads these answers before it suspects a member.
   const instant deadline = next_internal_deadline();
   if (deadline != instant_never && now - paused_total_ > deadline + options_.pause_threshold) {
     const duration overdue = (now - paused_total_) - deadline;
@@ -59,7 +59,8 @@ void participant::protocol::advance(instant now) {
     if (overdue >= options_.removed_horizon) {
       // The other members may have removed this incarnation and already forgotten the removal. Then no removal notice
       // would ever arrive. So this process rejoins as a new incarnation, without waiting for a notice.
-      request_rejoin(self_->incarnation, {}, "this process was paused for longer than removed members are remembered");
+      request_rejoin(self_->incarnation, /*invited_by=*/{},
+                     "this process was paused for longer than removed members are remembered");
     }
   }
   now_with_pauses_ = now;
@@ -128,7 +129,7 @@ void participant::protocol::fire(const timer& expired) {
       if (const auto found = removal_deadlines_.find(index);
           found != removal_deadlines_.end() && found->second <= now_) {
         if (majority_deadline_ != instant_never) {
-          decide_majority();  // decide now, while the table still has all members from before the partition
+          decide_majority();  // count the majority before removals shrink the table
         }
         if (phase_ != phase::ended) remove(index, claim_state::removed);
       }
@@ -217,14 +218,14 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   for (const claim& item : extra_claims) {
     append(item);
   }
-  // With keep_majority, an `ack` confirms each claim (news about a member) in the ping, unless the `ack` corrects
-  // that claim. An `ack` that lacks room for a correction would confirm a wrong claim, so plain gossip is sent instead.
+  // With keep_majority, an `ack` confirms every claim in the ping that it does not correct. If a correction did not
+  // fit, the `ack` would confirm a wrong claim. So send the message as `gossip`, which confirms nothing.
   if (is_vote && !all_fit) out.body = gossip{};
   news_.take(out.news, bytes_left);
   bytes content = encode(out);
   news_.mark_sent(options_.retransmit_factor *
                   static_cast<std::size_t>(std::ceil(std::log10(static_cast<double>(table_.size() + 1)))));
-  post(to, {}, kind, std::move(content));
+  post(to, /*address=*/{}, kind, std::move(content));
 }
 
 void participant::protocol::send_without_news(const member_ptr& to, std::string_view address,
@@ -249,7 +250,7 @@ void participant::protocol::queue_news(news_queue::item news) {
   }
   news_.put(std::move(news));
   if (next_gossip_ == instant_never) {
-    // After a quiet period, news is sent immediately, so a single change does not wait at any hop.
+    // If the last gossip was at least one interval ago, gossip at once. An isolated change then spreads without delay.
     next_gossip_ = last_gossip_ == instant::min() ? now_ : std::max(now_, last_gossip_ + options_.gossip_interval);
   }
 }

@@ -22,13 +22,13 @@
 
 namespace muster::membership {
 
-/// The state and logic behind `participant`. The functions are split by subject: protocol.cpp (time, effects),
-/// receiving.cpp (dispatch by sender), claims.cpp (merging claims), probing.cpp, tables.cpp (joining, comparing,
-/// healing), endings.cpp (leaving, removal, majority), serving.cpp (votes during a split).
+/// The state and logic behind `participant`. The functions are split by subject: protocol.cpp (time, sending),
+/// receiving.cpp, claims.cpp (merging claims), probing.cpp, tables.cpp (joining, comparing member tables, healing
+/// partitions), endings.cpp (leaving, removal), serving.cpp (the votes that `options::keep_majority` needs).
 ///
-/// A *claim* says that a member is alive, suspect, unreachable or departed. A *slot* is the index of a member in
-/// `table_`. The clock of this class (`now_`) excludes pauses of the process, so no deadline expires during a pause
-/// (see `advance`).
+/// A *claim* says that a member is alive, suspect, unreachable or departed. Claims that spread by gossip are *news*. A
+/// *slot* is the index of a member in `table_`. The clock of this class (`now_`) excludes pauses of the process, so no
+/// deadline expires during a pause (see `advance`).
 class participant::protocol {
  public:
   protocol(options options, prng& random, instant now);
@@ -62,9 +62,9 @@ class participant::protocol {
 
   /// How a claim arrived. This decides how far it is trusted and whether it is passed on.
   enum class claim_source : std::uint8_t {
-    direct,    ///< from the member that it is about
+    direct,    ///< from the member that the claim is about
     news,      ///< from gossip, so it is recent
-    table,     ///< from an exchange of tables, so it may be as old as the start of a split
+    table,     ///< from another member's table, which may be out of date, especially after a partition
     own_join,  ///< from the table received on joining, so the other members know the claim already
   };
 
@@ -78,8 +78,8 @@ class participant::protocol {
     friend bool operator>(const timer& left, const timer& right) noexcept { return left.deadline > right.deadline; }
   };
 
-  /// A member that was asked to probe a target for us. Its answer is `refused` if the target's host refused the relay's
-  /// connection, and `relay_down` if the relay's host refused ours.
+  /// A member that was asked to probe a target for us. `reply` is `refused` if the target's host refused the relay's
+  /// connection, and `relay_down` if the relay's host refused our connection.
   struct relay {
     enum class answer : std::uint8_t { waiting, nacked, refused, relay_down };
 
@@ -105,7 +105,7 @@ class participant::protocol {
     member_ptr target;
   };
 
-  /// A `hello` (join or compare) that may still be answered.
+  /// A `hello` with the purpose `join` or `compare` that we have sent and that may still be answered.
   struct pending_hello {
     hello_purpose purpose{};
     std::string address;
@@ -130,8 +130,8 @@ class participant::protocol {
   [[nodiscard]] introduction own_introduction() const noexcept;
   [[nodiscard]] std::size_t news_bytes_max() const noexcept;
   void post(member_ptr to, std::string address, traffic kind, bytes content);
-  /// Sends to a member, with as many claims as fit: `first_claim`, any claims against the receiver, `extra_claims`,
-  /// then queued news.
+  /// Sends to a member, with as many claims as fit: `first_claim`, any claim that the receiver is suspect or
+  /// unreachable, `extra_claims`, then queued news.
   void send(const member_ptr& to, body payload, traffic kind, const std::optional<claim>& first_claim = {},
             std::span<const claim> extra_claims = {});
   /// Sends a message that non-members also accept; it carries no news. If `to` is null, it goes to `address`.
@@ -156,8 +156,8 @@ class participant::protocol {
   void merge_final(const claim& claim, claim_source source);
   void merge_about_member(slot index, const claim& claim, claim_source source);
   void merge_about_unknown(const claim& claim, claim_source source);
-  /// Removes the member that holds the successor's name or address. If that is this participant, ends it instead and
-  /// returns true.
+  /// Removes the member `holder`, because the later incarnation `successor` has the same name or address. If `holder`
+  /// is this participant, the participant ends instead, and the result is true.
   [[nodiscard]] bool replace_holder(slot holder, const claim& successor);
   [[nodiscard]] member_ptr to_member(const claim& claim);
   void add_member(const claim& claim, claim_source source);
@@ -187,12 +187,12 @@ class participant::protocol {
   /// An urgent probe starts the indirect probes at once, without waiting for the direct one to time out.
   void start_probe(slot index, bool is_urgent, bool is_challenge = false);
   void send_probe(std::uint64_t sequence);
-  /// Resends a probe that was lost with its connection.
+  /// Resends a probe after its connection broke.
   void repeat_probe(std::uint64_t sequence);
   void probe_indirectly(std::uint64_t sequence);
   void end_probe(std::uint64_t sequence);
   void probe_failed(std::uint64_t sequence);
-  /// Makes the target unreachable if its host has refused our connection and that of every relay that is not down.
+  /// Makes the probe's target unreachable if its host has refused connections from us and from all running relays.
   void conclude_if_refused(std::uint64_t sequence);
   void end_relayed_probe(std::uint64_t sequence, bool is_refused);
   void probe_challenged_members();
@@ -229,11 +229,11 @@ class participant::protocol {
   [[nodiscard]] claim claim_of(const vote_ledger::statement& statement) const;
   [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);
-  /// Records which members the sender knows, and returns corrections of its outdated claims. The `ack` implicitly
-  /// confirms all claims that it does not correct.
+  /// Records that `from` knows the members that its ping mentions. Returns corrections of the ping's outdated claims,
+  /// to be sent in the `ack`. The `ack` implicitly confirms all claims that it does not correct.
   [[nodiscard]] std::vector<claim> record_ping_and_list_corrections(const member& from, std::span<const claim> news);
-  /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep serving. Returns the claim that
-  /// the answer must carry to deny this vote, or nothing if this participant may give the vote.
+  /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep doing its work. Returns the
+  /// claim that the answer must carry to deny this vote, or nothing if this participant may give the vote.
   [[nodiscard]] std::optional<claim> refusal_of_support(const member& asker) const;
   void update_lease();
 
@@ -248,7 +248,7 @@ class participant::protocol {
   ready out_;
   phase phase_{phase::joining};
 
-  instant now_with_pauses_;  // the driver's time; for `majority_lease_`, because votes expire during a pause too
+  instant now_with_pauses_;  // the caller's `now`; `majority_lease_` uses it, so that votes expire during a pause
   duration paused_total_{0};
   instant now_;  // `now_with_pauses_` minus `paused_total_`
   std::priority_queue<timer, std::vector<timer>, std::greater<>> timers_;
@@ -283,13 +283,13 @@ class participant::protocol {
   std::uint64_t first_leave_sequence_{0};      // the sequence number of the first leave ping
   bool was_treated_as_member_{false};          // another member has treated this incarnation as a member
 
-  std::optional<majority_lease> majority_lease_;  // with keep_majority
+  std::optional<majority_lease> majority_lease_;  // set only with keep_majority
 
-  // About the message that `receive` is handling.
+  // These two describe the message that `receive` is handling.
   bool message_calls_us_unreachable_{false};
-  bool message_accuses_us_{false};  // it calls us suspect or unreachable
+  bool message_accuses_us_{false};  // the message calls us suspect or unreachable
 
-  std::uint64_t version_{1};           // of the member list
+  std::uint64_t version_{1};           // rises with each change of the member list
   std::uint64_t reported_version_{1};  // the version at the last `ready::members_changed`
   mutable std::shared_ptr<const member_list> cached_members_;
 };
