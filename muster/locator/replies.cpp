@@ -24,15 +24,13 @@ constexpr std::array<std::string_view, 5> exception_types{
     "::Ice::ObjectNotFoundException", "::Ice::AdapterNotFoundException", "::Ice::AdapterAlreadyActiveException",
     "::Ice::InvalidReplicaGroupIdException", "::Ice::ServerNotFoundException"};
 
-// Encodes an exception that has no base and no members. Encoding 1.1 (compact format) has the slice flags and the type.
-// Encoding 1.0 has a flag that says whether classes follow, the type, and the size of the slice including the size
-// field.
+// Encodes an exception that has no base and no members. In encoding 1.1 it uses Ice's compact format.
 bytes make_exception(encoding version, std::string_view type) {
   bytes out;
   const std::size_t start = begin_encapsulation(out, version);
-  out.push_back(0);
+  out.push_back(0);  // encoding 1.1: the slice flags; encoding 1.0: "no class instances follow"
   append_string(out, type);
-  if (version == encoding::v1_0) append_i32(out, 4);
+  if (version == encoding::v1_0) append_i32(out, 4);  // the size of the slice: only this 4-byte size field
   end_encapsulation(out, start);
   return out;
 }
@@ -55,6 +53,7 @@ void append_proxies_reply(encoding version, std::span<const byte_view> proxies, 
 }
 
 byte_view void_reply(encoding version) noexcept {
+  // Empty encapsulations: the size (6) in four bytes, then the major and minor version of the encoding.
   static constexpr std::uint8_t replies[2][encapsulation_header_bytes]{{6, 0, 0, 0, 1, 0}, {6, 0, 0, 0, 1, 1}};
   return replies[static_cast<std::size_t>(version)];
 }

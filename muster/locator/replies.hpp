@@ -8,11 +8,11 @@
 
 namespace muster::locator {
 
-/// These functions append a whole reply to `out`, as one encapsulation, in the form that `BlobjectArrayAsync` takes.
-/// Pass proxies as the registry stores them: well formed, and in Ice's encoding 1.1. They are rewritten only for a
-/// client that uses encoding 1.0. With a reused buffer the functions allocate nothing.
+/// These functions append a whole reply to `out`, as one encapsulation, which an `Ice::BlobjectArrayAsync` servant can
+/// send as it is. `version` is the encoding of the request. The proxies must be well formed and in encoding 1.1, as the
+/// registry stores them; the functions convert them to 1.0 if necessary. Nothing is allocated if `out` has room.
 
-/// Replies with one proxy. The null proxy is two zero bytes.
+/// Replies with one proxy.
 void append_proxy_reply(encoding version, byte_view proxy, bytes& out);
 void append_null_reply(encoding version, bytes& out);
 /// Replies with a sequence of proxies (`Ice::ObjectProxySeq`).
@@ -30,7 +30,7 @@ enum class locator_exception : std::uint8_t {
   server_not_found,
 };
 
-/// The reply that carries such an exception, to be sent as a user exception. The bytes are static.
+/// The reply that carries `exception`. The caller sends it as an Ice user exception. The bytes have static lifetime.
 [[nodiscard]] byte_view exception_reply(encoding version, locator_exception exception) noexcept;
 
 }  // namespace muster::locator

@@ -19,6 +19,7 @@ bytes concat(std::initializer_list<int> head, std::string_view text, std::initia
 
 bytes copy(byte_view content) { return {content.begin(), content.end()}; }
 
+// Each reply begins with a header of 6 bytes: the reply's size in four bytes, and the encoding's version in two.
 TEST(replies, carry_one_proxy_in_the_encoding_of_the_request) {
   const auto hello = catalog::encoded_proxy::indirect({"hello", ""}, "");
   bytes out;
@@ -49,10 +50,10 @@ TEST(replies, carry_short_and_long_sequences_of_proxies) {
   std::vector<byte_view> proxies{proxy.content(), proxy.content()};
   bytes out;
   append_proxies_reply(encoding::v1_0, proxies, out);
-  const bytes in_1_0 = concat({1}, "a", {0, 0, 0, 0, 0, 0});
-  bytes expected{6 + 1 + 16, 0, 0, 0, 1, 0, 2};
-  append(expected, in_1_0);
-  append(expected, in_1_0);
+  const bytes proxy_in_encoding_1_0 = concat({1}, "a", {0, 0, 0, 0, 0, 0});
+  bytes expected{6 + 1 + 16, 0, 0, 0, 1, 0, 2};  // the size counts the header, the count (2), and two 8-byte proxies
+  append(expected, proxy_in_encoding_1_0);
+  append(expected, proxy_in_encoding_1_0);
   EXPECT_EQ(out, expected);
 
   proxies.assign(300, proxy.content());
@@ -66,7 +67,7 @@ TEST(replies, carry_short_and_long_sequences_of_proxies) {
   EXPECT_EQ(out, (bytes{7, 0, 0, 0, 1, 1, 0}));
 }
 
-// The bytes are those of a servant of libIce 3.7.8 that throws the exception.
+// Ice 3.7.8 sends these bytes when a servant throws the exception.
 TEST(replies, carry_an_exception_as_the_ice_runtime_writes_it) {
   EXPECT_EQ(copy(exception_reply(encoding::v1_1, locator_exception::object_not_found)),
             concat({0x26, 0, 0, 0, 1, 1, 0, 0x1e}, "::Ice::ObjectNotFoundException"));

@@ -40,11 +40,11 @@ result<request<Params>> read_request(byte_view params, Read&& read) {
 }
 
 result<void> read_proxy_param(ice_reader& in, encoding version, catalog::encoded_proxy& proxy) {
-  bytes as_1_1;
-  if (result<void> transcoded = transcode_proxy(in, version, encoding::v1_1, as_1_1); !transcoded) {
+  bytes in_encoding_1_1;
+  if (result<void> transcoded = transcode_proxy(in, version, encoding::v1_1, in_encoding_1_1); !transcoded) {
     return fail(std::move(transcoded.error()));
   }
-  auto parsed = catalog::encoded_proxy::read(as_1_1);
+  auto parsed = catalog::encoded_proxy::read(in_encoding_1_1);
   if (!parsed) return fail(std::move(parsed.error()));
   proxy = *std::move(parsed);
   return {};
@@ -74,8 +74,7 @@ result<request<std::string_view>> read_string(byte_view params) {
 result<request<type_and_sample>> read_type_and_sample(byte_view params) {
   return read_request<type_and_sample>(params, [](ice_reader& in, auto& out) -> result<void> {
     out.params.type = in.string();
-    // Encoding 1.1 writes an enumerator as a size. Encoding 1.0 writes it as a byte, because `LoadSample` has fewer
-    // than 127 enumerators. For a valid value, both give the same byte.
+    // `LoadSample` has only three enumerators, so both Ice encodings write it as one byte.
     const std::uint8_t sample = in.u8();
     if (sample > static_cast<std::uint8_t>(load_sample::fifteen_minutes)) {
       return fail(errc::corrupt, "{} is not a load sample; use 0, 1 or 2", sample);

@@ -30,17 +30,18 @@ struct type_and_sample {
 
 struct adapter_registration {
   std::string_view adapter_id;
-  /// Empty if the adapter is in no group.
+  /// Empty if the adapter is in no replica group.
   std::string_view replica_group_id;
   /// The null proxy removes the registration.
   catalog::encoded_proxy proxy;
 };
 
-/// These functions read the in-parameters of frequent operations from the bytes of the request. `params` is the whole
-/// encapsulation, including its size. Any input is safe.
+/// These functions read the in-parameters of frequently called Ice operations. `params` is the request's whole
+/// encapsulation, including its size field. It may hold any bytes, even malformed ones.
 ///
-/// Errors: `corrupt` if the bytes do not fit the operation (in Ice a MarshalException or a similar one); `incompatible`
-/// for an encoding other than 1.0 and 1.1 (in Ice an UnsupportedEncodingException).
+/// The error is `corrupt` if the bytes are not the operation's parameters, like Ice's MarshalException. It is
+/// `incompatible` for an encoding other than 1.0 and 1.1, like Ice's UnsupportedEncodingException.
+
 [[nodiscard]] result<request<no_params>> read_no_params(byte_view params);
 
 /// `Locator::findObjectById`, `Query::findObjectById`.

@@ -11,7 +11,7 @@ namespace muster::locator {
 namespace {
 
 template <typename Write>
-bytes params(encoding version, Write&& write) {
+bytes encapsulate(encoding version, Write&& write) {
   bytes out;
   const std::size_t start = begin_encapsulation(out, version);
   write(out);
@@ -20,7 +20,7 @@ bytes params(encoding version, Write&& write) {
 }
 
 bytes identity_params(encoding version, std::string_view name, std::string_view category) {
-  return params(version, [&](bytes& out) {
+  return encapsulate(version, [&](bytes& out) {
     append_string(out, name);
     append_string(out, category);
   });
@@ -52,7 +52,7 @@ TEST(requests, read_the_bytes_that_the_ice_runtime_sends) {
 
 TEST(requests, read_a_load_sample_and_refuse_one_that_does_not_exist) {
   const auto with_sample = [](std::uint8_t sample) {
-    return params(encoding::v1_1, [&](bytes& out) {
+    return encapsulate(encoding::v1_1, [&](bytes& out) {
       append_string(out, "::Demo::Hello");
       out.push_back(sample);
     });
@@ -69,7 +69,7 @@ TEST(requests, read_a_registration_and_store_its_proxy_in_encoding_1_1) {
   // The proxy "dummy:tcp -p 1" in encoding 1.0.
   const bytes proxy_1_0{5, 'd', 'u', 'm', 'm', 'y', 0, 0, 0, 0,    1,    1, 0, 16, 0,
                         0, 0,   1,   0,   0,   1,   0, 0, 0, 0x60, 0xea, 0, 0, 0};
-  const bytes input = params(encoding::v1_0, [&](bytes& out) {
+  const bytes input = encapsulate(encoding::v1_0, [&](bytes& out) {
     append_string(out, "adapter");
     append_string(out, "group");
     append(out, proxy_1_0);
@@ -81,7 +81,7 @@ TEST(requests, read_a_registration_and_store_its_proxy_in_encoding_1_1) {
   EXPECT_EQ(parsed->params.proxy.view().encoding, (descriptor::version{1, 0}));
   EXPECT_EQ(parsed->params.proxy.view().endpoint_count, 1U);
 
-  const bytes unregistration = params(encoding::v1_1, [&](bytes& out) {
+  const bytes unregistration = encapsulate(encoding::v1_1, [&](bytes& out) {
     append_string(out, "adapter");
     out.insert(out.end(), 2, 0);  // the null proxy
   });
@@ -108,7 +108,7 @@ TEST(requests, refuse_parameters_that_are_truncated_or_too_long) {
     EXPECT_EQ(read_identity(byte_view{input}.first(size)).error().code, errc::corrupt) << size;
     bytes shorter{input.begin(), input.begin() + static_cast<std::ptrdiff_t>(size)};
     if (size < encapsulation_header_bytes) continue;
-    end_encapsulation(shorter, 0);  // the size matches the truncated bytes
+    end_encapsulation(shorter, 0);  // corrects the size field to match the truncated bytes
     EXPECT_EQ(read_identity(shorter).error().code, errc::corrupt) << size;
   }
   bytes longer = input;
@@ -119,12 +119,12 @@ TEST(requests, refuse_parameters_that_are_truncated_or_too_long) {
 }
 
 TEST(requests, refuse_a_size_beyond_the_end_without_allocating_for_it) {
-  const bytes input = params(encoding::v1_1, [](bytes& out) {
-    out.push_back(255);
+  const bytes input = encapsulate(encoding::v1_1, [](bytes& out) {
+    out.push_back(255);  // announces that the string's size follows in four bytes
     append_i32(out, 0x7fffffff);
   });
   EXPECT_FALSE(read_string(input));
-  const bytes negative = params(encoding::v1_1, [](bytes& out) {
+  const bytes negative = encapsulate(encoding::v1_1, [](bytes& out) {
     out.push_back(255);
     append_i32(out, -1);
   });
@@ -133,7 +133,7 @@ TEST(requests, refuse_a_size_beyond_the_end_without_allocating_for_it) {
 
 RC_GTEST_PROP(requests, survive_any_bytes_after_a_valid_header, (bytes content)) {
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
-    const bytes input = params(version, [&](bytes& out) { append(out, content); });
+    const bytes input = encapsulate(version, [&](bytes& out) { append(out, content); });
     (void)read_no_params(input);
     (void)read_identity(input);
     (void)read_string(input);

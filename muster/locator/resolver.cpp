@@ -20,8 +20,8 @@ locate_result unknown() noexcept { return {}; }
 locate_result unavailable() noexcept { return {locate_result::status_code::unavailable, null_proxy}; }
 locate_result found(byte_view proxy) noexcept { return {locate_result::status_code::found, proxy}; }
 
-// The start of a combined proxy, before its endpoints: identity "dummy", default facet, twoway, not secure, protocol
-// 1.0, encoding 1.1. Clients use only the endpoints.
+// The bytes that precede the endpoints in a dynamic group's proxy: identity "dummy", default facet, twoway, not secure,
+// protocol 1.0, encoding 1.1. The identity does not matter, because clients take only the endpoints from this proxy.
 constexpr std::uint8_t dummy_header[]{5, 'd', 'u', 'm', 'm', 'y', 0, 0, 0, 0, 1, 0, 1, 1};
 constexpr std::size_t dummy_identity_bytes = 7;
 
@@ -48,9 +48,9 @@ class endpoint_merger {
   boost::container::small_vector<proxy_view, 8> proxies_;
 };
 
-// Copies `proxy` with all its options, but with the identity "dummy". This is the answer for an adapter of an
-// application, and for a replica group of an application when only one member is selected.
-locate_result found_as_dummy(const proxy_view& proxy, bytes& out) {
+// Copies `proxy` with all its options, but with the identity "dummy". This is the answer for a deployed adapter.
+// It is also the answer for a deployed replica group if only one member is selected.
+locate_result found_with_dummy_identity(const proxy_view& proxy, bytes& out) {
   out.clear();
   append(out, byte_view{dummy_header}.first(dummy_identity_bytes));
   ice_reader in{proxy.encoded};
@@ -60,7 +60,7 @@ locate_result found_as_dummy(const proxy_view& proxy, bytes& out) {
   return found(out);
 }
 
-locate_result merge_dynamic(const catalog::replica_group& group, encoding requested, bytes& buffer) {
+locate_result merge_dynamic_members(const catalog::replica_group& group, encoding requested, bytes& buffer) {
   boost::container::small_vector<const catalog::adapter*, 32> members;
   for (const auto& member : group.members) members.push_back(&member);
   std::sort(members.begin(), members.end(),
@@ -73,9 +73,9 @@ locate_result merge_dynamic(const catalog::replica_group& group, encoding reques
   return merger.finish();
 }
 
-// Members may publish the same endpoint, such as that of a load balancer. The answer has it once.
-locate_result merge_deployed(std::span<const proxy_view> members, bytes& buffer) {
-  if (members.size() == 1) return found_as_dummy(members.front(), buffer);
+// Members may publish the same endpoint, such as that of a load balancer. The answer lists it only once.
+locate_result merge_deployed_members(std::span<const proxy_view> members, bytes& buffer) {
+  if (members.size() == 1) return found_with_dummy_identity(members.front(), buffer);
   if (std::ranges::none_of(members, &proxy_view::has_endpoints)) return unavailable();
   static const auto dummy = catalog::encoded_proxy::indirect({"dummy", ""}, "");
   static const auto dummy_view = dummy.view();
@@ -86,10 +86,10 @@ locate_result merge_deployed(std::span<const proxy_view> members, bytes& buffer)
 
 locate_result find_group(const view& current, const catalog::replica_group& group, encoding requested,
                          round_robin_counters* counters, prng& random, bytes& buffer) {
-  // A deployed adapter may name a group that no application deploys yet.
-  if (!group.is_deployed() && group.deployed_members.empty()) return merge_dynamic(group, requested, buffer);
+  // An application's adapter may name a group that no application defines. Such a group is treated as deployed.
+  if (!group.is_deployed() && group.deployed_members.empty()) return merge_dynamic_members(group, requested, buffer);
   auto selected = select_members(group, current.activity, requested, counters, random);
-  auto answer = merge_deployed({selected.proxies.data(), selected.proxies.size()}, buffer);
+  auto answer = merge_deployed_members({selected.proxies.data(), selected.proxies.size()}, buffer);
   answer.to_activate = std::move(selected.to_activate);
   return answer;
 }
@@ -98,7 +98,8 @@ locate_result find_deployed(const view& current, const descriptor::adapter_entry
                             bytes& buffer) {
   if (const auto* active = current.activity.adapters.find(adapter.id)) {
     const proxy_view proxy = catalog::trusted_view(active->proxy());
-    return !proxy.is_null() && supports_encoding(proxy, requested) ? found_as_dummy(proxy, buffer) : unavailable();
+    return !proxy.is_null() && supports_encoding(proxy, requested) ? found_with_dummy_identity(proxy, buffer)
+                                                                   : unavailable();
   }
   auto answer = unavailable();
   if (current.activity.startability_of(adapter) != startability::none) {

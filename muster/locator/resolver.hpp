@@ -12,20 +12,19 @@
 
 namespace muster::locator {
 
-/// The answer to a locate request. Clients treat the last two statuses differently: they retry an unavailable name, and
-/// report an unknown one as an error.
+/// The answer to a locate request. Clients retry after the status `unavailable`, but report `unknown` as an error.
 struct locate_result {
   enum class status_code : std::uint8_t {
     found,        ///< reply with `proxy`
     unavailable,  ///< known, but without endpoints now: reply with the null proxy
-    unknown,      ///< reply with the operation's exception
+    unknown,      ///< reply with ObjectNotFoundException or AdapterNotFoundException
   };
 
   status_code status{status_code::unknown};
-  /// The encoded proxy, which is in the view or in the caller's buffer. The null proxy if unavailable; empty if
-  /// unknown.
+  /// The encoded proxy. It points into the `view` or the buffer that the caller gave to the resolver. It is the null
+  /// proxy if the status is `unavailable`, and empty if the status is `unknown`.
   byte_view proxy;
-  bool is_group{false};  ///< the id is that of a replica group
+  bool is_group{false};  ///< the requested id names a replica group
   /// The adapters to activate. If the status is `unavailable`, the request should wait for them.
   activation_candidates to_activate{};
 
@@ -34,9 +33,11 @@ struct locate_result {
 };
 
 /// Answers locate requests with the semantics of IceGrid 3.7. It reads the given view and never waits. Any number of
-/// threads may share a resolver, each with its own random generator and buffer. Locating an object or a dynamic adapter
-/// allocates no memory. With a reused buffer, neither does locating an active deployed adapter, or a dynamic group of
-/// up to 8 members.
+/// threads may share a resolver, each with its own random generator and buffer.
+///
+/// An adapter or replica group is *deployed* if an application defines it, and *dynamic* if servers merely register it
+/// at run time. Locating an object or a dynamic adapter allocates no memory. If the buffer has room, the same holds for
+/// an active deployed adapter, and for a dynamic group of up to 8 members.
 class resolver {
  public:
   /// `Locator::findObjectById`: the proxy exactly as registered. If it is indirect, the client resolves it further.
@@ -46,10 +47,10 @@ class resolver {
   ///
   /// - A dynamic adapter: the proxy that its server registered.
   /// - A dynamic group: the endpoints of all its members, always in the same order (key_order.hpp).
-  /// - A deployed group: the endpoints of as many active members as its n-replicas says (0 = all). Its load balancing
-  ///   selects them in random order, round-robin, by ascending priority, or by load (balancing.hpp).
+  /// - A deployed group: the endpoints of up to `n-replicas` active members, or of all if that setting is 0. The
+  ///   group's policy selects the members at random, round-robin, by ascending priority, or by load (balancing.hpp).
   ///
-  /// A member is left out if its server does not support the encoding of the request (a 1.0 server and a 1.1 request).
+  /// A member is left out if its server does not support `requested`, the encoding of the request.
   /// The answer for a group or a deployed adapter is built in `buffer`, whose content is overwritten.
   [[nodiscard]] locate_result find_adapter(const view& current, std::string_view id, encoding requested, prng& random,
                                            bytes& buffer);

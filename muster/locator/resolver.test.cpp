@@ -20,13 +20,13 @@ using testing::application;
 using testing::direct;
 using testing::dummy;  // a proxy with one endpoint for each given port
 using testing::identity_of;
-using testing::policy;  // its argument is the group's n-replicas
+using testing::policy;  // its argument is `n-replicas`: how many members an answer has, or "0" for all
 using testing::ports_of;
 using testing::view_builder;
 
 bytes copy(byte_view content) { return {content.begin(), content.end()}; }
 
-/// A resolver with a buffer and a random generator, as each dispatch thread has them.
+/// Calls a resolver, and supplies the buffer and the random generator that it needs.
 class resolver_client {
  public:
   explicit resolver_client(const view& registry) : view_{registry} {}
@@ -95,12 +95,12 @@ TEST(find_adapter, answers_unknown_for_an_id_that_was_never_registered) {
 }
 
 TEST(find_adapter, gives_a_dynamic_adapter_as_its_server_registered_it) {
-  const auto old_proxy = direct({"some", "thing"}, {1}, encoding::v1_0);
+  const auto proxy_of_1_0_server = direct({"some", "thing"}, {1}, encoding::v1_0);
   const auto without_endpoints = dummy({});
   view_builder registry;
-  registry.adapter("A", "", old_proxy).adapter("E", "", without_endpoints);
+  registry.adapter("A", "", proxy_of_1_0_server).adapter("E", "", without_endpoints);
   resolver_client client{registry};
-  EXPECT_EQ(copy(client.adapter("A").proxy), copy(old_proxy.content()))
+  EXPECT_EQ(copy(client.adapter("A").proxy), copy(proxy_of_1_0_server.content()))
       << "even if it does not support the request's encoding";
   EXPECT_EQ(client.adapter("E").status, status::found) << "the proxy is not checked for endpoints";
   EXPECT_EQ(copy(client.adapter("E").proxy), copy(without_endpoints.content()));
@@ -167,8 +167,8 @@ TEST(find_adapter, gives_an_active_adapter_of_an_application_as_a_proxy_with_the
   EXPECT_EQ(client.ports("Old", encoding::v1_0), std::vector{8});
 }
 
-/// An application whose replica group "G" has the members m1, m2 and m3, with the priorities 8, 7 and 6. The members
-/// whose numbers are in `active` run, and each uses its number as its port.
+/// An application whose replica group "G" has the members m1, m2 and m3, with the priorities 8, 7 and 6. They are on
+/// node "n". `active` lists the members that run: 2 means that m2 runs and listens on port 2.
 view_builder three_members(std::shared_ptr<IceGrid::LoadBalancingPolicy> balancing,
                            const std::vector<int>& active = {1, 2, 3}) {
   view_builder registry;
@@ -221,8 +221,8 @@ TEST(find_adapter, orders_by_ascending_priority_and_skips_inactive_members) {
   EXPECT_EQ(resolver_client{all_replicas}.ports("G"), (std::vector{3, 2, 1}));
   const auto two_replicas = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("2"));
   EXPECT_EQ(resolver_client{two_replicas}.ports("G"), (std::vector{3, 2}));
-  const auto without_3 = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("2"), {1, 2});
-  EXPECT_EQ(resolver_client{without_3}.ports("G"), (std::vector{2, 1}));
+  const auto without_m3 = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("2"), {1, 2});
+  EXPECT_EQ(resolver_client{without_m3}.ports("G"), (std::vector{2, 1}));
   const auto seven_replicas = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("7"));
   EXPECT_EQ(resolver_client{seven_replicas}.ports("G").size(), 3U);
 }
@@ -271,7 +271,7 @@ TEST(find_adapter, answers_with_an_active_member_and_activates_the_inactive_one_
       .reported("m2", startability::startable)
       .reported("m3", startability::starting);
   resolver_client client{registry};
-  for (const auto& activated : {ids{}, ids{"m2"}, ids{}}) {  // the turns of m1, m2 and m3
+  for (const auto& activated : {ids{}, ids{"m2"}, ids{}}) {  // round robin chooses m1, then m2, then m3
     const auto answer = client.adapter("G");
     EXPECT_EQ(ports_of(answer.proxy), std::vector{1});
     EXPECT_EQ(answer.to_activate.adapters, activated);
@@ -291,6 +291,7 @@ TEST(find_adapter, orders_by_load_times_load_factor_and_avoids_nodes_that_do_not
   view_builder registry;
   registry.application(application("app", "G", std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("0", "5"),
                                    {{.adapter = "m1", .group = "G"}, {.adapter = "m2", .group = "G", .node = "m"}}));
+  // The policy returns all members ("0") and compares the 5-minute loads ("5"), which are 4 on node "n" and 2 on "m".
   registry.node("n", node_presence::responsive, {0, 4, 0}).reported("m1", startability::none).active("m1", dummy({1}));
   registry.node("m", node_presence::responsive, {9, 2, 9}).reported("m2", startability::none).active("m2", dummy({2}));
   resolver_client client{registry};
@@ -310,8 +311,8 @@ TEST(find_adapter, returns_a_shared_endpoint_only_once) {
   EXPECT_EQ(copy(client.adapter("G").proxy), copy(dummy({3, 2, 1}).content()));
 }
 
-// For any registrations, the answer is a well-formed proxy with endpoints of members only, and a known group never
-// becomes unknown.
+// Whatever adapters are registered, a group's proxy is well formed and has exactly the endpoints of the members that
+// support encoding 1.1. If there are no such endpoints, the status is `unavailable`, never `unknown`.
 RC_GTEST_PROP(find_adapter, answers_with_a_proxy_made_of_members, ()) {
   view_builder registry;
   std::map<std::string, std::set<int>> groups;

@@ -12,16 +12,16 @@ namespace muster::locator {
 /// Counts the locate requests (*turns*) of each replica group that has round-robin balancing. The count decides which
 /// member is next. Lock-free; any thread may use it.
 ///
-/// The number of counters is fixed, which bounds memory however many groups are added and removed. The hash of a
-/// group's name selects a few counters, and the group claims a free one of these at its first request. If none is free,
-/// it shares one with another group. Its requests are then spread over its members only roughly evenly.
+/// The counters form a hash table of fixed size, so memory stays bounded even if many groups come and go. At its first
+/// request, a group probes a few slots and claims the first free one. If none is free, the group shares a counter with
+/// another group. Requests may then be spread unevenly over the members.
 class round_robin_counters {
  public:
   static constexpr std::size_t capacity = 4096;
 
   round_robin_counters();
 
-  /// Takes a turn. Returns the number of turns that the group has taken before.
+  /// Increments the counter of `group`, and returns its previous value.
   [[nodiscard]] std::uint32_t next(std::string_view group) noexcept;
 
  private:

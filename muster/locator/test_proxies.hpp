@@ -12,7 +12,7 @@
 /// For tests: proxies with tcp endpoints on host "h" that differ only in their ports.
 namespace muster::locator::testing {
 
-/// `category/name:tcp -h h -p <port> ...`, of a server that supports encoding `version` and older ones.
+/// Makes `category/name:tcp -h h -p <port>`, with one endpoint per port. `version` is the server's newest encoding.
 inline catalog::encoded_proxy direct(catalog::identity_view id, std::initializer_list<int> ports,
                                      encoding version = encoding::v1_1) {
   descriptor::proxy_options options;
@@ -30,11 +30,11 @@ inline catalog::encoded_proxy direct(catalog::identity_view id, std::initializer
     out.push_back(0);         // compress
     end_encapsulation(out, start);
   }
-  if (ports.size() == 0) append_string(out, "");
+  if (ports.size() == 0) append_string(out, "");  // a proxy without endpoints ends with an adapter id
   return catalog::encoded_proxy::read(out).value();
 }
 
-/// The proxy that a server registers for an adapter.
+/// A proxy with the identity "dummy", like the one that an Ice server registers for an object adapter.
 inline catalog::encoded_proxy dummy(std::initializer_list<int> ports, encoding version = encoding::v1_1) {
   return direct({"dummy", ""}, ports, version);
 }
@@ -45,8 +45,8 @@ inline std::vector<int> ports_of(byte_view proxy) {
   const auto view = catalog::parse(proxy).value();
   ice_reader in{view.endpoints};
   while (!in.at_end()) {
-    (void)in.take(2 + encapsulation_header_bytes);
-    (void)in.string();
+    (void)in.take(2 + encapsulation_header_bytes);  // endpoint type, header
+    (void)in.string();                              // host
     ports.push_back(in.i32());
     (void)in.take(5);  // timeout, compress
   }

@@ -42,7 +42,7 @@ class view_builder {
     return *this;
   }
 
-  /// A node reports that the server of this adapter is enabled.
+  /// A node reports that the server of `adapter` is enabled, and has this startability and load factor.
   view_builder& reported(const std::string& adapter, startability start, float load_factor = 1) {
     view_.activity.servers.set(new server_activity{"server of " + adapter, /*in_is_enabled=*/true, start, load_factor});
     return *this;
@@ -83,7 +83,7 @@ struct server {
   std::string node{"n"};
 };
 
-/// An application with one replica group (unless its id is empty) and some servers.
+/// An application with `servers` and the replica group `group`. If `group` is empty, it has no replica group.
 inline IceGrid::ApplicationDescriptor application(std::string name, std::string group,
                                                   std::shared_ptr<IceGrid::LoadBalancingPolicy> policy,
                                                   const std::vector<server>& servers) {

@@ -9,16 +9,16 @@
 namespace muster::locator {
 
 /// All data for locate requests and queries, at one moment. It is immutable: one writer publishes it as a whole, and
-/// any thread reads it. Results point into the view, so a reader must keep the view until the reply is written.
+/// any thread reads it. Lookups return pointers into the view, so keep the view alive until the reply is built.
 struct view {
   /// The stored catalog, which is the same on all replicas that have applied the same changes.
   catalog::state state;
 
-  /// The registry's own objects; never null.
+  /// The registry's own objects, such as `<instance>/Locator`. Never null.
   std::shared_ptr<const well_known> builtins{std::make_shared<const well_known>()};
 
-  /// The nodes and their servers. An adapter that is deployed in `state` but not active here is reported as
-  /// unavailable, not as unknown.
+  /// What the nodes have reported about their servers and adapters. If an application in `state` defines an adapter
+  /// that is not active here, a locate request for it gets the status `unavailable`, not `unknown`.
   locator::activity activity;
 };
 

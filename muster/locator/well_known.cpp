@@ -34,34 +34,35 @@ class builtins_builder {
     });
   }
 
-  // A twoway proxy with the endpoints of all replicas. `member` selects the adapter, such as `client`. If `first` is
-  // set, the endpoints of that replica come first.
+  // A twoway proxy with the endpoints of all replicas. `member` says which object adapter's endpoints to use, such as
+  // `active_replica::client`. If `first` is not null, the endpoints of that replica come first.
   [[nodiscard]] encoded_proxy combined_proxy(std::string_view name, proxy_member member,
                                              const active_replica* first) const {
     std::vector<catalog::proxy_view> proxies;
-    if (first != nullptr) proxies.push_back((first->*member).view());  // merging drops the duplicates
+    // The loop adds `first` a second time, but `merge_endpoints` drops duplicate endpoints.
+    if (first != nullptr) proxies.push_back((first->*member).view());
     for (const auto* replica : replicas_) proxies.push_back((replica->*member).view());
     const encoded_proxy indirect_proxy = encoded_proxy::indirect({name, instance_}, {});
     return encoded_proxy::merge_endpoints(indirect_proxy.view(), proxies);
   }
 
-  // A proxy with the endpoints of one replica, and with the options of the adapter that they belong to.
-  [[nodiscard]] encoded_proxy single_proxy(std::string_view name, const encoded_proxy& endpoints) const {
-    return endpoints.is_null() ? encoded_proxy{} : endpoints.with_identity({name, instance_});
+  // A copy of `adapter_proxy` with the identity `<instance>/<name>`. Null if `adapter_proxy` is null.
+  [[nodiscard]] encoded_proxy single_proxy(std::string_view name, const encoded_proxy& adapter_proxy) const {
+    return adapter_proxy.is_null() ? encoded_proxy{} : adapter_proxy.with_identity({name, instance_});
   }
 
   void add(encoded_proxy proxy, std::string_view type, bool is_listed = true) {
     if (!proxy.is_null()) objects_.push_back({std::move(proxy), std::string{type}, is_listed});
   }
 
-  void add_shared_objects() {
+  void add_replicated_objects() {
     if (replicas_.empty()) return;
     add(combined_proxy("Locator", &active_replica::client, /*first=*/nullptr), locator_type);
     add(combined_proxy("Query", &active_replica::client, /*first=*/nullptr), query_type);
     add(combined_proxy("LocatorRegistry", &active_replica::server, /*first=*/nullptr), locator_registry_type);
   }
 
-  void add_last_master(const active_replica& replica) {
+  void add_registry_of_last_master(const active_replica& replica) {
     if (replicas_.empty() || !replicas_.front()->is_master) {
       add(single_proxy("Registry", replica.client), registry_type, /*is_listed=*/false);
     }
@@ -75,16 +76,18 @@ class builtins_builder {
       add(single_proxy("SessionManager", replica.session_manager), session_manager_type);
       add(single_proxy("SSLSessionManager", replica.session_manager), ssl_session_manager_type);
     }
-    add(single_proxy(with_suffix("AdminSessionManager", replica), replica.admin_session_manager), session_manager_type);
-    add(single_proxy(with_suffix("AdminSSLSessionManager", replica), replica.admin_session_manager),
+    add(single_proxy(with_slave_suffix("AdminSessionManager", replica), replica.admin_session_manager),
+        session_manager_type);
+    add(single_proxy(with_slave_suffix("AdminSSLSessionManager", replica), replica.admin_session_manager),
         ssl_session_manager_type);
     if (replica.has_user_account_mapper) {
-      add(single_proxy(with_suffix("RegistryUserAccountMapper", replica), replica.internal), user_account_mapper_type);
+      add(single_proxy(with_slave_suffix("RegistryUserAccountMapper", replica), replica.internal),
+          user_account_mapper_type);
     }
   }
 
   [[nodiscard]] static std::string registry_name(const active_replica& replica) {
-    return with_suffix("Registry", replica);
+    return with_slave_suffix("Registry", replica);
   }
 
   [[nodiscard]] std::vector<builtin_object> take() && {
@@ -95,7 +98,7 @@ class builtins_builder {
   }
 
  private:
-  [[nodiscard]] static std::string with_suffix(std::string_view name, const active_replica& replica) {
+  [[nodiscard]] static std::string with_slave_suffix(std::string_view name, const active_replica& replica) {
     return replica.is_master ? std::string{name} : fmt::format("{}-{}", name, replica.name);
   }
 
@@ -125,9 +128,9 @@ std::shared_ptr<const well_known> well_known::make(std::string instance_name, st
     builtins->local_query_ = builder.single_proxy("Query", first->client);
   }
 
-  builder.add_shared_objects();
+  builder.add_replicated_objects();
   for (const auto& replica : replicas) builder.add_objects_of(replica);
-  if (last_master != nullptr) builder.add_last_master(*last_master);
+  if (last_master != nullptr) builder.add_registry_of_last_master(*last_master);
   builtins->objects_ = std::move(builder).take();
   return builtins;
 }

@@ -22,29 +22,30 @@ struct builtin_object {
   friend bool operator==(const builtin_object&, const builtin_object&) = default;
 };
 
-/// The well-known objects of the registry itself, the same as in Ice 3.7, for one set of active replicas. Immutable; a
-/// new one is made when the replicas change. These objects are not part of the catalog and take precedence over it.
-/// Their category is the instance name. That whole category is reserved, so an administrator cannot add an object with
-/// the identity of an inactive replica's object.
+/// The registry's own well-known objects, as in Ice 3.7. A `well_known` is immutable; the registry builds a new one
+/// when the set of active replicas changes. The objects are not in the catalog, and lookups try them first.
+///
+/// The category of their identities is `IceGrid.InstanceName`. Administrators cannot add objects to that category, so
+/// `Registry-<replica>`, for example, stays free while that replica is down. The names of the objects are:
 ///
 ///     Locator, Query, LocatorRegistry         with the endpoints of all replicas: master first, then slaves by name
-///     Registry                                of the master. If no master is active, it is not listed and has the last
-///                                             master's endpoints, because icegridadmin tries a slave only if it finds
-///                                             this object and then cannot reach it
+///     Registry                                of the master
 ///     Registry-<replica>                      of a slave
 ///     Locator-<replica>                       of each replica (not listed)
 ///     InternalRegistry-<replica>              of each replica
 ///     SessionManager, SSLSessionManager       of the master, where configured
 ///     AdminSessionManager[-<replica>], AdminSSLSessionManager[-<replica>], RegistryUserAccountMapper[-<replica>]
 ///                                             of each replica, where configured; only slaves have the suffix
+///
+/// While no master is active, `Registry` keeps the last master's endpoints but is not listed. It must still exist,
+/// because icegridadmin falls back to a slave only if it finds `Registry` and then cannot reach it.
 class well_known {
  public:
-  /// No objects: the instance has no active replica yet.
   well_known() = default;
 
-  /// `self` is the name of the answering replica. Its endpoints come first in `locator()` and `locator_registry()`. If
-  /// it is not among `replicas`, `local_registry()` and `local_query()` are null. `last_master` is used only if none of
-  /// `replicas` is the master.
+  /// `self` is the name of the local replica. Its endpoints come first in `locator()` and `locator_registry()`. If
+  /// `self` is not among `replicas`, `local_registry()` and `local_query()` are null. `last_master` is used only if
+  /// none of `replicas` is the master.
   [[nodiscard]] static std::shared_ptr<const well_known> make(std::string instance_name, std::string_view self,
                                                               std::span<const active_replica> replicas,
                                                               const active_replica* last_master = nullptr);
@@ -54,13 +55,13 @@ class well_known {
   /// Whether an identity is in the registry's own category. Administrators may not add, update or remove such objects.
   [[nodiscard]] bool is_reserved(catalog::identity_view id) const noexcept;
 
-  /// The object, or null.
+  /// Returns null if no object has this identity.
   [[nodiscard]] const builtin_object* find(catalog::identity_view id) const noexcept;
 
   /// All objects in the order of their names.
   [[nodiscard]] std::span<const builtin_object> objects() const noexcept { return objects_; }
 
-  /// For `LocatorFinder::getLocator` and discovery: the endpoints of all replicas, this replica's first.
+  /// For `LocatorFinder::getLocator` and IceLocatorDiscovery: the endpoints of all replicas, this replica's first.
   [[nodiscard]] const catalog::encoded_proxy& locator() const noexcept { return locator_; }
   /// For `Locator::getRegistry`: the endpoints of all replicas, this replica's first.
   [[nodiscard]] const catalog::encoded_proxy& locator_registry() const noexcept { return locator_registry_; }

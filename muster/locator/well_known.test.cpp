@@ -27,6 +27,7 @@ active_replica slave(std::string name, int first_port) {
           .internal = dummy({first_port + 2})};
 }
 
+// Maps the identity of each listed object to its type and the ports of its proxy.
 using listing = std::map<std::string, std::pair<std::string, std::vector<int>>>;
 
 listing listing_of(const well_known& objects) {
@@ -39,6 +40,7 @@ listing listing_of(const well_known& objects) {
   return out;
 }
 
+// In all tests, "T" is the instance name, which is the category of the objects' identities.
 TEST(well_known, objects_of_a_fresh_master_are_those_of_ice_3_7) {
   const auto objects = well_known::make("T", "Master", std::vector{master()});
   EXPECT_EQ(listing_of(*objects), (listing{{"T/Query", {"::IceGrid::Query", {1}}},
