@@ -1,5 +1,6 @@
-// Random loss, delay, reordering, duplication, pauses, splits, crashes and restarts at the same address.
-// test_network.hpp checks the invariants at every step. After the faults end, all views must converge to the truth.
+// Exposes a simulated cluster to random loss, delay, reordering, duplication, pauses, splits, crashes and restarts at
+// the same address. test_network.hpp checks the invariants at every step. After the faults end, every process's member
+// list (its *view*) must eventually contain exactly the running processes.
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
@@ -30,12 +31,12 @@ class chaos {
       inject_fault();
       net_.run(milliseconds{random.below(random.chance(1, 5) ? 120'000 : 5'000)});
     }
-    converge();
+    heal_and_expect_convergence();
   }
 
  private:
   options options_for(const std::string& name) {
-    options out = network::defaults(name, {"n00", "n01", random_name()});
+    options out = network::defaults(name, /*seeds=*/{"n00", "n01", random_name()});
     out.keep_majority = keeps_majority_;
     out.removal_timeout = seconds{20};
     out.majority_delay = seconds{8};
@@ -84,7 +85,7 @@ class chaos {
     }
   }
 
-  void converge() {
+  void heal_and_expect_convergence() {
     net_.heal();
     net_.link_faults = {};
     for (const auto& name : names_) {
@@ -129,7 +130,7 @@ TEST(chaos, ends_with_equal_and_correct_views) {
 
 RC_GTEST_PROP(chaos, random_bytes_and_inputs_break_nothing, ()) {
   prng random{*rc::gen::arbitrary<std::uint64_t>()};
-  options settings = network::defaults("a", {"b"});
+  options settings = network::defaults("a", /*seeds=*/{"b"});
   settings.incarnation = incarnation{5};
   instant now{seconds{1}};
   auto participant = *participant::make(settings, random, now);
@@ -138,7 +139,7 @@ RC_GTEST_PROP(chaos, random_bytes_and_inputs_break_nothing, ()) {
     for (auto& octet : noise) {
       octet = static_cast<std::uint8_t>(random.below(random.chance(1, 2) ? 12 : 256));
     }
-    participant->handle_message(noise, {}, now);
+    participant->handle_message(noise, /*authenticated_name=*/{}, now);
     participant->handle_connection_lost("at-b", now);
     participant->handle_connection_refused("at-b", now);
     now += milliseconds{random.below(1000)};

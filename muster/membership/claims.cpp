@@ -1,3 +1,5 @@
+// Merges claims into the member table. A *claim* says that a member is alive, suspect, unreachable or gone for good
+// (a *final* claim). It arrives as recent gossip (*news*), in a copy of a peer's table, or from the member itself.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -72,9 +74,9 @@ void participant::protocol::refute(std::uint32_t counter) {
 
 void participant::protocol::merge_final(const claim& claim, claim_source source) {
   if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
-    // After a long network split, the other side's member table lists the members of this side as removed. So a removal
-    // that comes from a table, and not from recent gossip, does not apply to a member that is reachable here. If that
-    // member has to rejoin, the other side notifies it directly.
+    // After a long network split, the other side's member table lists the members of this side as removed. So accept a
+    // removal from a peer's table only if the member is unreachable here too. If a reachable member has to rejoin, the
+    // other side tells it directly.
     if (source == claim_source::news || claim.state == claim_state::left ||
         table_.at(index).state == claim_state::unreachable) {
       remove(index, claim.state);
@@ -84,15 +86,15 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
   // Remember even an unknown member's removal, so that older gossip cannot add the member. If the claim comes from
   // another member's table, keep the sender's expiry time. Otherwise two members would renew each other's record of the
   // removal for ever.
-  const duration sender_horizon = std::chrono::seconds{claim.ttl_s};
+  const duration sender_ttl = std::chrono::seconds{claim.ttl_s};
   const auto member = make_member(claim.name, claim.incarnation, {}, {});
   const bool has_room = departed_.size() < options_.removed_max;
   departed_.add(member, claim.state,
                 now_ + (source == claim_source::news ? options_.removed_horizon
-                                                     : std::min(options_.removed_horizon, sender_horizon)));
+                                                     : std::min(options_.removed_horizon, sender_ttl)));
   if (source == claim_source::news && has_room) {
-    // Gossip the claim only if `departed_` had room for it. Without room, this process could forget the claim, treat it
-    // as new when it comes back, and gossip it again, for ever.
+    // A full `departed_` drops records early. This process could then forget the claim, treat it as new when it comes
+    // back, and gossip it again, for ever. That is why the claim is gossiped only if there was room.
     announce_departure(member, claim.state);
   }
 }
@@ -101,7 +103,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
   const auto& entry = table_.at(index);
   if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
     if (majority_lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
-      announce(index);  // correct the sender before it takes over the accused member's work
+      announce(index);  // the claim is outdated; tell the sender before it takes over the member's work
     }
     return;
   }
@@ -127,8 +129,8 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
       }
       break;
     case claim_state::unreachable:
-      // After a split, the other side's member table lists the members of this side as unreachable. Accepting that
-      // would make members flap, so a member that is alive here is asked to refute the claim.
+      // After a split, the other side's member table lists the members of this side as unreachable. Accepting such
+      // claims would make healthy members flap. So if the member is alive in our table, ask it to refute the claim.
       if (source != claim_source::news && !is_newer && entry.state == claim_state::alive) {
         challenge(entry.member);
       } else if (is_newer || entry.state != claim_state::unreachable) {
@@ -142,7 +144,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
 
 void participant::protocol::merge_about_unknown(const claim& claim, claim_source source) {
   if (claim.address.empty()) {
-    return;  // a member cannot be added without its address; the next table comparison adds it
+    return;  // a member cannot be added without its address; the next comparison with a peer's table supplies it
   }
   const slot same_name = table_.find_name(claim.name);
   const slot same_address = table_.find_address(claim.address);
@@ -150,7 +152,7 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
     if (holder == none) continue;
     const member& current = *table_.at(holder).member;
     if (!is_later(claim.incarnation, claim.name, current)) {
-      // A stale claim about the predecessor of a current member.
+      // The claim is stale: a later incarnation already holds this name or address.
       departed_.add(to_member(claim), claim_state::removed, now_ + options_.removed_horizon);
       return;
     }
@@ -183,8 +185,8 @@ bool participant::protocol::replace_holder(slot holder, const claim& successor) 
     end();
     return true;
   }
-  // No other process can be alive at our address. The claim is about a predecessor, which got a higher incarnation
-  // because its clock was ahead.
+  // The claim names our own address, where no other process can be alive. So it is about a process that ran here
+  // earlier, and that got a higher incarnation because its clock was ahead.
   request_rejoin(successor.incarnation, /*invited_by=*/{},
                  "other members remember a later incarnation at the address of this process");
   return true;
@@ -237,8 +239,8 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
     // The probe carries the suspicion, so the suspect can refute it immediately.
     start_probe(index, /*is_urgent=*/false);
   } else {
-    // Besides the accuser, a few random members ping the suspect. Their expected number does not depend on the
-    // cluster's size. They confirm the suspicion or get a refutation.
+    // Besides the accuser, a few members should ping the suspect, to confirm the suspicion or get a refutation. Each
+    // member decides at random, so that the expected number of pings does not depend on the cluster's size.
     if (random_.chance(std::min<std::uint64_t>(table_.size(), options_.suspicion_confirmations + 1), table_.size())) {
       start_probe(index, /*is_urgent=*/false);
     }
@@ -246,8 +248,9 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
 }
 
 void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool should_announce) {
-  // A higher counter means that the member was reachable elsewhere meanwhile, so the votes that declared it *silenced*
-  // (certain to have stopped serving) are invalid. Setting the member alive for a moment discards these votes.
+  // The members may have voted that this member is *silenced*: it has stopped serving, and others may take over its
+  // work. A higher counter shows that someone has reached it since then, so those votes are invalid. Setting the member
+  // alive for a moment discards them.
   if (majority_lease_ && counter != table_.at(index).counter &&
       majority_lease_->votes().has_silenced(*table_.at(index).member)) {
     set_alive(index, counter);
@@ -315,7 +318,7 @@ void participant::protocol::announce_departure(const member_ptr& member, claim_s
 }
 
 void participant::protocol::challenge(const member_ptr& member) {
-  constexpr std::size_t challenged_max = 4096;  // the next table comparison finds any further members again
+  constexpr std::size_t challenged_max = 4096;  // members over this limit come up again in a later comparison of tables
   if (challenged_.size() < challenged_max) {
     challenged_.push_back(member);
     next_challenge_ = std::min(next_challenge_, now_);

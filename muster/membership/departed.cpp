@@ -10,12 +10,12 @@ void departed::add(member_ptr member, claim_state state, instant forget_at) {
   const std::uint64_t key = member->key;
   const auto it = records_.emplace(
       key, record{.member = std::move(member), .state = state, .forget_at = forget_at, .notified_at = {}});
-  by_expiry_.emplace(std::pair{forget_at, ++arrivals_}, &it->second);
+  by_expiry_.emplace(std::pair{forget_at, ++insertion_count_}, &it->second);
 }
 
 departed::record* departed::find(std::string_view name, incarnation number) {
   if (records_.empty()) {
-    return nullptr;  // a shortcut for the common case, because `find` runs for every incoming `claim`
+    return nullptr;  // the common case; avoids hashing a name for each item of incoming gossip
   }
   const auto [first, last] = records_.equal_range(identity_key(name, number));
   for (auto it = first; it != last; ++it) {

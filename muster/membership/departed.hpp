@@ -23,7 +23,7 @@ class departed {
     member_ptr member;
     claim_state state{claim_state::removed};
     instant forget_at{};
-    std::optional<instant> notified_at;  ///< when the member was last sent a `removed_notice`
+    std::optional<instant> notified_at;  ///< when we last told the member that it has been removed
   };
 
   explicit departed(std::size_t count_max) : count_max_{count_max} {}
@@ -51,10 +51,10 @@ class departed {
 
   std::size_t count_max_;
   record_map records_;
-  // The arrival number breaks ties between equal times deterministically. The values are pointers, because
-  // iterators would not survive a rehash of `records_`.
+  // The key is (`forget_at`, insertion number), so records that expire at the same time have a deterministic order.
+  // The values are pointers, because iterators would not survive a rehash of `records_`.
   std::map<std::pair<instant, std::uint64_t>, const record*> by_expiry_;
-  std::uint64_t arrivals_{0};
+  std::uint64_t insertion_count_{0};
 };
 
 }  // namespace muster::membership

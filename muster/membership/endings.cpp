@@ -14,7 +14,7 @@ constexpr std::size_t rejoin_extra_seeds_max = 8;
 
 }  // namespace
 
-// --- removed while alive ---
+// --- members that were removed although they are still running ---
 
 void participant::protocol::send_removed_notice(departed::record& target, std::string_view address, bool is_answer) {
   if (address.empty() || (!is_answer && target.notified_at && now_ - *target.notified_at < notice_interval)) return;
@@ -26,7 +26,7 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
                      .successor = {},
                      .successor_name = {},
                      .successor_address = {}};
-  // Look for the target's successor: a member with a later incarnation that has the target's name, or else its address.
+  // Look for the target's successor: a member with a later incarnation that has taken the target's name or address.
   // To rejoin, the target must choose an incarnation above the successor's.
   const auto is_later = [&](slot index) {
     return index != none && table_.at(index).member->incarnation > target.member->incarnation;
@@ -48,7 +48,7 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     ++counters_.other_cluster;
     return;
   }
-  if (phase_ == phase::leaving) {  // the notice confirms the leave
+  if (phase_ == phase::leaving) {  // the sender has removed us, so it knows that we are leaving
     std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) {
       return member->name == message.from.name && member->incarnation == message.from.incarnation;
     });
@@ -56,11 +56,12 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     return;
   }
   if (notice.successor > self_->incarnation) {
-    const bool is_new = options_.has_just_started && options_.invited_by.empty() && !was_treated_as_member_;
-    if (notice.successor_name == self_->name && notice.successor_address != self_->address && is_new) {
-      // Incarnations come from the clock, and this process has just started, so it should have the latest one. The
-      // member with the later incarnation is therefore most likely an earlier run of this process, from before the
-      // clock was set back. If that member is still alive, it will be told that it has been replaced.
+    const bool has_never_been_member =
+        options_.has_just_started && options_.invited_by.empty() && !was_treated_as_member_;
+    if (notice.successor_name == self_->name && notice.successor_address != self_->address && has_never_been_member) {
+      // Another member has our name and a higher incarnation. But incarnations come from the clock, and this process
+      // has only just started. So that member is most likely an earlier run of this process, from before the clock was
+      // set back. Replace it. If it is still alive, its peers will tell it that it has been replaced.
       request_rejoin(
           notice.successor, notice.sender.address,
           fmt::format("a process named '{}' at {} has a later incarnation, but this process has just started "
@@ -79,8 +80,8 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     return;
   }
   if (sender_is_removed) {
-    // After a long split each side has removed the other. Only the smaller side rejoins, so that the larger one keeps
-    // its state. Both sides decide from the same numbers.
+    // After a long network split, each side has removed the other. Only the smaller side rejoins, so that the larger
+    // one keeps its state. Both sides compare the same values: first their sizes, then their lowest addresses.
     const auto own_side = std::tuple{table_.reachable(), lowest_address(/*reachable_only=*/true)};
     const auto other_side = std::tuple{static_cast<std::size_t>(notice.side_size), notice.side_lowest};
     const bool keeps_incarnation =
@@ -111,7 +112,7 @@ void participant::protocol::request_rejoin(incarnation above, std::string_view i
     add_seed(seed.address);
   }
   if (invited_by.empty()) {
-    // No member has invited this process with a `removed_notice`, so also use some live members as seeds.
+    // No member has told us to rejoin through its address, so add some live members as seeds.
     const std::size_t seed_limit = out.seeds.size() + rejoin_extra_seeds_max;
     table_.for_each([&](slot index) {
       if (out.seeds.size() < seed_limit && table_.at(index).state == claim_state::alive) {
@@ -175,7 +176,8 @@ void participant::protocol::continue_leave() {
 
 void participant::protocol::reconsider_majority() {
   if (!options_.keep_majority || phase_ == phase::leaving || phase_ == phase::ended) return;
-  // A split is detected one member at a time, so decide only after a period without changes.
+  // In a network split, members become unreachable one by one. So wait for a period without changes before deciding
+  // whether this side has the majority.
   majority_deadline_ = table_.unreachable() == 0 ? instant_never : now_ + options_.majority_delay;
 }
 

@@ -6,7 +6,7 @@
 namespace muster::membership::testing {
 namespace {
 
-/// A cluster that has formed and settled.
+/// A simulated cluster of `count` processes, named n00, n01 and so on, that all know each other.
 class formed_cluster : public network {
  public:
   explicit formed_cluster(std::size_t count, std::uint64_t seed = 1) : network{seed}, all_names{names(count)} {
@@ -91,7 +91,7 @@ TEST(failure, a_connection_refused_to_only_one_process_does_not_make_a_member_un
   EXPECT_EQ(net.count("n00", event_kind::unreachable, "n01"), 0U) << "the others reach it";
 }
 
-/// Set MUSTER_SEEDS to run more seeds for a measurement.
+/// How many random seeds a test tries. Set MUSTER_SEEDS to try more, for example to measure detection times.
 std::uint64_t seed_count(std::uint64_t default_count) {
   const char* const text = std::getenv("MUSTER_SEEDS");
   return text != nullptr ? std::stoull(text) : default_count;
@@ -101,8 +101,8 @@ TEST(failure, a_silent_member_is_detected_within_five_seconds_among_ten) {
   // The suspicion timeout grows with the logarithm of the cluster's size.
   for (const auto& [count, bound] :
        {std::pair{2U, seconds{5}}, {3U, seconds{5}}, {10U, seconds{5}}, {50U, seconds{6}}}) {
-    std::vector<std::int64_t> first_ms;
-    std::vector<std::int64_t> all_ms;
+    std::vector<std::int64_t> first_detection_ms;
+    std::vector<std::int64_t> last_detection_ms;
     for (std::uint64_t seed = 1; seed <= seed_count(tests::sanitized ? 2 : 10); ++seed) {
       formed_cluster net{count, seed * 100 + count};
       net.isolate("n01");
@@ -114,19 +114,20 @@ TEST(failure, a_silent_member_is_detected_within_five_seconds_among_ten) {
       const auto elapsed_ms = [&] { return std::chrono::duration_cast<milliseconds>(net.now() - start_time).count(); };
       EXPECT_TRUE(net.run_until([&] { return std::ranges::any_of(net.all_names, sees_unreachable); }, bound))
           << count << ", " << seed;
-      first_ms.push_back(elapsed_ms());
+      first_detection_ms.push_back(elapsed_ms());
       EXPECT_TRUE(net.run_until([&] { return std::ranges::count_if(net.all_names, sees_unreachable) == other_count; },
                                 bound - (net.now() - start_time)))
           << count << " members, seed " << seed;
-      all_ms.push_back(elapsed_ms());
+      last_detection_ms.push_back(elapsed_ms());
     }
-    std::ranges::sort(first_ms);
-    std::ranges::sort(all_ms);
-    EXPECT_GT(first_ms.front(), 2'000) << count;
-    RecordProperty(
-        fmt::format("ms_until_missed_by_one_and_by_all_of_{}", count),
-        fmt::format("earliest {} and {}, median {} and {}, latest {} and {}", first_ms.front(), all_ms.front(),
-                    first_ms[first_ms.size() / 2], all_ms[all_ms.size() / 2], first_ms.back(), all_ms.back()));
+    std::ranges::sort(first_detection_ms);
+    std::ranges::sort(last_detection_ms);
+    EXPECT_GT(first_detection_ms.front(), 2'000) << count;
+    RecordProperty(fmt::format("ms_until_missed_by_one_and_by_all_of_{}", count),
+                   fmt::format("earliest {} and {}, median {} and {}, latest {} and {}", first_detection_ms.front(),
+                               last_detection_ms.front(), first_detection_ms[first_detection_ms.size() / 2],
+                               last_detection_ms[last_detection_ms.size() / 2], first_detection_ms.back(),
+                               last_detection_ms.back()));
   }
 }
 
@@ -177,7 +178,7 @@ TEST(failure, a_process_restarted_at_its_address_immediately_replaces_its_old_in
   formed_cluster net{5};
   const incarnation old_incarnation = net.at("n01").last_incarnation;
   net.crash("n01", /*quietly=*/true);
-  net.start("n01", {"n00"});
+  net.start("n01", /*seeds=*/{"n00"});
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, milliseconds{100}));
   for (const auto& name : net.all_names) {
     if (name != "n01") {
@@ -213,22 +214,22 @@ TEST(failure, a_clock_set_back_before_a_restart_costs_one_more_attempt_to_join) 
   formed_cluster net{3};
   net.crash("n01", /*quietly=*/true);
   options settings = network::defaults("n01", {"n00"});
-  settings.incarnation = incarnation{5};
+  settings.incarnation = incarnation{5};  // incarnations come from the clock
   net.start(settings);
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{2}));
   EXPECT_EQ(net.at("n01").rejoins, 1U);
 }
 
-// n02 restarts at the address of the dead n01. It gets a `removed_notice`, which names the incarnation that it must
-// exceed to rejoin. That must be n01's incarnation. If the notice named n02's own earlier incarnation, n02 would rejoin
-// in a loop.
+// n02 restarts at the address of the dead n01, whose incarnation is higher. So n00 rejects n02 with a `removed_notice`,
+// which names an incarnation that n02 must exceed when it rejoins. The notice must name n01's incarnation. If it named
+// the one from n02's previous run, n02 would be rejected again and again.
 TEST(failure, a_process_rejoins_only_once_at_the_address_of_a_dead_one_whose_clock_was_ahead) {
   network net;
   net.start("n00", {"n00"});
   prng random{3};
-  options ahead = network::defaults("n01", {"n00"});
-  ahead.incarnation = make_incarnation(/*wall_clock_ms=*/2'000'000'000, random);
-  net.start(ahead);
+  options clock_ahead = network::defaults("n01", {"n00"});
+  clock_ahead.incarnation = make_incarnation(/*wall_clock_ms=*/2'000'000'000, random);
+  net.start(clock_ahead);
   net.start("n02", {"n00"});
   ASSERT_TRUE(net.run_until([&] { return net.agree(); }, seconds{5}));
   net.crash("n01", /*quietly=*/true);
@@ -246,10 +247,10 @@ TEST(failure, the_earlier_of_two_running_processes_with_one_name_learns_that_it_
   formed_cluster net{3};
   options settings = network::defaults("n01", {"n00"});
   settings.address = "elsewhere";
-  // Created outside the test network, so that both processes run.
+  // Create the second n01 by hand, because `net.start` would kill the first.
   prng random{3};
-  settings.incarnation =
-      make_incarnation(2'000'000'000, random, incarnation{net.at("n01").last_incarnation.value() + 1});
+  settings.incarnation = make_incarnation(/*wall_clock_ms=*/2'000'000'000, random,
+                                          /*at_least=*/incarnation{net.at("n01").last_incarnation.value() + 1});
   instant now = net.now();
   auto second = *participant::make(settings, random, now);
   for (const auto& message : second->poll_ready(now).messages) {
@@ -336,7 +337,7 @@ TEST(pause, of_two_seconds_makes_no_member_unreachable) {
       formed_cluster net{count, seed * 100 + count};
       net.pause("n01");
       if (seed % 2 == 0) {
-        // Also break its connections, so that it is suspected sooner.
+        // Also break the connections to n01, so that the others suspect it sooner.
         for (const auto& other : net.all_names) {
           if (other != "n01") {
             net.at(other).participant->handle_connection_lost(network::address_of("n01"), net.now());

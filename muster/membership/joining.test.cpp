@@ -19,7 +19,7 @@ TEST(joining, a_node_without_seeds_is_a_cluster_of_one) {
 TEST(joining, a_newcomer_and_its_seed_know_each_other_after_one_round_trip) {
   network net;
   net.start("a");
-  net.start("b", {"a"});
+  net.start("b", /*seeds=*/{"a"});
   net.run(milliseconds{5});
   EXPECT_TRUE(net.at("b").joined);
   EXPECT_TRUE(net.agree());
@@ -123,8 +123,9 @@ TEST(joining, retries_are_spread_and_become_rarer) {
 }
 
 TEST(joining, two_clusters_become_one_when_a_member_of_one_joins_the_other) {
-  // Node d asks both clusters while it knows no members, so it tells neither cluster about the other. Within 1.5 sync
-  // intervals d compares tables with a member, which then learns of the other cluster and spreads that in two seconds.
+  // Node d joins both clusters at once. It does not gossip the member tables that it receives on joining, so at first
+  // neither cluster learns of the other. Within 1.5 sync intervals, d compares its table with that of some member. This
+  // member learns of the other cluster, and gossip then needs up to two seconds to tell the rest.
   const duration bound = 3 * options{}.sync_interval / 2 + seconds{2};
   for (std::uint64_t random_seed = 1; random_seed <= 50; ++random_seed) {
     network net{random_seed};

@@ -20,7 +20,7 @@ majority_lease::majority_lease(const options& options, instant now)
 // --- majority ---
 
 bool majority_lease::started_long_before_us(const member& member) const noexcept {
-  constexpr unsigned random_bits = 20;  // see make_incarnation
+  constexpr unsigned random_bits = 20;  // an incarnation is the start time in milliseconds, followed by random bits
   const auto window_ms = std::chrono::duration_cast<std::chrono::milliseconds>(newcomer_time_).count();
   return (member.incarnation.value() >> random_bits) + static_cast<std::uint64_t>(window_ms) <=
          own_incarnation_.value() >> random_bits;
@@ -40,15 +40,15 @@ bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie
     }
   };
   for (const auto& [index, entry] : voters_) {
-    // While this participant is a newcomer, it cannot tell whether a member that does not agree is established. So that
-    // member counts as a vote against.
+    // A participant that is a newcomer cannot be sure which members are established. To be safe, it counts every vote
+    // against it, even in the count among the established members.
     const bool is_in_favour = agrees(entry);
     if (!entry.is_stopped &&
         (electorate == voter_set::all || entry.is_established || (!is_self_established_ && !is_in_favour))) {
       count_vote(entry.member->address, is_in_favour);
     }
   }
-  for (const absent_voter& absentee : absent_) {
+  for (const absent_voter& absentee : absent_voters_) {
     count_vote(absentee.address, false);
   }
   return votes_for > votes_against ||
@@ -59,13 +59,13 @@ template <typename Agrees>
 bool majority_lease::is_majority(const Agrees& agrees) const {
   // Members that join during a split must not turn the smaller side into a majority. So for a while after members have
   // joined, two majorities are required: one among the established members, which were there before, and one among all
-  // members (Ongaro, Ousterhout, USENIX ATC 2014, section 6). A newcomer that knows no established member, for example
-  // when all start together, needs every vote.
+  // members (like Raft's joint consensus: Ongaro, Ousterhout, USENIX ATC 2014, section 6). If no member is known to be
+  // established, for example when all start together, every vote is required.
   if (knows_established()) {
     return is_majority(voter_set::established, agrees, own_tie_break()) &&
            is_majority(voter_set::all, agrees, own_tie_break());
   }
-  return absent_.empty() && std::ranges::all_of(voters_, [&](const auto& entry) {
+  return absent_voters_.empty() && std::ranges::all_of(voters_, [&](const auto& entry) {
            return entry.second.is_stopped || agrees(entry.second);
          });
 }
@@ -82,15 +82,15 @@ bool majority_lease::has_majority(instant since) const {
 
 bool majority_lease::may_support(const member& asker, instant now) const {
   // To *support* a member is to vote that it may keep working (*serve*) during a split. A rejoining member takes
-  // support as proof that it has found the majority, so a member of a minority gives none.
-  const auto is_reachable = [](const voter& voter) { return !voter.lost_at; };
+  // support as proof that it has found the majority. So this participant gives support only if it reaches a majority.
+  const auto is_reachable = [](const voter& voter) { return !voter.unreachable_since; };
   return former_size_ == 0 && is_majority(voter_set::all, is_reachable, tie_break::lowest_address_wins) &&
          !votes_.must_withhold_support(asker, now);
 }
 
 std::size_t majority_lease::size_to_remember() const {
   const auto running_count = std::ranges::count_if(voters_, [](const auto& entry) { return !entry.second.is_stopped; });
-  return std::max(former_size_, 1 + static_cast<std::size_t>(running_count) + absent_.size());
+  return std::max(former_size_, 1 + static_cast<std::size_t>(running_count) + absent_voters_.size());
 }
 
 // --- members ---
@@ -99,19 +99,19 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   const auto matches = [&](const absent_voter& absentee) {
     return absentee.name == member->name || absentee.address == member->address;
   };
-  // When a lone participant meets a member, either may be the newcomer, so the participant is no longer established.
+  // When a lone participant meets a member, it cannot tell who joins whom, so it counts as a newcomer again.
   is_self_established_ = is_self_established_ && !voters_.empty();
-  std::erase_if(absent_, matches);  // an absent member has ended if its name or address is reused
+  std::erase_if(absent_voters_, matches);  // a process has ended if a new member has taken its name or address
   votes_.add(member, now);
-  // In a count of `votes_` against another member, the new member's vote can be in our favour only once that other
-  // member knows the new one. Our pings name the new member, so ping all soon.
+  // `votes_` counts the new member's vote for us against a member Y only once Y knows the new member. Our pings tell
+  // the others about the new member, so ping them all soon.
   for (auto& [other, peer] : voters_) peer.due_at = std::min(peer.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};
   voter.member = member;
   voter.added_at = now;
   voter.is_established = !is_self_established_ && started_long_before_us(*member);
-  // A new member is assumed to give support for a third of a lease, which leaves time for its first answer.
+  // Assume that the new member supports us for the next third of a lease. That leaves time for its first answer.
   voter.supported_at = now - lease_ * 2 / 3;
   stable_since_ = now;
   may_have_majority_ = true;
@@ -126,7 +126,7 @@ void majority_lease::remove(slot index, bool has_left, instant now) {
                                 own_tie_break());
   const voter& removed = found->second;
   if (!has_left && !removed.is_stopped && removed.is_established && !removed_by_majority) {
-    absent_.push_back({removed.member->name, removed.member->address});
+    absent_voters_.push_back({removed.member->name, removed.member->address});
   }
   if (has_left) votes_.set_stopped(*removed.member, now);
   votes_.set_removed(*removed.member, now);
@@ -136,9 +136,10 @@ void majority_lease::remove(slot index, bool has_left, instant now) {
 void majority_lease::set_unreachable(slot index, instant now) {
   voter& voter = voters_.at(index);
   if (voter.added_at == now) {
-    voter.supported_at = instant::min();  // it was added as unreachable
+    voter.supported_at =
+        instant::min();  // it is unreachable from the start, so take back the support that `add` assumed
   }
-  voter.lost_at = now;
+  voter.unreachable_since = now;
   votes_.set_unreachable(*voter.member, now);
   voter.is_silenced = false;
   // Ping the others immediately, so that they stop supporting the unreachable member.
@@ -149,7 +150,7 @@ void majority_lease::set_unreachable(slot index, instant now) {
 
 void majority_lease::set_reachable(slot index, instant now) {
   voter& voter = voters_.at(index);
-  voter.lost_at.reset();
+  voter.unreachable_since.reset();
   voter.is_silenced = false;
   voter.is_stopped = false;
   voter.due_at = now;
@@ -167,7 +168,7 @@ void majority_lease::set_stopped(slot index, instant now) {
 std::vector<majority_lease::slot> majority_lease::due(instant now) const {
   std::vector<slot> out;
   for (const auto& [index, entry] : voters_) {
-    if (!entry.lost_at && !entry.is_stopped && entry.due_at <= now) out.push_back(index);
+    if (!entry.unreachable_since && !entry.is_stopped && entry.due_at <= now) out.push_back(index);
   }
   return out;
 }
@@ -204,17 +205,20 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
 
 // --- decisions ---
 
-void majority_lease::settle(instant now) {
-  // A member that rejoins (`former_size_` is not 0) waits for support and gives none. If all members rejoin, they would
-  // wait forever. So the wait also ends when more than half of the former number of members have met.
-  const auto is_responding = [](const auto& entry) { return entry.second.has_answered && !entry.second.lost_at; };
+void majority_lease::end_waiting_periods(instant now) {
+  // After rejoining (`former_size_` is not 0), a member supports no one until it gets support itself. If all members
+  // rejoined, they would wait for each other forever. So a member also stops waiting when it reaches more than half of
+  // `former_size_` members, itself included.
+  const auto is_responding = [](const auto& entry) {
+    return entry.second.has_answered && !entry.second.unreachable_since;
+  };
   if (former_size_ != 0 &&
       1 + static_cast<std::size_t>(std::ranges::count_if(voters_, is_responding)) > former_size_ / 2) {
     former_size_ = 0;
   }
   const bool is_stable =
-      absent_.empty() && std::ranges::all_of(voters_, [&](const auto& item) {
-        return item.second.is_stopped || (!item.second.lost_at && item.second.supported_at >= now - lease_);
+      absent_voters_.empty() && std::ranges::all_of(voters_, [&](const auto& item) {
+        return item.second.is_stopped || (!item.second.unreachable_since && item.second.supported_at >= now - lease_);
       });
   if (!is_stable) {
     stable_since_ = now;
@@ -227,13 +231,13 @@ void majority_lease::settle(instant now) {
 }
 
 bool majority_lease::try_silence(voter& voter, instant now) {
-  if (!voter.lost_at || voter.is_silenced) return false;
+  if (!voter.unreachable_since || voter.is_silenced) return false;
   voter.is_silenced = voter.is_stopped || (serves_ && votes_.try_silence(*voter.member, now));
   return voter.is_silenced;
 }
 
 majority_lease::changes majority_lease::update(instant now) {
-  settle(now);
+  end_waiting_periods(now);
   const bool is_in_majority = has_majority(now - lease_);
   changes out;
   out.must_rejoin = !votes_.settle_removals(now) && is_in_majority;
@@ -241,7 +245,7 @@ majority_lease::changes majority_lease::update(instant now) {
     serves_ = serves;
     out.serves = serves;
     for (auto& [index, entry] : voters_) {
-      // Whenever `serves` changes, the driver forgets which members are *silenced* (have certainly stopped serving).
+      // Whenever `serves` changes, the driver forgets which members were silenced, so they must be reported again.
       entry.is_silenced = false;
       if (!serves) entry.due_at = now;
     }
@@ -283,19 +287,19 @@ void majority_lease::update_deadline(instant now) {
   const auto consider = [&](instant time) {
     if (time > now) next_deadline_ = std::min(next_deadline_, time);
   };
-  const duration step = retry_interval();
+  const duration retry_delay = retry_interval();
   for (const auto& [index, entry] : voters_) {
     if (entry.is_stopped) continue;
-    if (!entry.lost_at) {
-      consider(entry.due_at <= now ? now + step : entry.due_at);
+    if (!entry.unreachable_since) {
+      consider(entry.due_at <= now ? now + retry_delay : entry.due_at);
     } else if (!entry.is_silenced && serves_) {
-      consider(std::max(*entry.lost_at + majority_delay_, now + step));
+      consider(std::max(*entry.unreachable_since + majority_delay_, now + retry_delay));
     }
   }
   if (!voters_.empty() && (!is_self_established_ || std::ranges::any_of(voters_, [](const auto& entry) {
         return !entry.second.is_established;
       }))) {
-    consider(std::max(stable_since_ + majority_delay_, now + step));
+    consider(std::max(stable_since_ + majority_delay_, now + retry_delay));
   }
 }
 

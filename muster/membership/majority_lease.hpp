@@ -25,8 +25,8 @@ namespace muster::membership {
 /// it sent within the last lease, and none of these answers called it unreachable. Time counts from the ping, not from
 /// the answer, so a paused process cannot use answers that were queued during the pause.
 ///
-/// This majority decides which side of a split continues. Two members with different member tables can each find a
-/// majority, so serving and silencing also need the consent of the `vote_ledger`.
+/// This majority decides which side of a split continues. But two members with different member tables can each find
+/// a majority. So the `vote_ledger` makes a second count for each pair of members, which only one of the two can win.
 class majority_lease {
  public:
   using slot = member_table::slot;
@@ -39,8 +39,9 @@ class majority_lease {
   /// another member has reached it meanwhile.
   void set_unreachable(slot index, instant now);
   void set_reachable(slot index, instant now);
-  /// The member's host refuses connections. This is ignored for a lease after `add`, because the connection attempt
-  /// may have been made before the member started. If the member has really stopped, a later probe is refused too.
+  /// Call this when the member's host refuses a connection, which shows that the process has ended. Calls within one
+  /// lease after `add` are ignored, because the connection attempt may date from before the member started. If the
+  /// member has really stopped, a later probe is refused too.
   void set_stopped(slot index, instant now);
   [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
 
@@ -53,9 +54,9 @@ class majority_lease {
   struct vote_request {
     std::uint64_t sequence{0};
     instant sent_at;
-    bool is_ping{false};     ///< otherwise it is a `hello`, which carries no `vote_ledger::statement`
-    bool is_partial{false};  ///< some statements did not fit into the ping
-    std::vector<vote_ledger::statement> statements{};
+    bool is_ping{false};                               ///< false for a `hello`, which carries no `statements`
+    bool is_partial{false};                            ///< some `statements` did not fit into the ping
+    std::vector<vote_ledger::statement> statements{};  ///< what the ping says about other members
   };
   /// The members to ask for their vote now. Call `record_request` for each.
   [[nodiscard]] std::vector<slot> due(instant now) const;
@@ -65,13 +66,15 @@ class majority_lease {
   struct changes {
     std::optional<bool> serves;
     std::vector<slot> silenced;
-    bool must_rejoin{false};  ///< this side has the majority, but this incarnation can never outvote a removed member
+    /// This participant is in the majority, but can never win the `vote_ledger`'s count against some removed member. It
+    /// has to rejoin as a new incarnation.
+    bool must_rejoin{false};
   };
   /// Returns the changes since the last call.
   [[nodiscard]] changes update(instant now);
   /// When this participant stops serving if it gets no more messages; `now` if it does not serve.
   [[nodiscard]] instant serves_until(instant now) const;
-  /// Until when the support of at least `count` other members is valid. `count` must be above zero.
+  /// The time until which at least `count` other members support this participant. `count` must be above zero.
   [[nodiscard]] instant supported_until(std::size_t count) const;
   /// When to call `due` and `update` again. Always later than the `now` of the last `update`.
   [[nodiscard]] instant next_deadline() const noexcept { return next_deadline_; }
@@ -80,19 +83,20 @@ class majority_lease {
   struct voter {
     member_ptr member;
     instant added_at;
-    /// It is *established*, not a newcomer: it started `newcomer_time_` or more before this participant, or has been
-    /// a member through a stable period of `majority_delay_` (see `stable_since_`).
+    /// A member is a *newcomer* at first. It becomes *established* when the cluster has been stable for
+    /// `majority_delay_` (see `stable_since_`). While this participant is a newcomer itself, it also regards members
+    /// that started at least `newcomer_time_` before it as established.
     bool is_established{false};
     bool has_answered{false};
     bool is_stopped{false};
     bool is_silenced{false};  ///< already reported to the driver as silenced
     std::vector<vote_request> unanswered;
-    instant due_at{instant::min()};
+    instant due_at{instant::min()};        ///< when to ask for its vote again
     instant supported_at{instant::min()};  ///< send time of the latest ping that it answered with support
-    std::optional<instant> lost_at;        ///< since when it is unreachable
+    std::optional<instant> unreachable_since;
   };
   /// An established member that was removed while this participant had no majority. It may still be alive on the other
-  /// side of a split.
+  /// side of a split, so it counts as a vote against this participant.
   struct absent_voter {
     std::string name;
     std::string address;
@@ -116,11 +120,11 @@ class majority_lease {
     return is_self_established_ ? tie_break::lowest_address_wins : tie_break::loses;
   }
   [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
-  /// Ends the wait after a rejoin (`former_size_`), and marks all members as established after a stable period.
-  void settle(instant now);
+  /// Clears `former_size_` once enough members answer, and marks all members as established after a stable period.
+  void end_waiting_periods(instant now);
   /// Whether to report this member as silenced now.
   [[nodiscard]] bool try_silence(voter& voter, instant now);
-  /// The first time after `now` at which a vote is no longer valid.
+  /// The next time after `now` at which a vote expires.
   [[nodiscard]] instant next_expiry(instant now) const;
   void update_deadline(instant now);
 
@@ -131,11 +135,13 @@ class majority_lease {
   duration newcomer_time_;        // a member that started this long before us counts as established
   bool may_have_majority_;        // false after this process has rejoined, until it meets a member
   std::map<slot, voter> voters_;  // all but this participant
-  std::vector<absent_voter> absent_;
+  std::vector<absent_voter> absent_voters_;
   bool is_self_established_{false};  // this participant has seen a stable period of `majority_delay_`
   instant stable_since_;             // since this time no member has joined, and all have supported this participant
   bool serves_{true};
-  std::size_t former_size_;  // 0 once this participant has found its cluster again
+  // The size of the cluster before this process rejoined. Until it has found that cluster again and resets this to 0,
+  // the participant neither serves nor supports others.
+  std::size_t former_size_;
   vote_ledger votes_;
   instant next_deadline_{instant::min()};
 };

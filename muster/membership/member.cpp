@@ -7,7 +7,7 @@ namespace muster::membership {
 
 namespace {
 
-/// FNV-1a, 64 bits (draft-eastlake-fnv), chosen because a protocol can specify it in a few words.
+/// FNV-1a, 64 bits (draft-eastlake-fnv). The hash is part of the protocol, so it has to be simple to specify.
 std::uint64_t fnv1a(std::string_view text) noexcept {
   std::uint64_t hash = 0xcbf29ce484222325U;
   for (const char character : text) {

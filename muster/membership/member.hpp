@@ -38,21 +38,22 @@ struct member {
 
 using member_ptr = std::shared_ptr<const member>;
 
-/// The hash of an identity in digests (docs/protocols/membership.md); the same in every process.
+/// Hashes a member's name and incarnation. Every process gets the same result, because peers use these hashes to
+/// compare their member tables (docs/protocols/membership.md).
 [[nodiscard]] std::uint64_t identity_key(std::string_view name, membership::incarnation number) noexcept;
 
-/// A well-mixed permutation of 64 bits (the finalizer of splitmix64); part of the protocol's digests.
+/// Scrambles the bits of `value` with the finalizer of splitmix64. The protocol prescribes this function.
 [[nodiscard]] std::uint64_t mixed(std::uint64_t value) noexcept;
 /// The hash of a name or an address, for local indexes.
 [[nodiscard]] std::uint64_t text_key(std::string_view text) noexcept;
 
-/// Makes a member with its key.
+/// Makes a member and computes its `key`.
 [[nodiscard]] member_ptr make_member(std::string_view name, incarnation number, std::string_view address,
                                      byte_view meta);
 
 /// A member's state as the application sees it.
 enum class member_state : std::uint8_t {
-  up,           ///< answers, or is merely suspected
+  up,           ///< answers pings, or is so far only suspected of having failed
   unreachable,  ///< does not answer; becomes reachable again, or is removed after `options::removal_timeout`
 };
 
@@ -67,7 +68,7 @@ struct member_status {
 
 /// A snapshot of all members including the local process, sorted by name. Immutable and shared.
 struct member_list {
-  std::uint64_t version{0};  ///< rises with each change; comparable only between lists of one `participant`
+  std::uint64_t version{0};  ///< rises with each change; compare only lists from the same `participant` object
   std::vector<member_status> members;
 };
 

@@ -10,13 +10,14 @@
 
 namespace muster::membership {
 
-/// Lets the many `participant` objects of a large simulation share their `member` objects. Not thread-safe.
+/// Saves memory in a large simulation, where many cluster nodes run in one process: their member tables share one
+/// `member` object for each member. Not thread-safe.
 class member_pool {
  public:
   /// Returns the member with exactly these values, creating it if necessary.
   [[nodiscard]] member_ptr share(std::string_view name, incarnation number, std::string_view address, byte_view meta);
 
-  /// Includes expired entries that have not been purged yet.
+  /// Also counts members that are no longer in use, until the pool purges their entries.
   [[nodiscard]] std::size_t size() const noexcept { return members_.size(); }
 
  private:

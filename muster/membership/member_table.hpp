@@ -14,10 +14,10 @@
 
 namespace muster::membership {
 
-/// The current members that one participant knows. A *slot* is an index into the table, and slot 0 holds the
-/// participant itself. The table also keeps a digest (hashes of its content, for comparing with peers) and the order in
-/// which the members are pinged. Takes about 45 bytes per member, plus the shared member object. Internal to this
-/// folder.
+/// The current members of the cluster, as this participant (the local member) knows them. A *slot* is an index into the
+/// table, and slot 0 holds the participant itself. The table also keeps a digest (hashes of its content, for comparing
+/// with peers) and the order in which the members are pinged. It takes about 45 bytes per member, plus the shared
+/// member object. Internal to this folder.
 ///
 /// Invariants: names and addresses are unique, and the digest matches the content.
 class member_table {
@@ -28,9 +28,9 @@ class member_table {
 
   struct entry {
     member_ptr member;         ///< null if the slot is free
-    std::uint32_t counter{0};  ///< see `claim::counter`
+    std::uint32_t counter{0};  ///< the member raises it to refute a suspicion (`claim::counter`)
     claim_state state{claim_state::alive};
-    bool knows_us{false};  ///< the member knows our incarnation, so it accepts a `ping` without a `hello`
+    bool knows_us{false};  ///< the member has us in its table, so we need not send a `hello` before a `ping`
   };
 
   [[nodiscard]] const entry& at(slot index) const { return entries_[index]; }
@@ -42,11 +42,11 @@ class member_table {
 
   [[nodiscard]] slot find_name(std::string_view name) const;
   [[nodiscard]] slot find_address(std::string_view address) const;
-  /// Finds exactly this incarnation.
+  /// Returns `none` unless both the name and the incarnation match.
   [[nodiscard]] slot find(std::string_view name, incarnation number) const;
   [[nodiscard]] slot find(const member& member) const { return find(member.name, member.incarnation); }
-  /// Prefetches the entries of the members that these gossiped claims are about, before they are looked up. A large
-  /// table does not fit in the CPU cache.
+  /// Speeds up the lookups of the members that `claims` (incoming gossip) mention, by prefetching their entries. A
+  /// large table does not fit in the CPU cache.
   void prefetch(std::span<const claim> claims) const;
 
   [[nodiscard]] std::size_t size() const noexcept { return size_; }

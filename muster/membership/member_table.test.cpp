@@ -85,7 +85,7 @@ TEST(member_table, digest_differs_when_any_member_differs) {
   second.set(5, claim_state::alive, 0);
   EXPECT_EQ(first.root(), second.root());
   second.remove(5);
-  second.add(test_member(5, 2), claim_state::alive, 0, random);
+  second.add(test_member(5, /*incarnation_number=*/2), claim_state::alive, 0, random);
   EXPECT_NE(first.root(), second.root()) << "another incarnation is another member";
   // Only the buckets of the old and the new incarnation may differ.
   const auto left = first.buckets(16);
@@ -173,7 +173,7 @@ TEST(incarnation, made_later_is_higher_and_never_below_the_given_minimum) {
 TEST(departed, are_remembered_until_their_records_expire) {
   departed records{/*count_max=*/10};
   const instant now{};
-  records.add(test_member(1, 7), claim_state::removed, now + seconds{10});
+  records.add(test_member(1, /*incarnation_number=*/7), claim_state::removed, now + seconds{10});
   records.expire(now + seconds{9});
   ASSERT_NE(records.find("n1", incarnation{7}), nullptr);
   EXPECT_EQ(records.find("n1", incarnation{8}), nullptr);
@@ -193,20 +193,22 @@ TEST(departed, drop_the_record_closest_to_expiry_when_full) {
   EXPECT_NE(records.find("n20", incarnation{1}), nullptr);
 }
 
-// --- the news queue ---
+// --- the queue of news (changes to gossip about) ---
 
 news_queue::item news_of(const member_ptr& member, claim_state state = claim_state::alive) {
   return {.member = member, .state = state, .counter = 0, .accuser = {}, .ttl_s = 0};
 }
 
-std::vector<std::string> take_names(news_queue& queue, std::size_t space, std::size_t times_max) {
+/// Fills one message of `space_bytes` bytes from the queue, and returns the names of the members that it mentions. The
+/// queue drops an item after `transmissions_max` transmissions.
+std::vector<std::string> take_names(news_queue& queue, std::size_t space_bytes, std::size_t transmissions_max) {
   std::vector<claim> out;
-  queue.take(out, space);
+  queue.take(out, space_bytes);
   std::vector<std::string> names;
   for (const auto& item : out) {
     names.emplace_back(item.name);
   }
-  queue.mark_sent(times_max);
+  queue.mark_sent(transmissions_max);
   return names;
 }
 
@@ -215,20 +217,20 @@ TEST(news, sent_least_goes_first_and_then_the_newest) {
   const auto first = test_member(1);
   const auto second = test_member(2);
   const auto third = test_member(3);
-  const std::size_t space = encoded_bytes(to_claim(news_of(first)));
+  const std::size_t space_bytes = encoded_bytes(to_claim(news_of(first)));
   queue.put(news_of(first));
-  EXPECT_EQ(take_names(queue, space, /*times_max=*/10), std::vector<std::string>{"n1"});
+  EXPECT_EQ(take_names(queue, space_bytes, /*transmissions_max=*/10), std::vector<std::string>{"n1"});
   queue.put(news_of(second));
   queue.put(news_of(third));
-  EXPECT_EQ(take_names(queue, space, 10), std::vector<std::string>{"n3"});
-  EXPECT_EQ(take_names(queue, 2 * space, 10), (std::vector<std::string>{"n2", "n3"}));
+  EXPECT_EQ(take_names(queue, space_bytes, 10), std::vector<std::string>{"n3"});
+  EXPECT_EQ(take_names(queue, 2 * space_bytes, 10), (std::vector<std::string>{"n2", "n3"}));
 }
 
 TEST(news, is_dropped_after_enough_transmissions_and_a_change_restarts_the_count) {
   news_queue queue;
   const auto member = test_member(1);
   queue.put(news_of(member));
-  EXPECT_EQ(take_names(queue, /*space=*/1000, /*times_max=*/2).size(), 1U);
+  EXPECT_EQ(take_names(queue, /*space_bytes=*/1000, /*transmissions_max=*/2).size(), 1U);
   queue.put(news_of(member, claim_state::unreachable));
   EXPECT_EQ(queue.size(), 1U) << "one item for each incarnation";
   EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
@@ -243,7 +245,7 @@ TEST(news, that_does_not_fit_stays_queued_and_no_item_appears_twice_in_one_messa
     members.push_back(test_member(i));
     queue.put(news_of(members.back()));
   }
-  const auto names = take_names(queue, 500, 10);
+  const auto names = take_names(queue, /*space_bytes=*/500, /*transmissions_max=*/10);
   EXPECT_GT(names.size(), 10U);
   EXPECT_EQ(std::set<std::string>(names.begin(), names.end()).size(), names.size());
   EXPECT_EQ(queue.size(), 100U);
@@ -257,7 +259,7 @@ RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
                                   incarnation{i + 1}, std::string(1 + random.below(100), 'x'), {}));
   }
   struct model_item {
-    std::size_t times{0};
+    std::size_t transmissions{0};
     std::uint64_t age{0};
     member_ptr member;
     claim_state state{};
@@ -265,7 +267,7 @@ RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
   std::vector<model_item> model;
   std::uint64_t age = 1'000'000;
   news_queue queue;
-  constexpr std::size_t times_max = 3;
+  constexpr std::size_t transmissions_max = 3;
   for (std::uint64_t step = random.below(300); step > 0; --step) {
     if (random.chance(2, 3)) {
       const member_ptr& member = members[random.below(members.size())];
@@ -275,23 +277,23 @@ RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
       queue.put(news_of(member, state));
       continue;
     }
-    std::ranges::sort(model, {}, [](const model_item& entry) { return std::pair{entry.times, entry.age}; });
-    std::size_t space = random.below(1500);
-    std::size_t skips_left = 8;  // as in `news_queue::take`
-    const std::size_t initial_space = space;
+    std::ranges::sort(model, {}, [](const model_item& entry) { return std::pair{entry.transmissions, entry.age}; });
+    std::size_t space_bytes = random.below(1500);
+    std::size_t skips_left = 8;  // `news_queue::take` gives up after 8 items that do not fit
+    const std::size_t initial_space_bytes = space_bytes;
     std::vector<std::string> expected;
     for (model_item& item : model) {
       const std::size_t claim_bytes = encoded_bytes(to_claim(news_of(item.member, item.state)));
-      if (claim_bytes > space) {
+      if (claim_bytes > space_bytes) {
         if (--skips_left == 0) break;
         continue;
       }
-      space -= claim_bytes;
+      space_bytes -= claim_bytes;
       expected.push_back(item.member->name);
-      ++item.times;
+      ++item.transmissions;
     }
-    std::erase_if(model, [&](const model_item& item) { return item.times >= times_max; });
-    RC_ASSERT(take_names(queue, initial_space, times_max) == expected);
+    std::erase_if(model, [&](const model_item& item) { return item.transmissions >= transmissions_max; });
+    RC_ASSERT(take_names(queue, initial_space_bytes, transmissions_max) == expected);
     RC_ASSERT(queue.size() == model.size());
   }
 }
