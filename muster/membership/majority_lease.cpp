@@ -40,8 +40,8 @@ bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie
     }
   };
   for (const auto& [index, entry] : voters_) {
-    // A participant that is a newcomer cannot be sure which members are established. To be safe, it counts every vote
-    // against it, even in the count among the established members.
+    // A participant that is a newcomer cannot be sure which members are established. To be safe, it counts every member
+    // that disagrees, even when `electorate` is only the established members.
     const bool is_in_favour = agrees(entry);
     if (!entry.is_stopped &&
         (electorate == voter_set::all || entry.is_established || (!is_self_established_ && !is_in_favour))) {
@@ -136,8 +136,8 @@ void majority_lease::remove(slot index, bool has_left, instant now) {
 void majority_lease::set_unreachable(slot index, instant now) {
   voter& voter = voters_.at(index);
   if (voter.added_at == now) {
-    voter.supported_at =
-        instant::min();  // it is unreachable from the start, so take back the support that `add` assumed
+    // The member is unreachable from the start, so take back the support that `add` assumed.
+    voter.supported_at = instant::min();
   }
   voter.unreachable_since = now;
   votes_.set_unreachable(*voter.member, now);
