@@ -1,4 +1,4 @@
-// Messages between actors on two nodes of a cluster, without hand-written codecs.
+// Tests messages between actors on two nodes of a cluster, without hand-written codecs.
 
 #include <MusterTest/parts.h>
 #include <gtest/gtest.h>
@@ -52,10 +52,12 @@ struct forged {
   static constexpr std::string_view message_name = "across.credit";
   std::string text;
 };
+/// Has the message name of `query`, but its `reply_to` has another type.
 struct forged_query {
   static constexpr std::string_view message_name = "across.query";
   actor_ref<std::string> reply_to;
 };
+/// Is never passed to `make_decodable`, so no node can decode it.
 struct unheard_of {
   static constexpr std::string_view message_name = "across.unheard_of";
 };
@@ -75,7 +77,7 @@ class counting_streams final : public ice_streams {
   mutable int request_count{0};
 };
 
-/// Registers the types, as a service key would. Instantiating `make_decodable` is enough; no call is needed.
+/// Lets this process decode these types, as a `service_key` would. It is enough to instantiate `make_decodable`.
 [[maybe_unused]] void never_called() {
   make_decodable<account_message>();
   make_decodable<parcel>();
@@ -183,7 +185,7 @@ TEST_F(two_nodes, send_refs_that_can_be_told_watched_and_compared) {
             if (message.index() == 0) self.watch(target);
             *has_terminated = message.index() == 1;
           })
-      .tell(0);
+      .tell(0);  // any int makes this actor watch `target`
   executor_->run();
   a_.system.stop(sender.ref());
   EXPECT_TRUE(run_until([&] { return *has_terminated; }));
@@ -212,7 +214,7 @@ TEST_F(two_nodes, do_not_send_unsendable_messages) {
 
 TEST_F(two_nodes, drop_malformed_messages_and_notify_the_sender) {
   const auto account = start_account();
-  remote_to<forged>(account).tell({""});  // is decoded as a `credit`, but is too short for its `amount`
+  remote_to<forged>(account).tell({""});  // node B reads it as a `credit`, and finds too few bytes for `amount`
   ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 1; }));
   remote_to<unheard_of>(account).tell({});
   ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 2; }));

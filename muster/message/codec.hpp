@@ -16,11 +16,12 @@ namespace muster {
 ///       static money read(muster::message::reader& from) { return money{from.u64()}; }
 ///     };
 ///
-/// `read` must not block, because it runs in the cluster node's actor, which also answers other nodes' pings.
+/// `read` must not block, because it runs in the actor that also answers the pings of other nodes.
 ///
-/// `read` rejects invalid input with `from.set_failed()`, and may then return any value. Bytes that it leaves unread
-/// are skipped, so a later build can append fields; `from.at_end()` is false if more fields follow. For members that
-/// are already serialisable, use `message::write(into, member)` and `message::read<Member>(from)`.
+/// To reject invalid input, `read` calls `from.set_failed()` and returns any value. Bytes that `read` leaves unread are
+/// skipped, so a later version of your program can append fields. That version checks `from.at_end()` before it reads
+/// a new field, because older senders omit the field. For members that are already serialisable, use
+/// `message::write(into, member)` and `message::read<Member>(from)`.
 template <typename T>
 struct codec;
 
@@ -32,7 +33,7 @@ concept has_codec = requires {
   sizeof(codec<T>);
 };
 
-/// The functions that a specialisation must have.
+/// True if `codec<T>` has the required functions `write` and `read`.
 template <typename T>
 concept valid_codec = requires(const T& value, writer& into, reader& from) {
   codec<T>::write(value, into);

@@ -10,19 +10,20 @@
 
 namespace muster::message {
 
-/// An enum with a fixed underlying type; it can hold every value of that type. `E{0}` compiles only for such enums.
+/// An enum with a fixed underlying type, such as `enum E : int`. `E{0}` compiles only for such enums.
 template <typename E>
 concept has_fixed_type = std::is_enum_v<E> && requires {
   E{0};
 };
-/// An enum with `operator|`, whose values need not be enumerators.
+/// An enum of flags, recognised by its `operator|`. A combination of flags need not be an enumerator.
 template <typename E>
 concept bit_set = std::is_enum_v<E> && requires(E a, E b) {
   { a | b } -> std::same_as<E>;
 };
 
-/// Finds the enumerators of E among the 256 values from `first` on, at compile time. The compiler prints an enumerator
-/// as a name in `__PRETTY_FUNCTION__`, and any other value as a number with a cast.
+/// Finds the enumerators of E at compile time, by scanning the 256 values that start at `first`. It passes them as
+/// template arguments to a function and parses that function's `__PRETTY_FUNCTION__`. There the compiler prints an
+/// enumerator as a name, and any other value as a number with a cast.
 template <typename E>
 class enumerators {
  public:
@@ -30,8 +31,8 @@ class enumerators {
   static constexpr std::size_t count = 256;
   static constexpr std::int64_t first = std::is_signed_v<number> ? (sizeof(number) == 1 ? -128 : -16) : 0;
 
-  /// True if the value is valid for E. Besides enumerators, this accepts any value of a bit set. For an enum with a
-  /// fixed underlying type it also accepts values outside the scanned range, and all values if there is no enumerator.
+  /// True if `value` is an enumerator of E, or if E is a `bit_set`. An enum with a fixed underlying type also accepts
+  /// all values outside the scanned range. If the scan finds no enumerator, such an enum accepts every value.
   [[nodiscard]] static constexpr bool contains(std::int64_t value) noexcept {
     if constexpr (bit_set<E>) {
       return true;
@@ -52,7 +53,7 @@ class enumerators {
     return __PRETTY_FUNCTION__;
   }
 
-  // These values may be out of range for an enum without a fixed underlying type. Only their spelling is used.
+  // The casts below may exceed the range of an enum without a fixed underlying type. The results are only printed.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
 #ifdef __clang__
@@ -81,7 +82,8 @@ class enumerators {
     std::string_view rest = signature_for_range(std::make_index_sequence<count>{});
     constexpr std::string_view marker = "Values = ";
     rest.remove_prefix(rest.find(marker) + marker.size() + 1);  // + 1: the opening bracket
-    // Split the list at commas. A comma inside brackets is part of a qualified name, so it does not count.
+    // `rest` now begins like "color::red, (color)1, ...". Split it at commas. A comma inside brackets belongs to a
+    // qualified name, as in "box<int, int>::red", so it does not count.
     std::size_t index = 0;
     std::size_t begin = 0;
     int depth = 0;
@@ -92,7 +94,7 @@ class enumerators {
         out.is_enumerator[index] = is_name(rest.substr(begin, i - begin));
         out.has_any = out.has_any || out.is_enumerator[index];
         ++index;
-        begin = i + 2;
+        begin = i + 2;  // skips ", "
       } else if (c == '<' || c == '(' || c == '{') {
         ++depth;
       } else if (c == '>' || c == ')' || c == '}') {

@@ -1,4 +1,5 @@
-// Tests messages between nodes of different builds, where the later build has added members at the end of an aggregate.
+// Tests messages between two builds of a program. The later build (namespace `after`) has added members at the end of
+// the aggregates of the earlier build (namespace `before`).
 
 #include <gtest/gtest.h>
 
@@ -87,7 +88,7 @@ TEST(message_of_a_later_build, with_an_unknown_content_version_is_rejected) {
 TEST(message_of_an_earlier_build, is_rejected_if_it_ends_within_a_member) {
   bytes content = content_of(before::order{"ann", {}, 7});
   content.pop_back();
-  --content[1];  // reduce the encoded size of the aggregate to match
+  --content[1];  // this byte is the size of the aggregate, which is now one byte shorter
   EXPECT_FALSE(message_of<after::order>(content));
 }
 

@@ -19,8 +19,8 @@ class ice_streams {
   ice_streams& operator=(const ice_streams&) = delete;
   virtual ~ice_streams() = default;
 
-  /// Returns a stream over `content` in encoding 1.1, or null if no communicator is available. The bytes and this
-  /// object must outlive the stream. Any thread may call it.
+  /// Returns a stream over `content` in Ice's encoding 1.1, or null if no communicator is available. The bytes and this
+  /// object must outlive the stream. Any thread may call this function.
   [[nodiscard]] virtual std::unique_ptr<Ice::InputStream> make_stream(byte_view content) const = 0;
 };
 

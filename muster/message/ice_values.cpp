@@ -25,30 +25,30 @@ constexpr std::size_t endpoint_memory_bytes = 512;
 constexpr std::size_t endpoint_bytes_min = 8;
 constexpr std::uint32_t encapsulation_bytes_min = 6;
 
-/// The most memory that Ice uses for each encoded byte of structs, sequences and dictionaries. A dictionary from
-/// strings to sequences comes close to this limit.
+/// An upper estimate of the memory that Ice uses for each encoded byte of structs, sequences and dictionaries. A
+/// dictionary from strings to sequences needs almost this much.
 constexpr std::size_t memory_bytes_per_input_byte = 64;
-/// The memory of one instance, with Ice's bookkeeping. On the wire an instance can be as small as three bytes.
+/// The estimated memory of a class instance, including Ice's bookkeeping. On the wire it may take only three bytes.
 constexpr std::size_t instance_memory_bytes = 1024;
-/// The most class instances that one call of `read_graph` reads. This limits recursion in two places that
-/// Ice.ClassGraphDepthMax does not cover: destroying a long chain of instances, and reading the instances that skipped
-/// slices refer to.
+/// The most class instances that one call of `read_graph` reads. This limits two recursions that Ice.ClassGraphDepthMax
+/// does not cover. One is the destruction of a long chain of instances. The other happens when Ice skips the slice of
+/// an unknown class: Ice still reads the instances that the slice refers to.
 constexpr std::size_t instances_max = 5'000;
 
 struct too_many_instances final : std::exception {
   [[nodiscard]] const char* what() const noexcept override { return "too many instances"; }
 };
 
-/// Counts instances. Before Ice creates an instance or skips a slice, it asks this manager for a factory. The factory
-/// that it gets creates nothing, so Ice falls back to the generated factories.
+/// Counts instances. Before Ice creates an instance or skips a slice, it asks this manager for a factory. The returned
+/// factory only counts and creates nothing, so Ice falls back to the factories that slice2cpp has generated.
 class instance_counter final : public Ice::ValueFactoryManager {
  public:
   explicit instance_counter(reader& from) : from_{from} {}
 
   void add(Ice::ValueFactory, const std::string&) override {}
   [[nodiscard]] Ice::ValueFactory find(const std::string& id) const noexcept override {
-    // `count` may throw, but `find` must not. So the returned factory does the counting. Only the default factory
-    // (empty id) is provided: Ice asks for it after it has found none for the type's id.
+    // `count` may throw, but `find` must not. So the returned factory does the counting. Ice first asks with the
+    // type id of the class, and then with an empty id for the default factory. Answer only the second request.
     if (!id.empty()) return {};
     return [this](const std::string&) {
       count();
@@ -72,28 +72,28 @@ class instance_counter final : public Ice::ValueFactoryManager {
   mutable std::size_t charged_count_{0};
 };
 
-/// Returns an upper bound on the number of class instances in `content` that have an indirection table but no type
-/// name. Ice recurses into such an instance before it asks for a factory, so `instance_counter` would count the
-/// instance too late. This function searches for the byte pattern of such instances. Other bytes can match the pattern
-/// by chance, but too rarely to affect a real message.
+/// Returns an upper bound on the number of class instances in `content` that have no type name but have an indirection
+/// table (Ice's list of the instances that a slice refers to). Ice reads such a table recursively before it asks for a
+/// factory, so `instance_counter` cannot limit that recursion. This function searches for the byte pattern of such
+/// instances. Other bytes can match the pattern by chance, but too rarely to affect a real message.
 std::size_t count_nameless_instances(byte_view content) noexcept {
-  constexpr unsigned with_table_and_size = 0x18;
-  constexpr unsigned type_id_mask = 3;  // mask for the kind of type id: none, string, index or compact id
+  constexpr unsigned table_and_size_flags = 0x18;
+  constexpr unsigned type_id_mask = 3;  // the kind of type id: 0 none, 1 string, 2 index, 3 compact id
   std::size_t out = 0;
   for (std::size_t offset = 1; offset < content.size(); ++offset) {
     const unsigned flags = content[offset];
-    // An instance begins with the marker 1. In an indirection table Ice also accepts 0. An instance with a compact id
-    // (3) is counted by the compact id resolver in `read_graph`.
-    if (content[offset - 1] > 1 || (flags & with_table_and_size) != with_table_and_size ||
+    // An instance begins with the byte 1 and then its flags. Inside an indirection table Ice also accepts 0 instead
+    // of 1. Ignore instances with a compact id, because the compact id resolver in `read_graph` counts them.
+    if (content[offset - 1] > 1 || (flags & table_and_size_flags) != table_and_size_flags ||
         (flags & type_id_mask) == 3) {
       continue;
     }
     byte_view rest = content.subspan(offset + 1);
     if ((flags & type_id_mask) != 0) {
       if (rest.empty()) break;
-      const bool is_long = rest.front() == 255;
+      const bool is_long = rest.front() == 255;  // Ice encodes a large size or index as 255 and four more bytes
       const std::size_t size = is_long ? 5 : 1;
-      // An instance with a type name is seen by `instance_counter`.
+      // Ignore an instance with a type name, because `instance_counter` counts it.
       if (((flags & type_id_mask) == 1 && rest.front() != 0 && !is_long) || rest.size() < size) continue;
       rest = rest.subspan(size);
     }
@@ -104,8 +104,8 @@ std::size_t count_nameless_instances(byte_view content) noexcept {
   return out;
 }
 
-/// Skips a proxy and returns false if it is null. Encoding 1.1 has: identity, facet path, mode, secure flag, protocol
-/// and encoding versions, then endpoints or an adapter id.
+/// Skips a proxy and returns false if it is null. In encoding 1.1 a proxy consists of its identity, facet path, mode,
+/// secure flag, protocol and encoding versions, and then either endpoints or an adapter id.
 bool skip_proxy(reader& from) {
   const bool has_name = !from.string().empty();
   const bool has_category = !from.string().empty();
@@ -180,7 +180,7 @@ void read_graph(reader& from, void* value, ice_read_function read) {
   const auto counter = std::make_shared<instance_counter>(from);
   const auto read_all = [&](Ice::InputStream& stream) {
     stream.setValueFactoryManager(counter);
-    // An unknown compact type id reaches only this resolver, so count here too.
+    // For an unknown compact type id, Ice calls this resolver but asks for no factory. So count here too.
     stream.setCompactIdResolver([counter](int) {
       counter->count();
       return std::string{};
@@ -198,8 +198,8 @@ void read_graph(reader& from, void* value, ice_read_function read) {
     }
   });
   if (from.failed() || !has_unknown_class) return;
-  // The unknown classes may come from a newer version of the program. Read again, skipping their slices, unless too
-  // many instances would then be counted too late to limit Ice's recursion.
+  // The unknown classes may come from a newer version of the program. So read again, and let Ice skip their slices.
+  // While Ice skips, `counter` cannot limit the recursion through instances without a type name. Check those first.
   if (count_nameless_instances(content) > instances_max) return from.set_failed();
   counter->restart();
   read_with_ice(from, content, read_all);

@@ -37,7 +37,7 @@ template <typename Base, typename T>
   }
 }
 
-/// True for `std::shared_ptr<XPrx>` of any interface.
+/// True for `std::shared_ptr<XPrx>` where X is a Slice interface.
 template <typename T>
 inline constexpr bool is_proxy = false;
 template <typename T>
@@ -51,8 +51,8 @@ inline constexpr bool is_instance<std::shared_ptr<T>> = is_derived_from<Ice::Val
 using ice_write_function = void (*)(Ice::OutputStream& into, const void* value);
 using ice_read_function = void (*)(Ice::InputStream& from, void* value);
 
-/// Calls `write` with a stream in encoding 1.1 and the sliced format, and appends the bytes. Marks the writer as failed
-/// if `write` throws.
+/// Calls `write` with an Ice stream that uses encoding 1.1 and the sliced format, then appends the stream's bytes to
+/// `into`. Marks `into` as failed if `write` throws.
 void write_with_ice(writer& into, const void* value, ice_write_function write);
 
 /// Checks a proxy's length and endpoints, then lets Ice read it. For a null proxy it leaves `value` unchanged and does
@@ -61,8 +61,8 @@ void read_proxy(reader& from, void* value, ice_read_function read);
 
 /// Reads a graph of instances from all remaining bytes of `from`, and ignores any bytes after the graph. If the graph
 /// has classes that this program does not know, `read` is called a second time, with a stream that skips their slices.
-/// Fails if the instances are too many, too deeply nested, or need far more memory than their encoded size.
-/// docs/protocols/messages.md has the limits.
+/// Marks `from` as failed if the instances are too many, are nested too deeply, or need far more memory than their
+/// encoded size. docs/protocols/messages.md has the limits.
 void read_graph(reader& from, void* value, ice_read_function read);
 
 }  // namespace muster::message

@@ -28,9 +28,9 @@ bool is_in_unnamed_namespace(std::string_view cpp_name) {
 void add_inbound(const inbound_type& entry) {
   const auto registered =
       inbound_table().with([&](auto& types) { return types.emplace(entry.name, entry).first->second; });
-  // A shared library and its program may both register one type, with different function pointers. So compare the C++
-  // names. Different types in the unnamed namespaces of two source files can have the same C++ name, so for such types
-  // compare the function pointers too.
+  // Compare the C++ names, because a program and a shared library may register the same type with different function
+  // pointers. For a type in an unnamed namespace, compare the function pointers too, because another source file may
+  // have a different type with the same C++ name.
   const bool is_same =
       registered.cpp_name == entry.cpp_name &&
       (registered.decode_and_deliver == entry.decode_and_deliver || !is_in_unnamed_namespace(entry.cpp_name));
@@ -54,8 +54,8 @@ std::shared_ptr<const cluster::inbound_codecs> inbound_messages(std::shared_ptr<
   out->set_fallback([streams = std::move(streams)](std::string_view name) -> cluster::inbound_codecs::decoder {
     const inbound_type* const entry = find_inbound(name);
     if (entry == nullptr) return {};
-    // A decoder is made for each message. It captures only two raw pointers, so that it needs no allocation. The
-    // enclosing lambda keeps the streams alive.
+    // This code runs for each message. The decoder captures only two raw pointers, so that `std::function` need not
+    // allocate. The enclosing lambda keeps `streams` alive.
     return [decode = entry->decode_and_deliver, stream_source = streams.get()](
                const actor_system& system, const actor_address& to, byte_view content) {
       return decode(system, to, content, stream_source);

@@ -17,12 +17,11 @@ namespace muster::cluster {
 class inbound_codecs;
 }
 
-/// The process-wide table of message types that can be decoded. It is filled before `main` with the message type of
-/// every service key in the program, and with the message type of every actor ref that a serialised message can
-/// contain.
+/// The process-wide table of message types that can be decoded. It is filled before `main`. It contains the T of every
+/// `service_key<T>` in the program, and the M of every `actor_ref<M>` that a serialised message can contain.
 namespace muster::message {
 
-/// Decodes and delivers one message type. `decode_and_deliver` returns nullopt on success, or else why it failed.
+/// The table's entry for one message type. `decode_and_deliver` returns nullopt on success, or else why it failed.
 struct inbound_type {
   std::string_view name;
   std::string_view cpp_name;
@@ -30,14 +29,14 @@ struct inbound_type {
                                                                  byte_view content, const ice_streams* streams);
 };
 
-/// Adds a type to the table. Any thread may call it, and adding a type twice is harmless. Aborts if two different types
-/// have the same name, because one would be decoded as the other.
+/// Adds a type to the table, from any thread. Adding a type twice is harmless. Aborts if two different types have the
+/// same name, because one would be decoded as the other.
 void add_inbound(const inbound_type& entry);
 /// Returns null if the table has no type with this name.
 [[nodiscard]] const inbound_type* find_inbound(std::string_view name);
 
-/// Returns codecs for `cluster::attachment` that cover the whole table, including types added later. If `streams` is
-/// null, messages that hold a proxy or a Slice class instance cannot be decoded.
+/// Returns the decoders that a cluster node needs. They decode every type in the table, including types added later.
+/// If `streams` is null, messages that hold an Ice proxy or a Slice class instance cannot be decoded.
 [[nodiscard]] std::shared_ptr<const cluster::inbound_codecs> inbound_messages(
     std::shared_ptr<const ice_streams> streams = {});
 
@@ -51,8 +50,8 @@ template <sendable A>
                                                      : cluster::delivery_failure::stopped;
   }
   reader from{content, &system, streams};
-  // Decode even for a stopped actor. If the message holds the `reply_to` of an ask, destroying the decoded ref tells
-  // the asker that no answer will come.
+  // Decode even for a stopped actor, because the message may hold the `reply_to` ref of an `ask`. When that ref is
+  // destroyed unanswered, it tells the asker that no answer will come.
   std::optional<A> message = content_codec<A>::read(from);
   if (target->is_stopped()) return cluster::delivery_failure::stopped;
   if (!message) return cluster::delivery_failure::undecodable;
@@ -63,20 +62,22 @@ template <sendable A>
   return std::nullopt;
 }
 
-/// `decode_and_deliver` without streams, for `cluster::inbound_codecs::add`.
+/// Calls `decode_and_deliver` without Ice streams. It has the signature that `cluster::inbound_codecs::add` expects.
 template <sendable A>
 [[nodiscard]] std::optional<cluster::delivery_failure> deliver(const actor_system& system, const actor_address& to,
                                                                byte_view content) {
   return decode_and_deliver<A>(system, to, content, nullptr);
 }
 
-/// Any use of `is_registered` adds the type to the table during static initialisation.
+/// If the program uses `is_registered` anywhere, its initialiser adds A to the table during static initialisation.
 template <sendable A>
 struct inbound_registration {
   static inline const bool is_registered =
       (add_inbound({message_name<A>, actor_kernel::compiler_name<A>(), &decode_and_deliver<A>}), true);
 };
 
+/// Adds M to the table if M is sendable. For a variant it adds each sendable alternative. It is enough to instantiate
+/// this function; no call is needed.
 template <typename M>
 void make_decodable() noexcept {
   const auto add_type = []<typename A>(std::type_identity<A>) {

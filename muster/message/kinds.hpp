@@ -22,11 +22,11 @@
 namespace muster::message {
 
 enum class kind : std::uint8_t {
-  none,          ///< cannot be written
+  none,          ///< cannot be serialised
   custom_codec,  ///< has a specialisation of `muster::codec`
   boolean,
   number,  ///< an integer
-  real,
+  real,    ///< a float or a double
   enumerator,
   text,
   duration,
@@ -38,11 +38,11 @@ enum class kind : std::uint8_t {
   sequence,
   map,
   set,
-  strong,
+  strong,  ///< a `muster::strong`: a distinct type that wraps one value
   actor_ref,
   any_ref,
   slice,  ///< a Slice struct that can be serialised member by member
-  proxy,
+  proxy,  ///< an Ice proxy
   graph,  ///< a Slice class instance, or a Slice struct with a member that only Ice can write
   aggregate,
 };
@@ -82,7 +82,7 @@ template <typename T>
 concept slice_struct = requires(const T& value) {
   value.ice_tuple();
 };
-/// A Slice class or exception. A class can be sent only through a shared pointer.
+/// A Slice class or exception. Neither can be sent by value, but a shared pointer to a class instance can be sent.
 template <typename T>
 concept slice_class = requires {
   T::ice_staticId();
@@ -170,7 +170,7 @@ template <typename T>
   }(std::type_identity<std::decay_t<decltype(std::declval<const T&>().ice_tuple())>>{});
 }
 
-/// Where a value is: directly in a message, or inside a Slice struct. Inside a Slice struct it uses Ice's encoding.
+/// Values inside a Slice struct use the encoding `slice`, which is exactly Ice's. All other values use `message`.
 enum class encoding : std::uint8_t { message, slice };
 
 /// A lower bound on the encoded size of a T. It can be zero, for example for an empty array.
@@ -199,8 +199,8 @@ template <encoding Encoding, typename T>
   }
 }
 
-/// True if T can be serialised. `Parents` are the enclosing types. They end the recursion for a type that contains
-/// itself, such as a tree.
+/// True if T can be serialised. `Parents` are the types that enclose T. If T is among them, it contains itself, as a
+/// tree does, and the recursion stops.
 template <typename T, typename... Parents>
 [[nodiscard]] consteval bool is_serialisable() {
   if constexpr ((std::same_as<T, Parents> || ...)) {
@@ -221,7 +221,8 @@ template <typename T, typename... Parents>
     } else if constexpr (value_kind == kind::optional || value_kind == kind::strong) {
       return is_serialisable<typename T::value_type, T, Parents...>();
     } else if constexpr (value_kind == kind::array || value_kind == kind::sequence || value_kind == kind::set) {
-      // An item must take at least one byte, so that the input's size limits a forged count. An array has no count.
+      // An item must take at least one byte, so that a reader can reject an item count that exceeds the input's size.
+      // An array is exempt, because its count is not sent.
       return is_serialisable<typename T::value_type, T, Parents...>() &&
              (value_kind == kind::array || bytes_min<encoding::message, typename T::value_type>() != 0);
     } else if constexpr (value_kind == kind::map) {

@@ -14,7 +14,7 @@
 namespace muster::message::testing {
 namespace {
 
-std::size_t allocated_bytes = 0;  // by the containers of this test
+std::size_t allocated_bytes = 0;  // the total of all `counting_allocator`s
 
 template <typename T>
 struct counting_allocator {
@@ -43,7 +43,7 @@ struct large_containers {
 
 TEST(malformed_content, with_a_forged_count_is_rejected_before_allocating) {
   allocated_bytes = 0;
-  // 2^31 - 1 numbers of 8 bytes in a message of 10 bytes.
+  // This message of 10 bytes claims that `longs` has 2^31 - 1 items.
   EXPECT_FALSE(message_of<large_containers>(from_hex("01 08 ff ff ff ff 7f 01 02 03")));
   EXPECT_EQ(allocated_bytes, 0U);
 }
@@ -52,9 +52,9 @@ TEST(malformed_content, with_many_empty_items_uses_memory_in_proportion_to_its_s
   writer body;
   {
     const writer::block scope{body};
-    body.size(0);  // writes the count of `longs`
-    body.size(1'000'000);
-    for (int i = 0; i < 1'000'000; ++i) body.u8(0);  // an empty block, which is read as a `large` of 1 KiB
+    body.size(0);                                    // writes the count of `longs`
+    body.size(1'000'000);                            // writes the count of `larges`
+    for (int i = 0; i < 1'000'000; ++i) body.u8(0);  // an empty `large`: 1 byte here, but 1 KiB in memory
   }
   bytes content{content_version};
   content.insert(content.end(), body.written().begin(), body.written().end());
@@ -78,7 +78,7 @@ struct constrained {
 };
 
 /// Encodes a valid message, then sets the byte at `offset` to `value`.
-bytes constrained_content(std::size_t offset, std::uint8_t value) {
+bytes with_byte(std::size_t offset, std::uint8_t value) {
   // Offsets: 0 version, 1 block size, 2 `flag`, 3 `paint`, 4 `variant`, 9 `optional`, 10 `plain`, 14 `handle`,
   // 22 `rights`, 24 `map`, 29 `set`.
   bytes content = content_of(constrained{true, colour::blue, 5, {}, two, {}, {}, {{1, 1}, {2, 2}}, {{1, 2}}});
@@ -87,20 +87,20 @@ bytes constrained_content(std::size_t offset, std::uint8_t value) {
 }
 
 TEST(malformed_content, with_invalid_values_is_rejected) {
-  EXPECT_TRUE(message_of<constrained>(constrained_content(2, 1)));
-  EXPECT_FALSE(message_of<constrained>(constrained_content(2, 2))) << "a bool must be 0 or 1";
-  EXPECT_TRUE(message_of<constrained>(constrained_content(3, 3)));
-  EXPECT_FALSE(message_of<constrained>(constrained_content(3, 1))) << "between the enumerators";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(3, 5))) << "beyond the enumerators";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(4, 2))) << "no such alternative";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(9, 7))) << "the flag of an optional must be 0 or 1";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(10, 3)))
+  EXPECT_TRUE(message_of<constrained>(with_byte(/*offset=*/2, 1)));
+  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/2, 2))) << "a bool must be 0 or 1";
+  EXPECT_TRUE(message_of<constrained>(with_byte(/*offset=*/3, 3)));
+  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/3, 1))) << "between the enumerators";
+  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/3, 5))) << "beyond the enumerators";
+  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/4, 2))) << "no such alternative";
+  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/9, 7))) << "the flag of an optional must be 0 or 1";
+  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/10, 3)))
       << "beyond the enumerators of an enum without a fixed type";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(13, 0xff))) << "far beyond the enumerators";
-  EXPECT_TRUE(message_of<constrained>(constrained_content(14, 77))) << "an enum without enumerators is a number";
-  EXPECT_TRUE(message_of<constrained>(constrained_content(22, 7))) << "a bit set may have any value";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(27, 1))) << "duplicate key in a map";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(31, 1))) << "duplicate item in a set";
+  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/13, 0xff))) << "far beyond the enumerators";
+  EXPECT_TRUE(message_of<constrained>(with_byte(/*offset=*/14, 77))) << "an enum without enumerators is a number";
+  EXPECT_TRUE(message_of<constrained>(with_byte(/*offset=*/22, 7))) << "a bit set may have any value";
+  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/27, 1))) << "duplicate key in a map";
+  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/31, 1))) << "duplicate item in a set";
 }
 
 TEST(malformed_content, with_a_size_that_ice_would_not_write_is_rejected) {
@@ -119,8 +119,9 @@ TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
     for (tree* node = &out.root; levels != 0; --levels) node = &node->branches.emplace_back();
     return out;
   };
+  // `deep` and its `root` already take two levels.
   EXPECT_TRUE(message_of<deep>(content_of(nested(nesting_max - 2))));
-  // The writer fails, and writes content that every reader rejects.
+  // Beyond the limit the writer fails, and writes bytes that every reader rejects.
   EXPECT_EQ(hex(content_of(nested(nesting_max))), "00") << "the invalid version 0";
   EXPECT_FALSE(message_of<deep>(content_of(nested(nesting_max))));
 
@@ -132,9 +133,9 @@ TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
       content.insert(content.begin(), prefix.written().begin(), prefix.written().end());
       return content;
     };
-    bytes content = block_of({0, 0});  // no name, no branches
+    bytes content = block_of({0, 0});  // a `tree` with an empty name and no branches
     for (; levels != 0; --levels) {
-      content.insert(content.begin(), {0, 1});  // no name, one branch
+      content.insert(content.begin(), {0, 1});  // a `tree` with an empty name and one branch
       content = block_of(std::move(content));
     }
     content = block_of(std::move(content));
@@ -155,7 +156,7 @@ TEST(malformed_content, truncated_at_any_byte_is_rejected) {
   const bytes content = content_of(message);
   ASSERT_TRUE(message_of<sample>(content));
   for (std::size_t size = 0; size < content.size(); ++size) {
-    // An exact-size copy, so that a sanitizer detects a read past the end.
+    // Copy the bytes into a buffer of exactly this size, so that a sanitizer detects a read past the end.
     const bytes truncated(content.begin(), content.begin() + static_cast<std::ptrdiff_t>(size));
     ASSERT_FALSE(message_of<sample>(truncated)) << size;
   }

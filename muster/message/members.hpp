@@ -18,8 +18,8 @@ struct any_base_of {
   requires(std::is_base_of_v<Base, T> && !std::same_as<Base, T>) operator Base() const;
 };
 
-/// These two convert to any member type; `any_rvalue` is for move-only aggregates. `index` is never read: it lets a
-/// pack of indices expand to one initialiser each.
+/// `any_lvalue` and `any_rvalue` convert to any type, so they can initialise any member. `any_rvalue` is for move-only
+/// aggregates. `index` is never read: it exists so that `is_initializable` can write `Initializer{Indices}...`.
 struct any_lvalue {
   std::size_t index;
   template <typename Member>
@@ -31,8 +31,8 @@ struct any_rvalue {
   operator Member() const noexcept;
 };
 
-/// An aggregate without base classes, so its members can be enumerated. The concept cannot detect members that are C
-/// arrays; such a type causes a compile error later.
+/// An aggregate whose members Boost.PFR can enumerate, that is, one without base classes. An aggregate that contains a
+/// C array also satisfies this concept, but causes a compile error later.
 template <typename T>
 concept plain_aggregate = std::is_class_v<T> && std::is_aggregate_v<T> && !std::is_polymorphic_v<T> &&
                           std::default_initializable<T> && std::movable<T> && !requires {
@@ -48,6 +48,7 @@ template <typename T, typename Initializer, std::size_t... Indices>
   return requires { T{Initializer{Indices}...}; };
 }
 
+/// Counts the members of T by finding the longest list of initialisers that T accepts.
 template <typename T, typename Initializer, std::size_t Count = 0>
 [[nodiscard]] consteval std::size_t count() {
   if constexpr (Count < members_max && is_initializable<T, Initializer>(std::make_index_sequence<Count + 1>{})) {

@@ -46,7 +46,7 @@ float reader::f32() noexcept { return std::bit_cast<float>(u32()); }
 double reader::f64() noexcept { return std::bit_cast<double>(u64()); }
 
 std::size_t reader::size() noexcept {
-  constexpr std::uint8_t long_size = 255;
+  constexpr std::uint8_t long_size = 255;  // as a first byte, it means that the size follows in four bytes
   const std::uint8_t first = u8();
   if (first != long_size) return first;
   const std::uint32_t value = u32();
@@ -79,14 +79,14 @@ std::string_view reader::string() noexcept {
 
 reader::block::block(reader& from) noexcept : from_{from} {
   const byte_view content = from.raw(from.size());
-  after_ = from.rest_;
+  bytes_after_block_ = from.rest_;
   from.rest_ = content;
   if (++from.depth_ > nesting_max) from.set_failed();
 }
 
 reader::block::~block() {
   --from_.depth_;
-  if (!from_.failed_) from_.rest_ = after_;
+  if (!from_.failed_) from_.rest_ = bytes_after_block_;
 }
 
 bool read_content(reader& from, void* value, void (*read)(reader& from, void* value)) noexcept {

@@ -15,8 +15,8 @@ namespace muster::message {
 class ice_streams;
 
 /// Reads the output of a `writer`, and is safe for any input. After one read fails, the reader is at its end and
-/// returns empty values, so a caller can read a whole value and check once. Memory is allocated only for items that
-/// have been read, within a budget proportional to the input.
+/// returns empty values, so a caller can read a whole value and check `failed()` once. The reader also has a memory
+/// budget, proportional to the input's size. Code that fills a container charges each item to that budget.
 class reader {
  public:
   /// The memory budget is `memory_factor_max` bytes per input byte, plus `memory_bytes_min`. The budget is needed
@@ -24,8 +24,7 @@ class reader {
   static constexpr std::size_t memory_factor_max = 256;
   static constexpr std::size_t memory_bytes_min = 65'536;
 
-  /// Reading actor refs needs `system`, and reading Ice proxies or Slice class instances needs `streams`. Without them
-  /// those reads fail.
+  /// Reading an actor ref fails without `system`. Reading an Ice proxy or Slice class instance fails without `streams`.
   explicit reader(byte_view input, const actor_system* system = nullptr, const ice_streams* streams = nullptr) noexcept
       : rest_{input},
         memory_left_{input.size() * memory_factor_max + memory_bytes_min},
@@ -47,14 +46,14 @@ class reader {
   /// Reads a count of items. Fails if the remaining input is too short for that many items of `item_bytes_min` bytes
   /// each. `item_bytes_min` must be above 0.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min) noexcept;
-  /// Charges an item to the memory budget, and fails if the budget is exceeded.
+  /// Charges the memory budget for an item that the caller is about to store. Fails if the budget is exceeded.
   void keep(std::size_t item_memory_bytes) noexcept;
-  /// These two return views into the input.
+  /// `string` and `raw` return views into the input.
   [[nodiscard]] std::string_view string() noexcept;
   [[nodiscard]] byte_view raw(std::size_t byte_count) noexcept;
 
-  /// Limits the reader to a length-prefixed block. The destructor skips any unread bytes, such as fields that a later
-  /// build of the program has added.
+  /// Reads a length, and limits the reader to that many bytes while this object lives. The destructor skips any unread
+  /// bytes of the block, such as fields that a later version of the program has added.
   class block {
    public:
     explicit block(reader& from) noexcept;
@@ -64,10 +63,10 @@ class reader {
 
    private:
     reader& from_;
-    byte_view after_;
+    byte_view bytes_after_block_;
   };
 
-  /// True at the end of the input or of the current block. Use it to detect fields that an earlier build did not write.
+  /// True at the end of the input or of the current block. Use it to detect fields that an older sender did not write.
   [[nodiscard]] bool at_end() const noexcept { return rest_.empty(); }
   /// The unread bytes of the input or of the current block.
   [[nodiscard]] byte_view rest() const noexcept { return rest_; }
@@ -88,8 +87,8 @@ class reader {
   bool failed_{false};
 };
 
-/// Reads the whole content of a message. Returns false if the format version in its first byte is unknown, if `read`
-/// fails or throws, or if bytes remain. The caller must then discard `value`.
+/// Reads a whole message: first a byte with the format version, then `value`, by calling `read`. Returns false if the
+/// version is unknown, if `read` fails or throws, or if bytes remain. The caller must then discard `value`.
 [[nodiscard]] bool read_content(reader& from, void* value, void (*read)(reader& from, void* value)) noexcept;
 
 }  // namespace muster::message

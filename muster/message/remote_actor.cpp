@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t node_name_bytes_max = 255;
 constexpr std::size_t path_bytes_max = 4096;
 
-/// A remote actor whose message type is unknown.
+/// The local stand-in for a remote actor whose message type is unknown. The stand-in accepts no messages.
 class untyped_actor final : public actor_kernel::remote_target {
  public:
   untyped_actor(const std::shared_ptr<actor_kernel::kernel_state>& system, const actor_address& target_address)

@@ -9,8 +9,8 @@
 
 namespace muster::message {
 
-/// A remote actor that accepts M. Messages that are not `sendable` become dead letters with the reason `unsendable`.
-/// Refs to it can be compared, printed and watched even if M is not `sendable`.
+/// The local stand-in for a remote actor that accepts messages of type M. Refs to it can be compared, printed and
+/// watched even if M is not `sendable`. A message that is not `sendable` becomes an `unsendable` dead letter.
 template <typename M>
 class remote_actor final : public actor_kernel::remote_target {
  public:
@@ -48,9 +48,9 @@ template <typename M>
   return actor_kernel::refs::typed<M>(target, &remote_actor<M>::template accept<M>);
 }
 
-/// Reads the address of a ref. A null ref has an empty path.
+/// Reads the address of an actor ref. The address has an empty path if the ref is null or the input is invalid.
 [[nodiscard]] actor_address read_address(reader& from);
-/// Returns the reader's actor system. If it has none, marks the reader as failed and returns null.
+/// Returns the reader's actor system. If there is none, marks the reader as failed and returns null.
 [[nodiscard]] const actor_system* system_of(reader& from) noexcept;
 
 template <typename M>
@@ -60,7 +60,7 @@ actor_ref<M> read_ref(reader& from) {
   const actor_system* const system = system_of(from);
   if (system == nullptr) return {};
   if (address.node != system->node()) return remote_ref_of<M>(system->kernel(), address);
-  // A local actor. The message is invalid if that actor does not accept M.
+  // The ref points to an actor on this node. If that actor does not accept M, reject the message that holds the ref.
   auto resolved = system->resolve<M>(address);
   if (resolved) return *std::move(resolved);
   from.set_failed();

@@ -13,24 +13,25 @@ namespace muster::message {
 namespace required_detail {
 
 template <typename T>
-struct sample {
+struct holder {
   const T value;
 };
-/// A variable that is never defined. Only the addresses of its members are used, to name them in errors.
+/// This variable is never defined, because only the addresses of its members are needed. When such an address is a
+/// template argument, the compiler's error shows the member's name.
 template <typename T>
-extern const sample<T> sample_of;
+extern const holder<T> undefined_holder;
 
 #if defined(__clang__) && __clang_major__ < 18
 /// Clang before version 18 cannot print the member's name, so the error shows its index, from 0.
 template <typename T, std::size_t Index>
-inline constexpr std::size_t member = Index;
+inline constexpr std::size_t label = Index;
 #else
 template <typename T, std::size_t Index>
-inline constexpr auto member =
-    &boost::pfr::detail::sequence_tuple::get<Index>(members_of(sample_of<std::remove_const_t<T>>.value));
+inline constexpr auto label =
+    &boost::pfr::detail::sequence_tuple::get<Index>(members_of(undefined_holder<std::remove_const_t<T>>.value));
 #endif
 
-/// The compiler's error prints the template arguments: the message, the member and its type.
+/// Instantiating this always fails. The error shows the template arguments: the message type, the member and its type.
 template <typename Message, auto Member, typename Type>
 struct member_that_cannot_be_sent {
   static_assert(
@@ -44,7 +45,7 @@ constexpr void check_members() {
   [&]<std::size_t... Indices>(std::index_sequence<Indices...>) {
     const auto check = []<std::size_t Index>(std::integral_constant<std::size_t, Index>) {
       using type = member_type<Index, T>;
-      if constexpr (!is_serialisable<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, member<T, Index>, type>);
+      if constexpr (!is_serialisable<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, label<T, Index>, type>);
     };
     (check(std::integral_constant<std::size_t, Indices>{}), ...);
   }

@@ -22,16 +22,16 @@ inline constexpr bool is_sendable<std::variant<Alternatives...>> = (is_sendable<
 
 }  // namespace message
 
-/// True if T can be sent to other nodes: it has a `message_name`, and serialisable members or a `codec`. A variant is
-/// sendable if all its alternatives are. Check this with a `static_assert` beside your type. Otherwise you notice a
-/// mistake only at run time, when the message becomes a dead letter.
+/// True if T can be sent to other nodes. T needs a `message_name`, and either serialisable members or a `codec`. A
+/// variant is sendable if all its alternatives are. Put `static_assert(muster::sendable<T>)` beside your type.
+/// Otherwise you notice a mistake only at run time, when the message becomes a dead letter.
 template <typename T>
 concept sendable = message::is_sendable<T>;
 
 namespace message {
 
-/// The name and the serialisation of messages of type T, for `remote_ref` and `cluster::inbound_codecs`. A variant is
-/// sent as the alternative that it holds.
+/// Writes and reads messages of type T, and provides their name. It can be the `Codec` argument of `remote_ref` and of
+/// `cluster::inbound_codecs::add`. A variant is sent as the alternative that it holds.
 template <sendable T>
 struct content_codec {
   [[nodiscard]] static std::string_view name(const T&) { return message_name<T>; }

@@ -1,5 +1,5 @@
-// Slice types as messages, compared with the output of Ice's own streams. The decoding of values that need a
-// communicator is tested in muster/ice/cluster/message_streams.test.cpp.
+// Tests Slice types as messages, and compares their bytes with the output of Ice's own streams. The decoding of values
+// that need a communicator is tested in muster/ice/cluster/message_streams.test.cpp.
 
 #include <Ice/Identity.h>
 #include <Ice/InputStream.h>
@@ -45,7 +45,7 @@ bytes encode_with_ice(const T& value) {
   return out;
 }
 
-/// The expected bytes: the version, the size of the block, and then Ice's encoding of the value.
+/// Returns the bytes that the message should have: the version, a size, and then Ice's encoding of `value`.
 template <typename T>
 bytes expected_content(const T& value) {
   const bytes inner = encode_with_ice(value);
@@ -86,16 +86,18 @@ TEST(slice_struct_in_a_message, is_rejected_if_truncated_or_invalid) {
     ASSERT_FALSE(message_of<IceGrid::AdapterDescriptor>(byte_view{content}.first(size))) << size;
   }
   bytes corrupted = content_of(IceGrid::ServerDynamicInfo{"s", IceGrid::ServerState::Active, 1, true});
-  corrupted[4] = 100;
+  corrupted[4] = 100;  // the byte that encodes `Active`
   EXPECT_FALSE(message_of<IceGrid::ServerDynamicInfo>(corrupted)) << "there is no such state";
 }
 
 TEST(slice_struct_in_a_message, may_have_more_or_fewer_members_at_its_end) {
+  // Each input has the version, a size and the name "n". The second has extra bytes; the third lacks the category.
   EXPECT_EQ(message_of<Ice::Identity>(from_hex("01 03 01 6e 00")), (Ice::Identity{"n", ""}));
   EXPECT_EQ(message_of<Ice::Identity>(from_hex("01 05 01 6e 00 ff ff")), (Ice::Identity{"n", ""}));
   EXPECT_EQ(message_of<Ice::Identity>(from_hex("01 02 01 6e")), (Ice::Identity{"n", ""}));
 }
 
+/// An ordinary aggregate whose members contain Slice types.
 struct located {
   static constexpr std::string_view message_name = "test.located";
   std::vector<Ice::Identity> identities;
@@ -162,7 +164,7 @@ TEST(instance_in_a_message, is_encoded_in_ices_sliced_format) {
   EXPECT_EQ(hex(content_of(room)), hex(expected_content(room)));
   const MusterTest::House house{5, room, room, "street"};
   EXPECT_EQ(hex(content_of(house)), hex(expected_content(house)));
-  room->next.clear();
+  room->next.clear();  // breaks the cycle, which would leak
 }
 
 TEST(instance_in_a_message, is_rejected_without_a_communicator) {
@@ -170,6 +172,7 @@ TEST(instance_in_a_message, is_rejected_without_a_communicator) {
   EXPECT_FALSE(message_of<MusterTest::House>(content_of(MusterTest::House{})));
 }
 
+/// An ordinary aggregate whose members all have an equivalent in Slice.
 struct reading {
   static constexpr std::string_view message_name = "test.reading";
   bool flag{true};
@@ -190,7 +193,8 @@ TEST(aggregate_in_a_message, is_readable_by_ice_streams) {
   Ice::Byte version = 0;
   stream.read(version);
   EXPECT_EQ(version, content_version);
-  EXPECT_EQ(static_cast<std::size_t>(stream.readSize()), content.size() - 1 - 5);  // 1: version; 5: size
+  // The version takes 1 byte, and the size itself takes 5.
+  EXPECT_EQ(static_cast<std::size_t>(stream.readSize()), content.size() - 1 - 5);
   reading decoded;
   decoded = {false, 0, 0, 0, 0, 0, {}, {}, {}};
   stream.readAll(decoded.flag, decoded.small, decoded.number);
