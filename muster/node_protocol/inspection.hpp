@@ -12,9 +12,9 @@
 #include "muster/base/result.hpp"
 #include "muster/descriptor/server_plan.hpp"
 
-/// An *inspection* is an administrator's request to one process: a server, a node or a replica. It calls a facet of the
-/// process's `Ice.Admin` object, or reads one of its files. The order of the struct members and variant alternatives in
-/// this file defines the wire format.
+/// An *inspection* is an administrator's request to one process: a server, a node or a replica. The request calls a
+/// facet of the process's `Ice.Admin` object, or reads one of the process's files. The order of the struct members and
+/// variant alternatives in this file defines the wire format.
 namespace muster::node_protocol {
 
 /// This timeout is long, because a call may start an IceBox service.
@@ -28,12 +28,12 @@ struct facet_call {
   std::string operation{};
   call_mode mode{call_mode::normal};
   std::vector<descriptor::property> context{};
-  bytes parameters{};  ///< an encapsulation
+  bytes parameters{};  ///< an Ice encapsulation
 };
 
 struct facet_reply {
   bool is_ok{true};  ///< false: `results` holds a user exception
-  bytes results{};   ///< an encapsulation
+  bytes results{};   ///< an Ice encapsulation
 };
 
 enum class file_kind : std::uint8_t { standard_output, standard_error, log };
@@ -46,7 +46,7 @@ struct file_position {
   bytes preceding{};  ///< the last bytes before `offset`; if they change, the file was truncated
 };
 
-/// Ice needs up to this many bytes to encode the length of a line.
+/// The administrator receives a file's lines as Ice strings. Ice needs up to this many bytes for the length of each.
 inline constexpr std::uint32_t line_overhead_bytes = 5;
 /// The bounds of `file_read::bytes_max`. Even the smallest chunk has room for one line break or one UTF-8 character, so
 /// every read makes progress.
@@ -56,22 +56,22 @@ inline constexpr std::uint32_t chunk_bytes_max = 1U << 20U;
 struct file_read {
   file_kind kind{};
   std::string log{};  ///< for `file_kind::log`: the path, which the server's descriptor must list
-  /// Where to read. If it is not set, the answer has no text, only the position at which the `last_lines` begin.
+  /// Where to read. If it is not set, the answer has no text, and only tells where the last `last_lines` lines begin.
   std::optional<file_position> from{};
   std::int32_t last_lines{-1};  ///< negative: the whole file
-  std::uint32_t bytes_max{0};   ///< limits the size of the lines, counting `line_overhead_bytes` for each
+  std::uint32_t bytes_max{0};   ///< limits the chunk's size; each line counts as its length + `line_overhead_bytes`
 };
 
 struct file_chunk {
-  std::string text{};  ///< UTF-8; it may begin and end within a line
-  file_position next{};
+  std::string text{};    ///< UTF-8; it may begin and end within a line
+  file_position next{};  ///< where the next read begins
   bool is_at_end{false};
 };
 
 using inspection = std::variant<facet_call, file_read>;
 using inspection_result = std::variant<std::monostate, facet_reply, file_chunk>;
 
-/// Called once, on any thread. It must not block.
+/// Receives the result of an inspection. It is called once, on any thread, and must not block.
 using inspection_done = std::function<void(const result<inspection_result>&)>;
 
 }  // namespace muster::node_protocol

@@ -74,11 +74,11 @@ class message_reader {
   void get(bool& value) { value = get_bool(in_); }
   template <std::integral Integer>
   void get(Integer& value) {
-    const auto number = in_.size();
+    const auto number = in_.size();  // `size` reads a varint
     require(number <= std::numeric_limits<std::make_unsigned_t<Integer>>::max());
     value = static_cast<Integer>(number);
   }
-  // `get_enum` takes the last valid enumerator.
+  // The second argument of `get_enum` is the highest valid enumerator.
   void get(errc& code) { code = get_enum(in_, errc::unsupported); }
   void get(server_state& state) { state = get_enum(in_, server_state::destroyed); }
   void get(descriptor::activation_mode& mode) { mode = get_enum(in_, descriptor::activation_mode::session); }

@@ -10,12 +10,12 @@ namespace muster::node_protocol {
 [[nodiscard]] bytes encode(const to_replica& message);
 [[nodiscard]] bytes encode(const to_node& message);
 
-/// Both fail with `corrupt` for malformed bytes. Any input is safe.
+/// Both decoders accept untrusted input, and fail with `corrupt` if it is malformed.
 [[nodiscard]] result<to_replica> decode_to_replica(byte_view input);
 [[nodiscard]] result<to_node> decode_to_node(byte_view input);
 
-/// An `inspection` asks to read a file or to call an admin facet. These two functions encode and decode an inspection
-/// by itself, as a master sends it to a slave. For a node, it is wrapped in a `to_node` message instead.
+/// An `inspection` asks to read a file or to call an admin facet. A master sends a bare inspection to a slave, using
+/// these two functions. An inspection for a node is wrapped in a `to_node` message instead.
 [[nodiscard]] bytes encode_inspection(const inspection& message);
 [[nodiscard]] result<inspection> decode_inspection(byte_view input);
 

@@ -13,8 +13,9 @@ using namespace std::chrono_literals;
 
 const auto proxy = catalog::encoded_proxy::indirect({"name", "category"}, "adapter");
 const uuid id{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
-const position sample_position{id, 2, 300};
+const position sample_position{.database = id, .term = 2, .serial = 300};
 
+// The values in the sample messages are arbitrary, but must match the bytes in tests/golden/nodes-1.hex.
 std::map<std::string, to_replica> messages_to_replica() {
   return {{"hello", hello{1, 2, id, {"n", "os", "host", "release", "version", "machine", "/data", 8, 2}, {1, 2, 0.5}}},
           {"report", report{{{"s",
@@ -27,7 +28,7 @@ std::map<std::string, to_replica> messages_to_replica() {
                               {{"a", proxy}}}}}},
           {"pong", pong{{1, 2, 0.5}}},
           {"subscription", subscription{/*is_wanted=*/true}},
-          {"applied", applied{3, {"failure"}}},
+          {"applied", applied{/*number=*/3, {"failure"}}},
           {"facet_reply", make_reply(5, inspection_result{facet_reply{/*is_ok=*/true, {200}}})},
           {"file_chunk", make_reply(6, inspection_result{file_chunk{"t", {{1}, 2, {3}}, /*is_at_end=*/true}})},
           {"reply", reply{4, error{errc::timed_out, "late"}}}};
@@ -53,7 +54,7 @@ std::map<std::string, to_node> messages_to_node() {
                                      .logs = {"log"},
                                      .allocation = 9};
   return {{"refusal", refusal{{errc::already_exists, "taken"}}},
-          {"welcome", welcome{1, "Master", 30s, status}},
+          {"welcome", welcome{/*version=*/1, "Master", 30s, status}},
           {"replica_status", status},
           {"ping", ping{sample_position}},
           {"assignment",
@@ -72,8 +73,8 @@ std::map<std::string, to_node> messages_to_node() {
 }
 
 template <typename Message>
-void expect_bytes_of(const std::string& golden_file, const std::map<std::string, Message>& messages,
-                     result<Message> (*decode)(byte_view)) {
+void expect_golden_bytes(const std::string& golden_file, const std::map<std::string, Message>& messages,
+                         result<Message> (*decode)(byte_view)) {
   auto file = tests::golden(golden_file);
   for (const auto& [kind, message] : messages) {
     const auto encoded = encode(message);
@@ -86,12 +87,12 @@ void expect_bytes_of(const std::string& golden_file, const std::map<std::string,
 }
 
 TEST(wire, each_message_has_the_bytes_of_version_1_and_is_refused_if_truncated) {
-  expect_bytes_of("nodes-1", messages_to_replica(), decode_to_replica);
-  expect_bytes_of("nodes-1", messages_to_node(), decode_to_node);
+  expect_golden_bytes("nodes-1", messages_to_replica(), decode_to_replica);
+  expect_golden_bytes("nodes-1", messages_to_node(), decode_to_node);
 }
 
 TEST(wire, version_2_adds_the_removal_notice) {
-  expect_bytes_of<to_node>("nodes-2", {{"removal_notice", removal_notice{{"s"}}}}, decode_to_node);
+  expect_golden_bytes<to_node>("nodes-2", {{"removal_notice", removal_notice{{"s"}}}}, decode_to_node);
 }
 
 TEST(wire, nan_loads_and_out_of_range_durations_are_refused) {

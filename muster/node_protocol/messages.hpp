@@ -16,15 +16,15 @@
 #include "muster/descriptor/server_plan.hpp"
 #include "muster/node_protocol/inspection.hpp"
 
-/// The messages between a node and a replica: docs/protocols/nodes.md. The order of members and of alternatives is the
-/// wire format.
+/// The messages between a node and a replica; see docs/protocols/nodes.md. The order of the struct members and variant
+/// alternatives in this file defines the wire format.
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;
 inline constexpr std::uint32_t version_newest = 2;
 
-/// A *link* is one connection, which the node opened. It carries at most one session, and delivers messages in order
-/// until it closes. Each side numbers its own links and never uses a number again.
+/// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
+/// messages in order until it closes. Each side numbers its own links and never uses a number again.
 using link_id = strong<struct link_tag, std::uint64_t>;
 
 /// How up to date a replica's copy of the database is. A term is a numbered period with one master, and `serial`
@@ -39,7 +39,7 @@ struct position {
 
 struct replica_address {
   std::string name{};
-  catalog::encoded_proxy internal{};  ///< only its endpoints matter: they are the replica's internal endpoints
+  catalog::encoded_proxy internal{};  ///< carries the replica's internal endpoints; the rest of the proxy is unused
 
   friend bool operator==(const replica_address&, const replica_address&) = default;
 };
@@ -67,10 +67,10 @@ struct server_status {
   server_state state{server_state::inactive};  ///< `destroyed`: the node has forgotten the server
   std::int32_t pid{0};
   bool is_enabled{true};
-  bool starts_on_demand{false};            ///< its activation mode lets a locate request start it
+  bool starts_on_demand{false};            ///< the server's activation mode lets a locate request start it
   duration activation_timeout{};           ///< the descriptor's timeout, or else the node's default
-  duration deactivation_timeout{};         ///< likewise
-  std::vector<active_adapter> adapters{};  ///< the registered ones; none once the server deactivates
+  duration deactivation_timeout{};         ///< the descriptor's timeout, or else the node's default
+  std::vector<active_adapter> adapters{};  ///< the registered adapters; empty once the server begins to deactivate
 
   friend bool operator==(const server_status&, const server_status&) = default;
 };
@@ -84,13 +84,13 @@ using load_averages = std::array<float, 3>;
 struct hello {
   std::uint32_t oldest_version{version_oldest};
   std::uint32_t newest_version{version_newest};
-  uuid incarnation{};  ///< new with each start of the node
+  uuid incarnation{};  ///< a random id that the node picks at each start
   descriptor::node_facts facts{};
   load_averages load{};
 };
 
-/// The servers that have changed. The first report of a session has all servers, and makes the node active at that
-/// replica.
+/// The servers whose status has changed. The first report of a session lists all servers. After that first report, the
+/// replica treats the node as active.
 struct report {
   std::vector<server_status> servers{};
 };
@@ -100,10 +100,10 @@ struct pong {
   load_averages load{};
 };
 
-/// The node asks this replica to tell it which servers to run, or cancels that. The replica answers a subscription with
-/// a complete `assignment`, and then sends a further `assignment` for each change.
+/// Asks the replica which servers the node should run. The replica answers with a complete `assignment`, and then sends
+/// a further `assignment` for each change.
 struct subscription {
-  bool is_wanted{true};
+  bool is_wanted{true};  ///< false cancels the subscription
 };
 
 /// The node has carried out an assignment: it has stopped the servers that had to stop, and has written the files of
@@ -113,7 +113,7 @@ struct applied {
   std::vector<std::string> failures{};  ///< a message for each server that could not be installed
 };
 
-/// The answer to a `request`. The node sends it after the report of the changes that the request has caused.
+/// The answer to a `request`. If the request has changed a server's status, the node sends a `report` before the reply.
 struct reply {
   std::uint64_t request{0};        ///< `request::id`
   std::optional<error> failure{};  ///< `not_found`: no such server or adapter; see each command for other codes
@@ -128,18 +128,18 @@ using to_replica = std::variant<hello, report, pong, subscription, applied, repl
 
 // --- From a replica to a node ---
 
-/// The replica closes the link afterwards.
+/// Rejects a `hello`. The replica then closes the link.
 struct refusal {
-  /// `already_exists` means that a live node has the name. `unavailable` means that the node should try again. Other
-  /// codes include `incompatible` and `permission_denied`.
+  /// `already_exists` means that another live node has the same name. `unavailable` means that the node should try
+  /// again. Other codes include `incompatible` and `permission_denied`.
   error reason{};
 };
 
-/// Sent when the role, the term or the active replicas change. The node does not answer it.
+/// A replica sends this when its role, its term or the set of active replicas changes. The node does not answer.
 struct replica_status {
   bool is_master{false};
   position log_position{};
-  std::vector<replica_address> replicas{};  ///< the active ones
+  std::vector<replica_address> replicas{};  ///< the active replicas
 };
 
 struct welcome {
@@ -164,17 +164,17 @@ struct removal {
 struct assignment {
   std::uint64_t number{0};  ///< counts up within a session
   position log_position{};
-  bool is_complete{false};                         ///< true: the node drops all servers that `servers` lacks
-  std::vector<descriptor::server_plan> servers{};  ///< new and changed ones
-  std::vector<std::string> dropped{};              ///< the node stops and forgets them, and keeps their data
+  bool is_complete{false};                         ///< true: any server missing from `servers` counts as `dropped`
+  std::vector<descriptor::server_plan> servers{};  ///< the new and changed servers
+  std::vector<std::string> dropped{};              ///< the node stops and forgets these, but keeps their data
   /// The node deletes the data of these servers and services. Only a master fills this list, and only from changes that
   /// it has committed itself.
   std::vector<removal> removed{};
 };
 
-/// Sent before an assignment that lists these servers as `dropped`, if an administrator's change is removing them. A
-/// node normally warns that it keeps the data of a dropped server; this notice postpones that warning. A later
-/// assignment lists the servers as `removed` if the change succeeds, or as `dropped` again if it fails.
+/// Announces that an administrator is removing these servers. An assignment will then list them as `dropped`. A
+/// node normally warns that it keeps the data of a dropped server; this notice postpones that warning. If the removal
+/// succeeds, a later assignment lists the servers as `removed`. If it fails, they are listed as `dropped` again.
 struct removal_notice {
   static constexpr std::uint32_t since_version = 2;
 
@@ -212,25 +212,26 @@ struct enable_server {
 };
 
 /// A null proxy removes the registration. Fails with `already_exists` if the server is active and has registered the
-/// adapter with other endpoints, unless IceGrid.Node.AllowEndpointsOverride is set.
+/// adapter with other endpoints. IceGrid.Node.AllowEndpointsOverride turns that check off.
 struct register_adapter {
-  std::string server{};  ///< empty: the running server that has this adapter
+  std::string server{};  ///< if empty, the node looks for a running server that has this adapter
   std::string adapter{};
   catalog::encoded_proxy proxy{};
 };
 
+/// Gives the node the server's `Ice::Process` proxy.
 struct register_process {
   std::string server{};
   catalog::encoded_proxy proxy{};
 };
 
-/// Answered immediately, after a `pong` with the current load.
+/// The node immediately sends a `pong` with its current load, and then the `reply`.
 struct ping_node {};
 
 /// Answered immediately, without waiting for the node's servers to stop.
 struct shut_down_node {};
 
-/// Answered with an `inspection_result`. It starts no server.
+/// Reads a file or calls an admin facet; the reply has an `inspection_result`. This command never starts a server.
 struct inspect {
   std::string server{};  ///< empty: the node itself
   inspection content{};

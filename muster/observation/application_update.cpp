@@ -14,8 +14,8 @@ namespace {
 
 using descriptor::descriptor_scope;
 
-/// Slice's operators compare class instances by address, so entries that contain class instances are compared as
-/// encoded bytes.
+/// The generated `==` compares instances of Slice classes by address, not by content. So entries that contain such
+/// instances are compared by their encoded bytes.
 template <typename Entry>
 bool is_same_entry(const Entry& left, const Entry& right) {
   if constexpr (requires { descriptor::encode(left); }) {
@@ -25,8 +25,8 @@ bool is_same_entry(const Entry& left, const Entry& right) {
   }
 }
 
-/// Adds new and changed entries to `updated`, which may be a dictionary or a sequence. Adds the names that only
-/// `before` has to `removed`.
+/// Adds new and changed entries to `updated`, which may be a dictionary or a sequence. Adds to `removed` each
+/// name that is in `before` but not in `after`.
 template <typename Dictionary, typename Updated>
 void compare_entries(const Dictionary& before, const Dictionary& after, Updated& updated,
                      std::vector<std::string>& removed) {

@@ -4,8 +4,9 @@
 
 namespace muster::observation {
 
-/// The update that `descriptor::apply_update` needs to turn `before` into `after`, except for the order of servers and
-/// replica groups. It contains only entries that differ, and shares class instances with `after`.
+/// Returns the update with which `descriptor::apply_update` turns `before` into `after`. The order of servers and
+/// replica groups is ignored. The update contains only the entries that differ. It shares instances of Slice classes,
+/// such as server descriptors, with `after`.
 [[nodiscard]] IceGrid::ApplicationUpdateDescriptor update_between(const IceGrid::ApplicationDescriptor& before,
                                                                   const IceGrid::ApplicationDescriptor& after);
 

@@ -30,10 +30,10 @@ std::vector<IceGrid::ApplicationDescriptor> versions_of_an_application() {
   add_version().serverTemplates["Template"].descriptor = sample::server("renamed-${index}");
   add_version().nodes["empty"] = {};
   add_version().nodes["node1"].servers.front()->exe = "/bin/false";
-  // The fields: variables, serverInstances, servers, loadFactor, description, propertySets.
+  // The fields of a node: variables, serverInstances, servers, loadFactor, description, propertySets.
   add_version().nodes["node2"] = {{{"a", "b"}}, {}, {sample::server("app-7")}, "2", "plain, not an instance",
                                   {{"set", {}}}};
-  // Two versions with the same server descriptor, whose id expands differently.
+  // These two versions have the same server descriptor, but the server's id expands to "at-1" and "at-2".
   for (const char* port : {"1", "2"}) {
     add_version().variables["port"] = port;
     versions.back().nodes["node1"].servers.front()->id = "at-${port}";

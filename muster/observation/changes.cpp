@@ -38,7 +38,7 @@ bool differ(const Record* left, const Record* right) {
   return left != right && (left == nullptr || right == nullptr || !is_equal(*left, *right));
 }
 
-const catalog::object* unless_deployed(const catalog::object* object) {
+const catalog::object* null_if_deployed(const catalog::object* object) {
   return object != nullptr && object->is_deployed() ? nullptr : object;
 }
 
@@ -65,14 +65,14 @@ void append_adapter_changes(notification_list& list, const std::string& node, co
 void append_server_changes(notification_list& list, const std::string& node, const server_status& before,
                            const server_status& after) {
   // As in Ice 3.7, observers must see adapters appear and disappear while their server is activating or deactivating.
-  // So adapter changes are reported after the server enters one of these states, and before it enters any other.
+  // So if the new state is one of these two, report it before the adapters. Otherwise report the adapters first.
   const bool is_in_transition = after.state == server_state::activating || after.state == server_state::deactivating;
   if (!is_in_transition) append_adapter_changes(list, node, before.adapters, after.adapters);
   if (summary_of(before) != summary_of(after)) append(list, server_changed{node, after.id, summary_of(after)});
   if (is_in_transition) append_adapter_changes(list, node, before.adapters, after.adapters);
 }
 
-/// The node and the id of each server whose status may differ.
+/// Returns (node name, server id) for each server whose status may differ between `before` and `after`.
 std::set<std::pair<std::string, std::string>> touched_servers(const deployment::grid_state& before,
                                                               const deployment::grid_state& after) {
   std::set<std::pair<std::string, std::string>> touched;
@@ -112,7 +112,7 @@ notification_list changes_of(const catalog::adapter_map& before, const catalog::
 notification_list changes_of(const catalog::object_map& before, const catalog::object_map& after) {
   notification_list list;
   for_each_difference(before, after, [&](const auto* old_object, const auto* new_object) {
-    object_changed change{unless_deployed(old_object), unless_deployed(new_object)};
+    object_changed change{null_if_deployed(old_object), null_if_deployed(new_object)};
     if (differ(change.before.get(), change.after.get())) append(list, std::move(change));
   });
   return list;
@@ -137,8 +137,8 @@ notification_list changes_of(const catalog::application_map& before, const catal
 }
 
 notification_list changes_of(const deployment::grid_state& before, const deployment::grid_state& after) {
-  // `address` is the node's end of its connection. It changes when the node reconnects, so the node is then reported as
-  // down and up again.
+  // `address` is the network address from which the node has connected. It changes with each reconnection, so a node
+  // that has reconnected is reported as down and then up again.
   const auto stays_connected = [&](std::string_view node) {
     const auto* old_node = before.nodes.find(node);
     const auto* new_node = after.nodes.find(node);
@@ -151,12 +151,12 @@ notification_list changes_of(const deployment::grid_state& before, const deploym
   });
   for (const auto& [node, id] : touched_servers(before, after)) {
     if (!stays_connected(node)) continue;
-    const server_status default_status{.id = id};
+    const server_status inactive_status{.id = id};
     const server_status destroyed_status{.id = id, .state = server_state::destroyed};
     const auto* old_status = find_status(before, node, id);
     const auto* new_status = find_status(after, node, id);
     if (old_status == new_status) continue;
-    append_server_changes(list, node, old_status != nullptr ? *old_status : default_status,
+    append_server_changes(list, node, old_status != nullptr ? *old_status : inactive_status,
                           new_status != nullptr ? *new_status : destroyed_status);
   }
   return list;

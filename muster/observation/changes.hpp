@@ -4,8 +4,8 @@
 
 #include "muster/observation/notification.hpp"
 
-/// The notifications that take an observer from one state to another. Records with equal contents cause no
-/// notification, even if the states share no memory, as after a slave has installed a snapshot.
+/// `changes_of` returns the notifications that tell an observer how `after` differs from `before`. Records are compared
+/// by content. So when a slave installs a snapshot, which recreates all records, only real changes are reported.
 namespace muster::observation {
 
 [[nodiscard]] notification_list changes_of(const replica_hosts& before, const replica_hosts& after);

@@ -58,7 +58,7 @@ void feed::enqueue(topic subject, const notification_list& changes) {
   if (changes.empty()) return;
   const std::size_t weight = subject == topic::applications ? application_weight : 1;
   for (auto it = subscriptions_.begin(); it != subscriptions_.end();) {
-    auto& [id, observer] = *it++;
+    auto& [id, observer] = *it++;  // advance first: `unsubscribe` may erase this entry
     if (observer.subject != subject) continue;
     if (observer.is_delivering && observer.waiting.size() * weight >= queue_max_) {
       overflowed_.push_back(id);

@@ -16,19 +16,21 @@ namespace muster::observation {
 /// Identifies a subscription. An id is never reused.
 using subscription_id = strong<struct observer_subscription_tag, std::uint64_t>;
 
-/// The user of the `feed` passes the notifications to the observer in order, and then calls `feed::handle_delivered`.
+/// Notifications for one observer. The caller sends them in order, and then calls `feed::handle_delivered`.
 struct delivery {
   subscription_id subscription;
   notification_list notifications;
 };
 
+/// The result of `feed::poll_ready`: the work that the caller must do next.
 struct ready {
   std::vector<subscription_id> overflowed{};  ///< subscriptions that ended because their queues were full
   std::vector<delivery> deliveries{};
 };
 
 /// Turns the successive states of one replica into a queue of notifications for each observer: first the whole state
-/// (`initial_state`), then each change once and in order. It does no I/O, and only the replica's strand may call it.
+/// (`initial_state`), then each change once and in order. It does no I/O. Only the replica's strand (the thread that
+/// owns the replica's state) may call it.
 ///
 /// An observer has at most one delivery in progress. Changes that happen meanwhile wait, and form its next delivery.
 class feed {
@@ -37,8 +39,8 @@ class feed {
   /// an observer's queue, whereas any other change takes one.
   static constexpr std::size_t application_weight = 100;
 
-  /// A subscription ends if a change arrives while a delivery is in progress and `queue_max` places of its queue are
-  /// taken.
+  /// Each observer's queue has `queue_max` places. If a change finds the queue full, the subscription ends. This limit
+  /// applies only while a delivery to that observer is in progress.
   explicit feed(std::size_t queue_max) noexcept : queue_max_{queue_max} {}
 
   [[nodiscard]] subscription_id subscribe(topic subject);
@@ -46,8 +48,8 @@ class feed {
   void unsubscribe(subscription_id id);
   void handle_delivered(subscription_id id);
 
-  // Each of these compares the new state with the previous one, and queues the differences for the observers. A topic
-  // without observers is skipped. Only applications are always compared: `application_serial` must count every change.
+  // The next three functions compare the new state with the previous one, and queue the differences. They skip topics
+  // without observers, except for applications, because `application_serial` must count every change.
   void handle_catalog(const catalog::state& contents);
   void handle_nodes(const deployment::grid_state& nodes);
   void handle_replicas(replica_hosts replicas, const locator::well_known& own_objects);
@@ -72,7 +74,7 @@ class feed {
   snapshot current_;
   std::map<subscription_id, subscription> subscriptions_;
   std::array<std::size_t, topic_count> observer_counts_{};
-  std::set<subscription_id> ready_to_deliver_;  ///< have waiting notifications and no delivery in progress
+  std::set<subscription_id> ready_to_deliver_;  ///< these have waiting notifications and no delivery in progress
   std::vector<subscription_id> overflowed_;
   std::uint64_t last_id_{0};
 };

@@ -19,7 +19,7 @@ class observer_feed : public ::testing::Test {
         uuid, {}, std::make_shared<const IceGrid::ApplicationDescriptor>(descriptor::sample::application(name))};
   }
 
-  /// Applies all changes, and then shows the feed the new catalog once.
+  /// Applies all changes, and then passes the new catalog to the feed in one call.
   void commit(std::initializer_list<catalog::change> changes) {
     std::vector<catalog::row> rows;
     for (const auto& change : changes) ASSERT_TRUE(catalog::apply(contents_, change, ++serial_, rows));
@@ -27,7 +27,7 @@ class observer_feed : public ::testing::Test {
   }
 
   /// Subscribes, and starts to deliver the initial state. The observer stays busy until `next_delivery`.
-  subscription_id busy_observer(topic subject) {
+  subscription_id subscribe_busy_observer(topic subject) {
     const auto id = feed_.subscribe(subject);
     EXPECT_EQ(feed_.poll_ready().deliveries.size(), 1U);
     return id;
@@ -55,8 +55,8 @@ TEST_F(observer_feed, shows_a_change_either_in_the_initial_state_or_in_a_later_n
 }
 
 TEST_F(observer_feed, drops_only_the_observer_whose_queue_is_full) {
-  const auto slow = busy_observer(topic::objects);
-  const auto fast = busy_observer(topic::objects);
+  const auto slow = subscribe_busy_observer(topic::objects);
+  const auto fast = subscribe_busy_observer(topic::objects);
   for (const char* name : {"a", "b", "c", "d"}) {
     commit({new_object(name)});
     const auto effects = feed_.poll_ready();
@@ -70,13 +70,13 @@ TEST_F(observer_feed, drops_only_the_observer_whose_queue_is_full) {
 }
 
 TEST_F(observer_feed, accepts_one_commit_with_more_changes_than_the_queue_holds) {
-  const auto id = busy_observer(topic::objects);
+  const auto id = subscribe_busy_observer(topic::objects);
   commit({new_object("a"), new_object("b"), new_object("c"), new_object("d"), new_object("e")});
   EXPECT_EQ(next_delivery(id).size(), 5U);
 }
 
 TEST_F(observer_feed, overflows_sooner_with_changes_of_applications_than_with_changes_of_objects) {
-  (void)busy_observer(topic::applications);
+  (void)subscribe_busy_observer(topic::applications);
   commit({new_application("a")});
   commit({new_application("b")});
   EXPECT_EQ(feed_.poll_ready().overflowed.size(), 1U);
@@ -84,16 +84,16 @@ TEST_F(observer_feed, overflows_sooner_with_changes_of_applications_than_with_ch
 
 TEST_F(observer_feed, reports_only_real_differences_after_a_snapshot) {
   commit({new_object("kept"), new_application("same"), new_application("replaced")});
-  const auto objects = busy_observer(topic::objects);
-  const auto applications = busy_observer(topic::applications);
-  contents_ = {};  // like a snapshot, the next state shares no records with the previous one
+  const auto objects = subscribe_busy_observer(topic::objects);
+  const auto applications = subscribe_busy_observer(topic::applications);
+  contents_ = {};  // as when a slave installs a snapshot, the next state shares no records with the previous one
   commit({new_object("kept"), new_application("same"), new_application("replaced", /*uuid=*/"2")});
   EXPECT_TRUE(next_delivery(objects).empty());
   const auto notifications = next_delivery(applications);
   ASSERT_EQ(notifications.size(), 2U);
   EXPECT_FALSE(std::get<application_changed>(*notifications[0]).after);
   EXPECT_FALSE(std::get<application_changed>(*notifications[1]).before);
-  EXPECT_EQ(std::get<application_changed>(*notifications[1]).serial, 4);
+  EXPECT_EQ(std::get<application_changed>(*notifications[1]).serial, 4);  // after two additions and a removal
 }
 
 }  // namespace

@@ -17,14 +17,15 @@ void for_each_leaf(catalog::trie_slot<Record> slot, const Visitor& visit) {
   }
 }
 
-/// Visits the records below `node`, except in the branches that it shares with `other`. Either may be null.
+/// Visits the records below `node`, but skips the branches that `node` shares with `other`. Either node may be null.
 template <typename Record, typename Visitor>
 void for_each_unshared(const catalog::trie_node<Record>* node, const catalog::trie_node<Record>* other,
                        const Visitor& visit) {
   if (node == nullptr || node == other) return;
   std::uint32_t bits = node->bitmap();
   for (std::size_t i = 0; i != node->slots(); ++i) {
-    const std::uint32_t bit = bits & (~bits + 1);  // the lowest set bit; zero if the node lists colliding keys
+    // Slot i belongs to the i-th set bit of the bitmap. In a node that holds keys with equal hashes, the bitmap is 0.
+    const std::uint32_t bit = bits & (~bits + 1);  // the lowest set bit, or 0
     bits &= ~bit;
     const auto slot = node->at(i);
     const bool has_other_slot = other != nullptr && (other->bitmap() & bit) != 0;
@@ -39,9 +40,9 @@ void for_each_unshared(const catalog::trie_node<Record>* node, const catalog::tr
 
 }  // namespace detail
 
-/// Calls `visit(old_record, new_record)` for each key for which the two maps do not point to the same record object; a
-/// missing record is null. Removed keys come first. If one map was made from the other, this costs O(log n) for each
-/// change.
+/// Calls `visit(old_record, new_record)` for each key that was added, removed or replaced. A missing record is null.
+/// Records are compared by address, not by content. Removed keys come first. If one map is a changed copy of the other,
+/// the cost is O(log n) for each change.
 template <typename Index, typename Visitor>
 void for_each_difference(const catalog::persistent_map<Index>& before, const catalog::persistent_map<Index>& after,
                          const Visitor& visit) {

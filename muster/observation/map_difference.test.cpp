@@ -15,8 +15,8 @@ struct numbered_record final : catalog::counted<numbered_record> {
   std::uint64_t number;
 };
 
-/// Numbers that differ by a multiple of `Hashes` collide.
-template <std::uint64_t Hashes>
+/// Indexes records by their number. Numbers that differ by a multiple of `HashCount` have the same hash.
+template <std::uint64_t HashCount>
 struct by_number {
   using record = numbered_record;
   using key = std::uint64_t;
@@ -24,14 +24,14 @@ struct by_number {
   static key key_of(const numbered_record& entry) { return entry.number; }
   static std::uint64_t hash(key number) {
     ++lookups;
-    return number % Hashes;
+    return number % HashCount;
   }
 };
 
 TEST(map_difference, visits_each_differing_key_once_also_where_hashes_collide) {
   constexpr std::uint64_t key_count = 150;
   prng random{1};
-  catalog::persistent_map<by_number<70>> after;
+  catalog::persistent_map<by_number</*HashCount=*/70>> after;
   for (int round = 0; round < 500; ++round) {
     const auto before = after;
     if (random.chance(1, 40)) after = {};
@@ -50,14 +50,14 @@ TEST(map_difference, visits_each_differing_key_once_also_where_hashes_collide) {
 }
 
 TEST(map_difference, skips_the_shared_records) {
-  using index = by_number<10'000>;
+  using index = by_number</*HashCount=*/10'000>;
   catalog::persistent_map<index> before;
   for (std::uint64_t key = 0; key < 10'000; ++key) before.set(new numbered_record{key});
   auto after = before;
   after.set(new numbered_record{7});
   index::lookups = 0;
   for_each_difference(before, after, [](const auto*, const auto*) {});
-  EXPECT_EQ(index::lookups, 2U);
+  EXPECT_EQ(index::lookups, 2U);  // key 7 is looked up once in each map
 }
 
 }  // namespace

@@ -26,13 +26,13 @@ inline constexpr std::size_t topic_count = 5;
   return names[static_cast<std::size_t>(subject)];
 }
 
-/// The host of each active replica, by the replica's name.
+/// Maps the name of each active replica to its host.
 using replica_hosts = std::map<std::string, std::string>;
 
-/// The state that observers can see, at one moment. Copies share their structure.
+/// The state that observers can see, at one moment. Copies are cheap, because they share most of their memory.
 struct snapshot {
   replica_hosts replicas{};
-  catalog::object_map own_objects{};  ///< the registry's own well-known objects, which the catalog lacks
+  catalog::object_map own_objects{};  ///< the registry's own well-known objects, which are not in the catalog
   catalog::state contents{};
   deployment::grid_state nodes{};
   /// Counts the changes of applications that this process has seen. IceGridGUI expects this number to grow by exactly
@@ -57,14 +57,14 @@ struct replica_down {
 
 struct node_up {
   std::string name;
-  deployment::grid_state nodes;  ///< the state of all nodes, in which to look up this node and its servers
+  deployment::grid_state nodes;  ///< the state of all nodes, including this node and its servers
 };
 
 struct node_down {
   std::string name;
 };
 
-/// An observer assumes these defaults for a server about which it has had no notification.
+/// What observers see of a server. Until an observer is notified about a server, it assumes the default values.
 struct server_summary {
   node_protocol::server_state state{node_protocol::server_state::inactive};
   std::int32_t pid{0};
@@ -74,15 +74,15 @@ struct server_summary {
 };
 
 [[nodiscard]] inline server_summary summary_of(const node_protocol::server_status& status) noexcept {
-  // As in Ice 3.7, observers see an activation only once the server has a process.
+  // As in Ice 3.7, observers see an activating server as inactive until it has a process.
   if (status.state == node_protocol::server_state::activating && status.pid == 0) {
     return {.is_enabled = status.is_enabled};
   }
   return {status.state, status.pid, status.is_enabled};
 }
 
-/// Observers are told that a removed server is destroyed as soon as it has no process, even if its node is still
-/// deleting its files.
+/// Whether observers see a removed server as destroyed. They do as soon as the server has no process, even if the node
+/// is still deleting the server's files.
 [[nodiscard]] inline bool is_gone(const node_protocol::server_status& status) noexcept {
   return status.state == node_protocol::server_state::destroying && status.pid == 0;
 }
@@ -98,7 +98,7 @@ struct server_adapter_changed {
   node_protocol::active_adapter adapter;  ///< the proxy is null if the adapter has become inactive
 };
 
-/// `before` is null for an addition, and `after` for a removal.
+/// `before` is null for an addition, and `after` is null for a removal.
 template <typename Record>
 struct record_changed {
   catalog::ref<Record> before;
@@ -107,15 +107,16 @@ struct record_changed {
 using adapter_changed = record_changed<catalog::adapter>;
 using object_changed = record_changed<catalog::object>;
 
-/// Like `record_changed`, but it holds only the descriptors, so it does not keep the expanded application alive.
+/// Like `record_changed`, but holds only the `ApplicationInfo`. Holding the catalog's whole record would also keep the
+/// application's expanded templates in memory.
 struct application_changed {
-  std::int32_t serial{0};
+  std::int32_t serial{0};  ///< `snapshot::application_serial` after this change
   std::shared_ptr<const IceGrid::ApplicationInfo> before;
   std::shared_ptr<const IceGrid::ApplicationInfo> after;
 };
 
-/// One call to an observer. Large parts are references to immutable state, so the replica's strand creates a
-/// notification cheaply, and another thread can convert it to Ice's types.
+/// One call to an observer. A notification points to immutable state instead of copying it. So it is cheap to create,
+/// and another thread can safely convert it to Ice's types.
 using notification = std::variant<initial_state, replica_up, replica_down, node_up, node_down, server_changed,
                                   server_adapter_changed, application_changed, adapter_changed, object_changed>;
 
